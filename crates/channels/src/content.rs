@@ -8,6 +8,7 @@ use opsdeck_domain::notifications::{
 };
 use opsdeck_resources::Severity;
 use percent_encoding::{AsciiSet, CONTROLS, utf8_percent_encode};
+use std::borrow::Cow;
 
 // Sizes in bytes of JSON. Their sum keeps a card of Teams, the smallest format, below its limit.
 const MAX_TITLE_BYTES: usize = 400;
@@ -15,9 +16,8 @@ const MAX_FACT_BYTES: usize = 280;
 const MAX_NAME_BYTES: usize = 120;
 const MAX_TEXT_BYTES: usize = 1200;
 const MAX_DETAIL_BYTES: usize = 800;
-/// If the details of an incident are larger together, each gets the smaller limit.
+/// If the details of an incident are larger together, the long ones get equal shares of this.
 const MAX_ALL_DETAILS_BYTES: usize = 4700;
-const MAX_CROWDED_DETAIL_BYTES: usize = 550;
 const MAX_LINK_BYTES: usize = 1000;
 const MAX_SUMMARY_BYTES: usize = 6000;
 const MAX_SUMMARY_LINE_BYTES: usize = 500;
@@ -25,7 +25,7 @@ const MAX_SUMMARY_LINES: usize = 20;
 const MAX_MENTIONS: usize = 20;
 
 /// A label and its value, which is never empty.
-pub(crate) type Field = (&'static str, String);
+pub(crate) type Field = (Cow<'static, str>, String);
 
 #[derive(Debug, Default)]
 pub(crate) struct Content {
@@ -58,8 +58,8 @@ impl Content {
         let mut content = Self {
             title: title.unwrap_or_else(|| "Opsdeck".into()),
             text: paragraph(&message.text, MAX_TEXT_BYTES),
-            facts: vec![("Cluster", message.cluster.clone())],
-            links: Vec::from_iter(link(message.link.as_deref()).map(|url| ("Open in Opsdeck", url))),
+            facts: vec![("Cluster".into(), message.cluster.clone())],
+            links: Vec::from_iter(link(message.link.as_deref()).map(|url| ("Open in Opsdeck".into(), url))),
             ..Self::default()
         };
         match &message.subject {
@@ -69,15 +69,15 @@ impl Content {
                 content.details.extend(details(incident, message));
                 content
                     .details
-                    .push(("Owner", cut(&incident.owner, MAX_NAME_BYTES, json_width)));
+                    .push(("Owner".into(), cut(&incident.owner, MAX_NAME_BYTES, json_width)));
                 content
                     .details
-                    .push(("On call", cut(&incident.on_call, MAX_NAME_BYTES, json_width)));
+                    .push(("On call".into(), cut(&incident.on_call, MAX_NAME_BYTES, json_width)));
                 content.mentions = mentions(incident);
                 let approval = (incident.approval_link.as_deref()).filter(|url| Some(*url) != message.link.as_deref());
                 content
                     .links
-                    .extend(link(approval).map(|url| ("Review and approve the fix", url)));
+                    .extend(link(approval).map(|url| ("Review and approve the fix".into(), url)));
             }
             Subject::Summary(summary) => {
                 content.mentions = mentions(&summary.facts);
@@ -90,7 +90,7 @@ impl Content {
                 let omitted = summary.omitted + summary.lines.len() - content.lines.len();
                 content.omitted = (omitted > 0).then(|| format!("and {omitted} more"));
             }
-            Subject::Review(parts) => content.details.clone_from(parts),
+            Subject::Review(parts) => content.details.extend(parts.iter().cloned().map(field)),
             Subject::Test => {}
         }
         clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
@@ -98,9 +98,9 @@ impl Content {
         let characters = content.details.iter().flat_map(|(_, value)| value.chars());
         let is_crowded = characters.map(json_width).sum::<usize>() > MAX_ALL_DETAILS_BYTES;
         if is_crowded && matches!(message.subject, Subject::Incident(..)) {
-            clean(&mut content.details, |value| {
-                cut(value, MAX_CROWDED_DETAIL_BYTES, json_width)
-            });
+            let long = content.details.iter().filter(|(_, value)| value.len() > MAX_NAME_BYTES);
+            let share = MAX_ALL_DETAILS_BYTES / long.count().max(1);
+            clean(&mut content.details, |value| cut(value, share, json_width));
         }
         content
     }
@@ -165,9 +165,14 @@ fn facts(incident: &IncidentFacts) -> [Field; 8] {
         ("Outage", incident.outage.clone()),
         ("Approved by", incident.approved_by.clone()),
     ]
+    .map(field)
 }
 
-fn details(incident: &IncidentFacts, message: &Message) -> [Field; 9] {
+fn field((label, value): (&'static str, String)) -> Field {
+    (label.into(), value)
+}
+
+fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
     let unless_in = |shown: &[&String], text: &String| match shown.iter().any(|shown| shown.contains(text)) {
         true => String::new(),
         false => text.clone(),
@@ -176,7 +181,7 @@ fn details(incident: &IncidentFacts, message: &Message) -> [Field; 9] {
     let cause = if incident.is_over { "" } else { &incident.cause }.to_owned();
     let certainty = incident.certainty.filter(|_| !cause.is_empty());
     let fix_label = if incident.is_fix_applied { "Fix" } else { "Proposed fix" };
-    [
+    let details = [
         (
             "Description",
             unless_in(&[&message.title, &message.text, &cause], &incident.description),
@@ -189,7 +194,19 @@ fn details(incident: &IncidentFacts, message: &Message) -> [Field; 9] {
         ("Ruled out", one_line(&incident.ruled_out)),
         ("What changed", incident.changes.join("\n")),
         (fix_label, unless_in(&[&message.text], &incident.fix)),
-    ]
+    ];
+    let mut details = details.map(field).to_vec();
+    details.push((other_changes_label(incident), incident.other_changes.join("\n")));
+    details
+}
+
+/// Labels are not escaped, so only a valid name becomes a part of one.
+fn other_changes_label(incident: &IncidentFacts) -> Cow<'static, str> {
+    let namespace = &incident.resource.namespace;
+    if opsdeck_resources::is_dns_label(namespace) {
+        return format!("Also changed in {namespace}").into();
+    }
+    "Also changed".into()
 }
 
 fn clean(fields: &mut Vec<Field>, clean: impl Fn(&str) -> String) {

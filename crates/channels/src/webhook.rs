@@ -158,6 +158,7 @@ fn payload(message: &Message) -> Value {
     let room = if content.lines.is_empty() { MAX_LINES } else { 0 };
     let clues = incident.clues.iter().take(MAX_CLUES.min(room));
     let changes = incident.changes.iter().take(room - clues.len());
+    let others = incident.other_changes.iter().take(room - clues.len() - changes.len());
     let mut payload = json!({
         "title": content.title,
         "body": body,
@@ -186,9 +187,11 @@ fn payload(message: &Message) -> Value {
             payload[member] = json!(name(value));
         }
     }
-    let clues: Vec<_> = clues.map(|clue| fit(clue, MAX_LINE_BYTES)).collect();
-    if !clues.is_empty() {
-        payload["clues"] = clues.into();
+    for (member, lines) in [("clues", clues), ("otherChanges", others)] {
+        let lines: Vec<_> = lines.map(|line| fit(line, MAX_LINE_BYTES)).collect();
+        if !lines.is_empty() {
+            payload[member] = lines.into();
+        }
     }
     if content.lines.is_empty() && !incident.ruled_out.is_empty() {
         payload["ruledOut"] = fit(&incident.ruled_out, MAX_LINE_BYTES).into();

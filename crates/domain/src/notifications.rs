@@ -3,6 +3,7 @@
 pub mod batches;
 pub mod channels;
 pub mod events;
+mod figures;
 mod filters;
 mod merging;
 pub mod message;

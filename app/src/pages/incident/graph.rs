@@ -26,7 +26,12 @@ pub(super) fn fix_times(fixes: &IncidentFixes) -> Vec<String> {
 }
 
 pub(super) fn of_incident(item: &IncidentItem, diagnosis: &IncidentDiagnosis, fix_times: &[String]) -> Option<AnyView> {
-    let change = diagnosis.changes.iter().take(1).filter_map(|it| it.time.as_ref());
+    let change = diagnosis
+        .changes
+        .iter()
+        .filter(|it| it.is_suspect())
+        .take(1)
+        .filter_map(|it| it.time.as_ref());
     let applied = fix_times.iter().map(|at| ("at-fix", tr("Fix"), at));
     let marks = change.map(|at| ("at-change", tr("Change"), at)).chain(applied);
     let marks = marks.filter_map(|(class, label, at)| Some((class, label, parse_time(at)?)));

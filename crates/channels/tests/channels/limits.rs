@@ -55,6 +55,7 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
         cause: text(),
         certainty: Some(opsdeck_api::diagnosis::Certainty::Unknown),
         changes: vec![text(); count.min(12)],
+        other_changes: vec![text(); count.min(3)],
         fix: text() + "!",
         is_over: false,
         evidence: text() + "?",

@@ -168,6 +168,19 @@ async fn every_channel_gets_clues_and_checks() {
 }
 
 #[tokio::test]
+async fn unsuspected_change_has_its_own_label() {
+    let line = "Deployment mailer: variable BANNER set to winter";
+    let message = incident_with(EventKind::Opened, |facts| facts.other_changes = vec![line.into()]);
+    let [slack, webhook] = [Vendor::SlackWebhook, Vendor::Webhook].map(Fixture::new);
+    slack.deliver(&message, None).await;
+    webhook.deliver(&message, None).await;
+    assert!(slack.last().body.contains(&format!("\"Also changed in shop: {line}\"")));
+    let body = webhook.last().json;
+    assert_eq!(body["otherChanges"], serde_json::json!([line]));
+    assert!(!body["changes"].to_string().contains("mailer"));
+}
+
+#[tokio::test]
 async fn summary_counts_the_lines_left_out() {
     for vendor in VENDORS {
         let fixture = Fixture::new(vendor);

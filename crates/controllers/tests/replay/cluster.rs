@@ -70,6 +70,12 @@ impl Cluster {
         news
     }
 
+    /// Returns the names of the Deployments that have no ready pod.
+    pub(super) fn stopped(&self) -> impl Iterator<Item = &String> {
+        let stopped = self.deployments.iter().filter(|(_, it)| it.ready() == 0);
+        stopped.map(|(name, _)| name)
+    }
+
     pub(super) fn periods(&self, target: &str) -> &[Period] {
         self.periods.get(target).map(Vec::as_slice).unwrap_or_default()
     }

@@ -18,6 +18,7 @@ mod server;
 mod services;
 mod tests;
 mod timeline;
+mod truth;
 
 use std::{env, fs, path::Path};
 use timeline::Timeline;
@@ -60,6 +61,7 @@ replays! {
     dead_node_without_outage_does_not_page,
     deleted_workload_ends_as_deleted,
     drain_stranding_last_replica_pages,
+    edit_of_neighbor_is_no_suspect,
     enabled_authentication_is_not_switched_off,
     ended_error_proves_fix,
     ended_traffic_after_release_is_quiet,
@@ -143,6 +145,7 @@ replays! {
     spot_node_dead_but_never_deleted_pages,
     spot_zone_with_lost_service_pages,
     status_in_client_text_is_quiet,
+    stopped_workload_has_no_successes,
     storm_pages_once_for_the_rest,
     tenant_cannot_rename_shared_host,
     tenant_claims_cannot_merge_away_foreign_outage,

@@ -171,9 +171,10 @@ impl Outcome {
                     ("object", object),
                     (
                         "text",
-                        ["title", "body", "cause", "evidence", "fix"]
+                        ["title", "body", "cause", "evidence", "fix", "impact", "correction"]
                             .map(|it| text(&body[it]))
-                            .join(" "),
+                            .join(" ")
+                            + &format!(" changes: {} others: {}", body["changes"], body["otherChanges"]),
                     ),
                 ]));
             }

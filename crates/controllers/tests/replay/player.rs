@@ -8,6 +8,7 @@ use super::{
     server::{self, OWN_NAMESPACE},
     services::Services,
     timeline::{Action, Step, Timeline, show},
+    truth::Truth,
 };
 use crate::testing::Harness;
 use jiff::{SignedDuration, Timestamp};
@@ -45,7 +46,7 @@ struct Player {
     outcome: Outcome,
 }
 
-/// Fails for a step that cannot be applied, and if a controller fails.
+/// Fails for a step that cannot be applied, a controller that fails, and an untrue message.
 pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
     let mut builder = runtime::Builder::new_current_thread();
     builder
@@ -93,6 +94,7 @@ impl Player {
 
     async fn run(&mut self) -> Result<(), String> {
         let mut steps = VecDeque::from(mem::take(&mut self.timeline.steps));
+        let mut truth = Truth::default();
         let mut ticks = interval_at(Instant::now() + OFFSET, Duration::from_secs(1) / TICKS_PER_SECOND);
         ticks.tick().await;
         for elapsed in (0..self.timeline.end.as_secs()).map(SignedDuration::from_secs) {
@@ -112,7 +114,12 @@ impl Player {
             sleep(OFFSET).await;
             let snapshot = self.harness.catalog.snapshot();
             self.outcome.observe(&snapshot, &self.fixes.plans(&snapshot), now);
-            self.services.take().into_iter().for_each(|it| self.outcome.receive(it));
+            truth.observe(&snapshot, lock(&self.cluster).stopped(), now);
+            for notification in self.services.take() {
+                let checked = truth.check(&notification.body, notification.time);
+                self.outcome.receive(notification);
+                checked.map_err(|error| format!("at {}: untrue message: {error}", show(elapsed)))?;
+            }
             self.check_controllers(elapsed)?;
             ticks.tick().await;
         }

@@ -175,13 +175,44 @@ fn merge(stored: Option<&IncidentGraph>, trends: &[Trend], since: Timestamp, now
         let known = stored.and_then(|graph| graph.series.iter().find(|series| is_same(series, trend)));
         merge_series(known.zip(earlier), trend, axis, since, now)
     });
+    let mut series: Vec<_> = series.filter(|it| it.values.iter().any(Option::is_some)).collect();
+    forget_rates_of_stopped(&mut series);
     let format = |second| Timestamp::from_second(second).ok().map(moment::format);
     Some(IncidentGraph {
         from: format(axis.from)?,
         until: format(axis.until)?,
         step_seconds: axis.step.try_into().ok()?,
-        series: (series.filter(|series| series.values.iter().any(Option::is_some))).collect(),
+        series,
     })
+}
+
+/// A rate averages the last minutes, so it outlasts the pods that it is about.
+fn forget_rates_of_stopped(all: &mut [IncidentSeries]) {
+    let is_stopped =
+        |it: &&IncidentSeries| it.signal == Signal::ReadyReplicas.name() && it.latest.is_some_and(|it| it.0 < 1.0);
+    let stopped: Vec<_> = all.iter().filter(is_stopped).map(|it| it.resource.clone()).collect();
+    for series in all {
+        if stopped.contains(&series.resource) && tells_of_serving(series) {
+            series.latest = None;
+        }
+    }
+}
+
+/// Returns whether the latest value of a series says that its object answers requests.
+pub(crate) fn tells_of_serving(series: &IncidentSeries) -> bool {
+    use Signal as S;
+    let is_of_answers = matches!(
+        Signal::named(&series.signal),
+        Some(S::Requests | S::SuccessRatio | S::LatencyMean | S::LatencyP50 | S::LatencyP90 | S::LatencyP95)
+    );
+    is_of_answers && series.latest.is_some_and(|latest| latest.0 > 0.0)
+}
+
+/// Returns the end of the last interval in which a series has a value.
+pub(crate) fn measured_at(graph: &IncidentGraph, series: &IncidentSeries) -> Option<Timestamp> {
+    let axis = Axis::of(graph)?;
+    let start = axis.starts().nth(series.values.iter().rposition(Option::is_some)?)?;
+    Timestamp::from_second((start + axis.step).min(axis.until)).ok()
 }
 
 fn merge_series(
@@ -222,7 +253,9 @@ fn merge_series(
         add(time, next.map_or(time, |next| time.max(next - 1)), value);
     }
     let known = stored.map(|(series, _)| series);
-    let last = (fresh.last()).filter(|last| axis.until - last.time.as_second() <= MAX_HOLD_SECONDS);
+    // A value from before the problem says nothing about the present.
+    let is_present = |last: &&Point| last.time >= since && axis.until - last.time.as_second() <= MAX_HOLD_SECONDS;
+    let last = fresh.last().filter(is_present);
     let latest = last.map(|last| rounded(present_value(trend.signal, &fresh, *last)));
     let (before, during) = (fresh.within(..since), fresh.within(since..));
     let during = during.iter().map(|point| rounded(point.value)).chain(latest);

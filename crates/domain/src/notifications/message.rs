@@ -69,7 +69,10 @@ pub struct IncidentFacts {
     pub clues: Vec<String>,
     /// The checks that have found nothing, as one line.
     pub ruled_out: String,
+    /// The suspected commits and changes, each as one line.
     pub changes: Vec<String>,
+    /// The recent changes that are not suspected, each as one line.
+    pub other_changes: Vec<String>,
     pub fix: String,
     /// `fix` has run, or is running.
     pub is_fix_applied: bool,

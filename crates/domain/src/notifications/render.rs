@@ -2,6 +2,7 @@
 
 use super::{
     events::{AFTER_SILENCE, Incident, Request},
+    figures,
     message::{IncidentFacts, Message, Subject},
     notices,
     page_key::PageKey,
@@ -24,14 +25,14 @@ use crate::{
     stored::keys,
     text::{self, clean},
 };
+use jiff::Timestamp;
 use opsdeck_api::{
     access::Scope,
     clue::IncidentClue,
-    diagnosis::{IncidentDiagnosis, SuggestedFix},
+    diagnosis::{IncidentChange, SuggestedFix},
     incident::NUMBER_LABEL,
     notification::EventKind,
 };
-use opsdeck_diagnosis::Signal;
 use opsdeck_resources::{
     AIInsight, ApprovalState, Issue, IssueState, RemediationPlan, ResourceRef, Severity, Typed as _, issue::annotation,
 };
@@ -92,6 +93,7 @@ impl Sender<'_> {
         incident: &Incident<'_>,
         insight: Option<&AIInsight>,
         route: &Route,
+        now: Timestamp,
     ) -> Message {
         let mut message = if ends_summary(entry) {
             let facts = IncidentFacts {
@@ -105,7 +107,7 @@ impl Sender<'_> {
         } else if entry.is_notice {
             self.without_incident(entry, notices::facts(entry, incident.issue, route), "workloads")
         } else {
-            self.about_incident(entry, incident, insight, route)
+            self.about_incident(entry, incident, insight, route, now)
         };
         if let (Subject::Incident(_, facts), Some(alert)) = (&mut message.subject, &entry.alert) {
             facts.set_alert(alert);
@@ -119,11 +121,12 @@ impl Sender<'_> {
         incident: &Incident<'_>,
         insight: Option<&AIInsight>,
         route: &Route,
+        now: Timestamp,
     ) -> Message {
         let issue = incident.issue;
         let scope = route.scope();
         let topic = Topic::of(entry, incident);
-        let mut facts = facts(entry, issue, &topic, insight, &scope);
+        let mut facts = facts(entry, issue, &topic, insight, &scope, now);
         let request = topic
             .request
             .filter(|(request, _)| request.current_state() == ApprovalState::Pending);
@@ -199,7 +202,14 @@ fn text(text: &str) -> String {
     text::shorten(clean(text).trim(), MAX_TEXT_CHARS)
 }
 
-fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIInsight>, scope: &Scope) -> IncidentFacts {
+fn facts(
+    entry: &Entry,
+    issue: &Issue,
+    topic: &Topic<'_>,
+    insight: Option<&AIInsight>,
+    scope: &Scope,
+    now: Timestamp,
+) -> IncidentFacts {
     let spec = &issue.spec;
     let report = redaction::report(issue, insight, scope);
     let is_current = topic.is_described_by(&report);
@@ -226,6 +236,8 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     } else {
         Additions::of_report(&report)
     };
+    let (suspects, others): (Vec<_>, Vec<_>) = report.changes.iter().partition(|change| change.is_suspect());
+    let describe = |change| change_line(change, &spec.resource.namespace);
     IncidentFacts {
         page_key: PageKey::Plain,
         buttons: Buttons::default(),
@@ -249,7 +261,11 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         },
         acknowledged_by: text(acknowledged_by.unwrap_or_default()),
         is_over: topic.is_over,
-        impact: if is_current { impact(&report) } else { String::new() },
+        impact: if is_current {
+            figures::impact(&report, now)
+        } else {
+            String::new()
+        },
         cause: text(cause.map_or(&*first_cause, String::as_str)),
         certainty: report.certainty,
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
@@ -257,9 +273,10 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
         ruled_out: text(&additions.ruled_out_line()),
         changes: (report.commits.iter().take(MAX_CHANGES))
             .map(|commit| text(&commit.summary()))
-            .chain((report.changes.iter().take(MAX_CHANGES)).map(|change| text(&change.line())))
+            .chain(suspects.into_iter().take(MAX_CHANGES).map(describe))
             .chain(report.unread.first().map(|kind| text(&kind.line())))
             .collect(),
+        other_changes: others.into_iter().take(MAX_CHANGES).map(describe).collect(),
         fix,
         is_fix_applied: applied.is_some(),
         approval_link: None,
@@ -273,32 +290,18 @@ fn facts(entry: &Entry, issue: &Issue, topic: &Topic<'_>, insight: Option<&AIIns
     }
 }
 
+/// Masks the parts on their own, because the name of an object can look like that of a credential.
+fn change_line(change: &IncidentChange, home: &str) -> String {
+    let line = format!("{}: {}", text(&change.object_label(home)), text(&change.line()));
+    line.replace('\n', " ")
+}
+
 fn clue_line(clue: &IncidentClue) -> String {
     let quote = text::shorten_middle(&report::headline(&clean(&clue.text)), MAX_CLUE_CHARS);
     match clue.count {
         0 | 1 => format!("{quote} ({})", text(&clue.source)),
         count => format!("{quote} ({}, {count} times)", text(&clue.source)),
     }
-}
-
-fn impact(report: &IncidentDiagnosis) -> String {
-    let replicas = (report.replicas).map(|count| format!("{} of {} replicas ready", count.ready, count.desired));
-    let affected = match report.affected_count {
-        0 => None,
-        1 => Some("1 other object affected".to_owned()),
-        count => Some(format!("{count} other objects affected")),
-    };
-    let counts = replicas.into_iter().chain(affected).collect::<Vec<_>>().join(", ");
-    // The counts already have the ready replicas.
-    let series = report
-        .graph
-        .iter()
-        .flat_map(|graph| &graph.series)
-        .take(opsdeck_diagnosis::MAX_TRENDS);
-    let signals = series.filter(|series| report.replicas.is_none() || series.signal != Signal::ReadyReplicas.name());
-    let numbers = signals.filter_map(|series| Some(series.view.as_ref()?.summary()));
-    let parts = [counts].into_iter().chain(numbers).filter(|part| !part.is_empty());
-    parts.collect::<Vec<_>>().join("; ")
 }
 
 fn votes((request, context): &Request<'_>) -> String {

@@ -173,6 +173,7 @@ fn root_cause(issue: &Issue, report: &IncidentDiagnosis) -> String {
     let changes = report
         .changes
         .iter()
+        .filter(|change| change.is_suspect())
         .map(|change| format!("{CHANGED}{}", describe(issue, change)))
         .chain(report.unread.iter().map(|kind| format!("\n{}", kind.line())));
     let commits = report.commits.iter().map(|commit| format!("\n{}", commit.summary()));

@@ -7,7 +7,12 @@ use crate::{
     stored::{RecordKind, keys},
     wire,
 };
-use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::IncidentItem, postmortem::IncidentPicture};
+use opsdeck_api::{
+    access::Scope,
+    diagnosis::{IncidentChange, IncidentDiagnosis},
+    incident::IncidentItem,
+    postmortem::IncidentPicture,
+};
 use opsdeck_resources::{Typed as _, moment};
 
 pub const RECORD: RecordKind<IncidentPicture> = RecordKind::new(keys::PICTURE, 1, 64_000);
@@ -25,7 +30,12 @@ pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
             ..IncidentItem::default()
         },
         diagnosis: IncidentDiagnosis {
-            changes: report.changes.into_iter().take(1).collect(),
+            changes: report
+                .changes
+                .into_iter()
+                .filter(IncidentChange::is_suspect)
+                .take(1)
+                .collect(),
             cause: report.cause,
             certainty: report.certainty,
             confidence: report.confidence,

@@ -446,7 +446,7 @@ impl World {
             dashboard_url: None,
         };
         for entry in record.pending().cloned().collect::<Vec<_>>() {
-            let message = sender.message(&entry, &incident, insight.as_deref(), &routes[0]);
+            let message = sender.message(&entry, &incident, insight.as_deref(), &routes[0], self.now);
             self.messages.push((issue.name().to_owned(), message));
             record.apply(&Attempted {
                 channel: entry.channel,

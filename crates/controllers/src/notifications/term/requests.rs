@@ -60,7 +60,7 @@ impl Term<'_> {
                 if let Some((request, _)) = waiting.filter(|_| last.is_start() && !last.is_notice) {
                     (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
                 }
-                let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route);
+                let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route, now);
                 self.directory.on_call.add_to(&mut message, &route.scope(), now);
                 Some(Member { entries, message })
             });
@@ -71,7 +71,7 @@ impl Term<'_> {
             return Err(SHARED);
         }
         let incident = incident(&issue, snapshot, now);
-        let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route);
+        let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route, now);
         self.directory.on_call.add_to(&mut message, &route.scope(), now);
         if let (Subject::Incident(_, facts), None) = (&mut message.subject, &entry.alert) {
             facts.page_key = PageKey::of(&issue, snapshot.own_namespace());

@@ -104,6 +104,25 @@ fn old_value_is_not_called_now() {
 }
 
 #[test]
+fn value_before_problem_is_not_now() {
+    let view = shown(found(None, trend("shop", [(-50, 1.0), (-20, 1.0)]), 10));
+    assert_eq!(view.summary(), "successful requests: 100 % before");
+}
+
+#[test]
+fn stopped_workload_has_no_successes_now() {
+    for (ready, ratio, latest) in [(0.0, 1.0, None), (0.0, 0.0, Some(0.0)), (1.0, 1.0, Some(1.0))] {
+        let replicas = Trend {
+            signal: Signal::ReadyReplicas,
+            ..trend("shop", [(-30, 2.0), (30, ready)])
+        };
+        let trends = [trend("shop", [(-30, 1.0), (30, ratio)]), replicas];
+        let graph = merge(None, &trends, noon(), at(30)).unwrap();
+        assert_eq!(graph.series[0].latest, latest.map(Number), "{ready} {ratio}");
+    }
+}
+
+#[test]
 fn graph_without_new_points_is_kept() {
     let graph = found(None, outage(60, 600), 60);
     assert_eq!(continued(&graph, &outage(60, 600), 300), None);

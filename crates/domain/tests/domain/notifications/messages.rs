@@ -4,7 +4,7 @@ use super::{Case, minutes};
 use opsdeck_domain::{
     incidents::report,
     notifications::{
-        message::{Message, Subject},
+        message::{IncidentFacts, Message, Subject},
         render::Sender,
         status::Tally,
         summary::Member,
@@ -25,7 +25,62 @@ const SENDER: Sender<'static> = Sender {
 pub(super) fn last_message(case: &mut Case, insight: Option<&AIInsight>) -> Message {
     case.advance();
     let entry = case.record.deliveries.last().unwrap();
-    SENDER.message(entry, &case.incident(), insight, &case.routes[0])
+    SENDER.message(entry, &case.incident(), insight, &case.routes[0], case.now)
+}
+
+pub(super) fn last_facts(case: &mut Case, insight: Option<&AIInsight>) -> IncidentFacts {
+    match last_message(case, insight).subject {
+        Subject::Incident(_, facts) => *facts,
+        other => panic!("{other:?}"),
+    }
+}
+
+#[test]
+fn change_names_object_and_suspicion() {
+    let change = |kind, namespace, name, field, blame: Option<&str>| {
+        let resource = json!({"kind": kind, "namespace": namespace, "name": name});
+        json!({"resource": resource, "field": field, "blame": blame})
+    };
+    let changes = [
+        change("Deployment", "shop", "mailer", "spec.replicas", None),
+        change(
+            "Secret",
+            "shop",
+            "db-password",
+            "metadata.deletionTimestamp",
+            Some("evidence"),
+        ),
+        change("Service", "data", "db", "metadata.creationTimestamp", Some("time")),
+    ];
+    let mut case = Case::new(&[Slack]);
+    let facts = last_facts(case.annotate(keys::CHANGES, &json!(changes).to_string()), None);
+    let suspects = [
+        "Secret db-password: deleted",
+        "Service data/db: created (suspected by its time alone)",
+    ];
+    assert_eq!(facts.changes, suspects);
+    assert_eq!(facts.other_changes, ["Deployment mailer: replicas changed"]);
+}
+
+#[test]
+fn only_fresh_figure_is_called_now() {
+    let (past, present) = ("successful requests: 100 % before, 40 % at worst", ", 40 % now");
+    for (ready, ratio, minute, expected) in [
+        (1, 0.4, 1, format!("1 of 2 replicas ready; {past}{present}")),
+        (1, 0.4, 2, format!("1 of 2 replicas ready; {past}")),
+        (0, 0.4, 1, format!("0 of 2 replicas ready; {past}")),
+        (1, 1.0, 1, "1 of 2 replicas ready".to_owned()),
+    ] {
+        let mut case = Case::new(&[Slack]);
+        let series = json!({
+            "resource": case.issue.spec.resource, "signal": "success_ratio", "values": [ratio],
+            "before": 1, "worst": ratio, "latest": ratio,
+        });
+        let graph = json!({"from": noon(), "until": noon(), "stepSeconds": 5, "series": [series]});
+        let stored = json!({"replicas": {"ready": ready, "desired": 2}, "graph": graph});
+        let insight = fixtures::insight().annotated(keys::REPORT, &stored.to_string());
+        assert_eq!(last_facts(case.at(minute), Some(&insight)).impact, expected);
+    }
 }
 
 #[test]
@@ -168,7 +223,13 @@ fn summary_starts_with_open_critical_incidents() {
         .iter()
         .map(|case| {
             let entries = case.record.deliveries.as_slice();
-            let message = SENDER.message(entries.last().unwrap(), &case.incident(), None, &case.routes[0]);
+            let message = SENDER.message(
+                entries.last().unwrap(),
+                &case.incident(),
+                None,
+                &case.routes[0],
+                case.now,
+            );
             Member { entries, message }
         })
         .collect();

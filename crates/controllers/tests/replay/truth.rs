@@ -1,0 +1,199 @@
+//! Checks each message of a replay: a change names its object, only a suspect is listed as one, and
+//! a figure that is called "now" is fresh.
+
+use super::{objects::text, outcome::object_name};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{diagnosis::IncidentChange, graph::IncidentGraph};
+use opsdeck_domain::incidents::report;
+use opsdeck_resources::{Issue, moment};
+use opsdeck_store::catalog::Snapshot;
+use serde_json::Value;
+use std::{collections::BTreeMap, mem};
+
+const MAX_FIGURE_AGE: SignedDuration = SignedDuration::from_secs(90);
+/// The stored report follows the cluster within this time.
+const MAX_REPORT_AGE: SignedDuration = SignedDuration::from_secs(45);
+/// The rest of a line can be masked or cut.
+const COMPARED_CHARS: usize = 7;
+/// The starts of the lines among the suspects that are about no change in the cluster.
+const OTHER_LINES: [&str; 2] = ["Commit ", "Opsdeck could not see"];
+
+/// The facts with which messages are compared. All keys are `namespace/name` of an object.
+#[derive(Default)]
+pub(super) struct Truth {
+    revision: Option<u64>,
+    /// All changes that the incidents of an object have had.
+    changes: BTreeMap<String, Vec<IncidentChange>>,
+    /// The time of the newest value of each line of a graph, by its label.
+    measured_at: BTreeMap<(String, String), Timestamp>,
+    stopped_at: BTreeMap<String, Timestamp>,
+}
+
+/// The statements of a message to a pager or a webhook.
+struct Claims<'a> {
+    object: String,
+    impact: &'a str,
+    suspects: Vec<&'a str>,
+    others: Vec<&'a str>,
+}
+
+impl Truth {
+    pub(super) fn observe<'a>(
+        &mut self,
+        snapshot: &Snapshot,
+        stopped: impl Iterator<Item = &'a String>,
+        now: Timestamp,
+    ) {
+        let before = mem::take(&mut self.stopped_at);
+        let with_time = |name: &String| (name.clone(), before.get(name).copied().unwrap_or(now));
+        self.stopped_at = stopped.map(with_time).collect();
+        if self.revision.replace(snapshot.revision()) == Some(snapshot.revision()) {
+            return;
+        }
+        for issue in snapshot.objects::<Issue>() {
+            let object = object_name(&issue.spec.resource.namespace, &issue.spec.resource.name);
+            let report = report::of(issue, snapshot.insight_of(issue));
+            let known = self.changes.entry(object.clone()).or_default();
+            for change in report.changes {
+                if !known.contains(&change) {
+                    known.push(change);
+                }
+            }
+            for (label, time) in report.graph.iter().flat_map(last_values) {
+                let newest = self.measured_at.entry((object.clone(), label)).or_insert(time);
+                *newest = time.max(*newest);
+            }
+        }
+    }
+
+    /// Fails with the first untrue statement of a message.
+    pub(super) fn check(&self, body: &Value, sent_at: Timestamp) -> Result<(), String> {
+        let claims = Claims::of(body);
+        let object = &claims.object;
+        let is_of_cluster = |line: &&&str| !OTHER_LINES.iter().any(|start| line.starts_with(start));
+        for line in claims.suspects.iter().filter(is_of_cluster) {
+            if !self.find(object, line)?.iter().any(|change| change.blame.is_some()) {
+                return Err(format!("{object}: {line:?} is no suspect"));
+            }
+        }
+        for line in &claims.others {
+            if self.find(object, line)?.iter().all(|change| change.blame.is_some()) {
+                return Err(format!("{object}: {line:?} is a suspect"));
+            }
+        }
+        for figures in claims.impact.split("; ").filter(|part| part.ends_with(" now")) {
+            let label = figures.split(": ").next().unwrap_or_default();
+            let measured_at = self.measured_at.get(&(object.clone(), label.to_owned()));
+            if measured_at.is_none_or(|at| sent_at.duration_since(*at) > MAX_FIGURE_AGE) {
+                return Err(format!("{object}: {figures:?} was measured at {measured_at:?}"));
+            }
+            let stopped_at = self.stopped_at.get(object);
+            let is_stopped = claims.impact.starts_with("0 of ")
+                || stopped_at.is_some_and(|at| sent_at.duration_since(*at) > MAX_REPORT_AGE);
+            if is_stopped && label == "successful requests" && !figures.ends_with(" 0 % now") {
+                return Err(format!("{object}: {figures:?}, but no replica is ready"));
+            }
+        }
+        Ok(())
+    }
+
+    /// Returns the changes that a line can stand for, which are at least one.
+    fn find(&self, object: &str, line: &str) -> Result<Vec<&IncidentChange>, String> {
+        let is_described = |change: &&IncidentChange| {
+            let (resource, summary) = (&change.resource, &change.summary);
+            let names = [resource.name.clone(), object_name(&resource.namespace, &resource.name)];
+            let mut starts = (names.iter()).map(|name| format!("{} {name}: {summary:.COMPARED_CHARS$}", resource.kind));
+            starts
+                .any(|start| line.starts_with(&start) || line.strip_suffix('…').is_some_and(|it| start.starts_with(it)))
+        };
+        let found: Vec<_> = self
+            .changes
+            .get(object)
+            .into_iter()
+            .flatten()
+            .filter(is_described)
+            .collect();
+        if found.is_empty() {
+            return Err(format!("{object}: {line:?} names no changed object"));
+        }
+        Ok(found)
+    }
+}
+
+fn last_values(graph: &IncidentGraph) -> Vec<(String, Timestamp)> {
+    let [from, until] = [&graph.from, &graph.until].map(|time| moment::parse(time).unwrap());
+    let all = graph.series.iter().filter_map(|series| {
+        let intervals = series.values.iter().rposition(Option::is_some)? as i64 + 1;
+        let end = from + SignedDuration::from_secs(intervals * i64::from(graph.step_seconds));
+        Some((series.view.as_ref()?.label(), end.min(until)))
+    });
+    all.collect()
+}
+
+impl<'a> Claims<'a> {
+    fn of(body: &'a Value) -> Self {
+        let object = |namespace: &Value, resource: &Value| {
+            let resource = text(resource);
+            object_name(
+                text(namespace),
+                resource.split_once('/').map_or(resource, |(_, name)| name),
+            )
+        };
+        let payload = &body["payload"];
+        let Some(details) = payload["custom_details"].as_object() else {
+            let lines = |member: &str| body[member].as_array().into_iter().flatten().map(text).collect();
+            return Self {
+                object: object(&body["namespace"], &body["resource"]),
+                impact: text(&body["impact"]),
+                suspects: lines("changes"),
+                others: lines("otherChanges"),
+            };
+        };
+        let detail = |start: &str| {
+            let found = details.iter().find(|(label, _)| label.starts_with(start));
+            found.map_or("", |(_, value)| text(value))
+        };
+        Self {
+            object: object(&payload["group"], &payload["component"]),
+            impact: detail("impact"),
+            suspects: detail("what changed").lines().collect(),
+            others: detail("also changed").lines().collect(),
+        }
+    }
+}
+
+#[test]
+fn untrue_statements_are_found() {
+    use opsdeck_testkit::fixtures::noon;
+    use serde_json::json;
+
+    let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "mailer"});
+    let change = serde_json::from_value(json!({"summary": "created", "resource": resource, "field": ""})).unwrap();
+    let truth = Truth {
+        changes: [("shop/web".into(), vec![change])].into(),
+        measured_at: [(("shop/web".into(), "successful requests".into()), noon())].into(),
+        ..Truth::default()
+    };
+    let (named, rate) = (json!(["Deployment mailer: created"]), "successful requests: 100 % now");
+    for (member, value, seconds, error) in [
+        ("otherChanges", named.clone(), 0, ""),
+        ("otherChanges", json!(["created"]), 0, "names no changed object"),
+        ("changes", named, 0, "is no suspect"),
+        ("impact", json!(rate), 90, ""),
+        ("impact", json!(rate), 91, "was measured at"),
+        (
+            "impact",
+            json!(format!("0 of 2 replicas ready; {rate}")),
+            0,
+            "no replica is ready",
+        ),
+    ] {
+        let body = json!({"namespace": "shop", "resource": "Deployment/web", member: value});
+        let found = truth.check(&body, noon() + SignedDuration::from_secs(seconds));
+        let found = found.err().unwrap_or_default();
+        assert!(
+            found.contains(error) && found.is_empty() == error.is_empty(),
+            "{body}: {found}"
+        );
+    }
+}

@@ -1,0 +1,52 @@
+//! The impact of an incident in numbers that are true when a message is sent.
+
+use crate::incidents::graph;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{
+    diagnosis::IncidentDiagnosis,
+    graph::{IncidentGraph, IncidentSeries},
+};
+use opsdeck_diagnosis::{MAX_TRENDS, Signal};
+
+/// An older measurement is not called "now". Sources measure at least once a minute.
+const MAX_FIGURE_AGE: SignedDuration = SignedDuration::from_secs(90);
+
+/// Returns a text such as `1 of 3 replicas ready; memory: 90 MiB before, 180 MiB at worst`.
+pub(super) fn impact(report: &IncidentDiagnosis, now: Timestamp) -> String {
+    let replicas = (report.replicas).map(|count| format!("{} of {} replicas ready", count.ready, count.desired));
+    let affected = match report.affected_count {
+        0 => None,
+        1 => Some("1 other object affected".to_owned()),
+        count => Some(format!("{count} other objects affected")),
+    };
+    let counts: Vec<_> = replicas.into_iter().chain(affected).collect();
+    let mut parts = vec![counts.join(", ")];
+    if let Some(graph) = &report.graph {
+        let series = graph.series.iter().take(MAX_TRENDS);
+        parts.extend(series.filter_map(|series| figures(series, graph, report, now)));
+    }
+    parts.retain(|part| !part.is_empty());
+    parts.join("; ")
+}
+
+/// Returns None if a series tells nothing about the problem.
+fn figures(
+    series: &IncidentSeries,
+    graph: &IncidentGraph,
+    report: &IncidentDiagnosis,
+    now: Timestamp,
+) -> Option<String> {
+    let mut view = series.view.clone()?;
+    // The counts already have the ready replicas.
+    if report.replicas.is_some() && series.signal == Signal::ReadyReplicas.name() {
+        return None;
+    }
+    let is_down = view.object.is_none() && report.replicas.is_some_and(|count| count.ready == 0);
+    let is_fresh = graph::measured_at(graph, series).is_some_and(|at| now.duration_since(at) <= MAX_FIGURE_AGE);
+    if !is_fresh || (is_down && graph::tells_of_serving(series)) {
+        view.latest = None;
+    }
+    let mut since_start = [&view.worst, &view.latest].into_iter().flatten();
+    let has_moved = since_start.any(|figure| Some(figure) != view.before.as_ref());
+    has_moved.then(|| view.summary())
+}
