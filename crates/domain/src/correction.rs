@@ -4,8 +4,9 @@ use crate::{
     origin,
     stored::{RecordKind, keys},
 };
+use jiff::Timestamp;
 use opsdeck_api::incident::Correction;
-use opsdeck_resources::{Issue, Severity, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_resources::{Issue, Severity, Typed as _, issue::CAUSE_LABEL, moment};
 
 pub const MAX_CAUSE_CHARS: usize = 300;
 pub(crate) const RECORD: RecordKind<Correction> = RecordKind::new(keys::CORRECTION, 1, 2_000);
@@ -42,6 +43,14 @@ pub(crate) fn found_severity(issue: &Issue) -> Severity {
     original
         .as_deref()
         .map_or_else(|| issue.spec.severity.clone(), Severity::from)
+}
+
+/// Returns the severity without a correction that came after `time`.
+pub(crate) fn severity_at(issue: &Issue, time: Timestamp) -> Severity {
+    if of(issue).and_then(|it| moment::parse(&it.at)) >= Some(time) {
+        return found_severity(issue);
+    }
+    issue.spec.severity.clone()
 }
 
 /// Returns whether a problem is worse than its incident, and than the one that a person has judged.

@@ -70,6 +70,36 @@ fn week_is_compared_with_the_last() {
 }
 
 #[test]
+fn page_counts_by_severity_at_sending() {
+    let lowered = json!({"severity": "high", "originalSeverity": "critical", "by": "mira", "at": noon()});
+    for (at_sending, present, correction, pages) in [
+        (Some("critical"), "high", None, 1),
+        (Some("high"), "critical", None, 0),
+        // The records of earlier releases have no severity.
+        (None, "high", Some(&lowered), 1),
+        (None, "high", None, 0),
+    ] {
+        let entry = json!({
+            "id": "a", "event": "opened", "at": "2026-09-22T03:00:00Z", "channel": "a", "type": "slack",
+            "state": "sent", "severity": at_sending,
+        });
+        let mut issue = incident().annotated("opsdeck.io/notifications", &json!({"deliveries": [entry]}).to_string());
+        if let Some(correction) = correction {
+            issue = issue.annotated("opsdeck.io/correction", &correction.to_string());
+        }
+        let mut issue = Issue::clone(&issue);
+        issue.spec.severity = present.into();
+        let now = noon().in_tz("UTC").unwrap();
+        let week = analytics::week(&[issue], [], Vec::new(), (&Default::default(), &[]), &now).this_week;
+        assert_eq!(
+            [week.pages, week.pages_at_night],
+            [pages; 2],
+            "{at_sending:?} {present}"
+        );
+    }
+}
+
+#[test]
 fn review_is_due_for_one_day() {
     let schedule: Schedule = "Monday 09:00".parse().unwrap();
     let due = |time| schedule.due(&at(&format!("2026-09-{time}:00Z")).in_tz("Europe/Berlin").unwrap());

@@ -348,7 +348,7 @@ fn resume_deferred(record: &mut DeliveryRecord, incident: &Incident<'_>, routes:
         if routing::wants_end(route, issue) {
             record.followers.insert(route.id.clone());
         }
-        entry.at = whole_second(now);
+        (entry.at, entry.severity) = (whole_second(now), Some(issue.spec.severity.clone()));
         merging::enqueue(record, entry, route, now);
     }
 }

@@ -5,6 +5,7 @@ use super::{
     routing::{is_pager, opens_alert},
 };
 use crate::{
+    correction,
     object::{uid, whole_second},
     route::{Route, message_id},
     stored::{RecordKind, TolerantList, keys},
@@ -95,6 +96,8 @@ pub struct Entry {
     /// State of the incident at the event.
     #[serde(default)]
     pub incident_state: IssueState,
+    /// Severity of the incident at the event. The records of earlier releases lack it.
+    pub severity: Option<Severity>,
     pub channel: String,
     #[serde(rename = "type")]
     pub kind: ChannelType,
@@ -211,6 +214,7 @@ impl DeliveryRecord {
                 EventKind::Resolved => IssueState::Resolved,
                 _ => IssueState::Detected,
             },
+            severity: Some(issue.spec.severity.clone()),
             channel: route.id.clone(),
             kind: route.kind.clone(),
             state: DeliveryState::Pending,
@@ -281,9 +285,10 @@ impl Entry {
 
     /// Returns whether the entry has called for somebody. A team without a pager is called in its chat.
     pub(crate) fn has_paged(&self, issue: &Issue) -> bool {
+        let severity = (self.severity.clone()).unwrap_or_else(|| correction::severity_at(issue, self.at));
         matches!(self.state, DeliveryState::Sent | DeliveryState::Summarized)
             && opens_alert(self.event, &self.incident_state)
-            && (is_pager(&self.kind) || issue.spec.severity == Severity::Critical)
+            && (is_pager(&self.kind) || severity == Severity::Critical)
             && !self.is_notice
     }
 

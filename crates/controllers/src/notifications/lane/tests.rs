@@ -56,6 +56,7 @@ impl Pager {
             subject: String::new(),
             at: noon(),
             incident_state: Default::default(),
+            severity: None,
             channel: "pager".into(),
             kind: ChannelType::Pagerduty,
             state: DeliveryState::Pending,
