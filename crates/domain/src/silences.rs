@@ -38,6 +38,8 @@ pub struct Effect {
     /// The end and the id of the longest silence. Without an end, [`Timestamp::MAX`].
     pub silenced: Option<(Timestamp, String)>,
     pub max_severity: Option<Severity>,
+    /// A silence selects the problem, but not the objects of other namespaces that it affects.
+    pub is_beyond_silence: bool,
     /// The next start or end of a silence that selects the problem.
     pub changes_at: Option<Timestamp>,
 }
@@ -67,6 +69,18 @@ impl Silences {
     /// Returns the end of the silence that covers an incident.
     pub fn until(&self, issue: &Issue, now: Timestamp) -> Option<Timestamp> {
         self.on_issue(issue, now).silenced.map(|(until, _)| until)
+    }
+
+    /// Returns the objects of other namespaces that the last diagnosis has found affected by `root`.
+    pub(crate) fn victims(&self, root: &ResourceRef) -> &[ResourceRef] {
+        let victims = self.facts.as_ref().and_then(|facts| facts.victims.get(root));
+        victims.map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the victims of an incident that no silence covers.
+    pub(crate) fn unsilenced_victims(&self, issue: &Issue, now: Timestamp) -> Vec<&ResourceRef> {
+        let is_heard = |it: &&ResourceRef| self.on_object(it, origin::cause(issue), now).silenced.is_none();
+        self.victims(&issue.spec.resource).iter().filter(is_heard).collect()
     }
 
     /// Returns the incident with at most its highest severity.
@@ -108,11 +122,14 @@ impl Silences {
 
     /// A root stands for the outages in other namespaces, so it is only as quiet as they are.
     fn limit_by_victims(&self, mut effect: Effect, root: &ResourceRef, cause: Option<&str>, now: Timestamp) -> Effect {
-        let victims = self.facts.as_ref().and_then(|facts| facts.victims.get(root));
-        for victim in victims.filter(|_| effect != Effect::default()).into_iter().flatten() {
+        if effect == Effect::default() {
+            return effect;
+        }
+        for victim in self.victims(root) {
             let other = self.on_object(victim, cause, now);
             effect.changes_at = effect.changes_at.into_iter().chain(other.changes_at).min();
             if other.silenced.is_none() {
+                effect.is_beyond_silence |= effect.silenced.is_some();
                 effect.max_severity = match effect.silenced.take() {
                     Some(_) => other.max_severity,
                     None => effect.max_severity.min(other.max_severity),

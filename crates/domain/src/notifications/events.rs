@@ -30,6 +30,8 @@ pub(super) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state
 
 /// The subject of the start that announces a problem after its silence.
 pub(super) const AFTER_SILENCE: &str = "silence";
+/// The subject of the start that announces a silenced problem because it affects other namespaces.
+pub(super) const BEYOND_SILENCE: &str = "spread";
 
 /// The warning comes this long before an approval request expires, or after two thirds of its time.
 const EXPIRY_WARNING: SignedDuration = SignedDuration::from_mins(10);
@@ -66,6 +68,9 @@ pub struct Seen {
     /// A silence covers the incident, or did so until its outage ended.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub(super) is_silenced: bool,
+    /// The channels know that the problem affects objects that its silence does not cover.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(super) is_beyond_silence: bool,
     /// The last time at which the incident was opened or became more severe.
     pub(super) worsened_at: Option<Timestamp>,
     pub(super) is_acknowledged: bool,
@@ -131,7 +136,13 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
     let snoozed_until = impact::snoozed_until(issue, now).filter(|_| is_open(issue));
     let (effect, was_silenced) = (incident.silences.on_issue(issue, now), seen.is_silenced);
     let stays_quiet = was_silenced && (outage(issue).ended_at.is_some() || snoozed_until.is_some());
-    seen.is_silenced = effect.silenced.is_some() || stays_quiet;
+    // A new process learns only after a while whom a problem affects.
+    let was_beyond = seen.is_beyond_silence && is_open(issue);
+    let awaits_diagnosis = was_beyond && incident.silences.facts.is_none();
+    let lacks_victims = effect.silenced.is_some() && incident.silences.victims(&issue.spec.resource).is_empty();
+    seen.is_silenced = (effect.silenced.is_some() && !awaits_diagnosis) || stays_quiet;
+    let reaches_others = effect.is_beyond_silence && is_open(issue) && !stays_quiet;
+    seen.is_beyond_silence = reaches_others || (was_beyond && lacks_victims);
     let held_by = if snoozed_until.is_some() {
         Some(Reason::Snoozed)
     } else if seen.is_silenced && is_open(issue) {
@@ -171,7 +182,8 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
             .iter()
             .for_each(|plan| comparison.add_end_of_approval(plan));
     }
-    if was_silenced && !comparison.seen.is_silenced {
+    let is_known = was_beyond && comparison.seen.is_beyond_silence;
+    if was_silenced && !comparison.seen.is_silenced && !is_known {
         comparison.add_end_of_silence();
     }
     comparison.add_start(incident.was_closed);
@@ -251,7 +263,12 @@ impl Comparison<'_> {
         }
         (self.seen.phase, self.seen.is_old) = (Phase::Open, impact::is_old(issue));
         self.seen.severity = issue.spec.severity.clone();
-        self.seen.worsened_at = Some(self.add(EventKind::Opened, AFTER_SILENCE, Some(self.now)).at);
+        let subject = if self.seen.is_beyond_silence {
+            BEYOND_SILENCE
+        } else {
+            AFTER_SILENCE
+        };
+        self.seen.worsened_at = Some(self.add(EventKind::Opened, subject, Some(self.now)).at);
     }
 
     fn add_acknowledgement(&mut self) {
@@ -438,4 +455,59 @@ fn results_of_plan(plan: &RemediationPlan) -> (&'static [EventKind], Option<Time
         _ => &[],
     };
     (kinds, status.completed_at.or(plan.created()))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::{object::resource, silences::Facts};
+    use opsdeck_api::Silence;
+    use opsdeck_testkit::fixtures::{self, noon};
+
+    /// Returns the subjects of the starts. Each state has the silenced namespaces, and tells whether
+    /// the last diagnosis has found a victim in `bank`. None stands for a new process.
+    fn starts(states: &[(&[&str], Option<bool>)]) -> Vec<String> {
+        let (issue, mut seen, mut subjects) = (Issue::clone(&fixtures::incident()), Seen::default(), Vec::new());
+        for (namespaces, has_victim) in states {
+            let silence = |namespace: &&str| Silence {
+                namespace: Some((*namespace).to_owned()),
+                ..Silence::default()
+            };
+            let facts = |has_victim: bool| {
+                let victims =
+                    has_victim.then(|| (issue.spec.resource.clone(), vec![resource("Deployment", "bank", "web")]));
+                Facts::with_victims(victims)
+            };
+            let silences = Silences {
+                all: namespaces.iter().map(silence).collect(),
+                facts: has_victim.map(facts),
+                started_at: None,
+            };
+            let incident = Incident {
+                issue: &issue,
+                plans: Vec::new(),
+                requests: Vec::new(),
+                silences: &silences,
+                was_closed: false,
+                covered: BTreeSet::new(),
+            };
+            let events = advance(&mut seen, &incident, false, noon()).events;
+            subjects.extend(events.into_iter().map(|event| event.subject));
+        }
+        subjects
+    }
+
+    #[test]
+    fn spread_beyond_silence_is_announced_once() {
+        let restart = [Some(false), Some(true), None, Some(false), Some(true)];
+        assert_eq!(starts(&restart.map(|it| (&["shop"][..], it))), [BEYOND_SILENCE]);
+    }
+
+    #[test]
+    fn end_of_each_silence_is_announced() {
+        let (own, both) = (&["shop"][..], &["shop", "bank"][..]);
+        assert_eq!(starts(&[(own, Some(false)), (&[], Some(false))]), [AFTER_SILENCE]);
+        let states = [both, own, both, own].map(|it| (it, Some(true)));
+        assert_eq!(starts(&states), [BEYOND_SILENCE; 2]);
+    }
 }

@@ -102,6 +102,7 @@ fn silenced(message: &Candidate<'_>) -> Option<Reason> {
     let Candidate { entry, incident, .. } = message;
     let is_silenced = match message.event {
         Some(_) => message.record.seen.is_silenced,
+        None if message.record.seen.is_beyond_silence => false,
         None => incident.silences.until(incident.issue, message.now).is_some(),
     };
     let calms = matches!(entry.event, EventKind::Acknowledged | EventKind::Resolved);

@@ -1,7 +1,7 @@
 //! Writes the message of a delivery, and the summary of a storm.
 
 use super::{
-    events::{AFTER_SILENCE, Incident, Request},
+    events::{AFTER_SILENCE, BEYOND_SILENCE, Incident, Request},
     figures,
     message::{IncidentFacts, Message, Subject},
     notices,
@@ -43,6 +43,7 @@ const MAX_TEXT_CHARS: usize = 1500;
 const MAX_CLUE_CHARS: usize = 200;
 const MAX_CHANGES: usize = 3;
 const MAX_ALERTS: usize = 3;
+const MAX_VICTIMS: usize = 5;
 /// The labels of an alert that a message has as facts.
 const SHOWN_LABELS: [&str; 3] = ["alertname", "namespace", "severity"];
 
@@ -63,6 +64,7 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         EventKind::Escalated if entry.is_notice => "Workloads still affected",
         EventKind::Resolved if entry.is_notice => "Workloads no longer affected",
         EventKind::Opened if entry.subject == AFTER_SILENCE => "Incident no longer silenced",
+        EventKind::Opened if entry.subject == BEYOND_SILENCE => "Silenced incident affects others",
         EventKind::Opened => "Incident opened",
         EventKind::Reopened => "Incident reopened",
         EventKind::MoreSevere => "Incident more severe",
@@ -136,6 +138,9 @@ impl Sender<'_> {
         let explanation = template.unwrap_or_else(|| {
             let explanation = explanation(entry, incident).map(|text| redaction::text(&text, &scope).into_owned());
             let mut lines = Vec::from_iter(explanation.into_iter().chain(request.map(votes)));
+            if entry.is_start() && entry.subject == BEYOND_SILENCE {
+                lines.push(victims_line(incident, &scope, now));
+            }
             if entry.is_start() || matches!(entry.event, EventKind::MoreSevere | EventKind::Escalated) {
                 lines.extend(alert_lines(issue));
             }
@@ -373,6 +378,25 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             Some(reminder.text)
         }
     }
+}
+
+/// Tells for whose sake a silenced incident is announced.
+fn victims_line(incident: &Incident<'_>, scope: &Scope, now: Timestamp) -> String {
+    let mut victims = incident.silences.unsilenced_victims(incident.issue, now);
+    victims.retain(|victim| scope.contains(&victim.namespace));
+    let owners = Impact::of(incident.issue).spread.unwrap_or_default().owners;
+    let describe = |victim: &&ResourceRef| {
+        let owner = owners.iter().find(|(_, first)| first == victim);
+        let owner = owner.map(|(owner, _)| format!(" (owner {owner})")).unwrap_or_default();
+        format!("{}/{}{owner}", victim.namespace, victim.name)
+    };
+    let names: Vec<_> = victims.iter().take(MAX_VICTIMS).map(describe).collect();
+    let names = match victims.len() {
+        0 => "workloads of other namespaces".to_owned(),
+        1..=MAX_VICTIMS => names.join(", "),
+        count => format!("{} and {} more", names.join(", "), count - MAX_VICTIMS),
+    };
+    format!("The problem affects {names}, which the silence does not cover.")
 }
 
 /// Returns the runbook and the labels of the firing alerts of an incident.

@@ -47,6 +47,14 @@ impl Facts {
         let labelled = with_labels.map(|it| (it.id.clone(), labelled(it, cluster))).collect();
         Self { labelled, victims }
     }
+
+    #[cfg(test)]
+    pub(crate) fn with_victims(victims: impl IntoIterator<Item = (ResourceRef, Vec<ResourceRef>)>) -> Self {
+        Self {
+            labelled: BTreeMap::new(),
+            victims: victims.into_iter().collect(),
+        }
+    }
 }
 
 /// Returns the open incidents and the workloads that a new silence selects.

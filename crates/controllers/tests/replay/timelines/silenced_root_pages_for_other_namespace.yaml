@@ -11,5 +11,5 @@ at 2m:
 end: 4m
 expect:
   incidents: [{object: data/postgres}]
-  pages: [{object: data/postgres, at: 2m..2m30s}]
+  pages: [{object: data/postgres, at: 2m..2m30s, text: "The problem affects shop/web, which the silence does not"}]
   proposals: []
