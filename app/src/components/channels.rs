@@ -139,6 +139,8 @@ fn event_label(event: EventKind) -> &'static str {
         EventKind::Escalated => tr("Escalation"),
         EventKind::SlaWarning => tr("SLA at risk"),
         EventKind::SlaBreached => tr("SLA breached"),
+        EventKind::Commented => tr("Note on incident"),
+        EventKind::Corrected => tr("Incident corrected"),
     }
 }
 

@@ -25,6 +25,8 @@ pub enum EventKind {
     Escalated,
     SlaWarning,
     SlaBreached,
+    Commented,
+    Corrected,
 }
 
 /// The channels of this installation.

@@ -1,7 +1,7 @@
 //! The parts of a message that every channel shows, without control characters and of bounded size.
 
 use crate::text::{cut, json_width, one_line, printable};
-use opsdeck_api::{diagnosis::Certainty, incident::Stage};
+use opsdeck_api::{diagnosis::Certainty, incident::Stage, notification::EventKind};
 use opsdeck_domain::notifications::{
     message::{IncidentFacts, Message, Subject, SummaryLine},
     replies::Buttons,
@@ -63,6 +63,8 @@ impl Content {
             ..Self::default()
         };
         match &message.subject {
+            // The readers of a note have the details already.
+            Subject::Incident(EventKind::Commented, incident) => content.facts.extend(facts(incident)),
             Subject::Incident(_, incident) => {
                 content.buttons = incident.buttons.clone();
                 content.facts.extend(facts(incident));
@@ -180,6 +182,11 @@ fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
     // The cause is in the present tense.
     let cause = if incident.is_over { "" } else { &incident.cause }.to_owned();
     let certainty = incident.certainty.filter(|_| !cause.is_empty());
+    let cause_label = if incident.is_cause_corrected {
+        "Diagnosis before the correction"
+    } else {
+        "Cause"
+    };
     let fix_label = if incident.is_fix_applied { "Fix" } else { "Proposed fix" };
     let details = [
         (
@@ -187,7 +194,8 @@ fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
             unless_in(&[&message.title, &message.text, &cause], &incident.description),
         ),
         ("Impact", incident.impact.clone()),
-        ("Cause", cause.clone()),
+        ("Correction", unless_in(&[&message.text], &incident.correction)),
+        (cause_label, cause.clone()),
         ("Certainty", certainty.map_or("", Certainty::name).into()),
         ("Evidence", unless_in(&[&cause], &incident.evidence)),
         ("Clues", incident.clues.join("\n")),

@@ -125,6 +125,8 @@ fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> 
         | EventKind::ApprovalEnded
         | EventKind::FixSucceeded
         | EventKind::FixUndone
+        | EventKind::Commented
+        | EventKind::Corrected
         | EventKind::SlaWarning => Err("This event pages nobody"),
     }
 }

@@ -138,19 +138,25 @@ impl Slack {
         (channel, ts): (&str, &str),
         now: Timestamp,
     ) -> Outcome {
-        let mut body = blocks::message(content);
-        (body["channel"], body["ts"]) = (json!(channel), json!(ts));
-        let updated = self.call_api(client, UPDATE, &body, now).await;
-        if !updated.is_accepted() || !needs_attention(event) {
-            return updated;
+        // A note changes nothing that the first message says.
+        if event != EventKind::Commented {
+            let mut body = blocks::message(content);
+            (body["channel"], body["ts"]) = (json!(channel), json!(ts));
+            let updated = self.call_api(client, UPDATE, &body, now).await;
+            if !updated.is_accepted() || !needs_attention(event) {
+                return updated;
+            }
         }
         let mut reply = self.with_options(blocks::reply(content));
         (reply["channel"], reply["thread_ts"]) = (json!(channel), json!(ts));
         // Otherwise only those who follow the thread would see the reply.
         reply["reply_broadcast"] = json!(true);
-        let replied = self.call_api(client, POST, &reply, now).await;
+        let mut replied = self.call_api(client, POST, &reply, now).await;
         // The reference stays that of the first message.
-        if replied.is_accepted() { updated } else { replied }
+        if let Verdict::Accepted { reference } = &mut replied.verdict {
+            *reference = Some(format!("{channel}/{ts}"));
+        }
+        replied
     }
 
     async fn call_api(&self, client: &Client, method: &str, body: &Value, now: Timestamp) -> Outcome {

@@ -32,7 +32,7 @@ const RESERVED_HEADERS: [&str; 5] = ["connection", "content-length", "host", "tr
 const MAX_NAME_BYTES: usize = 320;
 const MAX_TEXT_BYTES: usize = 1500;
 const MAX_LINE_BYTES: usize = 400;
-/// Applies to the clues and the changes together.
+/// Applies to the correction, the clues and the changes together.
 const MAX_LINES: usize = 10;
 const MAX_CLUES: usize = 3;
 
@@ -155,7 +155,12 @@ fn payload(message: &Message) -> Value {
             },
         )
     };
-    let room = if content.lines.is_empty() { MAX_LINES } else { 0 };
+    let has_correction = content.lines.is_empty() && !incident.correction.is_empty();
+    let room = if content.lines.is_empty() {
+        MAX_LINES - usize::from(has_correction)
+    } else {
+        0
+    };
     let clues = incident.clues.iter().take(MAX_CLUES.min(room));
     let changes = incident.changes.iter().take(room - clues.len());
     let others = incident.other_changes.iter().take(room - clues.len() - changes.len());
@@ -195,6 +200,9 @@ fn payload(message: &Message) -> Value {
     }
     if content.lines.is_empty() && !incident.ruled_out.is_empty() {
         payload["ruledOut"] = fit(&incident.ruled_out, MAX_LINE_BYTES).into();
+    }
+    if has_correction {
+        payload["correction"] = fit(&incident.correction, MAX_LINE_BYTES).into();
     }
     if let Some(certainty) = incident.certainty {
         payload["certainty"] = certainty.name().into();

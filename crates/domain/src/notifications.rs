@@ -7,6 +7,7 @@ mod figures;
 mod filters;
 mod merging;
 pub mod message;
+mod notes;
 pub mod notice_escalation;
 mod notices;
 pub mod outbox;

@@ -53,6 +53,8 @@ fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
         acknowledged_by: text(),
         impact: text(),
         cause: text(),
+        correction: text() + ";",
+        is_cause_corrected: true,
         certainty: Some(opsdeck_api::diagnosis::Certainty::Unknown),
         changes: vec![text(); count.min(12)],
         other_changes: vec![text(); count.min(3)],

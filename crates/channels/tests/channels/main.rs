@@ -181,6 +181,38 @@ async fn unsuspected_change_has_its_own_label() {
 }
 
 #[tokio::test]
+async fn every_channel_gets_the_correction() {
+    let message = incident_with(EventKind::MoreSevere, |facts| {
+        (facts.correction, facts.is_cause_corrected) = ("Licence expired. Corrected by mira.".into(), true);
+    });
+    for vendor in VENDORS {
+        let fixture = Fixture::new(vendor);
+        fixture.deliver(&message, None).await;
+        let body = fixture.last().body;
+        assert!(
+            body.contains("Licence expired") && !body.contains("Cause: "),
+            "{vendor:?}: {body}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn note_is_only_a_reply() {
+    let slack = Fixture::new(Vendor::SlackApi);
+    let reference = slack.deliver(&incident(EventKind::Opened), None).await;
+    let note = Message {
+        text: "From mira\nThe licence has expired".into(),
+        ..incident(EventKind::Commented)
+    };
+    assert_eq!(slack.deliver(&note, reference.as_deref()).await, reference);
+    assert_eq!(slack.receiver.requests().len(), 2);
+    assert!(slack.last().json["thread_ts"].is_string() && slack.last().body.contains("has expired"));
+    for pager in [Vendor::PagerDuty, Vendor::Opsgenie] {
+        assert_eq!(Fixture::new(pager).send(&note).await.verdict, Verdict::Skipped);
+    }
+}
+
+#[tokio::test]
 async fn summary_counts_the_lines_left_out() {
     for vendor in VENDORS {
         let fixture = Fixture::new(vendor);

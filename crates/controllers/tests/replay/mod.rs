@@ -101,6 +101,7 @@ replays! {
     new_applications_missing_image_or_secret_page,
     new_error_of_caller_fails_proof,
     node_pool_dying_across_zones_pages_once,
+    note_reaches_chat_without_page,
     old_fault_delays_no_page,
     old_fault_pages_when_worse,
     one_tenants_dns_errors_never_blame_coredns,

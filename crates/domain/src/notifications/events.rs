@@ -1,6 +1,6 @@
 //! Derives the events of an incident from its present state and the state that was seen last.
 
-use super::{record::MERGED, timing::MAX_AGE, unsent::Reason};
+use super::{notes::SeenNotes, record::MERGED, timing::MAX_AGE, unsent::Reason};
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, signature},
@@ -80,6 +80,8 @@ pub struct Seen {
     /// The events of plans, approval requests and reminders, which happen once each.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     keys: Vec<String>,
+    #[serde(skip_serializing_if = "SeenNotes::is_empty")]
+    pub(super) notes: SeenNotes,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
@@ -197,7 +199,9 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
             comparison.add_approval(request, context);
         }
         comparison.add_reminders();
+        comparison.add_notes();
     } else {
+        comparison.add_notes();
         comparison.add_end();
     }
     let (events, next_at) = comparison.finish();
@@ -306,6 +310,16 @@ impl Comparison<'_> {
             self.add(EventKind::Resolved, subject, resolved_at(self.issue));
         }
         (self.seen.phase, self.seen.needs_person) = (Phase::Closed, None);
+    }
+
+    fn add_notes(&mut self) {
+        // That message carries the correction already.
+        let is_raised = self.events.iter().any(|event| event.kind == EventKind::MoreSevere);
+        for note in self.seen.notes.take_news(self.issue, self.now) {
+            if note.kind == EventKind::Commented || !is_raised {
+                self.add(note.kind, &note.keys.concat(), Some(note.at));
+            }
+        }
     }
 
     fn add_fix(&mut self, plan: &RemediationPlan) {

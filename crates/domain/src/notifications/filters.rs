@@ -87,6 +87,9 @@ fn imported(message: &Candidate<'_>) -> Option<Reason> {
 
 fn not_selected(message: &Candidate<'_>) -> Option<Reason> {
     let (route, event) = message.route.zip(message.event)?;
+    if message.entry.is_note() {
+        return routing::why_no_note(route, message.record).map(Reason::NotSelected);
+    }
     if !message.entry.is_edit() {
         let mismatch = routing::why_not_selected(route, event, message.incident.issue, message.is_follower());
         return mismatch.map(Reason::NotSelected);

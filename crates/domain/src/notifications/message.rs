@@ -62,6 +62,10 @@ pub struct IncidentFacts {
     pub is_over: bool,
     pub impact: String,
     pub cause: String,
+    /// The cause and the severity according to a person, with their name.
+    pub correction: String,
+    /// A person has contradicted `cause`.
+    pub is_cause_corrected: bool,
     pub certainty: Option<opsdeck_api::diagnosis::Certainty>,
     /// The deciding fact.
     pub evidence: String,

@@ -130,7 +130,7 @@ pub fn can_have_news(issue: &Issue, now: Timestamp) -> bool {
         return now.duration_since(ended_at) <= MAX_AGE;
     }
     let record = DeliveryRecord::of(issue);
-    record.seen.phase != Phase::Closed || record.is_awaited()
+    record.seen.phase != Phase::Closed || record.is_awaited() || record.seen.notes.has_news(issue, now)
 }
 
 /// Returns how long the first message may wait, if a controller of Opsdeck has opened an incident

@@ -180,9 +180,16 @@ impl DeliveryRecord {
         current.any(|entry| entry.is_start() && entry.is_sent_or_pending())
     }
 
+    /// Returns whether a channel has or gets any message about the incident itself.
+    pub(super) fn has_told(&self, channel: &str) -> bool {
+        let is_told = |entry: &Entry| entry.channel == channel && entry.is_sent_or_pending() && !entry.is_notice;
+        self.followers.contains(channel) || self.deliveries.iter().any(is_told)
+    }
+
     /// Returns whether a channel has or gets a message that shows the incident as open.
     pub(super) fn shows_open(&self, channel: &str) -> bool {
-        let last = (self.deliveries.iter()).rfind(|entry| entry.channel == channel && entry.is_sent_or_pending());
+        let last = (self.deliveries.iter())
+            .rfind(|entry| entry.channel == channel && entry.is_sent_or_pending() && !entry.is_note());
         last.map_or(self.followers.contains(channel), |last| {
             last.event != EventKind::Resolved
         })
@@ -250,17 +257,19 @@ impl DeliveryRecord {
     }
 
     /// Removes the oldest entries until the record fits, finished ones first. The last pending
-    /// entry of each channel stays, so that its receiver ends in the right state. The channels of
-    /// the incident's namespace go first, so that they cannot displace those of the cluster.
+    /// entry of each channel stays, so that its receiver ends in the right state. Notes and the
+    /// channels of the incident's namespace go first, so that a tenant cannot displace the others.
     pub fn trim(&mut self, issue: &Issue) {
         let local = format!("{}/", issue.namespace());
         let shrink = |record: &mut Self| {
             let entries = &record.deliveries;
             let is_removable = |(index, entry): &(usize, &Entry)| {
-                !entry.is_pending() || entries[index + 1..].iter().any(|later| later.channel == entry.channel)
+                let mut later = entries[index + 1..].iter().filter(|later| !later.is_note());
+                !entry.is_pending() || entry.is_note() || later.any(|later| later.channel == entry.channel)
             };
             let removable = entries.iter().enumerate().filter(is_removable);
-            let first = removable.min_by_key(|(_, entry)| (!entry.channel.starts_with(&local), entry.is_pending()));
+            let first = removable
+                .min_by_key(|(_, entry)| (!entry.is_note(), !entry.channel.starts_with(&local), entry.is_pending()));
             match first.map(|(index, _)| index) {
                 Some(index) => drop(record.deliveries.remove(index)),
                 None => return record.deliveries.remove_unknown(),
@@ -307,6 +316,11 @@ impl Entry {
     /// Returns whether the entry only edits an earlier message, so that no limit applies to it.
     pub fn is_edit(&self) -> bool {
         self.event == EventKind::ApprovalEnded
+    }
+
+    /// Returns whether the entry tells of a person's note or correction.
+    pub(super) fn is_note(&self) -> bool {
+        matches!(self.event, EventKind::Commented | EventKind::Corrected)
     }
 
     pub(super) fn is_held(&self) -> bool {

@@ -4,7 +4,7 @@ use super::{
     events::{AFTER_SILENCE, BEYOND_SILENCE, Incident, Request},
     figures,
     message::{IncidentFacts, Message, Subject},
-    notices,
+    notes, notices,
     page_key::PageKey,
     record::{Alert, Entry},
     replies::Buttons,
@@ -12,7 +12,7 @@ use super::{
     topic::{self, Topic},
 };
 use crate::{
-    alerts, duration, fixes,
+    alerts, correction, duration, fixes,
     incidents::{
         ending::{self, Ending},
         impact::Impact,
@@ -81,6 +81,8 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         EventKind::Escalated => "Incident escalated",
         EventKind::SlaWarning => "SLA at risk",
         EventKind::SlaBreached => "SLA breached",
+        EventKind::Commented => "Note on incident",
+        EventKind::Corrected => "Incident corrected",
     }
 }
 
@@ -272,6 +274,11 @@ fn facts(
             String::new()
         },
         cause: text(cause.map_or(&*first_cause, String::as_str)),
+        correction: text(&redaction::text(
+            &notes::correction_line(issue).unwrap_or_default(),
+            scope,
+        )),
+        is_cause_corrected: correction::of(issue).is_some_and(|it| it.cause.is_some()),
         certainty: report.certainty,
         evidence: text(if topic.is_over { "" } else { deciding_line(&report) }),
         clues: additions.clues.iter().copied().map(clue_line).collect(),
@@ -346,6 +353,8 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             by => sentences([by, issue.annotation(annotation::REOPEN_REASON).map(str::to_owned)]),
         },
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
+        E::Commented => notes::text(issue, &entry.subject),
+        E::Corrected => notes::correction_line(issue).or_else(|| Some("The correction was withdrawn.".into())),
         E::Acknowledged => by("Acknowledged", annotation::ACKNOWLEDGED_BY),
         E::Resolved if Impact::of(issue).merge.is_some_and(|it| it.is_foreign) => {
             Some("The cause is outside this namespace, and has an incident there.".into())

@@ -83,7 +83,7 @@ pub(super) fn states_of(kind: EventKind, state: &IssueState) -> Vec<IssueState> 
         E::Opened | E::Reopened | E::SlaWarning => vec![S::Detected, S::Analyzing],
         E::MoreSevere => vec![S::Detected, S::Analyzing, state.clone()],
         E::SlaBreached => vec![S::Detected, S::Analyzing, S::Escalated],
-        E::Acknowledged | E::ApprovalEnded => Vec::new(),
+        E::Acknowledged | E::ApprovalEnded | E::Commented | E::Corrected => Vec::new(),
         E::ApprovalWaiting | E::ApprovalExpiring | E::FixSucceeded | E::FixUndone => vec![S::Remediating],
         E::FixFailed => vec![S::Remediating, S::Failed],
         E::Escalated if *state == S::Contained => vec![S::Contained],
@@ -127,6 +127,14 @@ pub(super) fn why_not_selected(route: &Route, event: &Event, issue: &Issue, is_f
     }
 }
 
+/// Returns None if a channel gets the notes and corrections of an incident.
+pub(super) fn why_no_note(route: &Route, record: &DeliveryRecord) -> Option<Mismatch> {
+    if pages(route) {
+        return Some(Mismatch::NotForPagers);
+    }
+    (!record.has_told(&route.id)).then_some(Mismatch::NotTold)
+}
+
 /// Returns whether a channel that gets this event must also get the acknowledgement and the end.
 pub(super) fn follows(route: &Route, event: &Event, issue: &Issue) -> bool {
     is_trigger(event) && (event.audience != Audience::Rules || wants_end(route, issue))
@@ -157,13 +165,16 @@ pub(super) fn throttled(
     let throttle = route.throttle.as_ref()?;
     let is_urgent_page = is_pager(&route.kind) && (!is_trigger(event) || issue.spec.severity == Severity::Critical);
     let is_awaited_end = event.kind == EventKind::Resolved && record.followers.contains(&route.id);
-    if is_urgent_page || is_awaited_end || event.audience != Audience::Rules {
+    // Notes have their own limit, and must not use up that of the other messages.
+    let is_note = matches!(event.kind, EventKind::Commented | EventKind::Corrected);
+    if is_urgent_page || is_awaited_end || is_note || event.audience != Audience::Rules {
         return None;
     }
     let within = |time: SignedDuration| {
         let is_recent = move |entry: &&Entry| now.duration_since(entry.at) < time;
-        let is_counted =
-            |entry: &&Entry| entry.channel == route.id && entry.state != DeliveryState::Skipped && !entry.is_edit();
+        let is_counted = |entry: &&Entry| {
+            entry.channel == route.id && entry.state != DeliveryState::Skipped && !entry.is_edit() && !entry.is_note()
+        };
         record.deliveries.iter().filter(is_counted).filter(is_recent)
     };
     let window = duration::parse(&throttle.deduplication_window).unwrap_or(DEDUPLICATION_WINDOW);

@@ -63,6 +63,8 @@ pub enum Reason {
 pub enum Mismatch {
     #[error("A pager gets only the events that open, acknowledge or end its alert.")]
     NotForPagers,
+    #[error("A note goes only to the channels that have got the incident.")]
+    NotTold,
     #[error("The escalation level or the SLA names other channels.")]
     OtherAudience,
     #[error("The channel gets only the incidents of other owners.")]

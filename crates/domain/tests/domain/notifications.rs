@@ -3,6 +3,7 @@
 mod events;
 mod merging;
 mod messages;
+mod notes;
 mod paging;
 mod routing;
 mod timing;
