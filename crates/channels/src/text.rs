@@ -46,3 +46,19 @@ pub(crate) fn break_markup(text: &str) -> String {
     }
     broken
 }
+
+/// Puts an invisible space after each `@`, and after each `<` that can start a mention or a link.
+/// No escape works in every chat: Mattermost removes backslashes before it looks for mentions.
+pub(crate) fn break_mentions(text: &str) -> String {
+    let mut broken = String::with_capacity(text.len());
+    for (position, c) in text.char_indices() {
+        broken.push(c);
+        let rest = &text[position + c.len_utf8()..];
+        // People copy the digests of images.
+        let is_digest = c == '@' && rest.starts_with("sha256:");
+        if matches!(c, '@' | '<') && !is_digest && !rest.starts_with(char::is_whitespace) {
+            broken.push(ZERO_WIDTH_SPACE);
+        }
+    }
+    broken
+}

@@ -1,6 +1,9 @@
 //! A webhook with the payload and the signature of the ChatCLI operator, which also follows
 //! <https://www.standardwebhooks.com>.
 
+mod template;
+
+use self::template::Template;
 use crate::{
     InvalidSettings, Outcome,
     content::{self, Content},
@@ -24,7 +27,7 @@ use opsdeck_resources::StringMap;
 use serde_json::{Value, json};
 use sha2::Sha256;
 
-pub(crate) const KEYS: &[&str] = &["url", "secret", "method", "headers"];
+pub(crate) const KEYS: &[&str] = &["url", "secret", "method", "headers", "body_template"];
 
 /// These headers decide where a request goes and where it ends.
 const RESERVED_HEADERS: [&str; 5] = ["connection", "content-length", "host", "transfer-encoding", "upgrade"];
@@ -40,6 +43,7 @@ pub(crate) struct Webhook {
     pub(crate) endpoint: Endpoint,
     method: Method,
     keys: Option<SigningKeys>,
+    template: Option<Template>,
 }
 
 struct SigningKeys {
@@ -69,7 +73,13 @@ impl Webhook {
         let secret = settings.0.get("secret").filter(|secret| !secret.trim().is_empty());
         endpoint.secrets.add(settings.optional("secret").unwrap_or_default());
         let keys = secret.map(|secret| SigningKeys::new(secret)).transpose()?;
-        Ok(Self { endpoint, method, keys })
+        let template = Template::read(settings)?;
+        Ok(Self {
+            endpoint,
+            method,
+            keys,
+            template,
+        })
     }
 
     pub(crate) async fn send(&self, client: &Client, message: &Message, now: Timestamp) -> Outcome {
@@ -78,7 +88,11 @@ impl Webhook {
     }
 
     fn request(&self, message: &Message, now: Timestamp) -> Request<Bytes> {
-        let mut request = self.endpoint.request(self.method.clone(), "", &payload(message));
+        let body = match &self.template {
+            Some(template) => template.body(&placeholders(message)),
+            None => payload(message),
+        };
+        let mut request = self.endpoint.request(self.method.clone(), "", &body);
         let (id, time, body) = (&message.id, now.as_second(), request.body());
         let mut headers = vec![("webhook-id", id.clone()), ("webhook-timestamp", time.to_string())];
         if let Some(keys) = &self.keys {
@@ -129,6 +143,16 @@ fn sign(key: &[u8], prefix: &str, body: &[u8]) -> Vec<u8> {
         .finalize()
         .into_bytes()
         .to_vec()
+}
+
+/// Returns the default body with the member `text`. Links are left out of that, because escaping
+/// would break them.
+fn placeholders(message: &Message) -> Value {
+    let (mut values, mut content) = (payload(message), Content::new(message));
+    content.links.clear();
+    content.lines.iter_mut().for_each(|line| line.link = None);
+    values["text"] = content.plain_text().into();
+    values
 }
 
 /// Every member of the operator is present in every message, so that its receivers can parse it.

@@ -1,6 +1,7 @@
 //! Local stand-ins for the receivers of notifications. They enforce the formats, limits and errors
 //! that their vendors document, and share no code with the client.
 
+mod chats;
 mod pagers;
 mod slack;
 mod slack_socket;
@@ -18,6 +19,7 @@ use std::{
     time::{Duration, Instant},
 };
 
+pub use chats::Chat;
 pub use pagers::{Alert, AlertState};
 pub use slack::SlackMessage;
 
@@ -33,6 +35,8 @@ pub enum Vendor {
     PagerDuty,
     Opsgenie,
     Webhook,
+    /// A chat that needs a `body_template`.
+    Chat(Chat),
 }
 
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
@@ -144,7 +148,7 @@ impl Receiver {
             Vendor::Teams => "teams",
             Vendor::PagerDuty => "pagerduty",
             Vendor::Opsgenie => "opsgenie",
-            Vendor::Webhook => "webhook",
+            Vendor::Webhook | Vendor::Chat(_) => "webhook",
         }
     }
 
@@ -156,7 +160,7 @@ impl Receiver {
             Vendor::SlackApi => &[("base_url", &url), ("bot_token", SECRET), ("channel", slack::CHANNEL)],
             Vendor::PagerDuty => &[("base_url", &url), ("routing_key", SECRET)],
             Vendor::Opsgenie => &[("base_url", &url), ("api_key", SECRET)],
-            Vendor::Webhook => &[("url", &url)],
+            Vendor::Webhook | Vendor::Chat(_) => &[("url", &url)],
         };
         settings
             .iter()
@@ -249,7 +253,7 @@ impl Vendor {
             Self::SlackApi => "/api".into(),
             Self::Teams => format!("/workflows/1/triggers/manual/paths/invoke?api-version=1&sig={SECRET}"),
             Self::PagerDuty | Self::Opsgenie => String::new(),
-            Self::Webhook => format!("/hooks/{SECRET}"),
+            Self::Webhook | Self::Chat(_) => format!("/hooks/{SECRET}"),
         }
     }
 }
@@ -285,6 +289,7 @@ impl Server {
             Vendor::Teams => teams::workflow(self, request),
             Vendor::PagerDuty => pagers::pagerduty(self, request),
             Vendor::Opsgenie => pagers::opsgenie(self, request),
+            Vendor::Chat(chat) => chat.handle(request),
             Vendor::Webhook => {
                 require(request.body.len() <= MAX_WEBHOOK_BYTES, 413, "the body is too large")?;
                 require(!request.header("webhook-id").is_empty(), 400, "webhook-id is missing")?;

@@ -3,7 +3,7 @@ use opsdeck_domain::notifications::page_key::PageKey;
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::TestRunner};
 
 /// These grow when they are escaped or encoded, or vanish when they are cleaned.
-const PIECES: &[&str] = &[
+pub(super) const PIECES: &[&str] = &[
     "a",
     " ",
     "&",
@@ -26,7 +26,7 @@ const PIECES: &[&str] = &[
 ];
 
 /// Returns an incident, its resolve and a summary, with `text` in every place.
-fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
+pub(super) fn messages(text: &str, link_length: usize, count: usize) -> [Message; 3] {
     let link = Some(format!("{LINK}{}", "&".repeat(link_length)));
     let text = || text.to_owned();
     let facts = IncidentFacts {

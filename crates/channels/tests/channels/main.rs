@@ -8,6 +8,7 @@ mod pagers;
 mod responses;
 mod settings;
 mod smtp;
+mod templates;
 mod webhook;
 
 use jiff::Timestamp;
