@@ -168,9 +168,9 @@ impl Diagnoser {
         {
             (diagnosis, cluster) = self.find_problems(cluster, None, now).await?;
         }
+        let mut expected_until = None;
         if !self.shows_expected {
-            let until = diagnosis.withhold_expected(self.reports_single_runs);
-            self.expected_until = until.and_then(|until| started.checked_add(until.duration_since(now).unsigned_abs()));
+            expected_until = diagnosis.withhold_expected(self.reports_single_runs);
         }
         let diagnosed = Instant::now();
         self.recoveries.apply(&mut diagnosis, now);
@@ -181,6 +181,8 @@ impl Diagnoser {
         }
         let followed = part.as_ref().filter(|_| !self.is_complete).unwrap_or(&cluster);
         self.past = Arc::new(Past::after(followed, &diagnosis, now));
+        let until = expected_until.into_iter().chain(self.past.next_deadline()).min();
+        self.expected_until = until.and_then(|until| started.checked_add(until.duration_since(now).unsigned_abs()));
         self.sampler.follow(&diagnosis);
         if let Some(changes) = &mut self.changes {
             changes.screen.follow(&diagnosis);

@@ -3,6 +3,7 @@
 //! An expected state is still a finding. The terminal shows it with its reason, and the server
 //! opens no incident for it.
 
+mod bounds;
 mod nodes;
 mod runs;
 mod starts;
@@ -19,6 +20,7 @@ type Check = fn(&Index<'_>, &Symptom) -> Option<Expectation>;
 const CHECKS: &[Check] = &[
     runs::single_run,
     nodes::of_symptom,
+    bounds::switchover,
     starts::waiting_pods,
     starts::starting_dependency,
     starts::new_application,
@@ -66,6 +68,7 @@ fn assess_one(index: &Index<'_>, mut symptom: Symptom) -> Assessed {
     if starts::is_of_proven_revision(index, &symptom) {
         symptom.fix = symptom.fix.map(Fix::without_rollback);
     }
+    let present = bounds::limit(index, &mut symptom, present);
     let expected = unless_reported(index, &symptom, present);
     Assessed { symptom, expected }
 }

@@ -6,6 +6,7 @@ pub(crate) mod config;
 pub(crate) mod crash_loop;
 pub(crate) mod credentials;
 pub(crate) mod dynamic;
+pub(crate) mod entrances;
 pub(crate) mod event;
 pub(crate) mod identity;
 pub(crate) mod image;

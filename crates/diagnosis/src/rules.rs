@@ -17,6 +17,7 @@ pub(crate) mod images;
 mod ingress;
 mod jobs;
 pub(crate) mod logs;
+pub(crate) mod losses;
 pub(crate) mod moves;
 mod named_servers;
 mod names;
@@ -103,6 +104,7 @@ pub(crate) fn check(index: &Index<'_>) -> Checked {
     settle::reveal_undated(index, &mut symptoms);
     effects::lower(index, &mut symptoms);
     let starting = fallback::add(index, &mut symptoms);
+    losses::add(index, &mut symptoms);
     reasons::add(index, &mut symptoms);
     standby::lower(index, &mut symptoms);
     Checked { symptoms, starting }

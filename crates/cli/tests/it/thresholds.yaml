@@ -1,7 +1,9 @@
 # Tables of the manual whose numbers come from constants. `make generate` writes them.
 # {file::NAME} is a constant, {file::NAME.1} its second number, and {file::NAME%} a share in percent.
 files:
+  bounds: crates/diagnosis/src/expected/bounds.rs
   deviations: crates/diagnosis/src/rules/signals/deviations.rs
+  losses: crates/diagnosis/src/rules/losses.rs
   moves: crates/diagnosis/src/rules/moves.rs
   nodes: crates/diagnosis/src/expected/nodes.rs
   node: crates/diagnosis/src/facts/node.rs
@@ -77,6 +79,8 @@ pages:
     expected: |
       | State | Becomes an incident |
       |---|---|
+      | A Service or route that has served has no ready pod | after {losses::MAX_LOSS_TIME} at the latest, or {moves::MOVE_TIME} if a drain or a spot node has taken its last replica |
+      | A standby takes over a Service, and its clients fail | after {bounds::SWITCHOVER_TIME} |
       | A cordoned node is not ready, or pods wait for it while other replicas serve | after {nodes::MAINTENANCE_TIME} |
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |
       | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
@@ -85,7 +89,7 @@ pages:
       | The agents of a node start after a reboot | after {nodes::AGENT_START_TIME} |
       | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
       | There is no node for that pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
-      | That pod is ready, and its clients reconnect | after {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
+      | That pod is ready, and its clients reconnect | after {starts::MIN_RECONNECT_TIME} to {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
       | A pod starts | after 1.5 times the workload's earlier starts, plus {starts::START_MARGIN} |
       | A new application has never served | after {waiting::START_TIME}, or {starts::NEW_APPLICATION_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |
       | A Job or a pod without an owner fails | if it is a hook of Helm or Argo CD, or an init container names it. A CronJob always does. |

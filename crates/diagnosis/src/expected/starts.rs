@@ -21,21 +21,24 @@ use crate::{
     rules::{
         CERTAIN, MAX_BACK_OFF,
         fallback::controller_events,
+        losses::{self, MAX_LOSS_TIME},
         moves::{MOVE_TIME, is_replacement, moved, unready},
         waiting::START_TIME,
     },
 };
 
 /// A start may take half as long again as the earlier ones, and this time more.
-const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
+pub(super) const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
 /// The times of a ready pod and of its first requests can differ by this much.
-const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
+pub(super) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const NEW_APPLICATION_TIME: SignedDuration = SignedDuration::from_mins(10);
 const MAX_RESTARTS: i32 = 4;
 /// A container that has run for this long has started.
 const SUCCESSFUL_RUN: SignedDuration = SignedDuration::from_mins(1);
 /// Clients reconnect, and their signals fall, within this time after their server is ready.
 const RECONNECT_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// After a short outage of their server, clients get only this time, so that a page is not late.
+const MIN_RECONNECT_TIME: SignedDuration = SignedDuration::from_secs(90);
 /// The longest back-off of a controller that cannot create its pods.
 const MAX_CREATION_BACK_OFF: SignedDuration = SignedDuration::from_secs(1000);
 
@@ -83,7 +86,7 @@ fn of_pod(
             Some(Reason::Reclaimed.lasts(not_ready_since(pod)?, MOVE_TIME))
         }
         _ if !is_starting(pod) => None,
-        _ if is_down && is_replacement(index, workload, pod) => moved,
+        _ if is_down && (moved.is_some() || is_replacement(index, workload, pod)) => moved,
         None if is_down => None,
         None => nodes::awaited_by(context),
         Some(_) => {
@@ -147,7 +150,9 @@ pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Optio
             let usual = usual_duration(index, server);
             let of_update = |pod| usual_start(pod, usual).filter(|_| is_starting(pod));
             let of_pods = || unready(server).find_map(|pod| on_stopped_node(pod).or_else(|| of_update(pod)));
-            return moved(index, server).or_else(of_pods)?.until;
+            let until = moved(index, server).or_else(of_pods)?.until?;
+            let loss = losses::of_workload(index, &server.resource);
+            return Some(loss.map_or(until, |loss| until.min(losses::deadline(loss))));
         };
         if is_webhook {
             return next_creation(index, client, began, ready);
@@ -156,7 +161,7 @@ pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Optio
         let is_innocent = is_replacement(index, server, pod) || after(began, ENDPOINT_DELAY) <= ready;
         let was_moved = !has_restarted(pod) && is_innocent && start_duration(pod).is_some();
         let is_of_move = began <= after(ready, START_MARGIN) && ready.duration_since(began) <= MOVE_TIME;
-        (was_moved && is_of_move).then(|| next_try(client, ready))
+        (was_moved && is_of_move).then(|| next_try(client, began, ready))
     });
     Some(Reason::DependencyStarting.until(ends.max()?))
 }
@@ -177,15 +182,18 @@ fn next_creation(index: &Index<'_>, client: &Workload<'_>, began: Timestamp, rea
     })
 }
 
-/// Returns the time by which a client must work, whose server is ready since `ready`.
-fn next_try(client: &Workload<'_>, ready: Timestamp) -> Timestamp {
+/// Returns the time by which a client must work, which fails since `began`, and whose server is
+/// ready since `ready`.
+pub(super) fn next_try(client: &Workload<'_>, began: Timestamp, ready: Timestamp) -> Timestamp {
     let all = client.pods.iter().flat_map(|pod| containers(pod));
     let last_crash = all
         .filter_map(|it| finished_at(it.terminated().filter(|ended| ended.exit_code != 0)?))
         .max();
     let in_back_off = last_crash.filter(|time| *time <= after(ready, START_MARGIN));
-    let retry = in_back_off.map(|time| after(time, MAX_BACK_OFF));
-    after(retry.map_or(ready, |time| time.max(ready)), RECONNECT_TIME)
+    match in_back_off.map(|time| after(time, MAX_BACK_OFF)) {
+        Some(retry) if retry > ready => after(retry, RECONNECT_TIME),
+        _ => after(began, MAX_LOSS_TIME).clamp(after(ready, MIN_RECONNECT_TIME), after(ready, RECONNECT_TIME)),
+    }
 }
 
 /// Excuses a new workload while it starts, or while something that it can need does.
@@ -215,7 +223,7 @@ pub(super) fn new_application(index: &Index<'_>, symptom: &Symptom) -> Option<Ex
     });
     let needed = dependencies(index, symptom, workload).into_iter().chain(neighbors);
     let of_needed = needed.filter_map(|server| match first_ready(server) {
-        Some((ready, _)) => (symptom.start()? <= ready).then(|| next_try(workload, ready)),
+        Some((ready, _)) => (symptom.start()? <= ready).then(|| next_try(workload, ready, ready)),
         None => unready(server).any(is_starting).then_some(Timestamp::MAX),
     });
     let has_run = all().any(|it| !it.is_init && it.terminated().and_then(run_time) >= Some(SUCCESSFUL_RUN));
@@ -230,7 +238,11 @@ pub(super) fn new_application(index: &Index<'_>, symptom: &Symptom) -> Option<Ex
 }
 
 /// Returns the workloads that the error of a symptom names, or else all that the client calls.
-fn dependencies<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, client: &Workload<'_>) -> Vec<&'i Workload<'a>> {
+pub(super) fn dependencies<'i, 'a>(
+    index: &'i Index<'a>,
+    symptom: &Symptom,
+    client: &Workload<'_>,
+) -> Vec<&'i Workload<'a>> {
     let mut needed = match &symptom.blames {
         Some(target) => index.with_backends(target),
         None => index

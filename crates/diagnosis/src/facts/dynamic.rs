@@ -156,6 +156,7 @@ impl DynamicObject {
         let links = product.map(|product| product.links(self, health.problem()));
         let mut links = links.unwrap_or_default();
         links.backends = products::backends(self);
+        links.addresses = products::addresses(self);
         if product.is_none() && health.problem().is_some() {
             links.references = notes::references(self);
         }

@@ -25,6 +25,7 @@ use opsdeck_api::dependency::Relation;
 
 use super::{
     cluster::{BuiltInKind, Cluster},
+    entrances::{self, Loss},
     event::{event_time, has_reason, is_warning},
     metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
     node,
@@ -62,6 +63,7 @@ pub(crate) struct Index<'a> {
     start: start::Lookups<'a>,
     related: related::Lookups,
     pub users: Users,
+    losses: OnceCell<HashMap<String, Vec<Loss>>>,
     /// The ranked logs, by container and by whether the run is the previous one.
     pub summaries: RefCell<BTreeMap<(ContainerRef, bool), Rc<Summary>>>,
 }
@@ -121,6 +123,7 @@ impl<'a> Index<'a> {
             start: start::Lookups::new(cluster),
             related: related::Lookups::default(),
             users: Users::default(),
+            losses: OnceCell::new(),
             summaries: RefCell::default(),
         }
     }
@@ -244,6 +247,17 @@ impl<'a> Index<'a> {
             .into_iter()
             .flat_map(|selection| &selection.workloads)
             .map(|position| &self.workloads[*position])
+    }
+
+    /// Returns the present and recent losses of the Services and routes of a namespace.
+    pub(crate) fn losses(&self, namespace: &str) -> &[Loss] {
+        let losses = self.losses.get_or_init(|| entrances::losses(self));
+        losses.get(namespace).map(Vec::as_slice).unwrap_or_default()
+    }
+
+    /// Returns the losses of all namespaces, in no order.
+    pub(crate) fn all_losses(&self) -> impl Iterator<Item = &Loss> {
+        self.losses.get_or_init(|| entrances::losses(self)).values().flatten()
     }
 
     /// Returns a Service and the workloads that it selects.

@@ -37,8 +37,17 @@ const TERMINATION_TAINTS: &[&str] = &[
 /// Returns whether the cloud can take the machine back, or has announced that.
 pub(crate) fn is_spot(node: &Node) -> bool {
     let has = |(key, value): &(&str, &str)| label(&node.metadata, key).is_some_and(|it| it.eq_ignore_ascii_case(value));
+    SPOT_LABELS.iter().any(has) || has_notice(node)
+}
+
+/// Returns whether a spot machine has stopped, or is about to.
+pub(crate) fn is_reclaimed(node: &Node) -> bool {
+    has_notice(node) || (is_spot(node) && !is_ready(node))
+}
+
+fn has_notice(node: &Node) -> bool {
     let is_notice = |taint: &Taint| TERMINATION_TAINTS.iter().any(|start| taint.key.starts_with(start));
-    SPOT_LABELS.iter().any(has) || taints(node).iter().any(is_notice)
+    taints(node).iter().any(is_notice)
 }
 
 pub(crate) fn is_ready(node: &Node) -> bool {

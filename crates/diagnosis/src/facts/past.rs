@@ -8,13 +8,18 @@ use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
+use super::entrances::History;
 use crate::model::{Cause, Expectation, ResourceRef};
+
+/// A container without a readiness probe is ready for moments before it crashes.
+pub(crate) const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
 
 /// Empty in a single diagnosis and after a restart, so each reader has a fallback.
 #[derive(Clone, Debug, Default)]
 pub struct Past {
     pub(crate) time: Timestamp,
     pub(crate) served: HashMap<ResourceRef, Served>,
+    pub(crate) entrances: History,
     /// The problems of the last diagnosis that were not expected, with their starts.
     pub(crate) reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
     /// The workloads that have waited for a node for a good reason.

@@ -13,6 +13,7 @@ opsdeck_api::words! {
         Reclaimed = "a spot node is probably being replaced",
         NodeStarting = "its node has just started",
         Moved = "its only replica is being replaced",
+        Switchover = "another pod is taking over a Service",
         UsualStart = "its pods usually need this long to start",
         NewApplication = "the application is new",
         DependencyStarting = "a workload that it needs is starting, or has just started",
@@ -42,7 +43,7 @@ impl Reason {
 
     /// Returns whether the failures of the workload's clients are expected, too.
     pub(crate) fn covers_clients(self) -> bool {
-        matches!(self, Self::Moved | Self::DependencyStarting)
+        matches!(self, Self::Moved | Self::Switchover | Self::DependencyStarting)
     }
 }
 

@@ -7,22 +7,20 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     facts::{
-        Cluster, Workload,
+        Cluster, Index, Workload, entrances,
         metadata::{created, name},
         node,
         past::{
-            Past, Served,
+            MIN_SERVING_TIME, Past, Served,
             faults::{Faults, MAX_GAP, Sighting},
         },
         pod::{ready_since, revision, start_duration},
-        workload::workloads,
     },
     model::{Expectation, Reason, ResourceRef, time::after},
     report::{Diagnosis, Finding},
+    rules::{losses::MAX_LOSS_TIME, moves::MOVE_TIME},
 };
 
-/// A container without a readiness probe is ready for moments before it crashes.
-const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
 /// A workload that is deleted and created again within this time is no new application.
 const RETENTION: SignedDuration = SignedDuration::from_mins(30);
 /// A node that has been ready for this long has recovered.
@@ -36,7 +34,8 @@ const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
 impl Past {
     /// Returns the past of the next diagnosis.
     pub fn after(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Self {
-        let served = served(cluster, now);
+        let index = Index::new(cluster, now);
+        let served = served(&index);
         let serves = |workload: &ResourceRef, name: &str| {
             let present = served.get(workload).filter(|it| it.until == now);
             let hash = present.and_then(|it| it.revision.as_ref());
@@ -51,6 +50,7 @@ impl Past {
         Self {
             time: now,
             served,
+            entrances: entrances::history(&index),
             faults,
             reported: reported.map(|it| ((it.resource.clone(), it.cause), it.since)).collect(),
             starts: relevant.filter_map(start_of).collect(),
@@ -58,10 +58,18 @@ impl Past {
             stops: stops(cluster, now),
         }
     }
+
+    /// Returns the next time at which a loss of service can become an incident without a change.
+    pub fn next_deadline(&self) -> Option<Timestamp> {
+        let starts = self.entrances.values().filter_map(entrances::Record::lost_since);
+        let deadlines = starts.flat_map(|since| [MAX_LOSS_TIME, MOVE_TIME].map(|time| after(since, time)));
+        deadlines.filter(|time| *time > self.time).min()
+    }
 }
 
 /// Returns when each workload has last served.
-fn served(cluster: &Cluster, now: Timestamp) -> HashMap<ResourceRef, Served> {
+fn served(index: &Index<'_>) -> HashMap<ResourceRef, Served> {
+    let (cluster, now) = (index.cluster, index.now);
     let mut served = cluster.past.served.clone();
     for (workload, earlier) in &mut served {
         if cluster.covers(&workload.namespace) {
@@ -77,9 +85,9 @@ fn served(cluster: &Cluster, now: Timestamp) -> HashMap<ResourceRef, Served> {
     }
     served.retain(|_, it| now.duration_since(it.until) < RETENTION);
 
-    for workload in workloads(cluster).into_iter().filter(|it| !it.is_batch()) {
-        if let Some(present) = serving(&workload, served.get(&workload.resource), now) {
-            served.insert(workload.resource, present);
+    for workload in index.workloads.iter().filter(|it| !it.is_batch()) {
+        if let Some(present) = serving(workload, served.get(&workload.resource), now) {
+            served.insert(workload.resource.clone(), present);
         } else if workload.desired == 0
             && let Some(earlier) = served.get_mut(&workload.resource)
         {

@@ -10,6 +10,7 @@ use self::shortfall::Subject;
 pub(crate) use self::shortfall::controller_events;
 pub(super) use self::{explain::evidence, shortfall::Shortfall};
 use super::{
+    losses,
     settle::{has_settled, mark_undated},
     waiting::{has_start_error, is_within_startup_budget},
 };
@@ -33,7 +34,7 @@ pub(crate) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) -> Vec<Resourc
         let Some(shortfall) = Shortfall::find(index, workload) else {
             continue;
         };
-        let is_overdue = shortfall.is_overdue(index);
+        let is_overdue = shortfall.is_overdue(index) || losses::is_overdue(index, &workload.resource);
         if !is_overdue && !may_be_overdue(index, workload, &shortfall) {
             starting.push(workload.resource.clone());
             continue;

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::{Node, Pod};
 
-use super::{usable_nodes, waiting::START_TIME};
+use super::{losses, usable_nodes, waiting::START_TIME};
 use crate::{
     facts::{
         Index, PodContext, Workload,
@@ -22,6 +22,9 @@ const AUTOSCALER_DELAY: SignedDuration = SignedDuration::from_secs(20);
 /// Returns the time for a workload that has no ready pod, because all are being replaced by equal
 /// ones.
 pub(crate) fn moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expectation> {
+    if let Some(expected) = last_replica_moved(index, workload) {
+        return Some(expected);
+    }
     let is_on_its_way = |pod: &Pod| is_starting(pod) && is_replacement(index, workload, pod);
     if !workload.is_running() || workload.ready > 0 || !unready(workload).all(is_on_its_way) {
         return None;
@@ -41,6 +44,18 @@ pub(crate) fn moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expect
         return Some(Reason::Moved.lasts(created, AUTOSCALER_DELAY));
     }
     Some(Reason::Moved.lasts(served_until.unwrap_or(created), MOVE_TIME))
+}
+
+/// Returns the time for a workload whose last replica has left with its node, if any other pod is on
+/// its way.
+fn last_replica_moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expectation> {
+    let loss = losses::of_workload(index, &workload.resource).filter(|loss| loss.period.is_move)?;
+    let has_node = |pod| match node_name(pod) {
+        Some(name) => index.node(name).is_some_and(node::is_ready),
+        None => is_coming(&PodContext { index, workload, pod }),
+    };
+    let is_served_soon = workload.ready == 0 && unready(workload).any(|pod| is_starting(pod) && has_node(pod));
+    is_served_soon.then(|| Reason::Moved.until(losses::deadline(loss)))
 }
 
 /// Returns the time by which the moved only replica of a workload must be ready.

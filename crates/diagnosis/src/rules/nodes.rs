@@ -12,12 +12,12 @@ pub(super) use self::{
     common::join_common_faults, cordon::blame_cordoned_node, plugin::blame_network_plugin,
     sandbox::check as check_sandbox,
 };
-use super::{dns, logs, waiting};
+use super::{dns, explanation::list, logs, waiting};
 use crate::{
     facts::{
         Index, PodContext, Workload,
         metadata::{created, name, namespace},
-        node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready},
+        node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot},
         pod::{containers, is_active, is_ready as is_pod_ready, node_name, not_ready_since},
         pod_context::needs_check,
     },
@@ -101,6 +101,11 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Symptom> {
             "The kubelet reports that the node cannot run pods.",
             "Read the condition of the node, and the log of its kubelet.",
         ),
+        Cause::KubeletUnavailable if is_spot(node) => (
+            Severity::Critical,
+            "The spot node does not report its state. The cloud has probably taken it back.",
+            "If the machine is gone, delete the node, so that its pods are replaced at once.",
+        ),
         Cause::KubeletUnavailable => (
             Severity::Critical,
             "The kubelet does not report the state of the node.",
@@ -138,6 +143,13 @@ fn check_node(index: &Index<'_>, node: &Node) -> Option<Symptom> {
         true => Severity::Medium,
         false if is_ready(node) || is_service_lost(index, &affected) => severity,
         false => Severity::High,
+    };
+    let mut lost = affected.clone();
+    lost.retain(|it| index.workload(it).is_some_and(|it| it.severity() == Severity::Critical));
+    let detail = if is_spot(node) && !is_ready(node) && !lost.is_empty() {
+        phrase!("{detail:tr} It had the last replica of {}.", list(&lost))
+    } else {
+        detail.into()
     };
     Some(
         Symptom::new(cause, ResourceRef::of(node), severity, detail)

@@ -15,7 +15,7 @@ use self::{
 };
 use super::{
     logs::{self, Run},
-    patch,
+    losses, patch,
     waiting::START_TIME,
 };
 use crate::{
@@ -186,7 +186,8 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         return None;
     }
     let was_ready = since.zip(started).is_some_and(|(since, started)| since > started);
-    let may_start = !was_ready && age < START_TIME && symptom.confidence < CERTAIN;
+    let has_time = age < START_TIME && !losses::is_overdue(pod.index, &pod.workload.resource);
+    let may_start = !was_ready && has_time && symptom.confidence < CERTAIN;
     // During a rollout, the old pods serve until the new ones are ready.
     if may_start && is_uncertain && pod.workload.ready >= pod.workload.desired {
         return None;

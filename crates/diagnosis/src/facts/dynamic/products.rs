@@ -53,6 +53,9 @@ pub(crate) struct Links {
     pub references: Vec<ResourceRef>,
     /// The Services to which the object sends requests.
     pub backends: Vec<ResourceRef>,
+    /// Each host and path of a route, with the name of a Service that gets its requests.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub addresses: Vec<(String, String)>,
     /// The Secret that the object creates.
     pub secret: Option<ResourceRef>,
     pub release: Option<HelmRelease>,
@@ -172,6 +175,45 @@ pub(super) fn backends(object: &DynamicObject) -> Vec<ResourceRef> {
         .iter()
         .flat_map(|rule| items(&rule["backendRefs"]));
     references(object, backends.chain([&spec["service"], &spec["to"]]), "Service")
+}
+
+/// Returns the addresses of a route of Gateway API or OpenShift. Leaves out those that have a
+/// backend other than a Service of the route's namespace.
+pub(super) fn addresses(object: &DynamicObject) -> Vec<(String, String)> {
+    let (spec, own_namespace) = (&object.spec, namespace(&object.metadata));
+    let own = format!(
+        "{own_namespace}/{}",
+        object.metadata.name.as_deref().unwrap_or_default()
+    );
+    let host = text_or(&spec["hostnames"][0], text_or(&spec["host"], &own));
+    let mut addresses = Vec::new();
+    let mut add = |path: &Value, mut backends: Vec<&Value>| {
+        backends.retain(|it| it["name"].is_string() && it["weight"] != 0);
+        let is_own = |it: &&Value| {
+            text_or(&it["kind"], "Service") == "Service" && text_or(&it["namespace"], own_namespace) == own_namespace
+        };
+        if backends.iter().all(is_own) {
+            let address = format!("{host}{}", text_or(path, "/"));
+            addresses.extend(
+                backends
+                    .iter()
+                    .map(|it| (address.clone(), text(&it["name"]).to_owned())),
+            );
+        }
+    };
+    for rule in items(&spec["rules"]) {
+        add(
+            &rule["matches"][0]["path"]["value"],
+            items(&rule["backendRefs"]).iter().collect(),
+        );
+    }
+    if object.kind == "Route" {
+        add(
+            &spec["path"],
+            items(&spec["alternateBackends"]).iter().chain([&spec["to"]]).collect(),
+        );
+    }
+    addresses
 }
 
 /// Reads references that have a name, and optionally a kind and a namespace.

@@ -13,8 +13,10 @@ use crate::{
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, time::after},
 };
 
-/// With the policy Forbid, a long Job may delay the next ones for this long.
+/// With the policy Forbid, a long Job may delay those of a frequent schedule for this long.
 const MAX_DELAY_BY_ACTIVE_JOB: SignedDuration = SignedDuration::from_hours(24);
+/// If starts are this far apart, the second one is too late to report the first.
+const RARE_INTERVAL: SignedDuration = SignedDuration::from_hours(12);
 /// The controller starts a Job a few seconds after its scheduled time.
 const START_DELAY: SignedDuration = SignedDuration::from_mins(2);
 /// Reasons of the controller's warnings about a schedule.
@@ -48,18 +50,29 @@ pub(super) fn check(index: &Index<'_>, cron_job: &CronJob) -> Option<Symptom> {
         return check_invalid(index, cron_job, spec);
     };
     let next = |time: Timestamp| Some(schedule.find_next(time).ok()?.timestamp());
-    // One missed start can be transient, so only the second one is reported.
     let due = next(last)?;
     let second = next(due)?;
-    if index.now < after(second, START_DELAY) || (is_blocked && index.age(due) < MAX_DELAY_BY_ACTIVE_JOB) {
+    let interval = second.duration_since(due);
+    let has_missed_two = index.now >= after(second, START_DELAY);
+    let is_missed = if interval >= RARE_INTERVAL {
+        // The last start does not fit after an edit, or if the controller has another time zone.
+        let fits = last_start(cron_job).is_none() || next(after(last, SignedDuration::from_secs(-1))) == Some(last);
+        let expected = if fits { due } else { due.max(after(last, interval)) };
+        index.now >= after(expected, START_DELAY)
+    } else {
+        // One missed start can be transient.
+        has_missed_two && !(is_blocked && index.age(due) < MAX_DELAY_BY_ACTIVE_JOB)
+    };
+    if !is_missed {
         return None;
     }
     let resource = ResourceRef::of(cron_job);
-    let detail = phrase!(
-        "No Job was started at {} and at {}.",
-        due.strftime("%Y-%m-%d %H:%M UTC"),
-        second.strftime("%Y-%m-%d %H:%M UTC")
-    );
+    let text = |time: Timestamp| time.strftime("%Y-%m-%d %H:%M UTC").to_string();
+    let detail = if has_missed_two {
+        phrase!("No Job was started at {} and at {}.", text(due), text(second))
+    } else {
+        phrase!("No Job was started at {}.", text(due))
+    };
     let evidence = index.warning(&resource).map(event_evidence);
     let active = status.and_then(|status| status.active.as_ref()?.first()?.name.as_deref());
     let fix = match active.filter(|_| is_blocked) {

@@ -1,0 +1,106 @@
+//! The loss of a Service or route bounds every other reason, and a short switchover is one itself.
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
+
+use super::starts::{ENDPOINT_DELAY, START_MARGIN, dependencies, next_try};
+use crate::{
+    facts::{Index, entrances::Loss},
+    graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
+    model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, time::after},
+    rules::{
+        losses::{self, MAX_LOSS_TIME},
+        moves::MOVE_TIME,
+    },
+};
+
+/// A switchover takes up to 30 seconds, and its end is seen a moment later.
+const SWITCHOVER_TIME: SignedDuration = SignedDuration::from_secs(35);
+
+/// Ends a reason at the deadline of the loss that the symptom reports. After that time, the symptom
+/// is an outage.
+pub(super) fn limit(index: &Index<'_>, symptom: &mut Symptom, reason: Option<Expectation>) -> Option<Expectation> {
+    let Some(loss) = losses::of_symptom(index, symptom) else {
+        return reason;
+    };
+    if let Some(switch) = losses::describe_switch(loss) {
+        symptom.detail = phrase!("{} {switch}", symptom.detail.trim_end());
+    }
+    let is_waiting = reason.is_some_and(|it| it.reason == Reason::DependencyStarting);
+    let mut deadline = losses::deadline(loss);
+    if is_waiting && let Some(end) = after_move(index, symptom, loss) {
+        deadline = deadline.max(end.min(after(loss.period.since, MOVE_TIME)));
+    }
+    if index.now < deadline {
+        return reason.map(|it| it.reason.until(it.until.map_or(deadline, |until| until.min(deadline))));
+    }
+    symptom.severity = Severity::Critical;
+    symptom.is_overdue = true;
+    None
+}
+
+/// Returns when a client must serve again that has lost its pods while its server was moved.
+fn after_move(index: &Index<'_>, symptom: &Symptom, own: &Loss) -> Option<Timestamp> {
+    let servers = dependencies(index, symptom, index.workload(&symptom.resource)?);
+    let moves = servers.iter().flat_map(|server| {
+        let all = index.losses(&server.resource.namespace).iter();
+        all.filter(move |it| it.period.is_move && it.workloads.contains(&server.resource))
+    });
+    let ends = moves
+        .filter(|it| includes(it, own.period.since))
+        .map(|it| match it.period.until {
+            // The back-off of a crashed container doubles, so it is as long as the outage.
+            Some(ready) => after(ready, ready.duration_since(it.period.since) + START_MARGIN),
+            None => Timestamp::MAX,
+        });
+    ends.max()
+}
+
+/// Excuses a Service whose standby takes over, and the errors of its clients.
+pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let is_switchover = |loss: &&Loss| {
+        let time = loss.period.until.unwrap_or(index.now).duration_since(loss.period.since);
+        // Nothing takes over behind a selector with a mistake.
+        let has_target = loss.is_unchanged || !loss.workloads.is_empty();
+        loss.period.has_standby && has_target && time <= SWITCHOVER_TIME
+    };
+    let mut all = index.all_losses().filter(is_switchover).peekable();
+    all.peek()?;
+    let (client, services) = (index.workload(&symptom.resource), suspected(index, symptom));
+    let ends = all.filter_map(|loss| {
+        let is_server = loss.workloads.contains(&symptom.resource) && symptom.cause.is_measured();
+        let is_concerned = (is_server && loss.is_unchanged) || loss.services.iter().any(|it| services.contains(it));
+        if !is_concerned || symptom.start().is_some_and(|start| !includes(loss, start)) {
+            return None;
+        }
+        Some(match (loss.period.until, client) {
+            (None, _) => after(loss.period.since, SWITCHOVER_TIME),
+            (Some(ready), Some(client)) => next_try(client, loss.period.since, ready),
+            (Some(_), None) => after(loss.period.since, MAX_LOSS_TIME),
+        })
+    });
+    Some(Reason::Switchover.until(ends.max()?))
+}
+
+/// Returns the objects whose short absence would explain a symptom.
+fn suspected(index: &Index<'_>, symptom: &Symptom) -> Vec<ResourceRef> {
+    let mut objects = symptom.consequence_of.clone();
+    if symptom.cause == Cause::ServiceSelectorMismatch {
+        objects.push(symptom.resource.clone());
+    }
+    let is_own_crash = symptom.cause == Cause::ApplicationCrash && !points_elsewhere(symptom);
+    if may_be_of_callee(symptom.cause) && !has_own_error(symptom) && !is_own_crash {
+        match (&symptom.blames, index.workload(&symptom.resource)) {
+            (Some(named), _) => objects.push(named.clone()),
+            (None, Some(client)) => objects.extend(index.callees(client)),
+            (None, None) => {}
+        }
+    }
+    objects
+}
+
+/// Returns whether a failure that began at `time` can be due to a loss.
+fn includes(loss: &Loss, time: Timestamp) -> bool {
+    let is_later = loss.period.until.is_some_and(|until| time > after(until, START_MARGIN));
+    after(time, ENDPOINT_DELAY) >= loss.period.since && !is_later
+}

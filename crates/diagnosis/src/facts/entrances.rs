@@ -1,0 +1,358 @@
+//! The Services and routes through which requests arrive, and since when they reach no ready pod.
+
+use std::{
+    collections::BTreeMap,
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+};
+
+use foldhash::HashMap;
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::{
+    core::v1::{Pod, Service},
+    networking::v1::Ingress,
+};
+
+use super::{
+    Index, Workload,
+    address::is_auxiliary,
+    metadata::{created, label, name, namespace},
+    node,
+    past::MIN_SERVING_TIME,
+    pod::{is_active, is_ready, node_name, not_ready_since, ready_since, revision},
+    selection::selector,
+    service::offered_ports,
+};
+use crate::model::ResourceRef;
+
+/// An entrance that is deleted or scaled to zero for longer starts without a past.
+const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// The errors of clients can outlast a loss by this time.
+const LOSS_RETENTION: SignedDuration = SignedDuration::from_mins(10);
+/// Labels by which a Service picks one revision or one replica. The other pods stand in for it.
+const PART_LABELS: &[&str] = &[
+    "apps.kubernetes.io/pod-index",
+    "rollouts-pod-template-hash",
+    "statefulset.kubernetes.io/pod-name",
+];
+
+/// The entrances that have served.
+pub(crate) type History = HashMap<Key, Record>;
+
+/// A route is known by its address, because another object can take that over.
+#[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord, Hash)]
+pub(crate) enum Key {
+    Service { namespace: String, name: String },
+    Route { namespace: String, address: String },
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Record {
+    /// The last time at which the entrance had a ready pod.
+    served_at: Timestamp,
+    /// The last time at which it was meant to have one.
+    wanted_at: Timestamp,
+    /// The workloads and the hash of the selectors, as of `served_at`.
+    workloads: Vec<ResourceRef>,
+    selectors: u64,
+    /// The node and the revision of the ready pod at that time, if there was only one.
+    last_replica: Option<(String, Option<String>)>,
+    period: Option<Period>,
+}
+
+/// A time without a ready pod.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Period {
+    pub since: Timestamp,
+    /// None while no pod is ready.
+    pub until: Option<Timestamp>,
+    /// A drain or the end of a spot node has taken the last replica.
+    pub is_move: bool,
+    /// Another ready pod can take over, as in the switchover of a database.
+    pub has_standby: bool,
+}
+
+/// A present or recent loss of service.
+#[derive(Debug)]
+pub(crate) struct Loss {
+    /// The Service or the route.
+    pub entrance: ResourceRef,
+    pub period: Period,
+    /// The Services that exist behind the entrance, and the workloads that they select.
+    pub services: Vec<ResourceRef>,
+    pub workloads: Vec<ResourceRef>,
+    /// The workloads that have served, and are no longer behind the entrance.
+    pub former: Vec<ResourceRef>,
+    /// The entrance has the selectors with which it has served.
+    pub is_unchanged: bool,
+}
+
+struct Entrance<'i, 'a> {
+    key: Key,
+    object: ResourceRef,
+    services: Vec<&'a Service>,
+    workloads: Vec<&'i Workload<'a>>,
+    ready: Vec<&'a Pod>,
+}
+
+/// Returns the losses of service by namespace.
+pub(super) fn losses(index: &Index<'_>) -> HashMap<String, Vec<Loss>> {
+    let mut losses = HashMap::<_, Vec<_>>::default();
+    let history = &index.cluster.past.entrances;
+    if history.is_empty() {
+        return losses;
+    }
+    for entrance in entrances(index) {
+        let Some(record) = history.get(&entrance.key) else {
+            continue;
+        };
+        if let Some(period) = entrance.period(index, record) {
+            let of_namespace = losses.entry(entrance.object.namespace.clone()).or_default();
+            of_namespace.push(entrance.loss(record, period));
+        }
+    }
+    losses
+}
+
+/// Returns the history for the next diagnosis.
+pub(crate) fn history(index: &Index<'_>) -> History {
+    let (cluster, now) = (index.cluster, index.now);
+    let mut history = cluster.past.entrances.clone();
+    for entrance in entrances(index) {
+        let earlier = cluster.past.entrances.get(&entrance.key);
+        let period = earlier.and_then(|record| entrance.period(index, record));
+        if entrance.serves(index) || (period.is_none() && earlier.is_some() && !entrance.ready.is_empty()) {
+            let record = entrance.record(period, now);
+            history.insert(entrance.key, record);
+        } else if let Some(record) = history.get_mut(&entrance.key) {
+            record.period = period;
+            if period.is_some() {
+                record.wanted_at = now;
+            }
+        }
+    }
+    history.retain(|key, record| {
+        // Nothing has changed outside a part.
+        if !cluster.covers(key.namespace()) && record.wanted_at == cluster.past.time {
+            record.wanted_at = now;
+            if record.lost_since().is_none() {
+                record.served_at = now;
+            }
+        }
+        if record.wanted_at != now {
+            record.period = None;
+        }
+        now.duration_since(record.wanted_at) < IDLE_TIME
+    });
+    history
+}
+
+impl Key {
+    pub(crate) fn namespace(&self) -> &str {
+        let (Self::Service { namespace, .. } | Self::Route { namespace, .. }) = self;
+        namespace
+    }
+}
+
+impl Record {
+    /// Returns the start of a loss that still lasts.
+    pub(crate) fn lost_since(&self) -> Option<Timestamp> {
+        Some(self.period.filter(|period| period.until.is_none())?.since)
+    }
+}
+
+impl<'i, 'a> Entrance<'i, 'a> {
+    /// Returns None if the pods do not tell whether the Services work.
+    fn new(index: &'i Index<'a>, key: Key, object: ResourceRef, services: Vec<&'a Service>) -> Option<Self> {
+        let mut workloads = Vec::new();
+        let mut ready: Vec<&'a Pod> = Vec::new();
+        for &service in &services {
+            let labels = selector(service)?;
+            let is_selected = |pod: &Pod| {
+                let mut required = labels.iter().filter(|(key, _)| !PART_LABELS.contains(&key.as_str()));
+                required.all(|(key, value)| label(&pod.metadata, key) == Some(value.as_str()))
+            };
+            for workload in index.selected_by(service).filter(|it| !it.is_batch()) {
+                ready.extend(ready_pods(workload).filter(|pod| is_selected(pod)));
+                workloads.push(workload);
+            }
+        }
+        ready.sort_by_key(|&pod| name(&pod.metadata));
+        ready.dedup_by(|a, b| std::ptr::eq(*a, *b));
+        Some(Self {
+            key,
+            object,
+            services,
+            workloads,
+            ready,
+        })
+    }
+
+    fn serves(&self, index: &Index<'_>) -> bool {
+        let mut times = self.ready.iter().filter_map(|pod| ready_since(pod));
+        times.any(|since| index.age(since) >= MIN_SERVING_TIME)
+    }
+
+    /// Returns the present or a recent time without a ready pod.
+    fn period(&self, index: &Index<'a>, record: &Record) -> Option<Period> {
+        if !self.ready.is_empty() {
+            let mut period = record.period?;
+            let until = *period.until.get_or_insert(index.now);
+            return (index.age(until) < LOSS_RETENTION).then_some(period);
+        }
+        let former = record.workloads.iter().filter_map(|it| index.workload(it));
+        let all: Vec<_> = former.chain(self.workloads.iter().copied()).collect();
+        if !all.iter().any(|it| it.is_running() && !index.is_being_deleted(it)) {
+            return None;
+        }
+        // Pods that are ready for moments do not end a loss.
+        let earlier = record
+            .period
+            .filter(|it| it.until.is_none_or(|until| until > record.served_at));
+        let since = earlier.map_or_else(|| self.lost_at(index, record), |it| it.since);
+        let has_left = earlier.is_some_and(|it| it.is_move) || has_lost_its_node(index, record);
+        Some(Period {
+            since,
+            until: None,
+            is_move: has_left && self.awaits_equal_pod(record, since),
+            has_standby: all.iter().any(|it| ready_pods(it).next().is_some()),
+        })
+    }
+
+    fn pods(&self) -> impl Iterator<Item = &'a Pod> {
+        let pods = self.workloads.iter().flat_map(|it| it.pods.iter().copied());
+        pods.filter(|pod| is_active(pod))
+    }
+
+    /// Returns the start of a new loss. The pods can tell a time between two diagnoses.
+    fn lost_at(&self, index: &Index<'_>, record: &Record) -> Timestamp {
+        let times = self.pods().filter(|pod| !is_ready(pod)).filter_map(not_ready_since);
+        let first = times.filter(|time| *time >= record.wanted_at).min();
+        first.map_or(index.now, |time| time.min(index.now))
+    }
+
+    /// Returns false if a release has replaced the last replica, whatever its node does.
+    fn awaits_equal_pod(&self, record: &Record, since: Timestamp) -> bool {
+        let served = record.last_replica.as_ref().and_then(|(_, hash)| hash.as_deref());
+        let is_equal = |pod: &Pod| revision(pod) == served || created(&pod.metadata) < Some(since);
+        self.selectors() == record.selectors && (self.pods().next().is_none() || self.pods().any(is_equal))
+    }
+
+    fn selectors(&self) -> u64 {
+        let mut hasher = DefaultHasher::new();
+        for service in &self.services {
+            selector(service).hash(&mut hasher);
+        }
+        hasher.finish()
+    }
+
+    fn resources(&self) -> Vec<ResourceRef> {
+        self.workloads.iter().map(|it| it.resource.clone()).collect()
+    }
+
+    fn record(&self, period: Option<Period>, now: Timestamp) -> Record {
+        let last_replica = match self.ready.as_slice() {
+            [only] => node_name(only).map(|node| (node.to_owned(), revision(only).map(str::to_owned))),
+            _ => None,
+        };
+        Record {
+            served_at: now,
+            wanted_at: now,
+            workloads: self.resources(),
+            selectors: self.selectors(),
+            last_replica,
+            period,
+        }
+    }
+
+    fn loss(&self, record: &Record, period: Period) -> Loss {
+        let workloads = self.resources();
+        let former = record.workloads.iter().filter(|it| !workloads.contains(it));
+        Loss {
+            entrance: self.object.clone(),
+            period,
+            services: self.services.iter().map(|it| ResourceRef::of(*it)).collect(),
+            former: former.cloned().collect(),
+            workloads,
+            is_unchanged: self.selectors() == record.selectors,
+        }
+    }
+}
+
+fn ready_pods<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Pod> {
+    (workload.pods.iter().copied()).filter(|pod| is_active(pod) && is_ready(pod))
+}
+
+fn has_lost_its_node(index: &Index<'_>, record: &Record) -> bool {
+    let Some((name, _)) = &record.last_replica else {
+        return false;
+    };
+    // The node is deleted, or the nodes cannot be read.
+    let Some(node) = index.node(name) else {
+        return true;
+    };
+    node::is_cordoned(node) || node::is_being_removed(node) || node::is_reclaimed(node)
+}
+
+fn entrances<'i, 'a>(index: &'i Index<'a>) -> Vec<Entrance<'i, 'a>> {
+    let cluster = index.cluster;
+    let mut entrances = Vec::new();
+    for service in cluster.services.iter() {
+        let service: &Service = service;
+        let is_for_metrics = offered_ports(service).next().is_some()
+            && offered_ports(service).all(|port| port.name.as_deref().is_some_and(is_auxiliary));
+        if !is_for_metrics {
+            let object = ResourceRef::of(service);
+            let key = Key::Service {
+                namespace: object.namespace.clone(),
+                name: object.name.clone(),
+            };
+            entrances.extend(Entrance::new(index, key, object, vec![service]));
+        }
+    }
+
+    let mut routes = BTreeMap::<Key, (ResourceRef, Vec<&Service>)>::new();
+    let mut add = |object: &ResourceRef, address: String, backend: &str| {
+        let namespace = object.namespace.clone();
+        let route = routes.entry(Key::Route { namespace, address });
+        let (_, services) = route.or_insert_with(|| (object.clone(), Vec::new()));
+        services.extend(index.service(&object.namespace, backend));
+    };
+    for ingress in cluster.ingresses.iter() {
+        let object = ResourceRef::of(&**ingress);
+        for (address, backend) in addresses(ingress) {
+            add(&object, address, backend);
+        }
+    }
+    for route in cluster.dynamic_objects.iter() {
+        for (address, backend) in route.summary().links.iter().flat_map(|links| &links.addresses) {
+            add(&route.resource(), address.clone(), backend);
+        }
+    }
+    let routes = routes.into_iter();
+    entrances.extend(routes.filter_map(|(key, (object, services))| Entrance::new(index, key, object, services)));
+    entrances.retain(|it| {
+        cluster.pods.is_known_in(&it.object.namespace) && cluster.services.is_known_in(&it.object.namespace)
+    });
+    entrances
+}
+
+/// Returns each host and path of an Ingress with the name of its Service.
+fn addresses(ingress: &Ingress) -> Vec<(String, &str)> {
+    let own = || format!("{}/{}", namespace(&ingress.metadata), name(&ingress.metadata));
+    let mut addresses = Vec::new();
+    for rule in ingress.spec.iter().flat_map(|spec| &spec.rules).flatten() {
+        let host = rule.host.clone().unwrap_or_else(own);
+        for path in rule.http.iter().flat_map(|http| &http.paths) {
+            let address = format!("{host}{}", path.path.as_deref().unwrap_or("/"));
+            // Such a backend is an action of the AWS load balancer, such as a redirect.
+            let service = path.backend.service.as_ref().filter(|it| {
+                let port = it.port.as_ref().and_then(|port| port.name.as_deref());
+                port != Some("use-annotation")
+            });
+            addresses.extend(service.map(|it| (address, it.name.as_str())));
+        }
+    }
+    let default = ingress.spec.iter().flat_map(|spec| &spec.default_backend);
+    addresses.extend(default.filter_map(|it| Some((own(), it.service.as_ref()?.name.as_str()))));
+    addresses
+}
