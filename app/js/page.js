@@ -9,3 +9,4 @@ import "./menus.js";
 import "./notifications.js";
 import "./session.js";
 import "./shortcuts.js";
+import "./suggestions.js";

@@ -17,7 +17,7 @@ use crate::{
     },
     settings::{settings, share_installation},
     shell::PageContext,
-    silences::silences,
+    silences::{new_silence, silences},
     view,
     workloads::{workload, workloads},
 };
@@ -82,6 +82,7 @@ fn pages() -> AnyView {
             <Route path=path!("/clusters") view=clusters />
             <Route path=path!("/declare") view=declare />
             <Route path=path!("/silences") view=silences />
+            <Route path=path!("/silences/new") view=new_silence />
             <Route path=path!("/drills") view=drills />
             <Route path=path!("/settings") view=settings />
             <Route path=path!("/workloads") view=workloads />

@@ -9,6 +9,7 @@ use crate::{
         page_form::{hidden, page_form},
         time::{Ago, Until},
     },
+    silences::NEW_SILENCE_PAGE,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -80,13 +81,14 @@ pub(crate) fn silence_link(incident: &IncidentItem, is_namespace: bool) -> Optio
     let selectors = selectors
         .iter()
         .filter(|(name, _)| !is_namespace || *name == "namespace");
-    let query = selectors.fold(Query::parse("duration=1d"), |all, (name, value)| all.with(name, value));
+    let query = selectors.fold(Query::default(), |all, (name, value)| all.with(name, value));
+    let query = query.with("incident", &format!("{}/{}", incident.namespace, incident.name));
     let label = match is_namespace {
         true => query.first("namespace").and(Some(tr("Silence the namespace")))?,
         false => tr("Silence"),
     };
     // `external`, so that the page does not show the result of an earlier form.
-    Some(view! { <a class="btn" href=href(&query.on(SILENCES_PATH)) rel="external">{label}</a> })
+    Some(view! { <a class="btn" href=href(&query.on(NEW_SILENCE_PAGE)) rel="external">{label}</a> })
 }
 
 fn may_silence(incident: &IncidentItem) -> bool {

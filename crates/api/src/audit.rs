@@ -32,6 +32,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("issue_corrected", "Incident corrected"),
             ("issue_declared", "Incident declared"),
             ("silence_created", "Silence created"),
+            ("silence_extended", "Silence extended"),
             ("silence_ended", "Silence ended"),
             ("issue_cause_changed", "Incident cause changed"),
             ("issue_assigned", "Incident assigned"),

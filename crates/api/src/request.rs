@@ -13,6 +13,16 @@ pub const ORIGINAL: &str = "original.";
 pub fn form_body(fields: impl IntoIterator<Item = (String, String)>) -> Value {
     let mut body = json!({});
     for (name, text) in fields {
+        // One radio button sets several selectors of a silence.
+        if name == "selectors" {
+            let selectors = crate::Query::parse(&text);
+            for selector in crate::silence::NAMED_SELECTORS {
+                if let Some(value) = selectors.first(selector) {
+                    body[selector] = value.into();
+                }
+            }
+            continue;
+        }
         body[&name] = match name.as_str() {
             "lessonsLearned" | "preventionActions" => text.lines().collect(),
             "summary" | "rootCause" | "impact" | "owner" | "due" => text.into(),
@@ -26,6 +36,12 @@ pub fn form_body(fields: impl IntoIterator<Item = (String, String)>) -> Value {
             "remediationAccuracy" => text.parse::<i32>().map_or_else(|_| text.into(), Value::from),
             _ => text.into(),
         };
+    }
+    // One of the durations is always selected, so a typed end takes its place.
+    if let Some(members) = body.as_object_mut()
+        && members.contains_key("endsAt")
+    {
+        members.remove("duration");
     }
     body
 }

@@ -6,6 +6,8 @@ use serde_json::Value;
 use utoipa::ToSchema;
 
 pub const SILENCES_PATH: &str = "/silences";
+/// The selectors with one name as their value.
+pub const NAMED_SELECTORS: [&str; 4] = ["namespace", "workload", "node", "cause"];
 const WINDOW_MEMBERS: &[&str] = &["days", "startHour", "endHour", "timezone"];
 
 /// A silence. It selects the problems that match all of its selectors.
@@ -37,6 +39,17 @@ pub struct Silence {
     /// False before the start, and outside the window.
     #[serde(default)]
     pub active: bool,
+    /// Only in a list that was requested with `covers=true`.
+    pub covers: Option<SilenceCover>,
+}
+
+/// The numbers of objects that a silence selects at present.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct SilenceCover {
+    pub workloads: usize,
+    pub nodes: usize,
+    /// The open incidents.
+    pub incidents: usize,
 }
 
 /// The hours of a recurring silence. An end before the start is on the next day.
@@ -78,6 +91,18 @@ pub struct SilenceBody {
     pub duration: Option<String>,
     #[serde(default, deserialize_with = "strict_window")]
     pub window: Option<SilenceWindow>,
+    /// The id of a silence that ends in the same write, so that no message goes out in between.
+    pub replaces: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "duration": "1h" }))]
+pub struct ExtendSilenceBody {
+    /// The time that is added to the end, for example `2h` or `7d`.
+    #[serde(default)]
+    #[schema(required)]
+    pub duration: String,
 }
 
 /// A misspelled `timezone` would move the window to UTC.
@@ -114,6 +139,10 @@ pub struct SilenceMatches {
     /// The first 20 workloads, whatever their health.
     pub workloads: Vec<ResourceRef>,
     pub workload_count: usize,
+    /// The first 20 objects that a matched problem breaks in other namespaces, and that no silence
+    /// covers. Because of them, the problem still sends messages.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub unsilenced: Vec<ResourceRef>,
 }
 
 /// The silence that covers an open incident.

@@ -3,10 +3,13 @@
 //! No Issue stores the result. So nobody can forge it there, and it ends without a write.
 
 mod facts;
+pub mod history;
 pub mod request;
+mod selection;
 pub mod stored;
 
-pub use facts::{Facts, matches};
+pub use facts::Facts;
+pub use selection::{add_covers, matches};
 
 use crate::{
     alerts::stored::alerts,

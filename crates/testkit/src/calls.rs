@@ -81,8 +81,8 @@ fn targets(path: &str, objects: &[Address]) -> BTreeSet<String> {
         let kinds = KINDS.iter().filter_map(|info| info.list.strip_prefix("/policies/"));
         return (kinds.flat_map(|kind| targets(&path.replace("{kind}", kind), objects))).collect();
     }
-    if path == "/silences/{id}" {
-        return ["/silences/foreign".into(), "/silences/cluster".into()].into();
+    if path.starts_with("/silences/{id}") {
+        return ["foreign", "cluster"].map(|id| path.replace("{id}", id)).into();
     }
     if path == "/keys/{name}" {
         return [format!("/keys/ci-{MARKER}")].into();
@@ -117,6 +117,14 @@ fn targets(path: &str, objects: &[Address]) -> BTreeSet<String> {
 fn queries(path: &str) -> Vec<String> {
     if path.contains("{name}") || path == "/openapi.json" {
         return vec![String::new()];
+    }
+    if path == "/silences" {
+        return vec![
+            String::new(),
+            format!("?namespace={FOREIGN}"),
+            "?covers=true".into(),
+            "?ended=true".into(),
+        ];
     }
     if path == "/silences/matches" {
         return vec![format!("?namespace={FOREIGN}"), "?cause=ImageNotFound".into()];

@@ -107,7 +107,8 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
 }
 
 /// Sends an action to the API: the field `act` is the path, `next` the page to return to, `caller`
-/// the id of the caller for which the page was rendered, and the others are the request body.
+/// the id of the caller for which the page was rendered, and the others are the request body. If
+/// the form is on another page than `next`, the field `retry` names that page.
 ///
 /// The results of bulk actions and of test messages are too long for a cookie. The response shows
 /// the page with the results immediately.
@@ -118,7 +119,7 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
     let originals: BTreeMap<_, _> = originals.collect();
     // After a conflict, an unchanged text would return in the form, and undo another person's edit.
     let is_body = |(name, value): &&(String, String)| {
-        let is_control = matches!(&**name, "act" | "next" | "caller") || name.starts_with(request::ORIGINAL);
+        let is_control = matches!(&**name, "act" | "next" | "retry" | "caller") || name.starts_with(request::ORIGINAL);
         !is_control && originals.get(&**name) != Some(&value)
     };
     // An empty text field leaves the choice of a select with the same name.
@@ -133,7 +134,8 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
     } else {
         request::form_body(body.clone())
     };
-    let method = if path.starts_with("/silences/") || path.starts_with("/keys/") {
+    let ends_silence = path.strip_prefix("/silences/").is_some_and(|id| !id.contains('/'));
+    let method = if ends_silence || path.starts_with("/keys/") {
         Method::DELETE
     } else {
         Method::POST
@@ -158,8 +160,12 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
         action: Some(submission),
         ..FormOutcome::default()
     };
+    let page = match form.field("retry") {
+        "" => next,
+        retry => retry.to_owned(),
+    };
     pages
-        .render(pages.page_request(&next, form.headers), form.auth, outcome)
+        .render(pages.page_request(&page, form.headers), form.auth, outcome)
         .await
 }
 

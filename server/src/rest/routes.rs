@@ -87,6 +87,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(silences::get_silence_matches)),
         (OPERATOR, routes!(silences::create_silence)),
         (OPERATOR, routes!(silences::end_silence)),
+        (OPERATOR, routes!(silences::extend_silence)),
         (OPERATOR, routes!(bulk::update_incidents)),
         (VIEWER, routes!(explanations::list_explanations)),
         (OPERATOR, routes!(explanations::request_explanation)),

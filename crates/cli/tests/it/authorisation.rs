@@ -40,6 +40,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/silences/matches", Role(Viewer)),
     ("POST", "/silences", Role(Operator)),
     ("DELETE", "/silences/{id}", Role(Operator)),
+    ("POST", "/silences/{id}/extend", Role(Operator)),
     ("POST", "/incidents/bulk", Role(Operator)),
     ("GET", "/incidents/{name}/explanations", Role(Viewer)),
     ("POST", "/incidents/{name}/explanations", Role(Operator)),

@@ -301,3 +301,74 @@ fn only_requests_refuse_unknown_members_of_window() {
         .unwrap();
     assert!(output.status.success(), "{output:?}");
 }
+
+#[tokio::test]
+async fn extended_silence_keeps_id_and_author() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let body = json!({"namespace": "shop", "reason": "Tests", "endsAt": "2099-01-01T00:00:00Z"});
+    let mut expected = post(&app, "/silences", body).await;
+    let path = format!("/silences/{}/extend", expected["id"].as_str().unwrap());
+    assert_eq!(try_post(&app, &path, json!({"duration": "soon"})).await.status, 400);
+    app.post(&path, ADMIN, r#"{"duration": "4h"}"#).await;
+    expected["endsAt"] = "2099-01-01T04:00:00Z".into();
+    assert_eq!(get(&app, "/silences").await["items"], json!([expected]));
+    let events = app.map_audit_events(|event| event.event_type.clone());
+    assert!(events.contains(&"silence_extended".to_owned()), "{events:?}");
+}
+
+#[tokio::test]
+async fn replaced_silence_is_listed_as_ended() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let body = json!({"namespace": "shop", "labels": {"tier": "test"}, "reason": "First", "duration": "1h"});
+    let first = post(&app, "/silences", body).await;
+    let body = json!({"namespace": "shop", "reason": "Planned", "startsAt": "2099-01-01T00:00:00Z", "duration": "1h"});
+    let planned = post(&app, "/silences", body).await;
+    assert_eq!(get(&app, "/silences?ended=true").await["items"], json!([]));
+    for old in [&first, &planned] {
+        let body = json!({"namespace": "shop", "reason": "Second", "duration": "1h", "replaces": old["id"]});
+        post(&app, "/silences", body).await;
+    }
+    let (current, ended) = (get(&app, "/silences").await, get(&app, "/silences?ended=true").await);
+    assert_eq!(
+        json!([current["items"][0]["reason"], current["items"][1]]),
+        json!(["Second", null])
+    );
+    // The planned one has never started.
+    assert_eq!(ended["items"][1], Value::Null);
+    for member in ["id", "namespace", "labels", "reason", "author"] {
+        assert_eq!(ended["items"][0][member], first[member], "{member}");
+    }
+    let body = json!({"namespace": "shop", "reason": "Third", "duration": "1h", "replaces": first["id"]});
+    assert_eq!(try_post(&app, "/silences", body).await.status, 404);
+}
+
+#[tokio::test]
+async fn list_counts_the_covered_incidents() {
+    let (app, _hook) = start().await;
+    fire(&app, "Slow", "web").await;
+    for (workload, incidents) in [("web", 1), ("cart", 0)] {
+        let body = json!({"namespace": "shop", "workload": workload, "reason": "Tests", "duration": "1h"});
+        post(&app, "/silences", body).await;
+        let list = get(&app, "/silences?covers=true").await;
+        let added = list["items"].as_array().unwrap().last().unwrap();
+        assert_eq!(added["covers"]["incidents"], incidents, "{workload}");
+    }
+}
+
+#[test]
+fn form_scope_becomes_selectors() {
+    let fields = [
+        ("duration", "1h"),
+        ("endsAt", ""),
+        ("selectors", "namespace=shop&workload=web&reason=other"),
+    ];
+    let body = |fields: [(&str, &str); 3]| {
+        opsdeck_api::request::form_body(fields.map(|(name, text)| (name.to_owned(), text.to_owned())))
+    };
+    assert_eq!(
+        body(fields),
+        json!({"namespace": "shop", "workload": "web", "duration": "1h"})
+    );
+    let with_end = [fields[0], ("endsAt", "2099-01-01T22:00"), ("selectors", "node=a")];
+    assert_eq!(body(with_end), json!({"node": "a", "endsAt": "2099-01-01T22:00"}));
+}

@@ -1,22 +1,15 @@
 //! The part of a diagnosis on which silences depend.
 
-use super::{Silences, names};
-use crate::{incidents::status::is_open, object::resource, wire};
+use crate::{object::resource, wire};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::{
-    WorkloadKind,
-    access::Scope,
-    silence::{Silence, SilenceMatches},
-};
+use opsdeck_api::{WorkloadKind, silence::Silence};
 use opsdeck_diagnosis::{Cluster, Diagnosis, census};
-use opsdeck_resources::{Issue, ResourceRef};
+use opsdeck_resources::ResourceRef;
 use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
 };
-
-const MAX_LISTED_MATCHES: usize = 20;
 
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Facts {
@@ -57,39 +50,6 @@ impl Facts {
     }
 }
 
-/// Returns the open incidents and the workloads that a new silence selects.
-pub fn matches<'a>(
-    silence: &Silence,
-    issues: impl Iterator<Item = &'a Issue>,
-    diagnosed: Option<(&Cluster, &Diagnosis)>,
-    scope: &Scope,
-    now: Timestamp,
-) -> SilenceMatches {
-    let (mut silences, mut workloads) = (Silences::default(), Vec::new());
-    if let Some((cluster, diagnosis)) = diagnosed {
-        silences.facts = Some(Facts::new(std::slice::from_ref(silence), cluster, diagnosis, now));
-        workloads.extend(
-            census(cluster, diagnosis, now)
-                .workloads
-                .iter()
-                .map(|it| reference(&it.resource)),
-        );
-    }
-    let is_selected =
-        |it: &ResourceRef| names(silence, it, silence.cause.as_deref()) && silences.has_labels(silence, it);
-    workloads.retain(|it| scope.contains(&it.namespace) && is_selected(it));
-    workloads.sort();
-    let issues = Vec::from_iter(issues.filter(|it| is_open(it) && silences.selects_issue(silence, it, false)));
-    SilenceMatches {
-        incidents: (issues.iter().take(MAX_LISTED_MATCHES))
-            .map(|it| it.spec.description.clone())
-            .collect(),
-        incident_count: issues.len(),
-        workloads: workloads.iter().take(MAX_LISTED_MATCHES).map(wire::resource).collect(),
-        workload_count: workloads.len(),
-    }
-}
-
 /// An object inherits the labels of its namespace, and cannot override them.
 fn labelled(silence: &Silence, cluster: &Cluster) -> BTreeSet<ResourceRef> {
     fn label<'a>(object: &'a ObjectMeta, key: &str) -> Option<&'a String> {
@@ -112,6 +72,6 @@ fn labelled(silence: &Silence, cluster: &Cluster) -> BTreeSet<ResourceRef> {
     found
 }
 
-fn reference(object: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
+pub(super) fn reference(object: &opsdeck_diagnosis::ResourceRef) -> ResourceRef {
     resource(&object.kind, &object.namespace, &object.name)
 }

@@ -26,12 +26,32 @@ pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Sil
     Ok(silence)
 }
 
+/// Returns the silence with a later end.
+pub fn extended(silence: Silence, duration: &str) -> Result<Silence, Invalid> {
+    require(
+        silence.ends_at.is_some(),
+        "duration",
+        "the silence has no end, so it needs no extension",
+    )?;
+    let length =
+        snooze_length(duration).map_err(|error| Invalid::new("duration", format!("invalid duration: {error}")))?;
+    Ok(Silence {
+        ends_at: Some(moment::format(later(super::ends_at(&silence), length))),
+        ..silence
+    })
+}
+
 /// Returns a silence of the configuration. It may have ended, so that it stops no restart.
 pub fn configured(body: &SilenceBody) -> Result<Silence, Invalid> {
     require(
         body.duration.is_none() || body.starts_at.is_some(),
         "duration",
         "a duration needs startsAt",
+    )?;
+    require(
+        body.replaces.is_none(),
+        "replaces",
+        "only a request to the API can replace a silence",
     )?;
     let silence = checked(body, "configuration", Timestamp::UNIX_EPOCH)?;
     Ok(Silence {

@@ -10,6 +10,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 pub const CREATED_EVENT: &str = "silence_created";
+pub const EXTENDED_EVENT: &str = "silence_extended";
 pub const ENDED_EVENT: &str = "silence_ended";
 
 /// A new selector needs a new version, because a release that ignores it would silence too much.
@@ -71,6 +72,13 @@ impl StoredSilences {
             return Err(Refusal::Crowded);
         }
         (self.version, self.silences) = (VERSION, all);
+        Ok(())
+    }
+
+    /// Copies the end of `extended` to the stored silence with its id.
+    pub fn extend(&mut self, extended: &Silence) -> Result<(), Refusal> {
+        let stored = self.silences.iter_mut().find(|it| it.id == extended.id);
+        stored.ok_or(Refusal::Ended)?.ends_at.clone_from(&extended.ends_at);
         Ok(())
     }
 

@@ -10,29 +10,52 @@ use http::StatusCode;
 use opsdeck_api::{
     List, Role, Single,
     access::Scope,
-    silence::{Silence, SilenceBody, SilenceMatches, parse_labels},
+    silence::{ExtendSilenceBody, Silence, SilenceBody, SilenceMatches, parse_labels},
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::silences::{
     self, Facts,
-    request::{requested, selectors},
-    stored::{CREATED_EVENT, ENDED_EVENT, Refusal, StoredSilences},
+    request::{extended, requested, selectors},
+    stored::{CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences},
 };
-use opsdeck_resources::Invalid;
+use opsdeck_resources::{AuditEvent, Invalid};
 
 /// List silences
 ///
-/// Returns the active and the planned ones. The audit log has those that have ended.
+/// Returns the active and the planned ones.
 #[utoipa::path(
     get,
     path = "/silences",
-    params(("namespace" = Option<String>, Query)),
+    params(
+        ("namespace" = Option<String>, Query),
+        ("covers" = Option<bool>, Query, description = "Counts the objects that each silence selects."),
+        ("ended" = Option<bool>, Query, description = "Returns those that have ended in the last seven days instead, from the audit log."),
+    ),
     responses((status = 200, body = List<Silence>)),
 )]
 pub(crate) async fn list_silences(request: ApiRequest) -> Result<Response, Error> {
-    let (mut items, wanted) = (visible(&request), request.params.get_all("namespace"));
-    items.retain(|it| wanted.is_empty() || wanted.contains(namespace(it)));
-    json(&List::whole("SilenceList", items))
+    let respond = |request: &ApiRequest| {
+        let (snapshot, scope, wanted) = (request.snapshot(), request.scope(), request.params.get_all("namespace"));
+        let mut items = match request.params.flag("ended") {
+            Some(true) => {
+                silences::history::ended(snapshot.objects::<AuditEvent>(), snapshot.own_namespace(), request.now)
+            }
+            _ => visible(request),
+        };
+        items.retain(|it| scope.contains(namespace(it)) && (wanted.is_empty() || wanted.contains(namespace(it))));
+        if request.params.flag("covers") == Some(true) {
+            let observed = request.app.observed();
+            silences::add_covers(
+                &mut items,
+                snapshot.silences(),
+                snapshot.believed_issues(),
+                observed.as_deref(),
+                &scope,
+            );
+        }
+        Ok(request.with_warnings(json(&List::whole("SilenceList", items))?))
+    };
+    request.run_blocking(respond).await
 }
 
 /// Show what a silence would match
@@ -61,8 +84,8 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
         };
         let silence = selectors(&body).map_err(invalid)?;
         let (snapshot, observed, scope) = (request.snapshot(), request.app.observed(), request.scope());
-        let diagnosed = observed.as_ref().map(|it| (&it.cluster, &it.diagnosis));
-        let found = silences::matches(&silence, snapshot.believed_issues(), diagnosed, &scope, request.now);
+        let (existing, issues) = (snapshot.silences(), snapshot.believed_issues());
+        let found = silences::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
         json(&Single::<_, ()>::report("SilenceMatches", found))
     };
     request.run_blocking(respond).await
@@ -84,7 +107,24 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     (request.app.credentials(namespace(&selected))).mask_repeats(&mut body.reason);
     let silence = requested(&body, &request.caller.principal.name, request.now).map_err(invalid)?;
     let exists = namespace_exists(&request, namespace(&silence));
+    let mut replaced = None;
+    if let Some(id) = &body.replaces {
+        let old = find_stored(&request, id).await?;
+        request.require_role_in(namespace(&old))?;
+        replaced = (old.id != silence.id).then(|| ended_now(old, &request));
+    }
+    let snapshot = request.snapshot();
     let response = store(&request, &silence, CREATED_EVENT, |stored| {
+        if let Some(old) = &replaced {
+            stored.end(&old.id)?;
+            stored.audit(
+                ENDED_EVENT,
+                old,
+                &request.caller.principal,
+                snapshot.own_namespace(),
+                request.now,
+            );
+        }
         stored.add(&silence, exists, request.now)
     })
     .await?;
@@ -107,18 +147,46 @@ fn namespace_exists(request: &ApiRequest, name: &str) -> Option<bool> {
 /// Each problem that lasts sends one message.
 #[utoipa::path(delete, path = "/silences/{id}", responses((status = 200, body = Single<Silence>)))]
 pub(crate) async fn end_silence(Path(id): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let silence = ended_now(find_stored(&request, &id).await?, &request);
+    store(&request, &silence, ENDED_EVENT, |stored| stored.end(&id)).await
+}
+
+/// Extend a silence
+///
+/// Moves its end. The id and the author stay.
+#[utoipa::path(post, path = "/silences/{id}/extend", responses((status = 200, body = Single<Silence>)))]
+pub(crate) async fn extend_silence(
+    Path(id): Path<String>,
+    request: ApiRequest,
+    Json(body): Json<ExtendSilenceBody>,
+) -> Result<Response, Error> {
+    let silence = find_stored(&request, &id).await?;
+    request.require_role_in(namespace(&silence))?;
+    let silence = extended(silence, &body.duration).map_err(invalid)?;
+    store(&request, &silence, EXTENDED_EVENT, |stored| stored.extend(&silence)).await
+}
+
+/// Returns a silence that the caller sees, and that the API can change.
+async fn find_stored(request: &ApiRequest, id: &str) -> Result<Silence, Error> {
     // Another replica may have just created the silence.
     let read = request.app.silences.update(request.unrestricted_catalog(), |_| Ok(()));
     read.await.map_err(not_stored)?;
-    let found = visible(&request).into_iter().find(|it| it.id == id);
-    let mut silence = found.ok_or_else(|| Error::not_found("silence not found: it may have ended"))?;
+    let found = visible(request).into_iter().find(|it| it.id == id);
+    let silence = found.ok_or_else(|| Error::not_found("silence not found: it may have ended"))?;
     if silence.configured {
         return Err(Error::not_possible(
             "remove this silence from the chart value silences, or from --silences",
         ));
     }
-    (silence.active, silence.ends_at) = (false, Some(opsdeck_resources::moment::format(request.now)));
-    store(&request, &silence, ENDED_EVENT, |stored| stored.end(&id)).await
+    Ok(silence)
+}
+
+fn ended_now(silence: Silence, request: &ApiRequest) -> Silence {
+    Silence {
+        active: false,
+        ends_at: Some(opsdeck_resources::moment::format(request.now)),
+        ..silence
+    }
 }
 
 async fn store(
