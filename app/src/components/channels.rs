@@ -141,6 +141,7 @@ fn event_label(event: EventKind) -> &'static str {
         EventKind::SlaBreached => tr("SLA breached"),
         EventKind::Commented => tr("Note on incident"),
         EventKind::Corrected => tr("Incident corrected"),
+        EventKind::CauseFound => tr("Cause found"),
     }
 }
 

@@ -3,7 +3,7 @@
 use crate::components::{
     badge::{Severity, State, StateLabel, severity_class},
     format::{format_number, signal_label},
-    link::object_href,
+    link::{href, object_href},
     time::DateTime,
 };
 use crate::{tr, view};
@@ -50,9 +50,13 @@ pub(crate) fn faint(text: &'static str) -> AnyView {
 
 /// Links to an incident by its title, or else by its name.
 pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) -> AnyView {
+    if title.is_none() && name.starts_with(opsdeck_api::incident::PART_PREFIX) {
+        let workloads = href(&format!("/workloads?namespace={namespace}"));
+        return view! { <a class="clip" href=workloads>{tr("Part of a shared change")}</a> }.into_any();
+    }
     let class = if title.is_some() { "clip" } else { "mono clip" };
     let title = super::incident_summary::translate_title(title.unwrap_or(name));
-    view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }
+    view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }.into_any()
 }
 
 /// Renders a number. Zero has a faint color.

@@ -409,6 +409,10 @@ impl IncidentItem {
     }
 }
 
+/// Starts the name under which a workload has its fixes while the incident of a shared change
+/// stands for it. No Issue is stored under that name.
+pub const PART_PREFIX: &str = "part.";
+
 #[cfg(test)]
 mod tests {
     use super::{INCIDENTS, UNRESOLVED};

@@ -27,6 +27,8 @@ pub enum EventKind {
     SlaBreached,
     Commented,
     Corrected,
+    /// Updates the open alert of a merged incident with the incident of its cause.
+    CauseFound,
 }
 
 /// The channels of this installation.

@@ -99,6 +99,19 @@ impl Pager for Opsgenie {
 
     async fn page(&self, client: &Client, page: &Page<'_>, now: Timestamp) -> Outcome {
         let judge = |response: &_| response::judge(response, &self.endpoint, "api_key and base_url", now);
+        if matches!(page.message.subject, Subject::Incident(EventKind::CauseFound, _)) {
+            // A second alert with the same alias only raises the count of the first.
+            let alert = self.alert(page, &Content::escaped(page.message, break_markup));
+            let update = |field: &str| {
+                let body = json!({ field: alert[field] });
+                self.endpoint.request(Method::PUT, &path(page, field), &body)
+            };
+            let described = self.endpoint.call(client, update("description"), judge).await;
+            if !described.is_accepted() {
+                return described;
+            }
+            return self.endpoint.call(client, update("message"), judge).await;
+        }
         let outcome = self.endpoint.call(client, self.request(page), judge).await;
         if !outcome.is_accepted() || !matches!(page.message.subject, Subject::Incident(EventKind::MoreSevere, _)) {
             return outcome;

@@ -113,7 +113,7 @@ pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message,
 fn action(event: EventKind, state: &IssueState) -> Result<Action, &'static str> {
     match event {
         // If the incident is resolved by now, the resolve follows this message.
-        EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere => Ok(Action::Trigger),
+        EventKind::Opened | EventKind::Reopened | EventKind::MoreSevere | EventKind::CauseFound => Ok(Action::Trigger),
         EventKind::Escalated | EventKind::SlaBreached | EventKind::FixFailed => match CLOSED_STATES.contains(state) {
             true => Err("The incident is closed"),
             false => Ok(Action::Trigger),

@@ -15,7 +15,7 @@ use opsdeck_cluster::{
     manifests::Manifests,
     signals::{Pace, Sampler},
 };
-use opsdeck_diagnosis::{Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, Scope, Standings, Unread};
+use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, ResourceRef, Scope, Standings, Unread};
 use opsdeck_domain::incidents::findings::sanitized;
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{
@@ -133,6 +133,11 @@ impl Diagnoser {
         let (namespaces, proxy) = (self.watches.namespaces(), self.watches.service_proxy());
         self.prometheus = settings.map(|settings| SignalReader::new(settings, namespaces, Some(proxy)));
         self
+    }
+
+    /// Continues the incidents that another process has opened. See [`Past::resume`].
+    pub(crate) fn resume(&mut self, incidents: Vec<(ResourceRef, Cause, Option<Timestamp>)>, now: Timestamp) {
+        Arc::make_mut(&mut self.past).resume(incidents, now);
     }
 
     /// Fails if the objects are outdated or lack the pods, because the cluster could seem healthy.

@@ -113,7 +113,10 @@ impl Detector {
             return Ok(());
         }
         if tracker.is_none() && context.has_synced() {
-            self.diagnoser.recoveries = stored_recoveries(&context.catalog.snapshot());
+            let stored = context.catalog.snapshot();
+            self.diagnoser.recoveries = stored_recoveries(&stored);
+            let lasting = opsdeck_domain::incidents::recovery::lasting(stored.believed_issues());
+            self.diagnoser.resume(lasting, context.now());
             *tracker = Some(IncidentTracker::default());
         }
         let now = context.now();

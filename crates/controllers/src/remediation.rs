@@ -26,7 +26,7 @@ use crate::runtime::{
 use futures_util::{Stream, stream};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
-    fixes::{Observed, Plan},
+    fixes::{Observed, Plan, parts::Parts},
     incidents::{containment::is_contained, status::is_open},
     object::is_managed,
     origin::is_from_alert,
@@ -207,7 +207,8 @@ fn diagnosed(snapshot: &Snapshot, observed: Option<&Observed>) -> Vec<Address> {
     let issues = snapshot.objects::<Issue>();
     let concerned =
         issues.filter(|issue| is_open(issue) && (!is_from_alert(issue) || is_contained(issue) || has_proposal(issue)));
-    concerned.map(|issue| issue.address()).collect()
+    let parts = Parts::new(snapshot.believed_issues(), observed).addresses();
+    concerned.map(|issue| issue.address()).chain(parts).collect()
 }
 
 /// Returns the incident of a plan or a request by its record, because others can change its spec.

@@ -1,8 +1,11 @@
 //! Reduces the symptoms of all rules to the root causes, most likely first.
 
+mod autoscalers;
 mod fold;
+mod releases;
 mod shared;
 mod shared_root;
+mod waves;
 mod witnesses;
 mod workers;
 
@@ -32,6 +35,8 @@ pub(crate) struct Root {
     pub symptom: Symptom,
     pub expected: Option<Expectation>,
     pub effects: Vec<Effect>,
+    /// The shared change whose root stands for this problem, which only keeps its own remedies.
+    pub part_of: Option<ResourceRef>,
 }
 
 /// A symptom that has become part of a root.
@@ -48,6 +53,7 @@ impl Root {
             symptom,
             expected,
             effects: Vec::new(),
+            part_of: None,
         }
     }
 
@@ -56,9 +62,10 @@ impl Root {
         self.cause == Cause::NodeCordoned && self.expected.is_some_and(|it| it.reason == Reason::Maintenance)
     }
 
-    /// Returns whether the problem is that of a zone, a node pool, a registry or an outside host.
+    /// Returns whether the problem is that of a zone, a node pool, a registry, an outside host
+    /// or a shared change. None of them is an object that a fix could change.
     pub(crate) fn is_of_infrastructure(&self) -> bool {
-        Infrastructure::of(&self.resource).is_some()
+        Infrastructure::of(&self.resource).is_some() || self.resource.is_shared_change()
     }
 }
 
@@ -82,9 +89,13 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
     decisions.extend(ignored.map(|root| Decision::withheld(&root, WithholdReason::Ignored)));
 
     let mut roots = reduce(index, roots);
-    if shared::join(index, &mut roots, |root, cause| exclusions.contain(root, cause)) {
+    let is_ignored = |root: &ResourceRef, cause: Cause| exclusions.contain(root, cause);
+    let has_waves = waves::join(index, &mut roots, waves::OF_PLATFORM, is_ignored);
+    if shared::join(index, &mut roots, is_ignored) || has_waves {
         roots = reduce(index, roots);
     }
+    // Last, because the parts of these waves would fold into their root.
+    waves::join(index, &mut roots, waves::OF_TEAMS, is_ignored);
     shared::await_others(index, &mut roots);
     tidy_affected(&mut roots);
     roots.sort_by_cached_key(order);
@@ -107,7 +118,7 @@ fn reduce(index: &Index<'_>, mut roots: Vec<Root>) -> Vec<Root> {
 fn tidy_affected(roots: &mut [Root]) {
     let failing = roots
         .iter()
-        .filter(|it| it.is_relevant() && it.expected.is_none() && may_be_of_callee(it.cause));
+        .filter(|it| it.is_relevant() && it.expected.is_none() && it.part_of.is_none() && may_be_of_callee(it.cause));
     let separate: HashSet<ResourceRef> = failing.map(|it| it.resource.clone()).collect();
     for root in roots {
         let Symptom { affected, resource, .. } = &mut root.symptom;

@@ -44,6 +44,7 @@ pub(crate) use self::{
     effects::names_error,
     logs::is_store,
     named_servers::silent_host,
+    nodes::is_network_plugin,
     pods::containers_to_explain,
     probes::{CERTAIN, spec::budget as probe_budget},
     rollouts::{previous_replicas, scale_event},

@@ -17,6 +17,7 @@ pub mod names;
 mod no_fix;
 mod observed;
 pub mod options;
+pub mod parts;
 mod proof;
 pub mod proposal;
 pub mod public_freezes;

@@ -11,7 +11,9 @@ use opsdeck_domain::{
     fixes::{
         FixRecord, FixState, IncidentRef, Plan,
         incident::{self, Incident},
-        mirror, revert, waiting,
+        mirror,
+        parts::{self, Parts},
+        revert, waiting,
     },
     incidents::status::is_open,
 };
@@ -58,6 +60,8 @@ struct Inputs {
     plans: Arc<[Plan]>,
     control: Control,
     latest: Latest,
+    /// Replaces the stored Issue, if the incident is a part of a shared change.
+    part: Option<Issue>,
     now: Timestamp,
 }
 
@@ -92,20 +96,20 @@ impl<'a> Worker<'a> {
 
     /// Returns the time until the next round, or None if only a change calls for one.
     pub(super) async fn reconcile(&self, key: &Address) -> Result<Option<Duration>, WriteError> {
-        let advanced = self.advance(&self.read(), key).await;
+        let advanced = self.advance(&self.read(key), key).await;
         // A fix that cannot advance still gets its audit events and its status.
-        let mut result = advanced.and(self.mirror(&self.read(), key).await);
-        let inputs = self.read();
+        let mut result = advanced.and(self.mirror(&self.read(key), key).await);
+        let inputs = self.read(key);
         let named = self
             .name_commits(key, &inputs.incident(key, self.store), &inputs.snapshot)
             .await;
         if result.is_ok() && !self.searches.holds_back(key, inputs.now) {
-            let inputs = self.read();
+            let inputs = self.read(key);
             result = self
                 .propose(key, inputs.incident(key, self.store), &inputs.snapshot)
                 .await;
         }
-        let inputs = self.read();
+        let inputs = self.read(key);
         let is_open = (inputs.incident(key, self.store).plans()).any(|plan| !plan.record.has_ended());
         let is_open = is_open || self.store.lost_plan(&key.namespace, &key.name).is_some();
         let delays = [is_open.then_some(OPEN_INTERVAL), self.searches.delay(key, inputs.now)];
@@ -164,13 +168,21 @@ impl<'a> Worker<'a> {
         }
     }
 
-    fn read(&self) -> Inputs {
-        let snapshot = self.context.catalog.snapshot();
+    fn read(&self, key: &Address) -> Inputs {
+        let (snapshot, latest) = (self.context.catalog.snapshot(), self.latest.borrow().clone());
+        let plans = self.store.plans(&snapshot);
+        let stored = snapshot.get::<Issue>(&key.namespace, &key.name);
+        let part = if parts::may_be_part(key, stored) {
+            Parts::new(snapshot.believed_issues(), latest.as_deref()).issue(key, &plans)
+        } else {
+            None
+        };
         Inputs {
-            plans: self.store.plans(&snapshot),
+            plans,
+            part,
             snapshot,
             control: self.store.control().unwrap_or_default(),
-            latest: self.latest.borrow().clone(),
+            latest,
             now: self.context.now(),
         }
     }
@@ -234,7 +246,9 @@ impl<'a> Worker<'a> {
             }
             last.extend(status);
         }
-        self.write_all(mirror::issue_writes(incident)).await?;
+        if inputs.part.is_none() {
+            self.write_all(mirror::issue_writes(incident)).await?;
+        }
         self.write_all(last).await
     }
 
@@ -249,7 +263,7 @@ impl<'a> Worker<'a> {
 impl Inputs {
     fn incident<'a>(&'a self, Address { namespace, name, .. }: &'a Address, store: &'a FixStore) -> Incident<'a> {
         let (snapshot, now) = (&*self.snapshot, self.now);
-        let issue = snapshot.get::<Issue>(namespace, name);
+        let issue = self.part.as_ref().or(snapshot.get::<Issue>(namespace, name));
         let namespaces = [namespace.as_str(), &store.settings.own_namespace];
         let policies = snapshot.objects::<ApprovalPolicy>();
         let observed = self.latest.as_deref().filter(|observed| {

@@ -19,8 +19,10 @@ use opsdeck_cluster::executor::Executor;
 use opsdeck_domain::{
     approvals::vote::{NewVote, VoteError},
     explanations,
-    fixes::{FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, proposal, view},
+    fixes::{FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal, view},
     investigations::Run,
+    notifications::paging,
+    object::uid,
     principal::Principal,
     redaction,
     visibility::changes_node,
@@ -95,6 +97,12 @@ impl Workflow<'_> {
         let runbooks = &Vec::from_iter(unrestricted.objects::<Runbook>());
         let incident = Incident { runbooks, ..incident };
         let mut ordered: Vec<_> = incident.plans().rev().collect();
+        let merged = paging::merged_into(issue, snapshot.believed_issues());
+        let is_of_part = |Plan { record, .. }: &&Plan| {
+            let is_continued = !record.has_ended() && merged.iter().any(|it| uid(*it) == record.incident.uid);
+            is_continued || parts::is_part_of(&record.incident, issue)
+        };
+        ordered.extend(plans.iter().rev().filter(is_of_part));
         ordered.sort_by_key(|Plan { record, .. }| {
             let leads = record.is_revert() && (!record.has_ended() || record.state == FixState::Fixed);
             (!record.is_running(), !leads)
@@ -194,12 +202,14 @@ impl Workflow<'_> {
     /// Proposes the undo of a fix, and returns the new plan after its dry run.
     pub async fn undo(&self, plan: &Plan) -> Result<Plan, FixError> {
         let snapshot = self.snapshot();
-        let issue = (snapshot.table::<Issue>()).get(plan.object.namespace(), &plan.record.incident.name);
+        let (namespace, incident) = (plan.object.namespace(), &plan.record.incident);
+        let part = parts::root_uid(incident).map(|_| parts::derived(namespace, incident));
+        let issue = part.as_ref().or(snapshot.get::<Issue>(namespace, &incident.name));
         let issue = issue.ok_or_else(|| FixError::NotFound("the incident of this fix is deleted".into()))?;
         refuse(self.why_off())?;
         let propose =
             |incident: &Incident<'_>| proposal::undo(plan, self.caller, incident).map_err(FixError::NothingToUndo);
-        self.create_plan(&issue.object, propose).await
+        self.create_plan(issue, propose).await
     }
 
     /// Stores a vote in the record of the fix, and returns the request with it. `shown` is the

@@ -13,7 +13,11 @@ pub(super) enum Behavior {
         /// The error of the registry.
         message: Option<String>,
     },
-    Unready {},
+    Unready {
+        /// The error of the probe.
+        message: Option<String>,
+    },
+    Inject(Sidecar),
     Log(Log),
     /// The levels by the name of their signal. Without a level, the series has no data.
     Metric(BTreeMap<String, Option<f64>>),
@@ -27,6 +31,15 @@ pub(super) struct Crash {
     pub reason: String,
     /// The time for which a container runs.
     pub after: SignedDuration,
+}
+
+/// A container that new pods get besides that of their template.
+#[derive(Clone, Deserialize, PartialEq)]
+#[serde(deny_unknown_fields)]
+pub(super) struct Sidecar {
+    pub image: String,
+    #[serde(default)]
+    pub crashes: bool,
 }
 
 #[derive(Clone, Deserialize)]

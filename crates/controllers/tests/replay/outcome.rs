@@ -123,6 +123,14 @@ impl Outcome {
         let (at, key, payload) = (self.time(Some(time)), text(&body["dedup_key"]), &body["payload"]);
         let object = |namespace, resource| object_name(text(namespace), text(resource).rsplit('/').next().unwrap());
         match body["event_action"].as_str() {
+            Some("trigger") if text(&payload["summary"]).starts_with("Cause found") => {
+                let root = object(&payload["group"], &payload["component"]);
+                let mut open = self.pages.iter_mut().filter(|it| it["key"] == key && it["resolved"] == "never");
+                let page = open.next().expect("an update must not open an alert");
+                page.insert("root".into(), root.clone());
+                let line = format!("{} to {channel}: caused by {root}", page["object"]);
+                self.note(time, "page", line);
+            }
             Some("trigger") => {
                 let object = object(&payload["group"], &payload["component"]);
                 self.note(
@@ -134,6 +142,7 @@ impl Outcome {
                     ("at", at),
                     ("channel", channel),
                     ("key", key.into()),
+                    ("root", String::new()),
                     ("object", object),
                     ("severity", text(&payload["class"]).into()),
                     ("resolved", self.time(None)),

@@ -1,7 +1,7 @@
 //! The life of a pod with one container, with the back-offs and messages of the kubelet.
 
 use super::{
-    behavior::{Behavior, Crash},
+    behavior::{Behavior, Crash, Sidecar},
     nodes::Nodes,
     objects::text,
 };
@@ -37,6 +37,7 @@ pub(super) struct Pod {
     failures: u32,
     /// The state `terminated` of the previous run.
     last_run: Option<Value>,
+    sidecar: Option<Sidecar>,
 }
 
 #[derive(Clone, PartialEq)]
@@ -82,6 +83,7 @@ impl Pod {
             restarts: 0,
             failures: 0,
             last_run: None,
+            sidecar: None,
         }
     }
 
@@ -93,6 +95,12 @@ impl Pod {
 
     pub(super) fn advance(&mut self, around: &Surroundings<'_>, nodes: &mut Nodes) -> Traces {
         let (now, mut traces) = (around.now, Traces::default());
+        if self.node.is_empty() {
+            self.sidecar = around.behaviors.iter().rev().find_map(|behavior| match behavior {
+                Behavior::Inject(sidecar) => Some(sidecar.clone()),
+                _ => None,
+            });
+        }
         let down_since = nodes.down_since(&self.node);
         if down_since.is_some_and(|since| now >= since + EVICTION_DELAY) {
             self.deleted_at.get_or_insert(now);
@@ -103,10 +111,16 @@ impl Pod {
         }
         let age = now.duration_since(self.since);
         let has_started = is_managed && self.state == State::Running && age >= around.startup;
-        let is_ready = has_started && !around.behaviors.iter().any(|it| matches!(it, Behavior::Unready {}));
-        if has_started && !is_ready && age.as_secs() % PROBE_SECONDS == 0 {
-            let message = "Readiness probe failed: HTTP probe failed with statuscode: 503";
-            traces.event = Some(("Unhealthy", message.into()));
+        let probe_error = around.behaviors.iter().rev().find_map(|behavior| match behavior {
+            Behavior::Unready { message } => Some(message.as_deref().unwrap_or("HTTP probe failed with statuscode: 503")),
+            _ => None,
+        });
+        let is_ready = has_started && probe_error.is_none() && self.sidecar.as_ref().is_none_or(|it| !it.crashes);
+        if let Some(error) = probe_error
+            && has_started
+            && age.as_secs() % PROBE_SECONDS == 0
+        {
+            traces.event = Some(("Unhealthy", format!("Readiness probe failed: {error}")));
         }
         if is_ready != self.is_ready {
             (self.is_ready, self.ready_changed_at) = (is_ready, now);
@@ -200,7 +214,27 @@ impl Pod {
             pod["spec"]["nodeName"] = json!(self.node);
         }
         pod["status"] = self.status(&template["spec"]["containers"][0]);
+        if let Some(sidecar) = &self.sidecar {
+            self.add_sidecar(sidecar, &mut pod);
+        }
         pod
+    }
+
+    fn add_sidecar(&self, Sidecar { image, crashes }: &Sidecar, pod: &mut Value) {
+        let container = json!({"name": "proxy", "image": image});
+        pod["spec"]["containers"].as_array_mut().unwrap().push(container);
+        let mut status = json!({
+            "name": "proxy", "image": image, "imageID": "", "ready": !crashes, "restartCount": 0,
+            "state": {"running": {"startedAt": self.since}},
+        });
+        if *crashes && self.state == State::Running {
+            let run = json!({"exitCode": 1, "reason": "Error", "startedAt": self.since, "finishedAt": self.since});
+            (status["restartCount"], status["lastState"]) = (json!(2), json!({ "terminated": run }));
+            status["state"] = json!({"waiting": {"reason": "CrashLoopBackOff"}});
+        }
+        if let Some(statuses) = pod["status"].get_mut("containerStatuses").and_then(Value::as_array_mut) {
+            statuses.push(status);
+        }
     }
 
     fn status(&self, container: &Value) -> Value {

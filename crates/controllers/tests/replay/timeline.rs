@@ -9,7 +9,7 @@ use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
-const BEHAVIORS: [&str; 5] = ["crash", "fail-pull", "unready", "log", "metric"];
+const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
 const ACTIONS: [&str; 12] = [
     "node",
     "deployment",

@@ -29,6 +29,17 @@ pub struct Past {
     pub(crate) faults: Faults,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     pub(crate) starts: HashMap<ResourceRef, Timestamp>,
+    /// The shared change of which each workload was a part, and the revision that it had.
+    pub(crate) parts: HashMap<ResourceRef, (ResourceRef, Option<i64>)>,
+    /// Present in the first minutes of a process that continues the incidents of another one.
+    pub(crate) resumption: Option<Resumption>,
+}
+
+#[derive(Clone, Debug)]
+pub(crate) struct Resumption {
+    pub at: Timestamp,
+    /// The problems of the open incidents. Their witnesses show only when the logs have been read.
+    pub reported: BTreeMap<(ResourceRef, Cause), Option<Timestamp>>,
 }
 
 /// The last time at which a workload had a ready pod.

@@ -35,6 +35,8 @@ opsdeck_api::words! {
         Dependency = "something that it needs fails",
         NamedInError = "its error names a server that fails",
         FailedTogether = "it has failed together with other users of the same thing",
+        SameChange = "it has failed like others after the same change",
+        SameLoad = "the same load keeps the autoscaler at its maximum",
         Affected = "it is one of the affected objects",
     }
 }

@@ -15,6 +15,9 @@ pub struct ResourceRef {
     pub group: String,
 }
 
+/// The kind of a change that has reached several workloads. It is no Kubernetes object.
+const SHARED_CHANGE: &str = "Change";
+
 impl ResourceRef {
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
         Self {
@@ -23,6 +26,15 @@ impl ResourceRef {
             name: name.into(),
             group: String::new(),
         }
+    }
+
+    /// The namespace is empty unless the change has reached only one.
+    pub(crate) fn shared_change(namespace: &str, name: &str) -> Self {
+        Self::new(SHARED_CHANGE, namespace, name)
+    }
+
+    pub fn is_shared_change(&self) -> bool {
+        self.kind == SHARED_CHANGE && self.group.is_empty()
     }
 
     /// Sets the API group from an `apiVersion`, unless the group is part of Kubernetes.

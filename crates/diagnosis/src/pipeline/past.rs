@@ -1,6 +1,6 @@
 //! Notes what the next diagnosis needs to know of this one.
 
-use std::ops::Range;
+use std::{collections::BTreeMap, ops::Range};
 
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
@@ -11,12 +11,12 @@ use crate::{
         metadata::{created, name},
         node,
         past::{
-            MIN_SERVING_TIME, Past, Served,
+            MIN_SERVING_TIME, Past, Resumption, Served,
             faults::{Faults, MAX_GAP, Sighting},
         },
         pod::{ready_since, revision, start_duration},
     },
-    model::{Expectation, Reason, ResourceRef, time::after},
+    model::{Cause, Expectation, Reason, ResourceRef, time::after},
     report::{Diagnosis, Finding},
     rules::{losses::MAX_LOSS_TIME, moves::MOVE_TIME},
 };
@@ -30,8 +30,21 @@ const RESCHEDULING_TIME: SignedDuration = SignedDuration::from_mins(2);
 const REVISION_RETENTION: SignedDuration = SignedDuration::from_hours(24);
 /// A blamed revision that serves for this long without a problem was not at fault.
 const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// A new process needs this long to read the logs of a storm.
+const RESUMPTION_TIME: SignedDuration = SignedDuration::from_mins(2);
 
 impl Past {
+    /// Continues open incidents, each of which is given with its object, its cause and its start.
+    pub fn resume(&mut self, incidents: Vec<(ResourceRef, Cause, Option<Timestamp>)>, now: Timestamp) {
+        if incidents.is_empty() {
+            return;
+        }
+        let problems = incidents.into_iter();
+        let reported: BTreeMap<_, _> = problems.map(|(object, cause, since)| ((object, cause), since)).collect();
+        self.reported.extend(reported.clone());
+        self.resumption = Some(Resumption { at: now, reported });
+    }
+
     /// Returns the past of the next diagnosis.
     pub fn after(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Self {
         let index = Index::new(cluster, now);
@@ -47,12 +60,19 @@ impl Past {
         let reported = findings.clone().filter(|it| it.is_relevant() && it.expected.is_none());
         let relevant = findings.chain(&diagnosis.unsettled).filter(|it| it.is_relevant());
         let start_of = |it: &Finding| Some((it.resource.clone(), cluster.past.start_of(&it.resource, it.start)?));
+        let mut resumption = cluster.past.resumption.clone();
+        resumption.take_if(|it| now.duration_since(it.at) >= RESUMPTION_TIME);
+        let resumed = resumption.iter().flat_map(|it| it.reported.clone());
+        let reported = resumed.chain(reported.map(|it| ((it.resource.clone(), it.cause), it.since)));
+        let part = |it: &Finding| Some((it.resource.clone(), (it.part_of.clone()?, it.revision)));
         Self {
             time: now,
             served,
             entrances: entrances::history(&index),
             faults,
-            reported: reported.map(|it| ((it.resource.clone(), it.cause), it.since)).collect(),
+            reported: reported.collect(),
+            parts: relevant.clone().filter_map(part).collect(),
+            resumption,
             starts: relevant.filter_map(start_of).collect(),
             node_waits: node_waits(diagnosis, now),
             stops: stops(cluster, now),

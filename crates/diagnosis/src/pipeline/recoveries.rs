@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    model::{Decision, Infrastructure, Outcome, Reason, ResourceRef, WithholdReason},
+    model::{Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, WithholdReason},
     report::{Diagnosis, Finding},
     rules::MAX_BACK_OFF,
 };
@@ -109,7 +109,7 @@ impl Recoveries {
         let is_recent =
             |at: Timestamp| finding.since <= Some(at) && (is_over(finding) || now.duration_since(at) < limit);
         let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
-            _ if !finding.cause.is_root() => true,
+            _ if !finding.cause.is_root() || finding.cause == Cause::AutoscalerAtMaximum => true,
             Some(Infrastructure::Zone | Infrastructure::NodePool) => finding.resource.kind == "Node",
             _ => finding.blames.as_ref() == Some(cause),
         };

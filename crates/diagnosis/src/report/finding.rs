@@ -53,6 +53,10 @@ pub struct Finding {
     pub changes: Vec<Change>,
     /// Workloads that have problems because of this one.
     pub affected: Vec<ResourceRef>,
+    /// The shared change whose finding stands for this one. A part opens no incident, and keeps its
+    /// own remedies.
+    #[serde(rename = "partOf", skip_serializing_if = "Option::is_none")]
+    pub part_of: Option<ResourceRef>,
     /// Empty unless the finding is relevant.
     pub path: Vec<PathStep>,
     /// The reason why the problem is no incident.
@@ -101,7 +105,7 @@ impl Finding {
 
     pub(super) fn new(index: &Index<'_>, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) -> Self {
         let Root {
-            mut symptom, expected, ..
+            mut symptom, expected, part_of, ..
         } = root;
         if let Some(sentence) = suspects.explanation() {
             symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());
@@ -132,6 +136,7 @@ impl Finding {
         Self {
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
             expected,
+            part_of,
             clues: clues.best,
             ruled_out,
             changes: suspects.changes,
@@ -175,6 +180,7 @@ impl Finding {
             blames: symptom.blames,
             revision: None,
             expected: None,
+            part_of: None,
             clues: Vec::new(),
             ruled_out: Vec::new(),
             changes: Vec::new(),

@@ -6,11 +6,15 @@ use std::{
 };
 
 use jiff::SignedDuration;
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
-use super::{Effect, Root, workers};
+use super::{Effect, Root, autoscalers, workers};
 use crate::{
-    facts::Index,
+    facts::{
+        Index,
+        pod::{is_ready, node_name, ready_since},
+        pod_context::needs_check,
+    },
     graph::{
         Relation, claims,
         errors::{has_own_error, may_be_of_callee},
@@ -23,6 +27,8 @@ use crate::{
 const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answer, and new pods are refused.";
 /// Clients can fail this long before the status of their server shows its failure.
 pub(super) const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
+/// The first errors of a client can come this long after its server has become ready again.
+const MAX_LAG: SignedDuration = SignedDuration::from_secs(30);
 
 /// Expects the most likely root cause first.
 pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
@@ -46,6 +52,7 @@ pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
             blocks_webhook[root_position] = true;
             root.symptom.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", root.detail);
         }
+        autoscalers::add_maximum(root, &effect);
         absorb(index, root, effect, link);
     }
     kept.into_iter().flatten().collect()
@@ -99,8 +106,11 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
             return None;
         }
         let first = |objects: &[ResourceRef], fits: &dyn Fn(usize) -> bool| {
-            let others = objects.iter().filter_map(|object| with_effect_on.get(object)).flatten();
-            let others = others.copied().filter(|other| *other != position && fits(*other));
+            let others = objects.iter().flat_map(|object| {
+                let all = with_effect_on.get(object).into_iter().flatten().copied();
+                all.filter(move |other| !is_beyond_node(index, &problems[*other], object, problem))
+            });
+            let others = others.filter(|other| *other != position && fits(*other));
             others
                 .filter(|other| !is_independent(index, problem, &problems[*other]))
                 .min()
@@ -127,11 +137,36 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
         if let Some(other) = first(&named.unwrap_or_default(), &is_failing) {
             return Some((other, FoldReason::NamedInError));
         }
+        let has_same_load = |other: usize| autoscalers::explains(index, &problems[other], problem);
+        if let Some(other) = first(&autoscalers::partners(index, problem), &has_same_load) {
+            return Some((other, FoldReason::SameLoad));
+        }
         let has_stopped = |other: usize| workers::explains(index, &problems[other], problem);
         let other = first(&workers::candidates(index, problem), &has_stopped)?;
         Some((other, FoldReason::Dependency))
     };
     problems.iter().enumerate().map(explanation).collect()
+}
+
+/// Returns whether the problem of a node would explain more than its own pods, by way of a workload
+/// that has one of them.
+fn is_beyond_node(index: &Index<'_>, node: &Root, workload: &ResourceRef, problem: &Root) -> bool {
+    let is_of_nodes = node.resource.kind == "Node" || node.cause == Cause::NodeGroupUnavailable;
+    let (true, Some(workload)) = (is_of_nodes, index.workload(workload)) else {
+        return false;
+    };
+    let is_own = |name: &str| node.concerns().any(|it| it.key() == ("Node", "", name));
+    // The replacements of other workloads start elsewhere, and their peers can lose a quorum.
+    let stays = WorkloadKind::runs_per_node(&workload.resource.kind);
+    let mut failing = workload.pods.iter().filter(|pod| !is_ready(pod) && needs_check(index, pod));
+    problem.resource.kind == "Node" || (stays && failing.any(|pod| node_name(pod).is_some_and(|it| !is_own(it))))
+}
+
+/// Returns whether a problem began while a workload that serves again had no ready pod.
+fn began_before_repair(index: &Index<'_>, problem: &Root, repaired: &Root) -> bool {
+    let pods = index.workload(&repaired.resource).into_iter().flat_map(|it| &it.pods);
+    let times = pods.filter_map(|pod| ready_since(pod)).min().zip(problem.start());
+    times.is_some_and(|(ready, start)| start.duration_since(ready) <= MAX_LAG)
 }
 
 /// Returns whether a problem has a reason of its own, although it is linked to another one.
@@ -141,7 +176,10 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     }
     // A stuck rollout beside pods that serve does not make their clients fail.
     let serves = index.workload(&other.resource).is_some_and(|it| it.ready > 0);
-    let is_harmless = serves && other.severity < Severity::High && !may_be_of_callee(other.cause);
+    let is_harmless = serves
+        && other.severity < Severity::High
+        && !may_be_of_callee(other.cause)
+        && !began_before_repair(index, problem, other);
     // The word of one namespace must not end the time that another one has.
     let has_time = problem.expected.is_none() && other.expected.is_some_and(|it| !it.reason.covers_clients());
     if (problem.cause == Cause::DependencyUnavailable && is_harmless) || (is_claim(problem, other) && has_time) {
@@ -155,10 +193,7 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
         is_claim(problem, other) || is_stopped_node || (is_foreign && other.cause == Cause::DependencyUnavailable);
     is_far
         && (has_own_error(problem)
-            || (is_older
-                && problem.blames.is_none()
-                && problem.resource.kind != "Node"
-                && problem.cause != Cause::UnknownCause))
+            || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.

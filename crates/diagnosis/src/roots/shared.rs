@@ -102,7 +102,7 @@ fn things(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
     let node = (index.node(&problem.resource.name)).filter(|_| problem.resource.kind == "Node");
     let is_planned = problem.expected.is_some_and(|it| it.reason == Reason::Maintenance);
     match node {
-        _ if !problem.is_relevant() => Vec::new(),
+        _ if !problem.is_relevant() || problem.part_of.is_some() => Vec::new(),
         Some(node) if !node::is_ready(node) && !is_planned => {
             let groups = index.needs(&problem.resource, Relation::BelongsTo).into_iter();
             groups.map(|edge| edge.to).collect()
@@ -129,15 +129,21 @@ impl Group {
             Some(workload) => it.expected.is_none() && workload.is_running(),
             None => true,
         };
-        let problems: Vec<_> = problems.filter(counts).collect();
+        let known = index.cluster.past.reported.get(&shared_root::identity(index, &thing));
+        let known = known.copied().flatten();
+        let is_down = witnesses::is_down(index, &thing);
+        // Until something else speaks against a server, a client's own change explains its errors.
+        let is_witness = |start: Timestamp, user: &ResourceRef| {
+            is_down || known.is_some() || !witnesses::follows_own_change(index, &thing, user, start)
+        };
+        let mut problems: Vec<_> = problems.filter(counts).collect();
+        problems.retain(|it| is_witness(it.start().unwrap_or(index.now), &it.resource));
         let starts = problems
             .iter()
             .map(|it| (it.start().unwrap_or(index.now), &it.resource));
         let starts: BTreeSet<_> = starts.collect();
-        let known = index.cluster.past.reported.get(&shared_root::identity(index, &thing));
-        let known = known.copied().flatten();
-        let is_down = witnesses::is_down(index, &thing);
-        let logged = witnesses::in_logs(index, &thing);
+        let mut logged = witnesses::in_logs(index, &thing);
+        logged.retain(|(start, user)| is_witness(*start, user));
         let mut times = known.into_iter().chain(starts.iter().map(|(start, _)| *start));
         times.find_map(|since| {
             // The failures of a known problem can be hours apart.
@@ -227,17 +233,13 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
     let mut groups: Vec<_> = shared.map(|(_, positions)| positions).collect();
     // The log that could not be read can name such a thing.
     let unread: Vec<_> = (0..problems.len())
-        .filter(|position| lacks_log(index, &problems[*position]))
+        .filter(|position| problems[*position].part_of.is_none() && lacks_log(index, &problems[*position]))
         .collect();
     let size = if unread.len() >= MANY { unread.len() } else { 1 };
     groups.extend(unread.chunks(size).map(Vec::from));
     for mut positions in groups {
         let is_new = |it: &Root| {
-            index
-                .cluster
-                .past
-                .start_of(&it.resource, it.start())
-                .is_some_and(|start| index.age(start) <= SAME_START)
+            seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START)
         };
         positions.retain(|position| problems[*position].expected.is_none() && is_new(&problems[*position]));
         positions.sort_by_key(|position| {
@@ -252,11 +254,18 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
             let problem = &mut problems[position];
             let is_urgent = rank == 0 && (problem.severity == Severity::Critical || problem.blames.is_none());
             let time = if is_urgent { FIRST_WAIT } else { FURTHER_WAIT };
-            let since = index.cluster.past.start_of(&problem.resource, problem.start());
-            let wait = since.map(|since| Reason::Unconfirmed.lasts(since, time));
+            let wait = seen_since(index, problem).map(|since| Reason::Unconfirmed.lasts(since, time));
             problem.expected = unless_reported(index, problem, wait);
         }
     }
+}
+
+/// Returns the start of a problem. A process that takes over during a storm has yet to read the
+/// logs of the others.
+fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
+    let past = &index.cluster.past;
+    let start = past.start_of(&problem.resource, problem.start())?;
+    Some(past.resumption.as_ref().map_or(start, |it| start.max(it.at)))
 }
 
 fn lacks_log(index: &Index<'_>, problem: &Root) -> bool {

@@ -8,6 +8,7 @@ mod sandbox;
 use k8s_openapi::api::core::v1::{Node, NodeCondition, Pod};
 use opsdeck_api::{WorkloadKind, phrase};
 
+pub(crate) use self::plugin::is_plugin as is_network_plugin;
 pub(super) use self::{
     common::join_common_faults, cordon::blame_cordoned_node, plugin::blame_network_plugin,
     sandbox::check as check_sandbox,

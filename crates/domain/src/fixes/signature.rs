@@ -58,7 +58,10 @@ impl Signer {
         let mut manifest = self.content(&address, None, 1, record, None)?;
         let incident = &record.incident;
         let owner = json!({"apiVersion": API_VERSION, "kind": "Issue", "name": incident.name, "uid": incident.uid});
-        manifest["metadata"]["ownerReferences"] = json!([owner]);
+        // Kubernetes deletes an object whose owner does not exist in its namespace.
+        if super::parts::root_uid(incident).is_none() {
+            manifest["metadata"]["ownerReferences"] = json!([owner]);
+        }
         manifest["spec"]["attempt"] = attempt.into();
         Ok(Change::unconditional(address, Verb::Create(manifest)))
     }

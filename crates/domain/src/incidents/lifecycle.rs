@@ -157,7 +157,9 @@ impl IncidentTracker {
         let (mut findings, mut present) = (Vec::new(), BTreeSet::new());
         // The decisions of the diagnosis tell why a finding is not relevant.
         for finding in observation.diagnosis.findings.iter().filter(|it| it.is_relevant()) {
-            if is_containment(finding, &believed) {
+            if finding.part_of.is_some() {
+                self.skip(finding, NoIncident::PartOfChange);
+            } else if is_containment(finding, &believed) {
                 self.skip(finding, NoIncident::Contained);
             } else if present.insert(problem_of_finding(finding)) {
                 findings.push(finding);

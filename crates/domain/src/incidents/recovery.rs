@@ -14,7 +14,7 @@ use crate::{object, origin};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::WorkloadKind;
-use opsdeck_diagnosis::{Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
+use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{
     AIInsight, Issue, ResourceRef, Typed as _,
     issue::{CAUSE_LABEL, annotation},
@@ -79,6 +79,18 @@ pub fn restore<'a>(incidents: impl Iterator<Item = (&'a Issue, &'a AIInsight)>, 
     recoveries
 }
 
+/// Returns the object, the cause and the start of each incident whose outage lasts.
+pub fn lasting<'a>(
+    issues: impl Iterator<Item = &'a Issue>,
+) -> Vec<(opsdeck_diagnosis::ResourceRef, Cause, Option<Timestamp>)> {
+    let problem = |issue: &Issue| {
+        let cause = Cause::ALL.iter().find(|it| Some(it.name()) == origin::cause(issue))?;
+        Some((origin::problem(issue), *cause, issue.status.as_ref()?.detected_at))
+    };
+    let open = issues.filter(|issue| is_open(issue) && recovered_at(issue).is_none());
+    open.filter_map(problem).collect()
+}
+
 /// Returns the state of the object of an incident whose own problem is not found.
 pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     let Observation {
@@ -100,7 +112,7 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     {
         return State::Failing;
     }
-    let mut findings = diagnosis.findings.iter().filter(|finding| finding.is_relevant());
+    let mut findings = diagnosis.findings.iter().filter(|it| it.is_relevant() && it.part_of.is_none());
     let other = findings.find(|other| is_object(&other.resource) || other.affected.iter().any(is_object));
     let mut starting = diagnosis.starting.iter().chain(&diagnosis.recovering);
     let is_unproven = || {

@@ -1,16 +1,30 @@
 //! Decides how long an alert stays open, and when the alert of one incident stands for another.
 
-use super::{record::DeliveryRecord, routing::pages};
+use super::{
+    events::Phase,
+    notices::selects_start,
+    record::{DeliveryRecord, Entry},
+    routing::pages,
+};
 use crate::{
-    incidents::impact::{self, Impact, Merge},
-    route::Route,
+    imported,
+    incidents::{
+        impact::{self, Impact, Merge},
+        status::{is_open, outage},
+    },
+    object::uid,
+    route::{Route, covers},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{Issue, Typed as _};
+use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 
 /// An older page was about something else, so it does not stand for a root that shows now.
 const MAX_PAGE_AGE: SignedDuration = SignedDuration::from_mins(15);
+/// Bounds the record of a root. The pages of a storm share one alert anyway.
+const MAX_UPDATED_ALERTS: usize = 12;
 
 /// Returns the time before which a channel is not told the end of a closed incident.
 pub(super) fn end_held_until(route: &Route, issue: &Issue, now: Timestamp) -> Option<Timestamp> {
@@ -59,4 +73,46 @@ pub fn covered_channels<'a>(
         channels.extend(routes.iter().filter(knows).map(|route| route.id.clone()));
     }
     channels
+}
+
+/// Adds the messages that make the open alerts of merged incidents name their root.
+pub fn update_merged_alerts<'a>(
+    record: &mut DeliveryRecord,
+    root: &Issue,
+    issues: impl Iterator<Item = &'a Issue>,
+    routes: &[Route],
+    now: Timestamp,
+) {
+    let is_announced = record.seen.phase == Phase::Open && !record.seen.is_silenced && !record.seen.is_old;
+    if !is_announced || !is_open(root) || outage(root).ended_at.is_some() || imported::is_copy(root) {
+        return;
+    }
+    // A channel that would not get the root must not learn of it through its own alert.
+    let gets_root = |route: &&Route| pages(route) && covers(route.namespace.as_deref(), root) && selects_start(route, root);
+    for merged in merged_into(root, issues) {
+        for route in routes.iter().filter(gets_root).filter(|it| has_own_alert(merged, &it.id)) {
+            let subject = alert_id(merged, &route.id);
+            if record.updated_alerts.len() < MAX_UPDATED_ALERTS && record.updated_alerts.insert(subject.clone()) {
+                let entry = record.next_entry(EventKind::CauseFound, root, route, now);
+                record.deliveries.push(Entry { subject, ..entry });
+            }
+        }
+    }
+}
+
+/// Returns the merged incident whose alert an entry of the root updates. None if that has ended,
+/// because the update would open it again.
+pub fn updated_by<'a>(entry: &Entry, root: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Option<&'a Issue> {
+    let mut merged = merged_into(root, issues).into_iter();
+    merged.find(|it| alert_id(it, &entry.channel) == entry.subject && has_own_alert(it, &entry.channel))
+}
+
+fn has_own_alert(merged: &Issue, channel: &str) -> bool {
+    let record = DeliveryRecord::of(merged);
+    Impact::of(merged).is_merged() && record.has_alert(channel) && !record.summaries.contains_key(channel)
+}
+
+/// Identifies an alert without naming its incident, because the root can belong to another team.
+fn alert_id(merged: &Issue, channel: &str) -> String {
+    hex::encode(&Sha256::digest(format!("{}/{channel}", uid(merged)))[..5])
 }

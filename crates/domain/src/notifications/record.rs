@@ -54,6 +54,9 @@ pub struct DeliveryRecord {
     /// The channels that were not paged, because they have the alert of a merged incident.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub covered: BTreeSet<String>,
+    /// Hashes of the alerts of merged incidents that have been told of this one.
+    #[serde(skip_serializing_if = "BTreeSet::is_empty")]
+    pub updated_alerts: BTreeSet<String>,
 }
 
 /// The level that the EscalationPolicy of an affected team has reached.

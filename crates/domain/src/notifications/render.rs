@@ -83,6 +83,7 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         EventKind::SlaBreached => "SLA breached",
         EventKind::Commented => "Note on incident",
         EventKind::Corrected => "Incident corrected",
+        EventKind::CauseFound => "Cause found",
     }
 }
 
@@ -352,6 +353,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             None => Some("The problem has returned.".into()),
             by => sentences([by, issue.annotation(annotation::REOPEN_REASON).map(str::to_owned)]),
         },
+        E::CauseFound => Some("The incident of this alert has merged into the incident of its cause.".into()),
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
         E::Commented => notes::text(issue, &entry.subject),
         E::Corrected => notes::correction_line(issue).or_else(|| Some("The correction was withdrawn.".into())),

@@ -83,7 +83,7 @@ pub(super) fn states_of(kind: EventKind, state: &IssueState) -> Vec<IssueState> 
         E::Opened | E::Reopened | E::SlaWarning => vec![S::Detected, S::Analyzing],
         E::MoreSevere => vec![S::Detected, S::Analyzing, state.clone()],
         E::SlaBreached => vec![S::Detected, S::Analyzing, S::Escalated],
-        E::Acknowledged | E::ApprovalEnded | E::Commented | E::Corrected => Vec::new(),
+        E::Acknowledged | E::ApprovalEnded | E::Commented | E::Corrected | E::CauseFound => Vec::new(),
         E::ApprovalWaiting | E::ApprovalExpiring | E::FixSucceeded | E::FixUndone => vec![S::Remediating],
         E::FixFailed => vec![S::Remediating, S::Failed],
         E::Escalated if *state == S::Contained => vec![S::Contained],

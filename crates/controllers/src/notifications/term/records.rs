@@ -198,6 +198,7 @@ impl Term<'_> {
             ..incident(&issue, snapshot, now)
         };
         let Advanced { next_at, mut unsent } = outbox::advance(&mut write.record, &incident, &self.routes, now);
+        paging::update_merged_alerts(&mut write.record, &issue, snapshot.believed_issues(), &self.routes, now);
         let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| &row.object);
         let next_level_at = if self.escalates {
             notice_escalation::advance(&mut write.record, &incident, policies, &self.routes, now)

@@ -14,6 +14,7 @@ use opsdeck_domain::{
     notifications::{
         message::{Message, Subject},
         page_key::PageKey,
+        paging,
         record::Attempted,
         replies::Buttons,
         summary::Member,
@@ -26,6 +27,7 @@ use tokio::time::Instant;
 use tracing::{Instrument as _, Span};
 
 const DELETED: &str = "The incident was deleted.";
+const ENDED: &str = "The alert of the merged incident has ended.";
 const SHARED: &str = "The alert also stands for another incident.";
 
 impl Term<'_> {
@@ -75,6 +77,11 @@ impl Term<'_> {
         self.directory.on_call.add_to(&mut message, &route.scope(), now);
         if let (Subject::Incident(_, facts), None) = (&mut message.subject, &entry.alert) {
             facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
+            if entry.event == EventKind::CauseFound {
+                let merged = paging::updated_by(entry, &issue, snapshot.believed_issues()).ok_or(ENDED)?;
+                (facts.namespace, facts.name) = (merged.namespace().to_owned(), merged.name().to_owned());
+                facts.page_key = PageKey::of(merged, snapshot.own_namespace());
+            }
             if route.has_buttons {
                 facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
             }

@@ -354,6 +354,10 @@ causes! {
     DependencyUnavailable: "unavailable to its clients", pt: "indisponível para seus clientes", seen: [Crashing, Errors],
         signal: "network_unavailable", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
+    /// Workloads fail alike after the same chart version, base image, sidecar or agent of the nodes.
+    SharedChange: "one change breaks several workloads", pt: "uma mudança quebra várias cargas de trabalho",
+        seen: [Crashing, Rollout], signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing,
+        graph: REQUESTS, changes: possibly(PROGRAM).or_application().or_rollout(Rollout::Anything);
     /// The log says that a database refuses writes.
     DatabaseReadOnly: "database is read-only", pt: "banco de dados somente leitura", seen: [Crashing, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,

@@ -106,7 +106,7 @@ fn plugin_pods<'i, 'a>(index: &'i Index<'a>) -> HashMap<&'a str, (&'i Workload<'
         .collect()
 }
 
-fn is_plugin(workload: &ResourceRef) -> bool {
+pub(crate) fn is_plugin(workload: &ResourceRef) -> bool {
     // aws-node-termination-handler is no network plugin.
     WorkloadKind::runs_per_node(&workload.kind)
         && PLUGINS.iter().any(|plugin| workload.name.contains(plugin))

@@ -15,6 +15,8 @@ pub struct SkippedFinding {
 pub enum NoIncident {
     #[error("A fix has stopped the workload to contain its incident.")]
     Contained,
+    #[error("The incident of a shared change stands for it.")]
+    PartOfChange,
     #[error("Another finding has the same kind, name and cause.")]
     Duplicate,
     #[error("The incident was closed, and stays closed until the problem ends and returns.")]

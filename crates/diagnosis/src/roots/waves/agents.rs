@@ -1,0 +1,142 @@
+//! The release of an agent that runs on each node, such as the network plugin. Workloads fail on
+//! the nodes that it has reached, one node after the other.
+
+use std::collections::{BTreeMap, BTreeSet};
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{WorkloadKind, phrase};
+
+use super::{Wave, is_known, positions};
+use crate::{
+    facts::{
+        Index, Workload,
+        metadata::created,
+        pod::{is_ready, node_name, not_ready_since},
+        pod_context::needs_check,
+    },
+    graph::errors::{has_own_error, may_be_of_callee},
+    model::{Cause, Fix, settings::words, text::has_any, time::TIME_TOLERANCE},
+    roots::{Root, releases::Release},
+    rules::is_network_plugin,
+};
+
+const MAX_RELEASE_AGE: SignedDuration = SignedDuration::from_hours(24);
+/// The pods of a node fail within this time after its agent was replaced.
+const MAX_DELAY: SignedDuration = SignedDuration::from_mins(10);
+/// A workload's own release within this time explains more than that of an agent.
+const OWN_RELEASE_LEAD: SignedDuration = SignedDuration::from_mins(5);
+/// Words in the names of agents that other pods need, unlike those that collect logs or metrics.
+const ESSENTIAL: &str = "cni|net|network|networking|proxy|dns|csi|ztunnel|mesh";
+/// An agent that other pods do not need is to blame only for this many workloads.
+const MIN_BY_CHANCE: usize = 3;
+
+struct Agent<'i, 'a> {
+    workload: &'i Workload<'a>,
+    release: Release,
+    /// The time at which each node has got the new version.
+    updated: BTreeMap<&'a str, Timestamp>,
+    is_essential: bool,
+    is_failing: bool,
+}
+
+pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
+    let mut candidates = problems.to_vec();
+    candidates.retain(|(_, it)| may_be_cut_off(it));
+    if candidates.is_empty() {
+        return Vec::new();
+    }
+    let agents = index.workloads.iter();
+    let mut agents: Vec<_> = agents.filter_map(|it| Agent::new(index, it, problems)).collect();
+    agents.sort_by_key(|it| (!it.is_essential, !it.is_failing));
+    let waves = agents.iter();
+    waves.filter_map(|agent| agent.wave(index, &candidates)).collect()
+}
+
+fn may_be_cut_off(problem: &Root) -> bool {
+    let is_of_node = matches!(problem.cause, Cause::VolumeMountFailed | Cause::NetworkLatency);
+    is_of_node || (may_be_of_callee(problem.cause) && !has_own_error(problem))
+}
+
+impl<'i, 'a> Agent<'i, 'a> {
+    fn new(index: &Index<'_>, workload: &'i Workload<'a>, problems: &[(usize, &Root)]) -> Option<Self> {
+        let resource = &workload.resource;
+        // Any team can give its DaemonSet the name of a plugin, but not the network of the node.
+        let is_privileged = resource.namespace.starts_with("kube-") || workload.spec()?.host_network == Some(true);
+        if !WorkloadKind::runs_per_node(&resource.kind) || !is_privileged {
+            return None;
+        }
+        let release = Release::before(index, workload, index.now, MAX_RELEASE_AGE)?;
+        let pods = workload.pods.iter();
+        let mut updated: BTreeMap<_, _> = pods
+            .filter_map(|&pod| Some((node_name(pod)?, created(&pod.metadata)?)))
+            .collect();
+        updated.retain(|_, time| release.time.duration_since(*time) <= TIME_TOLERANCE);
+        Some(Self {
+            workload,
+            release,
+            updated,
+            is_essential: is_network_plugin(resource) || has_any(&words(&resource.name), ESSENTIAL),
+            is_failing: problems.iter().any(|(_, it)| it.resource == *resource),
+        })
+    }
+
+    fn wave(&self, index: &Index<'_>, candidates: &[(usize, &Root)]) -> Option<Wave> {
+        let agent = &self.workload.resource;
+        let is_proven = self.is_essential && (self.is_failing || is_known(index, agent));
+        let mut members = candidates.to_vec();
+        members.retain(|(_, it)| it.resource != *agent && self.explains(index, it, is_proven));
+        let count = members.iter().map(|(_, it)| &it.resource).collect::<BTreeSet<_>>().len();
+        let (reached, all) = (self.updated.len(), self.workload.pods.len());
+        let is_enough = if self.is_essential {
+            count > 1 || (count == 1 && is_proven)
+        } else {
+            count >= MIN_BY_CHANCE && reached < all
+        };
+        if !is_enough {
+            return None;
+        }
+        let changes = self.release.changes.iter();
+        let subject = changes.min_by_key(|change| !change.is_of_image())?.subject();
+        Some(Wave {
+            root: agent.clone(),
+            cause: Cause::SharedChange,
+            title: Some("workloads fail on its nodes"),
+            detail: phrase!(
+                "A change of the {subject} of {agent} has reached {reached} of {all} nodes, and workloads fail only \
+                 on these."
+            ),
+            fix: Fix::new("Undo the release of the agent before it reaches further nodes.").describe(agent),
+            evidence: Vec::new(),
+            members: positions(&members),
+            keeps_parts: false,
+        })
+    }
+
+    /// Returns whether the pods of a workload fail only where, and since, the agent was replaced.
+    fn explains(&self, index: &Index<'_>, problem: &Root, is_proven: bool) -> bool {
+        let Some(workload) = index.workload(&problem.resource) else {
+            return false;
+        };
+        let start = problem.start().unwrap_or(index.now);
+        let updated_at = |pod| self.updated.get(node_name(pod)?).copied();
+        let scheduled = || workload.pods.iter().copied().filter(|pod| node_name(pod).is_some());
+        let mut failing: Vec<_> = scheduled().filter(|pod| needs_check(index, pod)).collect();
+        // Pods without a probe stay ready.
+        if failing.is_empty() {
+            failing = scheduled().filter(|pod| updated_at(*pod).is_some()).collect();
+        }
+        let mut delays = Vec::new();
+        for pod in failing {
+            let Some(time) = updated_at(pod) else { return false };
+            delays.push(not_ready_since(pod).filter(|_| !is_ready(pod)).unwrap_or(start).duration_since(time));
+        }
+        let is_timely = |delay: &SignedDuration| *delay >= -TIME_TOLERANCE && (is_proven || *delay <= MAX_DELAY);
+        // The outage of a server reaches its clients on all nodes.
+        let works_elsewhere = scheduled().any(|pod| is_ready(pod) && updated_at(pod).is_none());
+        let is_of_server = problem.blames.is_some() && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
+        self.release.time.duration_since(start) <= TIME_TOLERANCE
+            && delays.iter().any(is_timely)
+            && !is_of_server
+            && Release::before(index, workload, start, OWN_RELEASE_LEAD).is_none_or(|_| is_proven)
+    }
+}
