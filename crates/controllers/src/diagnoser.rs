@@ -15,7 +15,9 @@ use opsdeck_cluster::{
     manifests::Manifests,
     signals::{Pace, Sampler},
 };
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, ResourceRef, Scope, Standings, Unread};
+use opsdeck_diagnosis::{
+    Cause, Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, ResourceRef, Scope, Standings, Unread,
+};
 use opsdeck_domain::incidents::findings::sanitized;
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{

@@ -19,7 +19,9 @@ use opsdeck_cluster::executor::Executor;
 use opsdeck_domain::{
     approvals::vote::{NewVote, VoteError},
     explanations,
-    fixes::{FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal, view},
+    fixes::{
+        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal, view,
+    },
     investigations::Run,
     notifications::paging,
     object::uid,

@@ -125,7 +125,10 @@ impl Outcome {
         match body["event_action"].as_str() {
             Some("trigger") if text(&payload["summary"]).starts_with("Cause found") => {
                 let root = object(&payload["group"], &payload["component"]);
-                let mut open = self.pages.iter_mut().filter(|it| it["key"] == key && it["resolved"] == "never");
+                let mut open = self
+                    .pages
+                    .iter_mut()
+                    .filter(|it| it["key"] == key && it["resolved"] == "never");
                 let page = open.next().expect("an update must not open an alert");
                 page.insert("root".into(), root.clone());
                 let line = format!("{} to {channel}: caused by {root}", page["object"]);

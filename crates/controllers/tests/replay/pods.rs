@@ -112,7 +112,9 @@ impl Pod {
         let age = now.duration_since(self.since);
         let has_started = is_managed && self.state == State::Running && age >= around.startup;
         let probe_error = around.behaviors.iter().rev().find_map(|behavior| match behavior {
-            Behavior::Unready { message } => Some(message.as_deref().unwrap_or("HTTP probe failed with statuscode: 503")),
+            Behavior::Unready { message } => {
+                Some(message.as_deref().unwrap_or("HTTP probe failed with statuscode: 503"))
+            }
             _ => None,
         });
         let is_ready = has_started && probe_error.is_none() && self.sidecar.as_ref().is_none_or(|it| !it.crashes);

@@ -40,7 +40,9 @@ impl Past {
             return;
         }
         let problems = incidents.into_iter();
-        let reported: BTreeMap<_, _> = problems.map(|(object, cause, since)| ((object, cause), since)).collect();
+        let reported: BTreeMap<_, _> = problems
+            .map(|(object, cause, since)| ((object, cause), since))
+            .collect();
         self.reported.extend(reported.clone());
         self.resumption = Some(Resumption { at: now, reported });
     }

@@ -105,7 +105,10 @@ impl Finding {
 
     pub(super) fn new(index: &Index<'_>, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) -> Self {
         let Root {
-            mut symptom, expected, part_of, ..
+            mut symptom,
+            expected,
+            part_of,
+            ..
         } = root;
         if let Some(sentence) = suspects.explanation() {
             symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());

@@ -158,7 +158,10 @@ fn is_beyond_node(index: &Index<'_>, node: &Root, workload: &ResourceRef, proble
     let is_own = |name: &str| node.concerns().any(|it| it.key() == ("Node", "", name));
     // The replacements of other workloads start elsewhere, and their peers can lose a quorum.
     let stays = WorkloadKind::runs_per_node(&workload.resource.kind);
-    let mut failing = workload.pods.iter().filter(|pod| !is_ready(pod) && needs_check(index, pod));
+    let mut failing = workload
+        .pods
+        .iter()
+        .filter(|pod| !is_ready(pod) && needs_check(index, pod));
     problem.resource.kind == "Node" || (stays && failing.any(|pod| node_name(pod).is_some_and(|it| !is_own(it))))
 }
 
@@ -191,9 +194,7 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     let is_stopped_node = matches!(other.cause, Cause::KubeletUnavailable | Cause::NodeGroupUnavailable);
     let is_far =
         is_claim(problem, other) || is_stopped_node || (is_foreign && other.cause == Cause::DependencyUnavailable);
-    is_far
-        && (has_own_error(problem)
-            || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
+    is_far && (has_own_error(problem) || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.

@@ -238,9 +238,7 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
     let size = if unread.len() >= MANY { unread.len() } else { 1 };
     groups.extend(unread.chunks(size).map(Vec::from));
     for mut positions in groups {
-        let is_new = |it: &Root| {
-            seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START)
-        };
+        let is_new = |it: &Root| seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START);
         positions.retain(|position| problems[*position].expected.is_none() && is_new(&problems[*position]));
         positions.sort_by_key(|position| {
             let it = &problems[*position];

@@ -30,7 +30,11 @@ impl<'a> Parts<'a> {
         let (mut roots, mut merged): (Vec<_>, Vec<_>) = issues.partition(|issue| is_open(issue));
         roots.retain(|issue| origin::is_diagnosed(issue) && origin::problem(issue).is_shared_change());
         merged.retain(|issue| !roots.is_empty() && Impact::of(issue).is_merged());
-        Self { roots, merged, observed }
+        Self {
+            roots,
+            merged,
+            observed,
+        }
     }
 
     /// Returns the addresses under which the present parts get their fixes.
@@ -46,19 +50,28 @@ impl<'a> Parts<'a> {
         let mut records = own.map(|it| &it.record.incident).filter(|it| it.name == address.name);
         if let Some(merged) = self.merged.iter().find(|it| it.address() == *address) {
             let is_affected = |finding: &Finding| finding.affected.contains(&origin::problem(merged));
-            let is_part = present.is_some() || self.findings().any(|it| it.resource.is_shared_change() && is_affected(it));
+            let is_part = present.is_some()
+                || self
+                    .findings()
+                    .any(|it| it.resource.is_shared_change() && is_affected(it));
             return is_part.then(|| opened(Issue::clone(merged)));
         }
         let (root, incident) = match present {
             Some((_, root, finding)) => (root, reference(root, finding)),
             None => {
                 let incident = records.next_back()?;
-                (self.roots.iter().copied().find(|it| is_part_of(incident, it))?, incident.clone())
+                (
+                    self.roots.iter().copied().find(|it| is_part_of(incident, it))?,
+                    incident.clone(),
+                )
             }
         };
         let mut issue = derived(&address.namespace, &incident);
         issue.spec.severity = root.spec.severity.clone();
-        issue.metadata.creation_timestamp.clone_from(&root.metadata.creation_timestamp);
+        issue
+            .metadata
+            .creation_timestamp
+            .clone_from(&root.metadata.creation_timestamp);
         issue.status.get_or_insert_default().detected_at = root.created();
         Some(opened(issue))
     }
@@ -109,7 +122,10 @@ pub fn derived(namespace: &str, incident: &IncidentRef) -> Issue {
     let mut issue = Issue::new(&incident.name, spec);
     issue.metadata.namespace = Some(namespace.to_owned());
     issue.metadata.uid = Some(incident.uid.clone());
-    let labels = [(CAUSE_LABEL, incident.cause.as_deref().unwrap_or_default()), (MANAGED_BY_LABEL, MANAGER)];
+    let labels = [
+        (CAUSE_LABEL, incident.cause.as_deref().unwrap_or_default()),
+        (MANAGED_BY_LABEL, MANAGER),
+    ];
     issue.metadata.labels = Some(labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
     issue
 }

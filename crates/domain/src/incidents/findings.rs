@@ -178,7 +178,11 @@ fn results_by_namespace(diagnosis: &Diagnosis) -> BTreeMap<String, NamespaceCoun
     for (namespace, count) in &diagnosis.healthy_by_namespace {
         namespaces.entry(namespace.clone()).or_default().healthy_workloads = *count;
     }
-    for finding in diagnosis.findings.iter().filter(|it| it.is_relevant() && it.part_of.is_none()) {
+    for finding in diagnosis
+        .findings
+        .iter()
+        .filter(|it| it.is_relevant() && it.part_of.is_none())
+    {
         let own = owner(&finding.resource);
         // These namespaces do not see the incident, and must not seem to be without problems.
         let others = finding.affected.iter().map(owner).filter(|other| *other != own);

@@ -112,7 +112,10 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     {
         return State::Failing;
     }
-    let mut findings = diagnosis.findings.iter().filter(|it| it.is_relevant() && it.part_of.is_none());
+    let mut findings = diagnosis
+        .findings
+        .iter()
+        .filter(|it| it.is_relevant() && it.part_of.is_none());
     let other = findings.find(|other| is_object(&other.resource) || other.affected.iter().any(is_object));
     let mut starting = diagnosis.starting.iter().chain(&diagnosis.recovering);
     let is_unproven = || {

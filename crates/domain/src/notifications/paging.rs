@@ -88,9 +88,14 @@ pub fn update_merged_alerts<'a>(
         return;
     }
     // A channel that would not get the root must not learn of it through its own alert.
-    let gets_root = |route: &&Route| pages(route) && covers(route.namespace.as_deref(), root) && selects_start(route, root);
+    let gets_root =
+        |route: &&Route| pages(route) && covers(route.namespace.as_deref(), root) && selects_start(route, root);
     for merged in merged_into(root, issues) {
-        for route in routes.iter().filter(gets_root).filter(|it| has_own_alert(merged, &it.id)) {
+        for route in routes
+            .iter()
+            .filter(gets_root)
+            .filter(|it| has_own_alert(merged, &it.id))
+        {
             let subject = alert_id(merged, &route.id);
             if record.updated_alerts.len() < MAX_UPDATED_ALERTS && record.updated_alerts.insert(subject.clone()) {
                 let entry = record.next_entry(EventKind::CauseFound, root, route, now);

@@ -85,7 +85,11 @@ impl<'i, 'a> Agent<'i, 'a> {
         let is_proven = self.is_essential && (self.is_failing || is_known(index, agent));
         let mut members = candidates.to_vec();
         members.retain(|(_, it)| it.resource != *agent && self.explains(index, it, is_proven));
-        let count = members.iter().map(|(_, it)| &it.resource).collect::<BTreeSet<_>>().len();
+        let count = members
+            .iter()
+            .map(|(_, it)| &it.resource)
+            .collect::<BTreeSet<_>>()
+            .len();
         let (reached, all) = (self.updated.len(), self.workload.pods.len());
         let is_enough = if self.is_essential {
             count > 1 || (count == 1 && is_proven)
@@ -128,12 +132,18 @@ impl<'i, 'a> Agent<'i, 'a> {
         let mut delays = Vec::new();
         for pod in failing {
             let Some(time) = updated_at(pod) else { return false };
-            delays.push(not_ready_since(pod).filter(|_| !is_ready(pod)).unwrap_or(start).duration_since(time));
+            delays.push(
+                not_ready_since(pod)
+                    .filter(|_| !is_ready(pod))
+                    .unwrap_or(start)
+                    .duration_since(time),
+            );
         }
         let is_timely = |delay: &SignedDuration| *delay >= -TIME_TOLERANCE && (is_proven || *delay <= MAX_DELAY);
         // The outage of a server reaches its clients on all nodes.
         let works_elsewhere = scheduled().any(|pod| is_ready(pod) && updated_at(pod).is_none());
-        let is_of_server = problem.blames.is_some() && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
+        let is_of_server =
+            problem.blames.is_some() && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
         self.release.time.duration_since(start) <= TIME_TOLERANCE
             && delays.iter().any(is_timely)
             && !is_of_server

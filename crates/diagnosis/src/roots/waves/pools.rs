@@ -20,7 +20,15 @@ use crate::{
 const MIN_RUN_TIME: SignedDuration = SignedDuration::from_mins(1);
 const OWN_RELEASE_LEAD: SignedDuration = SignedDuration::from_mins(15);
 /// Parts of the labels that name a pool, or a way to buy machines.
-const POOL_LABELS: &[&str] = &["pool", "group", "capacity", "lifecycle", "spot", "preemptible", "priority"];
+const POOL_LABELS: &[&str] = &[
+    "pool",
+    "group",
+    "capacity",
+    "lifecycle",
+    "spot",
+    "preemptible",
+    "priority",
+];
 /// Stands for the nodes of pods that ask for no pool.
 const ANY_POOL: &str = "cluster";
 
@@ -54,7 +62,10 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
 
 /// Returns the pool for which a workload waits, unless it has changed what it asks for.
 fn awaited_pool(index: &Index<'_>, problem: &Root) -> Option<String> {
-    let is_provisioning = matches!(problem.cause, Cause::NodeProvisioningFailed | Cause::NodeProvisioningSlow);
+    let is_provisioning = matches!(
+        problem.cause,
+        Cause::NodeProvisioningFailed | Cause::NodeProvisioningSlow
+    );
     let is_shortage = matches!(
         problem.cause,
         Cause::InsufficientCPU | Cause::InsufficientMemory | Cause::InsufficientResource | Cause::TooManyPods

@@ -56,7 +56,9 @@ impl Sidecar {
         let release = Release::before(index, workload, start, MAX_LEAD);
         let is_own = |change: &Change| {
             let is_of_pod = change.field.contains(".metadata.");
-            let is_setting = ["inject", "sidecar", "proxy"].iter().any(|it| change.field.contains(it));
+            let is_setting = ["inject", "sidecar", "proxy"]
+                .iter()
+                .any(|it| change.field.contains(it));
             is_of_pod && (is_setting || change.to.as_ref().is_some_and(|to| to.contains(&sidecar.image)))
         };
         let is_chosen = release.is_some_and(|it| it.changes.iter().any(is_own));
@@ -99,7 +101,8 @@ impl Sidecar {
         let failure = phrase!("The injected sidecar {name} fails in new pods. It has the image {image}.");
         let comparison = earlier_image.map(|earlier| phrase!("Older pods work with {earlier}."));
         let injector = self.injector(index, first_pod);
-        let change = (injector.as_ref()).map(|(it, subject)| phrase!("Before that, the {subject} of {it} was changed."));
+        let change =
+            (injector.as_ref()).map(|(it, subject)| phrase!("Before that, the {subject} of {it} was changed."));
         let fix = Fix::new(
             "Undo the last change of the sidecar's injector, then delete the failing pods. Until then, keep the \
              running pods: a rollback of a workload gets the same sidecar.",
@@ -122,7 +125,10 @@ impl Sidecar {
 
     fn version(&self) -> &str {
         let last = self.image.rsplit('/').next().unwrap_or_default();
-        last.split('@').next().and_then(|it| it.split_once(':')).map_or("", |(_, tag)| tag)
+        last.split('@')
+            .next()
+            .and_then(|it| it.split_once(':'))
+            .map_or("", |(_, tag)| tag)
     }
 
     /// Returns the object whose change has probably brought the sidecar, and the changed field.

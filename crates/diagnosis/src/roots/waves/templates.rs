@@ -226,7 +226,10 @@ impl Origin {
                 "Stop further releases, and repair what these images have in common.",
             ),
             Self::Edit(_) => (
-                phrase!("Workloads fail in the same way after the same change of the {}.", first.subject),
+                phrase!(
+                    "Workloads fail in the same way after the same change of the {}.",
+                    first.subject
+                ),
                 "Stop the rollout of this change.",
             ),
         };
