@@ -1,4 +1,4 @@
-//! The promises of `docs/how-to/operations.md#upgrade`: the released interface may only grow, and
+//! The promises of `docs/how-to/upgrade.md`: the released interface may only grow, and
 //! stored data opens whole.
 
 mod api;
