@@ -215,7 +215,7 @@ fn credential_that_the_reader_uncovers_is_masked() {
 }
 
 #[test]
-fn each_row_of_a_long_table_has_one_finding() {
+fn long_table_has_one_finding_per_row() {
     let rows: Vec<_> = (0..10_000)
         .map(|number| format!("cart-{number}  0/1  Error  1  5m\n"))
         .collect();

@@ -22,6 +22,7 @@ use crate::{
         revisions,
     },
     graph::errors::points_elsewhere,
+    logs::sampled::is_about_database,
     model::{
         Cause, Change, Depth, Lack, ResourceRef, Signal, Symptom,
         clue::{Clue, RuledOut},
@@ -83,15 +84,7 @@ pub(super) fn checks<'a>(
 }
 
 fn is_about_callee(cause: Cause) -> bool {
-    matches!(
-        cause,
-        Cause::DatabaseAuthenticationFailed
-            | Cause::DatabaseConnectionsExhausted
-            | Cause::DatabaseReadOnly
-            | Cause::DatabaseUnreachable
-            | Cause::DependencyUnavailable
-            | Cause::NetworkLatency
-    )
+    is_about_database(cause) || matches!(cause, Cause::DependencyUnavailable | Cause::NetworkLatency)
 }
 
 /// Returns whether a change that a finding suspects speaks against the result of a check.

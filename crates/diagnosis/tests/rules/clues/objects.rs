@@ -110,7 +110,7 @@ fn failed_task_of_ready_object_is_reported() {
 }
 
 #[test]
-fn unmet_requirement_of_pending_object_is_a_clue() {
+fn unmet_requirement_of_pending_object_is_clue() {
     let status = "status: {phase: Pending, conditions: [{phase: Pending}], requirements: [
         {name: a, status: Present, message: the CRD is present},
         {name: b, status: NotPresent, message: the CRD is not present}]}";
