@@ -16,6 +16,7 @@ pub(crate) mod limits;
 pub(crate) mod load;
 pub(crate) mod managers;
 pub(crate) mod metadata;
+pub(crate) mod migrations;
 pub(crate) mod node;
 pub(crate) mod objects;
 pub(crate) mod old_revision;

@@ -15,7 +15,10 @@ use jiff::Timestamp;
 pub(crate) use opsdeck_api::dependency::Relation;
 
 pub use self::named_hosts::named_hosts;
-pub(crate) use self::{edges::ingress_backends, named_hosts::names_host};
+pub(crate) use self::{
+    edges::{ingress_backends, is_pool_label},
+    named_hosts::names_host,
+};
 use crate::{
     facts::{Cluster, Index, Workload},
     model::{Groups, ResourceRef},

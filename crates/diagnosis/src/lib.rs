@@ -104,6 +104,7 @@ pub use crate::{
         change::{
             Change,
             drift::{Drift, GoodState},
+            reasons::is_meant_to_stay,
         },
         clue::{Clue, RuledOut},
         command::{Command, Verb, quote},
@@ -127,6 +128,7 @@ pub use crate::{
         targets::{LogTarget, Priority, logs_to_sample, workloads_of_pods},
         wanted_logs::containers_to_explain,
     },
+    remedies::objections::Objection,
     report::{
         Diagnosis, Finding,
         health::{Census, Concern, Member, census},

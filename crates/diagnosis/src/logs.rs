@@ -8,6 +8,7 @@ pub(crate) mod built_in;
 pub(crate) mod bursts;
 mod client_text;
 pub(crate) mod conditions;
+pub(crate) mod data;
 pub(crate) mod engines;
 mod fields;
 mod formats;

@@ -6,8 +6,11 @@ mod commands;
 mod creation;
 mod kubectl;
 mod last_resort;
+pub(crate) mod objections;
 
-use self::{advice::Advisor, choice::Choice, commands::can_work};
+use opsdeck_api::Phrase;
+
+use self::{advice::Advisor, choice::Choice, commands::can_work, objections::Objection};
 use crate::{
     facts::Index,
     model::{Fix, NoRemedyReason, Remedy},
@@ -22,6 +25,9 @@ pub(crate) struct Remedies {
     pub proposed: Result<Vec<Remedy>, NoRemedyReason>,
     /// The remedies that undo a change for which nothing but its time speaks.
     pub by_time_alone: Vec<Remedy>,
+    pub objections: Vec<Objection>,
+    /// The sentence about the signs that were searched, for each proposed remedy that has one.
+    pub checked: Vec<(Remedy, Phrase)>,
 }
 
 pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Remedies {
@@ -40,6 +46,8 @@ pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Rem
             fix: Advisor::new(index, root, suspects, &choice).fix(choice.remedies()),
             proposed: choice.outcome,
             by_time_alone: choice.by_time_alone,
+            objections: choice.objections,
+            checked: choice.checked,
         }
     };
     remedies.fit_to_object(index, root);
@@ -55,6 +63,8 @@ impl Remedies {
             fix,
             proposed: Err(reason),
             by_time_alone: Vec::new(),
+            objections: Vec::new(),
+            checked: Vec::new(),
         }
     }
 

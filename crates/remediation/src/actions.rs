@@ -141,8 +141,7 @@ pub fn resolve(
     let time = context.time.strftime("%FT%TZ").to_string();
     for (index, action) in actions.iter().enumerate() {
         let spec = checked_spec(action)?;
-        let is_once = spec.is_once && !context.is_from_rules;
-        if is_once && actions[..index].iter().any(|earlier| earlier.action == spec.action) {
+        if spec.is_once && actions[..index].iter().any(|earlier| earlier.action == spec.action) {
             return refuse(format!("A fix may contain {} only once.", spec.action));
         }
         builder.wait = if builder.steps.is_empty() {

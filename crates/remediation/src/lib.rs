@@ -13,7 +13,6 @@ pub mod commands;
 pub mod diff;
 mod draft;
 mod effects;
-mod first_pod;
 mod handover;
 mod leftovers;
 mod lookup;

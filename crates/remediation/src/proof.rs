@@ -28,6 +28,8 @@ use std::ptr;
 const FAILURE_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// A finding from signals outlasts its problem, so it extends the time limit by this much.
 const SIGNAL_FINDING_DELAY: SignedDuration = SignedDuration::from_mins(1);
+/// The kubelet needs up to 90 seconds to update a mounted file, and five minutes to start again.
+const RESTART_DELAY: SignedDuration = SignedDuration::from_secs(390);
 /// The longest time that the controller of a workload waits before it tries a refused pod again.
 const MAX_BACKOFF: SignedDuration = SignedDuration::from_secs(1000);
 
@@ -166,9 +168,12 @@ impl Proof {
         if waited >= self.backoff.saturating_add(INTERVAL) && self.scope.awaits_admission(diagnosed, self.started_at) {
             self.backoff = waited.min(MAX_BACKOFF);
         }
-        let deadline = match self.scope.has_signal_finding(diagnosed, self.started_at) {
-            true => after(self.deadline(times), SIGNAL_FINDING_DELAY),
-            false => self.deadline(times),
+        let deadline = if self.scope.awaits_restart(progress, diagnosed.cluster, self.started_at) {
+            after(self.deadline(times), RESTART_DELAY)
+        } else if self.scope.has_signal_finding(diagnosed, self.started_at) {
+            after(self.deadline(times), SIGNAL_FINDING_DELAY)
+        } else {
+            self.deadline(times)
         };
         // The clock can have jumped since the diagnosis.
         let now = now.clamp(diagnosed.time, after(diagnosed.time, INTERVAL));
@@ -289,7 +294,12 @@ impl Proof {
             return obstacle(Weight::Delay, "No Job has completed since the change.".into());
         }
         if let Some((start, finding)) = found {
-            if self.scope.awaits_retry(finding, cluster) || self.scope.awaits_admission(diagnosed, self.started_at) {
+            let awaits_restart =
+                finding.resource == self.scope.problem && self.scope.awaits_restart(progress, cluster, self.started_at);
+            if awaits_restart
+                || self.scope.awaits_retry(finding, cluster)
+                || self.scope.awaits_admission(diagnosed, self.started_at)
+            {
                 return obstacle(Weight::Delay, "Kubernetes has not tried the pods again yet.".into());
             }
             let has_settled = diagnosis.findings.iter().any(|settled| ptr::eq(settled, finding));

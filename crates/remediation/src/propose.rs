@@ -2,10 +2,7 @@
 
 mod edits;
 
-use crate::{
-    actions::{MAX_ACTIONS, WHOLE_OBJECT},
-    effects,
-};
+use crate::{actions::WHOLE_OBJECT, effects};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_fields::FieldPath;
@@ -63,6 +60,9 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
         if finding.by_time_alone.contains(remedy) {
             proposal = proposal.by_time_alone();
         }
+        if let Some((_, checked)) = finding.checked.iter().find(|(it, _)| it == remedy) {
+            proposal.reason = Phrase::join([proposal.reason, checked.clone()], " ");
+        }
         proposal.undoes_several_edits = edits::undoes_several(remedy, finding);
         Some(proposal)
     };
@@ -76,7 +76,8 @@ pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option
     Some(Proposal::new(workload, action?, [("toRevision", &revision)], reason))
 }
 
-fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
+/// Returns None if no action can apply the remedy.
+pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
     let began = |subject: &Phrase| phrase!("The problem began after the change of the {subject}");
     Some(match remedy {
         Remedy::Rollback {
@@ -148,7 +149,9 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
                 reason.into(),
             )
         }
-        Remedy::Restart { workload, .. } if is_paused(workload, cluster) => return None,
+        Remedy::Restart { workload, .. } | Remedy::ReplacePods { workload } if is_paused(workload, cluster) => {
+            return None;
+        }
         Remedy::Restart { workload, input } => {
             let reason = phrase!(
                 "The pods are older than the last change of {}. A restart treats the symptom.",
@@ -156,14 +159,10 @@ fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Pr
             );
             Proposal::new(workload, effects::restart(built_in_kind(workload)?)?, [], reason)
         }
-        Remedy::ReplacePods { workload, pods } => {
-            built_in_kind(workload)?;
-            let reason = phrase!("The cause is unknown. New pods only treat the symptom.");
-            let evictions = pods.iter().map(|pod| action(ActionType::DeletePod, [("pod", pod)]));
-            Proposal {
-                actions: evictions.take(MAX_ACTIONS).collect(),
-                ..Proposal::new(workload, ActionType::DeletePod, [], reason)
-            }
+        Remedy::ReplacePods { workload } => {
+            let reason =
+                phrase!("The log shows a leak, or a connection that is not renewed. New pods only treat the symptom.");
+            Proposal::new(workload, effects::restart(built_in_kind(workload)?)?, [], reason)
         }
         Remedy::Uncordon { node } => {
             let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";

@@ -195,10 +195,10 @@ impl Record {
 
     /// Returns whether the last update has got the stated reason.
     fn assign_reason(&mut self, now: Timestamp) -> bool {
-        let edits = self
-            .entries
-            .iter()
-            .filter(|it| it.change.field != "spec.replicas" && it.change.manager.as_deref() != Some(FIELD_MANAGER));
+        // An autoscaler sets the replicas all the time, but does not stop a workload.
+        let is_edit = |it: &Change| it.field != "spec.replicas" || it.to.as_deref() == Some("0");
+        let edits = (self.entries.iter())
+            .filter(|it| is_edit(&it.change) && it.change.manager.as_deref() != Some(FIELD_MANAGER));
         let last = edits
             .map(|it| it.time())
             .max()

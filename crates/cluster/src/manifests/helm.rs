@@ -20,6 +20,8 @@ const MAX_RELEASES_PER_NAMESPACE: usize = 30;
 const MAX_RELEASE_BYTES: u64 = 16 << 20;
 /// Applies to the manifests of all releases together.
 const MAX_MANIFEST_BYTES: usize = 16 << 20;
+/// The descriptions that Helm writes by itself.
+const OWN_DESCRIPTIONS: [&str; 3] = ["Install complete", "Upgrade complete", "Rollback to"];
 const RECENT_UPGRADE: SignedDuration = SignedDuration::from_hours(1);
 
 /// The deployed releases, by the namespace and the UID of their Secret.
@@ -128,7 +130,10 @@ async fn read(client: &Client, secret: &ObjectMeta, room: &mut usize) -> Option<
         .manifest
         .split_inclusive("\n---\n")
         .flat_map(manifest::read_rendered);
+    let description = &stored.info.description;
+    let is_stated = !description.is_empty() && !OWN_DESCRIPTIONS.iter().any(|it| description.starts_with(it));
     let release = Release {
+        description: is_stated.then(|| description.clone()),
         name: stored.name,
         revision: stored.version,
         time: secret.creation_timestamp.as_ref().map(|time| time.0),

@@ -162,7 +162,7 @@ impl LogSampler {
         };
         let (rules, mut trial) = (&self.rules, LogCounts::default());
         trial.add(workload, container, covered.clone(), &text, rules, |_| String::new());
-        if !trial.has_errors(workload) {
+        if !trial.has_errors(workload) && !trial.has_migration(workload) {
             (self.counts).add(workload, container, covered, &text, rules, |_| String::new());
         } else if let Some(progress) = self.containers.get_mut(container) {
             progress.needs_full_read = true;

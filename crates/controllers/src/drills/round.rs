@@ -19,6 +19,7 @@ use opsdeck_remediation::{ObjectRef, Query, Selector};
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Change, ChaosExperiment, ResourceRef, Typed as _, Verb};
 use opsdeck_store::{
     catalog::Snapshot,
+    fixes::KeyState,
     source::{BoxError, WriteError},
 };
 use std::time::Duration;
@@ -68,7 +69,9 @@ impl Round<'_> {
     async fn advance(&self, run: &mut Run) -> Result<Option<Target>, ExecutorError> {
         let (situation, executor) = (&self.situation, &self.drills.executor);
         if run.started.is_none() {
-            if !run.admit(situation) {
+            let store = &self.drills.store;
+            run.drop_revoked_votes(|key| store.key_state(key) == KeyState::Revoked);
+            if !run.admit(situation) || run.hold_for_missing_key(|key| store.key_state(key) != KeyState::Listed) {
                 return Ok(None);
             }
             let target = self.read_target(&run.plan.target).await?;

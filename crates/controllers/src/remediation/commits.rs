@@ -115,6 +115,7 @@ impl Worker<'_> {
             return Ok(());
         };
         let (notice, offer) = (outcome.as_ref().err().map(Error::to_string), outcome.ok().flatten());
+        let notice = notice.or_else(|| revert::meant_to_stay(&offer.as_ref()?.revert.commits));
         let notice = notice.or_else(|| offer.as_ref()?.notice());
         // The plan comes first, because stored commits end the search.
         if let Some(record) = offer.as_ref().and_then(|offer| incident.offer_revert(offer)) {

@@ -29,12 +29,7 @@ impl<'a> Machine<'a> {
         } else if let Some(freeze) = record.freeze(&self.incident.freezes, self.incident.namespace) {
             record.hold_back(freeze);
         } else if let Some(execution) = record.execution() {
-            let diagnosed = self.incident.observed.map(|observed| observed.diagnosed());
-            let progress = match execution.fix.first_pod(execution.applied(), diagnosed) {
-                Progress::Done => self.cluster.may_start(&execution.fix, execution.applied()).await,
-                progress => Ok(progress),
-            };
-            match progress {
+            match self.cluster.may_start(&execution.fix, execution.applied()).await {
                 Ok(Progress::Done) => {
                     record.set_sending(true);
                     return true;

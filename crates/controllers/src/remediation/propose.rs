@@ -10,9 +10,9 @@ use opsdeck_domain::{
         incident::{self, Incident, OUT_OF_SCOPE},
         mirror,
         names::request_name,
-        waiting,
+        revert, waiting,
     },
-    incidents::status::is_open,
+    incidents::{commits, status::is_open},
     object::uid,
 };
 use opsdeck_remediation::{PreparedFix, Refusal};
@@ -77,6 +77,11 @@ impl Worker<'_> {
             .why_incident_waits(snapshot, incident.namespace, incident.name)
         {
             return Err(NoFix::Unreadable(advice));
+        }
+        let mut named = (snapshot.insight_of(issue).and_then(commits::stored)).map_or_else(Vec::new, |it| it.commits);
+        named.retain(|commit| !commit.by_time_alone);
+        if revert::meant_to_stay(&named).is_some() {
+            return Err(NoFix::Objection);
         }
         while let Some(proposal) = proposals.next() {
             if !self.repeats_ruled_out_change(&proposal, incident).await {

@@ -35,6 +35,8 @@ pub struct Release {
     pub name: String,
     pub revision: u32,
     pub time: Option<Timestamp>,
+    /// The text of `helm upgrade --description`.
+    pub description: Option<String>,
     pub manifests: Vec<Value>,
     /// The revision before a recent upgrade.
     pub previous: Option<Box<Release>>,
@@ -59,7 +61,7 @@ impl LiveObjects<'_> {
             let Some(previous) = &release.previous else { continue };
             for old in self.declared_by(previous) {
                 let new = deployed.iter().find(|new| new.resource == old.resource);
-                drifts.push(previous.drift(self.of_upgrade(&old, new, release.time)));
+                drifts.push(previous.drift(self.of_upgrade(&old, new, release)));
             }
         }
         drifts.retain_mut(|Drift { changes, .. }| {
@@ -108,7 +110,8 @@ impl LiveObjects<'_> {
     }
 
     /// Returns the changes of an upgrade that are still in effect.
-    fn of_upgrade(&self, old: &ObjectVersion, new: Option<&ObjectVersion>, time: Option<Timestamp>) -> Vec<Change> {
+    fn of_upgrade(&self, old: &ObjectVersion, new: Option<&ObjectVersion>, release: &Release) -> Vec<Change> {
+        let time = release.time;
         let mut changes = match (new, self.live(old)) {
             (Some(new), Some(live)) => {
                 let (mut upgraded, edited) = (differences(old, new), edits(new, live, HELM_MANAGER));
@@ -120,6 +123,7 @@ impl LiveObjects<'_> {
         };
         for change in &mut changes {
             (change.time, change.manager) = (time, Some(HELM_MANAGER.into()));
+            change.reason.clone_from(&release.description);
         }
         changes
     }

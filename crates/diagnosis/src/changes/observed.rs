@@ -15,7 +15,7 @@ use crate::{
     },
     model::{
         Change, ResourceRef,
-        change::{CREATED, DELETED},
+        change::{CREATED, DELETED, reasons::is_note},
         remedy::written_fields,
     },
 };
@@ -55,22 +55,28 @@ impl ObjectVersion {
 
     /// Returns the stated reason, unless it is left over from an earlier manifest.
     pub fn reason_since(&self, old: &Value) -> Option<String> {
-        let earlier = &old["metadata"]["annotations"][CHANGE_CAUSE_ANNOTATION];
-        let reason = change_cause(&self.metadata).filter(|reason| earlier != reason && self.resource.kind != "Secret");
-        reason.map(Into::into)
+        let is_new = |key: &str, text: &str| old["metadata"]["annotations"][key] != text;
+        let cause = change_cause(&self.metadata).filter(|text| is_new(CHANGE_CAUSE_ANNOTATION, text));
+        let mut annotations = self.metadata.annotations.iter().flatten();
+        let note =
+            annotations.find(|(key, text)| *key != CHANGE_CAUSE_ANNOTATION && is_new(key, text) && is_note(key, text));
+        let texts: Vec<&str> = note.map(|(_, text)| text.as_str()).into_iter().chain(cause).collect();
+        let reason = texts.join("; ");
+        (!reason.is_empty() && self.resource.kind != "Secret").then_some(reason)
     }
 
     /// Returns the changes since a manifest that was written at `last_write`, with long values.
     pub fn changes_since(&self, old: &Value, last_write: Option<Timestamp>, now: Timestamp) -> Vec<Change> {
         let mut changes = field_changes(&self.resource, old, &self.manifest);
         let managers = managers::managers(&self.resource.kind, &self.metadata);
+        let reason = self.reason_since(old);
         let newest = managers.iter().filter(|manager| manager.time > last_write);
         let newest = newest.max_by_key(|manager| manager.time);
         for change in &mut changes {
             // A removed field has no owner.
             let manager = managers::owner(&managers, change, last_write).or(newest);
             change.manager = manager.map(|manager| manager.name.into());
-            change.reason = self.reason_since(old);
+            change.reason.clone_from(&reason);
             // After an outage, a watch delivers a change long after it was made.
             let written = manager.and_then(|manager| manager.time);
             change.time = written.filter(|_| written > last_write).or(Some(now));

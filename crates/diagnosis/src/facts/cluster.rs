@@ -421,6 +421,10 @@ impl Logs {
         logs.map(|(container, log)| (container, [log.previous.as_slice(), log.current.as_slice()]))
     }
 
+    pub(crate) fn containers(&self) -> impl Iterator<Item = &ContainerRef> {
+        self.read.keys()
+    }
+
     /// Returns the namespace and name of the pods with logs.
     pub(crate) fn pods(&self) -> impl Iterator<Item = (&str, &str)> {
         self.read

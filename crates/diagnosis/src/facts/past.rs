@@ -8,7 +8,7 @@ use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
-use super::entrances::History;
+use super::{entrances::History, migrations::Migration};
 use crate::model::{Cause, Expectation, ResourceRef};
 
 /// A container without a readiness probe is ready for moments before it crashes.
@@ -27,6 +27,7 @@ pub struct Past {
     /// The period in which each node has been not ready, with short breaks.
     pub(crate) stops: HashMap<String, Range<Timestamp>>,
     pub(crate) faults: Faults,
+    pub(crate) migrations: Vec<Migration>,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     pub(crate) starts: HashMap<ResourceRef, Timestamp>,
     /// The shared change of which each workload was a part, and the revision that it had.
@@ -55,6 +56,19 @@ pub(crate) struct Served {
 }
 
 impl Past {
+    /// Returns the last time at which each revision was blamed, by workload and name.
+    pub fn failed_revisions(&self) -> &BTreeMap<ResourceRef, BTreeMap<String, Timestamp>> {
+        &self.faults.revisions
+    }
+
+    /// Adds the failed revisions that an earlier process has seen.
+    pub fn add_failed_revisions(&mut self, workload: ResourceRef, revisions: BTreeMap<String, Timestamp>) {
+        let known = self.faults.revisions.entry(workload).or_default();
+        for (name, blamed) in revisions {
+            known.entry(name).or_insert(blamed);
+        }
+    }
+
     /// Returns the start of the problem of an object, given the one that its present state tells.
     pub(crate) fn start_of(&self, resource: &ResourceRef, present: Option<Timestamp>) -> Option<Timestamp> {
         self.starts.get(resource).copied().into_iter().chain(present).min()

@@ -20,16 +20,28 @@ use super::{
     },
     pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
-    tracked::trim_managers,
+    tracked::{tracked_fields, trim_managers},
 };
-use crate::model::remedy::written_fields;
+use crate::model::{change::reasons::is_note, remedy::written_fields};
 
 /// Trims the metadata of a built-in kind. Keeps the managers of the fields whose changes matter.
 pub(crate) fn trim_metadata_of(kind: &str, metadata: &mut ObjectMeta) {
     let managers = trim_managers(kind, metadata.managed_fields.take());
     let uid = metadata.uid.take();
+    let mut notes = Vec::new();
+    if tracked_fields(kind).is_some() {
+        let found = metadata
+            .annotations
+            .iter()
+            .flatten()
+            .filter(|(key, text)| is_note(key, text));
+        notes.extend(found.map(|(key, text)| (key.clone(), text.clone())));
+    }
     trim_metadata(metadata);
     metadata.managed_fields = managers;
+    if !notes.is_empty() {
+        metadata.annotations.get_or_insert_default().extend(notes);
+    }
     // The volume of a claim is named after its UID.
     if kind == "PersistentVolumeClaim" {
         metadata.uid = uid;

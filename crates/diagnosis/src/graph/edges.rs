@@ -31,6 +31,22 @@ const NODE_GROUPS: &[(&str, Infrastructure)] = &[
     ("kops.k8s.io/instancegroup", Infrastructure::NodePool),
 ];
 
+/// Labels that tell spot machines from others.
+const CAPACITY_LABELS: &[&str] = &[
+    "cloud.google.com/gke-spot",
+    "eks.amazonaws.com/capacityType",
+    "karpenter.sh/capacity-type",
+    "kubernetes.azure.com/scalesetpriority",
+];
+
+/// Returns whether a label names a pool of nodes. A pool can be empty.
+pub(crate) fn is_pool_label(key: &str) -> bool {
+    CAPACITY_LABELS.contains(&key)
+        || NODE_GROUPS
+            .iter()
+            .any(|(label, kind)| *label == key && matches!(kind, Infrastructure::NodePool))
+}
+
 /// Returns all objects that can have a relation, with their edges.
 pub(super) fn all(index: &Index<'_>, relation: Relation) -> Vec<(ResourceRef, Vec<Edge>)> {
     let cluster = index.cluster;

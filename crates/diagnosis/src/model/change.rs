@@ -2,6 +2,7 @@
 
 mod describe;
 pub(crate) mod drift;
+pub(crate) mod reasons;
 
 use std::sync::Arc;
 
@@ -55,7 +56,8 @@ pub struct Change {
     pub time: Option<Timestamp>,
     /// The field manager that wrote the change, for example `kubectl-set`.
     pub manager: Option<String>,
-    /// The reason that its author has stated in `kubernetes.io/change-cause`.
+    /// The reason that its author has stated in an annotation such as `kubernetes.io/change-cause`,
+    /// or in the description of a Helm release.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub reason: Option<String>,
     /// Set in a finding that suspects the change, and does not only list it.

@@ -79,11 +79,9 @@ pub enum Remedy {
         workload: ResourceRef,
         input: ResourceRef,
     },
-    /// Replaces ready, stateless pods that fail without a known cause. The spec stays unchanged.
+    /// Restarts stateless pods whose log shows a leak, or a connection that they do not renew.
     ReplacePods {
         workload: ResourceRef,
-        /// The pods from before the problem. The first one is replaced first. Never empty.
-        pods: Vec<String>,
     },
     Uncordon {
         node: ResourceRef,

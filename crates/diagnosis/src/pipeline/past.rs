@@ -9,7 +9,7 @@ use crate::{
     facts::{
         Cluster, Index, Workload, entrances,
         metadata::{created, name},
-        node,
+        migrations, node,
         past::{
             MIN_SERVING_TIME, Past, Resumption, Served,
             faults::{Faults, MAX_GAP, Sighting},
@@ -75,6 +75,7 @@ impl Past {
             reported: reported.collect(),
             parts: relevant.clone().filter_map(part).collect(),
             resumption,
+            migrations: migrations::to_keep(cluster, now),
             starts: relevant.filter_map(start_of).collect(),
             node_waits: node_waits(diagnosis, now),
             stops: stops(cluster, now),

@@ -4,7 +4,7 @@ use jiff::Timestamp;
 
 use crate::{
     facts::{
-        Cluster, Index,
+        Cluster, Index, migrations,
         pod::{self, has_restarted},
     },
     model::{ContainerRef, shares},
@@ -33,5 +33,9 @@ pub fn containers_to_explain(cluster: &Cluster, now: Timestamp) -> Vec<Container
     let mut healthy = rules::containers_to_confirm(cluster, now);
     healthy.retain(|container| !containers.contains(container));
     let groups = [containers, healthy].map(|group| shares::take_turns(group, |container| &container.namespace));
-    groups.concat()
+    let mut wanted = groups.concat();
+    let mut migrating = migrations::containers_to_read(cluster, now);
+    migrating.retain(|container| !wanted.contains(container));
+    wanted.append(&mut migrating);
+    wanted
 }

@@ -2,7 +2,7 @@
 
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
-use super::{choice::Choice, commands::can_work};
+use super::{choice::Choice, commands::can_work, objections::Objection};
 use crate::{
     changes::Blame,
     facts::{Index, revisions::can_roll_back},
@@ -20,10 +20,16 @@ pub(super) struct Advisor<'s, 'a> {
     suggested: &'s [Remedy],
     suspicion: Option<&'s Suspicion>,
     is_by_time_alone: bool,
+    objections: &'s [Objection],
 }
 
 impl<'s, 'a> Advisor<'s, 'a> {
-    pub(super) fn new(index: &'s Index<'a>, symptom: &'s Symptom, suspects: &'s Suspects, choice: &Choice<'s>) -> Self {
+    pub(super) fn new(
+        index: &'s Index<'a>,
+        symptom: &'s Symptom,
+        suspects: &'s Suspects,
+        choice: &'s Choice<'s>,
+    ) -> Self {
         let is_waiting = choice.outcome == Err(NoRemedyReason::AwaitsError);
         let is_by_time_alone = match choice.remedies().first() {
             Some(best) => choice.by_time_alone.contains(best),
@@ -34,12 +40,20 @@ impl<'s, 'a> Advisor<'s, 'a> {
             symptom,
             suspects,
             suggested: choice.suggested,
-            suspicion: if is_waiting { None } else { suspects.suspicion.as_ref() },
+            objections: &choice.objections,
+            suspicion: if is_waiting || !choice.objections.is_empty() {
+                None
+            } else {
+                suspects.suspicion.as_ref()
+            },
             is_by_time_alone,
         }
     }
 
     pub(super) fn fix(&self, remedies: &[Remedy]) -> Option<Fix> {
+        if let (Some(objection), []) = (self.objections.first(), remedies) {
+            return Some(self.without_remedy(objection));
+        }
         let mut fix = self.best_fix(remedies).or_else(|| self.symptom.fix.clone())?;
         // The text can repeat that of the rule as an alternative.
         if let Some(own) = &self.symptom.fix {
@@ -55,12 +69,31 @@ impl<'s, 'a> Advisor<'s, 'a> {
             Some(advice) => fix.text = join([fix.text, advice]),
             None => {}
         }
-        if matches!(remedies, [Remedy::ReplacePods { .. }]) {
-            fix.text = join([fix.text, "New pods can end the symptom, but not its cause.".into()]);
+        if let [Remedy::ReplacePods { workload }] = remedies {
+            fix.text = join([
+                fix.text,
+                phrase!("A restart of {workload} can end the symptom, but not its cause."),
+            ]);
         } else if self.is_by_time_alone {
             fix.text = join([fix.text, "The change is suspected by its time alone.".into()]);
         }
+        if let Some(objection) = self.objections.iter().find(|it| it.does_harm) {
+            fix.text = join([fix.text, objection.text.clone()]);
+        }
         Some(fix)
+    }
+
+    /// Returns the sign, and the advice of the rule unless that leads to the same harm.
+    fn without_remedy(&self, objection: &Objection) -> Fix {
+        let is_own = self.objections.iter().any(|it| self.suggested.contains(&it.remedy));
+        let own = if is_own { None } else { self.symptom.fix.clone() };
+        let own = own.unwrap_or_default();
+        let request = "A person can still request it.".into();
+        let text = join([objection.text.clone(), request, own.text.clone()]);
+        if own.is_read_only() {
+            return Fix { text, ..own };
+        }
+        Fix::new(text).describe(&self.symptom.resource)
     }
 
     /// Returns the fix for the best remedy, or else for the suspicion. None keeps that of the rule.

@@ -1,8 +1,13 @@
 //! Orders the remedies of the rule and of the suspects.
 
 use jiff::SignedDuration;
+use opsdeck_api::Phrase;
 
-use super::{commands::can_work, last_resort};
+use super::{
+    commands::can_work,
+    last_resort,
+    objections::{Objection, Review},
+};
 use crate::{
     changes::Blame,
     facts::Index,
@@ -21,6 +26,9 @@ pub(super) struct Choice<'s> {
     /// The remedies of the rule, which the text of the rule describes.
     pub suggested: &'s [Remedy],
     pub by_time_alone: Vec<Remedy>,
+    /// In the order that the remedies had.
+    pub objections: Vec<Objection>,
+    pub checked: Vec<(Remedy, Phrase)>,
 }
 
 impl<'s> Choice<'s> {
@@ -35,10 +43,55 @@ impl<'s> Choice<'s> {
         } else {
             decide(index, symptom, suspects, suggested)
         };
-        Self {
+        let mut choice = Self {
             outcome,
             suggested,
             by_time_alone,
+            objections: Vec::new(),
+            checked: Vec::new(),
+        };
+        choice.review(index, symptom, suspects);
+        choice
+    }
+
+    /// Removes the remedies against which something speaks.
+    fn review(&mut self, index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) {
+        let blamed = suspects.blamed.iter().map(|(_, suspect)| suspect);
+        let review = Review {
+            index,
+            namespace: &symptom.resource.namespace,
+            start: symptom.start(),
+            evidence: &symptom.evidence,
+            changes: blamed.flat_map(|it| it.changes.iter().chain(&it.also_undone)).collect(),
+        };
+        let Ok(remedies) = &mut self.outcome else {
+            // The advice can name a revision that is no remedy.
+            if self.outcome != Err(NoRemedyReason::AwaitsError)
+                && let Some(rollback) = suspects.suspicion.as_ref().and_then(Suspicion::rollback)
+            {
+                self.objections.extend(review.judge(&rollback).err().map(|it| *it));
+            }
+            return;
+        };
+        let mut is_best_harmful = false;
+        for (position, remedy) in std::mem::take(remedies).into_iter().enumerate() {
+            match review.judge(&remedy) {
+                Err(objection) => {
+                    is_best_harmful |= position == 0 && objection.does_harm;
+                    self.objections.push(*objection);
+                }
+                // The best suspect still explains the problem, so a guess would undo an innocent change.
+                Ok(_) if is_best_harmful && self.by_time_alone.contains(&remedy) => {}
+                Ok(checked) => {
+                    if !checked.is_empty() {
+                        self.checked.push((remedy.clone(), checked));
+                    }
+                    remedies.push(remedy);
+                }
+            }
+        }
+        if remedies.is_empty() {
+            self.outcome = Err(NoRemedyReason::Objection);
         }
     }
 

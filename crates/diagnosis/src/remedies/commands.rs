@@ -38,10 +38,7 @@ pub(super) fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
     }
     let needs_no_edit = matches!(
         remedy,
-        Remedy::DeleteOutdatedPod { .. }
-            | Remedy::ReplacePods { .. }
-            | Remedy::RetryJob { .. }
-            | Remedy::SuspendJob { .. }
+        Remedy::DeleteOutdatedPod { .. } | Remedy::RetryJob { .. } | Remedy::SuspendJob { .. }
     );
     let Some(workload) = index.workload(resource).filter(|_| !needs_no_edit) else {
         return true;

@@ -39,10 +39,7 @@ impl Remedy {
                 set(resource, fields).or_else(|| patch(index, resource, fields))
             }
             Self::Recreate { manifest, .. } => expose(index, resource, manifest),
-            Self::Restart { .. } => Some(Verb::Restart.of(resource)),
-            Self::ReplacePods { pods, .. } => {
-                Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pods.first()?)))
-            }
+            Self::Restart { .. } | Self::ReplacePods { .. } => Some(Verb::Restart.of(resource)),
             Self::SuspendJob { .. } => Some(Verb::Patch.of(resource).with(&["-p", r#"{"spec":{"suspend":true}}"#])),
             Self::Delete { .. } => Some(Verb::Delete.of(resource)),
             Self::DeleteOutdatedPod { pod, .. } => {

@@ -1,48 +1,73 @@
-//! The replacement of pods, for a problem that nothing explains.
+//! The restart of a workload whose log shows that its processes are worn out.
 
 use jiff::SignedDuration;
-use k8s_openapi::api::core::v1::Pod;
 
 use crate::{
     changes::topics::Topic,
     facts::{
-        Index,
-        metadata::name,
+        Index, Workload,
         pod::{is_active, started_at},
+        stores::is_store,
     },
     graph::Relation,
-    model::{Cause, Remedy, Symptom},
-    rules::is_store,
-    suspects::{
-        Suspects,
-        stale::{MIN_WORKING_TIME, last_failure},
-    },
+    logs::built_in,
+    model::{Cause, Evidence, Remedy, ResourceRef, Symptom, settings::words, text::has_any},
+    suspects::{Suspects, stale::MIN_WORKING_TIME},
 };
 
 /// A short problem ends by itself, and a better suspect can show late.
 const LAST_REMEDY_DELAY: SignedDuration = SignedDuration::from_secs(40);
+/// Errors about something that a process has collected, and gives back when it ends.
+const LEAKS: &str = "cannot assign requested address|can t start new thread|create native thread|emfile|\
+                     create new native thread|file descriptors|heap space|leak|leaked|leaking|no free connection|\
+                     overhead limit|pool exhausted|pool is exhausted|pool is full|pool timeout|too many open";
 
-/// Returns the replacement of ready, stateless pods that have worked before.
+/// Returns the restart of stateless pods that have worked before, if a line of a log speaks for it.
 pub(super) fn replace_pods(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> Option<Remedy> {
-    let workload = index.workload(&symptom.resource)?;
-    let is_unexplained = matches!(symptom.cause, Cause::RequestsFail | Cause::SlowResponses)
-        && symptom.since.is_some_and(|since| index.age(since) >= LAST_REMEDY_DELAY)
-        && (symptom.blames.is_none() || suspects.topic == Some(Topic::LostConnection));
-    let is_stateless = workload.resource.kind == "Deployment"
-        && !is_store(workload)
-        && index.needs(&workload.resource, Relation::Mounts).is_empty();
-    if !is_unexplained || !is_stateless || !workload.has_all_replicas() {
+    let has_lasted = symptom.since.is_some_and(|since| index.age(since) >= LAST_REMEDY_DELAY);
+    // More requests also use up pools and descriptors, and new pods get the same load.
+    if !has_lasted || matches!(symptom.cause, Cause::TrafficOverload | Cause::CPUOverload) {
         return None;
     }
-    let has_worked = |pod: &&Pod| {
-        is_active(pod) && started_at(pod).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_WORKING_TIME)
+    let mut lines = symptom.evidence.iter().filter(|fact| fact.is_from_log());
+    let workload = lines.find_map(|line| worn_out(index, symptom, line))?;
+    let own = &workload.resource;
+    let is_stateless = own.kind == "Deployment" && !is_store(workload) && index.needs(own, Relation::Mounts).is_empty();
+    let mut pods = workload.pods.iter().filter(|pod| is_active(pod));
+    let has_worked =
+        pods.any(|pod| started_at(pod).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_WORKING_TIME));
+    (is_stateless && has_worked && own.namespace == symptom.resource.namespace)
+        .then(|| Remedy::ReplacePods { workload: own.clone() })
+}
+
+/// Returns the workload whose restart would end the error in a line.
+fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) -> Option<&'i Workload<'a>> {
+    let is_author = |it: &&Workload<'_>| {
+        it.resource == line.object || it.pods.iter().any(|pod| ResourceRef::of(*pod) == line.object)
     };
-    let pods = workload.pods.iter().copied().filter(has_worked);
-    let mut pods: Vec<_> = pods.map(|pod| name(&pod.metadata).to_owned()).collect();
-    if pods.is_empty() {
-        return None;
+    let author = index.workloads_in(&line.object.namespace).find(is_author)?;
+    let exhausted = built_in::known(&line.text).filter(|it| it.cause == Some(Cause::DatabaseConnectionsExhausted));
+    if exhausted.is_some_and(|pattern| !pattern.is_of_pool()) {
+        return only_client(index, symptom, author);
     }
-    pods.sort_by_cached_key(|pod| (last_failure(index, workload, pod).is_none(), pod.clone()));
-    let workload = workload.resource.clone();
-    Some(Remedy::ReplacePods { workload, pods })
+    let is_leak = exhausted.is_some() || has_any(&words(&line.text), LEAKS);
+    // A server that is down also closes connections.
+    let is_stuck = Topic::of_line(&line.text) == Some(Topic::LostConnection)
+        && author.resource == symptom.resource
+        && author.has_all_replicas()
+        && (index.callees(author).iter().filter_map(|it| index.workload(it))).all(Workload::has_all_replicas);
+    (is_leak || is_stuck).then_some(author)
+}
+
+/// Returns the client that holds the connections of a full server. Among several, the one that is
+/// refused can be the victim.
+fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Workload<'a>) -> Option<&'i Workload<'a>> {
+    let mut servers = index.callees(author);
+    servers.extend([symptom.resource.clone(), author.resource.clone()]);
+    servers.retain(|it| index.workload(it).is_some_and(is_store));
+    let callers = servers.iter().flat_map(|server| index.callers(server));
+    let mut clients: Vec<_> = callers.filter_map(|it| index.workload(it)).chain([author]).collect();
+    clients.retain(|it| !servers.contains(&it.resource) && it.pods.iter().any(|pod| is_active(pod)));
+    let first = *clients.first()?;
+    clients.iter().all(|it| it.resource == first.resource).then_some(first)
 }

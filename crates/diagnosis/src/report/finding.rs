@@ -18,7 +18,7 @@ use crate::{
         clue::{Clue, RuledOut},
         symptom,
     },
-    remedies::Remedies,
+    remedies::{Remedies, objections::Objection},
     roots::Root,
     suspects::{Suspects, certainty},
 };
@@ -72,6 +72,12 @@ pub struct Finding {
     /// The remedies that undo a change for which nothing but its time speaks.
     #[serde(skip)]
     pub by_time_alone: Vec<Remedy>,
+    /// The remedies against which something speaks.
+    #[serde(skip)]
+    pub objections: Vec<Objection>,
+    /// The sentence about the signs that were searched, for each remedy that has one.
+    #[serde(skip)]
+    pub checked: Vec<(Remedy, Phrase)>,
     /// The signals on which the finding rests, the deciding one first.
     #[serde(skip)]
     pub signals: Vec<(ResourceRef, Signal)>,
@@ -147,6 +153,8 @@ impl Finding {
             fix: remedies.fix,
             remedies: proposed,
             by_time_alone: remedies.by_time_alone,
+            objections: remedies.objections,
+            checked: remedies.checked,
             situation,
             path,
             ..Self::of_symptom(symptom, certainty, confidence)
@@ -190,6 +198,8 @@ impl Finding {
             failed_revision: None,
             remedies: Vec::new(),
             by_time_alone: Vec::new(),
+            objections: Vec::new(),
+            checked: Vec::new(),
             situation: Situation::default(),
             path: Vec::new(),
         }

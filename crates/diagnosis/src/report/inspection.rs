@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 
 use super::situation::{self, Situation};
 use crate::{
@@ -12,7 +13,8 @@ use crate::{
         recent::{RecentChanges, SuspectRollout},
     },
     facts::{Cluster, Index, metadata::revision},
-    model::{Change, ResourceRef},
+    model::{Change, Remedy, ResourceRef},
+    remedies::objections::Review,
 };
 
 /// The facts about one workload. Their values are not masked.
@@ -24,6 +26,8 @@ pub struct Inspection {
     /// The changes of the day before the problem.
     pub changes: Vec<Change>,
     pub suspect: Option<SuspectRollout>,
+    /// The sign that speaks against the rollback of the suspect.
+    pub objection: Option<Phrase>,
 }
 
 /// Inspects the first `limit` objects that are workloads of the cluster. Each object comes with the
@@ -52,7 +56,23 @@ pub fn inspect(
     let inspections = known.into_iter().filter_map(|(object, since)| {
         let workload = *workloads.get(&object.key())?;
         let (changes, suspect) = recent.before(workload, since);
+        let review = Review {
+            index: &index,
+            namespace: &object.namespace,
+            start: Some(since),
+            evidence: &[],
+            changes: changes.iter().collect(),
+        };
+        let objection = suspect.as_ref().and_then(|suspect| {
+            let rollback = Remedy::Rollback {
+                workload: workload.resource.clone(),
+                revision: suspect.earlier_revision,
+                subject: suspect.subject.clone(),
+            };
+            Some(review.judge(&rollback).err()?.text)
+        });
         let inspection = Inspection {
+            objection,
             situation: Situation {
                 edit: Edit::open(&index, &workload.resource, &[]),
                 ..situation::of(&index, &workload.resource, &[])

@@ -14,6 +14,7 @@ use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
         LogRules,
+        data::is_migration,
         lines::split_time,
         records::{Record, records},
         requests::Request,
@@ -31,6 +32,7 @@ const MAX_PATTERNS: usize = 24;
 const OTHER_PATTERNS: u64 = 0;
 /// The warnings of a container that are counted at a time.
 const MAX_WARNINGS: usize = 16;
+const MAX_MIGRATIONS: usize = 4;
 const MAX_EXAMPLE_CHARS: usize = 500;
 /// Seconds by which a repeated error can be late, and still go on.
 const PAUSE_TOLERANCE: i64 = 30;
@@ -70,6 +72,9 @@ pub(crate) struct ContainerCounts {
     /// They open no incident, but a new one can be the clue to the failure of a caller.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub warnings: BTreeMap<u64, Pattern>,
+    /// The last pods that have told of a migration, each with its last such line, masked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    migrations: Vec<(String, String)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -139,6 +144,21 @@ impl LogCounts {
             })
     }
 
+    pub fn has_migration(&self, workload: &ResourceRef) -> bool {
+        self.containers(workload)
+            .any(|(_, counts)| !counts.migrations.is_empty())
+    }
+
+    /// Returns the lines that tell of a migration.
+    pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str)> {
+        self.0.iter().flat_map(|(workload, containers)| {
+            containers.iter().flat_map(move |(name, counts)| {
+                let lines = counts.migrations.iter();
+                lines.map(move |(pod, line)| (ContainerRef::new(&workload.namespace, pod, name), line.as_str()))
+            })
+        })
+    }
+
     /// Returns the workloads whose logs were read.
     pub fn workloads(&self) -> impl Iterator<Item = &ResourceRef> {
         self.0.keys()
@@ -192,7 +212,11 @@ impl LogCounts {
     /// Rewrites the examples.
     pub fn mask(&mut self, mask: impl Fn(&ResourceRef, &str) -> String) {
         for (workload, containers) in &mut self.0 {
-            let all = Arc::make_mut(containers).values_mut();
+            let containers = Arc::make_mut(containers);
+            for (_, line) in containers.values_mut().flat_map(|counts| &mut counts.migrations) {
+                *line = mask(workload, line);
+            }
+            let all = containers.values_mut();
             for pattern in all.flat_map(|counts| counts.patterns.values_mut().chain(counts.warnings.values_mut())) {
                 pattern.example = mask(workload, &pattern.example);
             }
@@ -213,6 +237,7 @@ impl LogCounts {
                     counts.last_failures.retain(|_, time| keeps(*time));
                     counts.read_until.retain(|_, time| keeps(*time));
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
+                    counts.migrations.retain(|(pod, _)| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
                     for patterns in [&mut counts.patterns, &mut counts.warnings] {
                         patterns.retain(|_, pattern| {
@@ -310,6 +335,9 @@ impl ContainerCounts {
                 } else {
                     None
                 };
+                if !has_succeeded && is_migration(text) {
+                    self.note_migration(pod, mask(text).chars().take(MAX_EXAMPLE_CHARS).collect());
+                }
                 let of_team = team_error(log_rules, text);
                 let is_error = of_team.is_some() || problem == Some(Problem::Error);
 
@@ -339,6 +367,14 @@ impl ContainerCounts {
         for (start, durations) in durations {
             self.intervals.entry(start).or_default().add_durations(&durations);
         }
+    }
+
+    fn note_migration(&mut self, pod: &str, line: String) {
+        self.migrations.retain(|(other, _)| other != pod);
+        if self.migrations.len() == MAX_MIGRATIONS {
+            self.migrations.remove(0);
+        }
+        self.migrations.push((pod.into(), line));
     }
 
     /// Returns None for a warning beyond the limit.

@@ -13,7 +13,7 @@ use crate::{
         Workload,
         config::{config_maps, last_config_change},
         job::wants_pods,
-        metadata::{HOOK_ANNOTATIONS, annotation, created, name},
+        metadata::created,
         revisions,
     },
     graph::Relation,
@@ -216,15 +216,7 @@ impl<'a> Search<'_, 'a> {
                 self.onset.healthy_time(start),
             )
         };
-        // A migration that is stopped halfway is worse than a slow one.
-        let must_finish = HOOK_ANNOTATIONS
-            .iter()
-            .any(|key| annotation(&job.metadata, key).is_some())
-            || ["migrat", "restore", "upgrade"]
-                .iter()
-                .any(|word| name(&job.metadata).contains(word))
-            || !index.users(&workload.resource, Relation::WaitsFor).is_empty();
-        let remedy = (wants_pods(job) && !must_finish).then(|| Remedy::SuspendJob {
+        let remedy = wants_pods(job).then(|| Remedy::SuspendJob {
             job: ResourceRef::of(job),
         });
         let start = Change::of_object(ResourceRef::of(job), CREATED, start);

@@ -71,7 +71,8 @@ impl<'r, 'a> Revisions<'r, 'a> {
     /// Returns the rollbacks, best first. `suspected` is the position of the revision from before a
     /// change on which the cause depends.
     pub(super) fn rollbacks(&self, suspected: Option<usize>, onset: Onset, config: &UsedConfig) -> Vec<Remedy> {
-        let last_good = self.last_good();
+        // Ready pods can fail their requests.
+        let last_good = self.last_good().filter(|position| !self.list[*position].was_at_fault);
         let first = match suspected {
             Some(position) => last_good.max(Some(position)),
             None => self.before_onset(last_good, onset, config),

@@ -31,6 +31,23 @@ pub(crate) enum Suspicion {
 }
 
 impl Suspicion {
+    /// Returns the rollback that the advice on this suspicion names.
+    pub(crate) fn rollback(&self) -> Option<Remedy> {
+        let Self::Template {
+            workload,
+            revision,
+            subject,
+        } = self
+        else {
+            return None;
+        };
+        Some(Remedy::Rollback {
+            workload: workload.clone(),
+            revision: (*revision)?,
+            subject: subject.clone(),
+        })
+    }
+
     pub(super) fn of(
         symptom: &Symptom,
         workload: &Workload<'_>,

@@ -69,7 +69,7 @@ fn check_advice(finding: &Finding) {
         Some(Remedy::RaiseMaximum { .. }) => "Raise the maximum".into(),
         Some(Remedy::Restart { workload, .. }) => format!("Restart {workload}"),
         Some(Remedy::SuspendJob { job }) => format!("Suspend {job}"),
-        Some(Remedy::ReplacePods { .. }) => "New pods can end the symptom".into(),
+        Some(Remedy::ReplacePods { .. }) => "can end the symptom".into(),
         Some(Remedy::Correct { .. } | Remedy::RetryJob { .. }) | None => return,
     };
     assert!(text.contains(&words), "{text} beside {command}");

@@ -31,12 +31,38 @@ const DEFAULT_TIMEOUT_MINUTES: i32 = 30;
 pub struct Approval {
     pub terms: Terms,
     pub votes: Vec<ApprovalDecision>,
+    /// The fingerprints of the API keys that have approved, by their approver.
+    #[serde(skip_serializing_if = "StringMap::is_empty")]
+    pub keys: StringMap,
 }
 
 impl Run {
     pub fn evaluation(&self) -> Option<Evaluation> {
         let approval = self.approval.as_ref()?;
         Some(Evaluation::new(&approval.terms, &approval.votes, self.due_at))
+    }
+
+    /// Removes the approvals of revoked API keys from a run that has not started.
+    pub fn drop_revoked_votes(&mut self, is_revoked: impl Fn(&str) -> bool) {
+        let Some(Approval { votes, keys, .. }) = &mut self.approval else {
+            return;
+        };
+        votes.retain(|vote| !keys.get(&vote.approver).is_some_and(|key| is_revoked(key)));
+        keys.retain(|_, key| !is_revoked(key));
+    }
+
+    /// Returns whether an admitted run must wait, because an approving API key is missing. The vote
+    /// stays, because the key can still appear.
+    pub fn hold_for_missing_key(&mut self, is_missing: impl Fn(&str) -> bool) -> bool {
+        let is_held = self
+            .approval
+            .iter()
+            .flat_map(|it| it.keys.values())
+            .any(|key| is_missing(key));
+        if is_held {
+            self.message = phrase!("Waits, because an API key that has approved it is not in the list of keys.").into();
+        }
+        is_held
     }
 }
 
@@ -118,7 +144,7 @@ fn terms(experiment: &ChaosExperiment, policies: &[&ApprovalPolicy], own_namespa
 
 /// Returns the request of a run that needs an approval.
 pub fn request(experiment: &ChaosExperiment, run: &Run) -> Option<ApprovalRequest> {
-    let Approval { terms, votes } = run.approval.as_ref()?;
+    let Approval { terms, votes, .. } = run.approval.as_ref()?;
     let mut status = ApprovalRequestStatus {
         state: ApprovalState::Pending,
         decisions: votes.clone(),

@@ -10,7 +10,7 @@ use crate::{
     text::shorten,
 };
 use jiff::Timestamp;
-use opsdeck_resources::{ApprovalRequest, ChaosExperiment, Typed as _};
+use opsdeck_resources::{ApprovalRequest, ChaosExperiment, Typed as _, vocabulary::VoteChoice};
 
 /// The record has the votes of ten runs. The audit event has the whole reason.
 const MAX_REASON_CHARS: usize = 200;
@@ -25,11 +25,13 @@ pub enum Refusal {
     NotStorable(#[from] WriteError),
 }
 
-/// Returns the write of a vote on the request that the voter has read.
+/// Returns the write of a vote on the request that the voter has read. `fingerprint` is that of
+/// the voter's API key.
 pub fn record(
     experiment: &ChaosExperiment,
     shown: &ApprovalRequest,
     vote: &NewVote,
+    fingerprint: Option<&str>,
     signer: &Signer,
     now: Timestamp,
 ) -> Result<PlannedWrite, Refusal> {
@@ -44,7 +46,11 @@ pub fn record(
     let mut write = vote.record_with(&own, evaluation, plan_hash(actions, None::<&()>), now)?;
     let mut decision = vote.decision(now);
     decision.reason = shorten(&decision.reason, MAX_REASON_CHARS);
-    run.approval.get_or_insert_default().votes.push(decision);
+    let approval = run.approval.get_or_insert_default();
+    approval.votes.push(decision);
+    if let (VoteChoice::Approved, Some(fingerprint)) = (&vote.choice, fingerprint) {
+        approval.keys.insert(vote.approver.clone(), fingerprint.to_owned());
+    }
     write.verb = record.patch(experiment, signer)?;
     Ok(write.with_audit_detail("request", shown.name()))
 }

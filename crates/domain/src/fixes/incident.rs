@@ -17,9 +17,9 @@ use crate::{
     visibility::changes_node,
 };
 use jiff::Timestamp;
-use opsdeck_api::{fix::Freeze, phrase};
-use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_remediation::propose::Proposal;
+use opsdeck_api::{Phrase, fix::Freeze, phrase};
+use opsdeck_diagnosis::{Finding, Remedy, ResourceRef};
+use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{
     ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
 };
@@ -145,6 +145,8 @@ impl<'a> Incident<'a> {
         for candidate in candidates {
             if !self.is_in_scope(&candidate) {
                 reasons.push(NoFix::OutOfScope);
+            } else if self.objection_to(&candidate).is_some() {
+                reasons.push(NoFix::Objection);
             } else if let Some(reason) = self.why_ruled_out(&candidate) {
                 reasons.push(reason);
             } else {
@@ -180,6 +182,7 @@ impl<'a> Incident<'a> {
                 _ if !origin::is_diagnosed(issue) => NoFix::NotDiagnosed,
                 None if !self.has_say() => NoFix::OutOfScope,
                 None => NoFix::NoFinding,
+                Some((finding, _)) if !finding.objections.is_empty() => NoFix::Objection,
                 Some((finding, _)) if finding.remedies.is_empty() => NoFix::NoRemedy,
                 Some(_) => NoFix::NoAction,
             });
@@ -328,6 +331,25 @@ impl<'a> Incident<'a> {
         } else {
             Presence::Absent
         }
+    }
+
+    /// Returns the sign that speaks against a proposal of the rules.
+    pub(super) fn objection_to(&self, proposal: &Proposed) -> Option<&'a Phrase> {
+        let (finding, cluster) = (self.finding()?, &self.observed?.cluster);
+        let objection = finding.objections.iter().find(|objection| {
+            // A revert in Git takes back whole commits, so it includes each smaller undo.
+            let is_undo = !matches!(objection.remedy, Remedy::ReplacePods { .. } | Remedy::SuspendJob { .. });
+            let is_same = |other: Proposal| from_rules(&other).is_same(proposal);
+            (proposal.revert.is_some() && objection.does_harm && is_undo)
+                || propose::of_remedy(&objection.remedy, finding, cluster).is_some_and(is_same)
+        })?;
+        (proposal.origin == Origin::Rules).then_some(&objection.text)
+    }
+
+    /// Returns whether the fix restarts pods whose problem has no known cause.
+    pub(super) fn is_last_resort(&self, record: &FixRecord) -> bool {
+        let mut remedies = self.finding().into_iter().flat_map(|finding| &finding.remedies);
+        remedies.any(|it| matches!(it, Remedy::ReplacePods { workload } if *workload == record.proposal.target))
     }
 
     /// Returns whether the fix can undo an innocent change: one that is suspected by its time

@@ -5,7 +5,7 @@ use super::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{Phrases, WorkloadKind, diagnosis::IncidentCommit, phrase};
-use opsdeck_diagnosis::ResourceRef;
+use opsdeck_diagnosis::{ResourceRef, is_meant_to_stay};
 use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
@@ -85,7 +85,13 @@ impl Incident<'_> {
             ..Proposed::new(Origin::Rules, offer.target.clone(), Vec::new(), reason)
         };
         let is_merged = (self.plans()).any(|plan| plan.record.is_attempt() && plan.record.proposal.is_same(&proposal));
-        if offer.diff.is_empty() || is_merged || !self.is_in_scope(&proposal) || self.is_ruled_out(&proposal) {
+        let is_unwanted = self.objection_to(&proposal).is_some() || meant_to_stay(&offer.revert.commits).is_some();
+        if offer.diff.is_empty()
+            || is_merged
+            || is_unwanted
+            || !self.is_in_scope(&proposal)
+            || self.is_ruled_out(&proposal)
+        {
             return None;
         }
         let mut record = FixRecord::new(IncidentRef::of(self.issue?), proposal, self.now);
@@ -103,6 +109,16 @@ impl Incident<'_> {
         record.pull_request_refusal.clone_from(&offer.refusal);
         Some(record)
     }
+}
+
+/// Returns the sentence about a commit whose title speaks against undoing it.
+pub fn meant_to_stay(commits: &[IncidentCommit]) -> Option<String> {
+    let commit = commits.iter().find(|it| is_meant_to_stay(&it.title))?;
+    let (id, title) = (commit.short_id(), &commit.title);
+    Some(
+        phrase!("Opsdeck does not propose to undo the commit {id}, because its author has given a reason: “{title}”.")
+            .into(),
+    )
 }
 
 /// Returns the record that follows the creation of its plan. A revert has no dry run.

@@ -76,7 +76,7 @@ impl Incident<'_> {
             ..Terms::default()
         });
         terms.allows_automatic &= is_granted && !terms.requires_sign_in && may_be_automatic(record, fix);
-        terms.allows_automatic &= !self.may_undo_innocent_change(record);
+        terms.allows_automatic &= !self.may_undo_innocent_change(record) && !self.is_last_resort(record);
         terms
     }
 

@@ -55,6 +55,9 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
         mask(text, &credentials.clone().and(&credentials_of(&object.namespace)));
     }
     mask(&mut finding.detail, &quoted);
+    for objection in &mut finding.objections {
+        mask(&mut objection.text, &quoted);
+    }
     let pods = finding.situation.pods.iter();
     let of_pods = pods.fold(quoted.clone(), |all, pod| all.and(&credentials_of(&pod.namespace)));
     let events = finding.situation.events.iter_mut().map(|event| &mut event.message);

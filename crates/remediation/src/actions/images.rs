@@ -7,6 +7,7 @@ use crate::{
     reads::{Stop, if_readable},
 };
 use opsdeck_api::phrase;
+use opsdeck_diagnosis::ResourceRef;
 use serde_json::Value;
 
 /// Reasons of a terminated container whose program never started.
@@ -17,14 +18,21 @@ pub(super) fn warn_of_migration(builder: &mut Builder<'_>, before: &Value, after
     if only_in(new, old).next().is_none() {
         return Ok(());
     }
+    let workload = ResourceRef::new(before.kind(), before.namespace(), before.name());
     let pods = if_readable(builder.objects.pods(before))?;
     for image in only_in(old, new).map(|container| container.text("/image")) {
         if pods.iter().any(|pod| has_run(pod, image)) {
             builder.require_person(Caution::Migration);
-            builder.warn(phrase!(
-                "The image {} has run, and may have migrated data that an earlier version cannot read.",
-                image
-            ));
+            let cluster = builder.context.cluster;
+            match cluster.and_then(|cluster| cluster.has_migrated(&workload, image)) {
+                Some(true) => builder.warn(phrase!(
+                    "The log of the image {image} tells of a migration. An earlier version may not read its data."
+                )),
+                Some(false) => {}
+                None => builder.warn(phrase!(
+                    "The image {image} has run, and may have migrated data: Opsdeck has not read its log."
+                )),
+            }
         }
     }
     Ok(())

@@ -2,7 +2,7 @@
 
 use super::{Input, budgets, workloads};
 use crate::{
-    Caution, Check, ObjectRef, Request, availability,
+    Check, ObjectRef, Request, availability,
     draft::Builder,
     object::Object as _,
     reads::{Stop, if_readable, refuse},
@@ -86,35 +86,6 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
 
 pub(super) fn delete(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     delete_selected(builder, input, false).map(drop)
-}
-
-/// Deletes a pod. The rules evict several in turn, as their last remedy.
-pub(super) fn replace(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
-    if !builder.context.is_from_rules {
-        return delete(builder, input);
-    }
-    let target = builder.target()?;
-    let pods = builder.objects.pods(&target)?;
-    let pod = select(&pods, &target, input)?;
-    require_controller(pod)?;
-    budgets::protects(pod, builder.objects)?;
-    builder.require_person(Caution::UnprovenValue);
-    builder.fix.availability = Some(builder.fix.phrases.add(availability::without_pods(&pods, &[pod])));
-    if !builder.steps.is_empty() {
-        builder.warn(phrase!(
-            "One pod is replaced first. The others follow in turn, and only if the new pod works."
-        ));
-    } else if pods
-        .iter()
-        .all(|other| *other == pod || other.condition("Ready").is_none())
-    {
-        builder.warn(phrase!(
-            "{} has no other ready pod, so it is down until the new one is ready.",
-            target.label()
-        ));
-    }
-    evict(builder, phrase!("Evict {}", pod.label()), pod);
-    Ok(())
 }
 
 pub(super) fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {

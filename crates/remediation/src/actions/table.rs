@@ -91,7 +91,7 @@ pub(super) static ACTIONS: &[ActionSpec] = &[
         .params(&[Param::subject("configmap", "ConfigMap").required()]).other_params("").rights(Rights::ConfigMaps),
     row(A::AdjustResources, "Change CPU or memory", DEPLOYMENT, Medium, Edit(workloads::set_resources), ROLLED_OUT)
         .params(RESOURCES),
-    row(A::DeletePod, "Delete a pod", WITH_PODS, Medium, Operations(pods::replace), REPLACED)
+    row(A::DeletePod, "Delete a pod", WITH_PODS, Medium, Operations(pods::delete), REPLACED)
         .params(&[POD]).undo(NEW_POD).once(),
     row(A::HelmRollback, "Roll back the Helm release", ANY, High, Command(manifests::helm_rollback), "")
         .params(&[REVISION])

@@ -27,6 +27,9 @@ const MAX_DATA_AGE: SignedDuration = SignedDuration::from_secs(90);
 const OUTAGE_RATIO: f64 = 0.1;
 /// Errors per minute.
 const MANY_LOG_ERRORS: f64 = 100.0;
+/// The least share of requests, and of errors per minute, that opens an incident.
+const MIN_RATIO_FAULT: f64 = 0.1;
+const MIN_ERRORS_FAULT: f64 = 6.0;
 
 /// A signal of an object before the fix.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
@@ -203,14 +206,28 @@ impl Reading<'_> {
         let assumed = match self.signal {
             _ if self.level.role != Role::Deciding => None,
             Signal::SuccessRatio => Some(1.0),
-            signal if signal.unit() == Unit::Seconds => Some(0.0),
+            signal if signal == Signal::RejectedRatio || signal.unit() == Unit::Seconds => Some(0.0),
             // Many programs always log errors, so the end of the finding decides.
             _ => None,
         };
         self.level.normal.or(assumed).is_none_or(|normal| {
             let has_returned = |before: f64| (value - normal).abs() * 3.0 <= (before - normal).abs();
-            !self.is_worse(value, normal) || self.level.before.is_some_and(has_returned)
+            let is_near = !self.is_worse(value, normal) && !self.has_stayed(value, normal);
+            is_near || self.level.before.is_some_and(has_returned)
         })
+    }
+
+    /// Returns whether the signal of the incident is nearer to its bad level than to the normal
+    /// one. A small fault lies within the noise that other signals are allowed.
+    fn has_stayed(&self, value: f64, normal: f64) -> bool {
+        let Some(before) = self.level.before else { return false };
+        let was_bad = match self.signal {
+            Signal::SuccessRatio => normal - before >= MIN_RATIO_FAULT,
+            Signal::RejectedRatio => before - normal >= MIN_RATIO_FAULT,
+            Signal::LogErrors => before >= 2.0 * normal + MIN_ERRORS_FAULT,
+            _ => false,
+        };
+        self.level.role == Role::Deciding && was_bad && (value - before).abs() < (value - normal).abs()
     }
 
     /// Returns whether a value is worse than another by more than the usual noise.

@@ -2,7 +2,7 @@
 
 use super::Diagnosed;
 use crate::{
-    PreparedFix,
+    PreparedFix, Progress,
     lookup::pods_of,
     object::{is_guard, restricts_admission},
 };
@@ -18,6 +18,8 @@ const MAX_DEPENDENTS: usize = 100;
 const MAX_RESTARTS: i32 = 1;
 /// The pods from before a fix can run for this long after it.
 const OLD_POD_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// The kubelet updates the files of a ConfigMap within this time.
+const FILE_DELAY: SignedDuration = SignedDuration::from_secs(90);
 /// Admission reads quotas and webhooks from caches.
 const ADMISSION_DELAY: SignedDuration = SignedDuration::from_secs(5);
 
@@ -184,6 +186,26 @@ impl Scope {
         }
         let retries = usize::try_from(self.restarts(cluster) - self.restarts);
         self.restarts > 0 && retries.is_ok_and(|retries| retries <= self.pods(cluster).count())
+    }
+
+    /// Returns whether the crashing pods stay, and no run that can have seen the fix has crashed.
+    ///
+    /// A revert in Git names the workload even if it changes only a ConfigMap. Its progress is
+    /// pending until the pods are ready.
+    pub(super) fn awaits_restart(&self, progress: &Progress, cluster: &Cluster, start: Timestamp) -> bool {
+        let can_keep_pods = *progress != Progress::Done || self.changed.iter().any(|it| *it != self.problem);
+        let ends = self
+            .pods(cluster)
+            .flat_map(containers)
+            .flat_map(|it| [&it.state, &it.last_state]);
+        let crashes = ends
+            .filter_map(|state| state.as_ref()?.terminated.as_ref())
+            .filter(|it| it.exit_code != 0);
+        let last_start = crashes.filter_map(|run| Some(run.started_at.as_ref()?.0)).max();
+        can_keep_pods
+            && self.restarts > 0
+            && self.new_pods(cluster).next().is_none()
+            && last_start.is_some_and(|time| time.duration_since(start) < FILE_DELAY)
     }
 
     /// Returns whether the fix has lifted a restriction of pods, and none was created or refused

@@ -65,7 +65,10 @@ pub(super) async fn vote(
     let signer = request.app.fixes.control().map(|control| control.signer());
     let signer = signer.ok_or_else(|| Error::unavailable("the signing key has not been read; try again"))?;
     let (key, read, writer) = (signer.clone(), shown.clone(), &request.app.writer);
-    let rule = move |experiment: &ChaosExperiment, now| vote::record(experiment, &read, &vote, &key, now);
+    let fingerprint = request.caller.principal.fingerprint.clone();
+    let rule = move |experiment: &ChaosExperiment, now| {
+        vote::record(experiment, &read, &vote, fingerprint.as_deref(), &key, now)
+    };
     let updated = writer.update(experiment, request.author(), AuditAction::ApprovalVoted, rule);
     let experiment = updated.await.map_err(|error| match error {
         UpdateError::Refused(Refusal::Vote(error)) => error.into(),

@@ -85,11 +85,18 @@ impl AlertEvidence {
             for event in &mut inspection.situation.events {
                 event.message = credentials.mask(&printable(&event.message));
             }
+            if let Some(text) = &mut inspection.objection {
+                let masked = credentials.mask(&printable(text));
+                if *text != masked {
+                    *text = masked.into();
+                }
+            }
             inspection.situation.trends = graph::trends_of_alert(&object, cluster);
             let diagnosed_in = diagnosed.get(&issue.spec.resource).map(|name| (*name).to_owned());
             let is_left_to_rules = origin::is_reported(issue) && (diagnosed_in.is_some() || follows_diagnosis(issue));
             let workload = AlertedWorkload {
-                rollback: rollback(issue, &inspection, since).filter(|_| !is_left_to_rules),
+                rollback: rollback(issue, &inspection, since)
+                    .filter(|_| !is_left_to_rules && inspection.objection.is_none()),
                 diagnosed_in,
                 inspection,
                 superseded_jobs: superseded_jobs.clone(),
@@ -175,6 +182,9 @@ impl AlertedWorkload {
     }
 
     fn advice(&self) -> Option<Phrase> {
+        if let Some(objection) = &self.inspection.objection {
+            return Some(objection.clone());
+        }
         let revision = self.inspection.suspect.as_ref()?.earlier_revision;
         let reason = &self.rollback.as_ref()?.reason;
         Some(phrase!("Consider a return to revision {revision}. {reason}"))
@@ -192,9 +202,9 @@ impl AlertedWorkload {
             .as_ref()
             .zip(suspect.as_ref())
             .map(|(rollback, suspect)| Command::rollback(&rollback.target, suspect.earlier_revision));
-        let fix = command.as_ref().map(|command| SuggestedFix {
-            text: self.advice().unwrap_or_default().into(),
-            command: Some(command.to_string()),
+        let fix = self.advice().map(|text| SuggestedFix {
+            text: text.into(),
+            command: command.as_ref().map(ToString::to_string),
             read_only: false,
             opens_editor: false,
             unverified: false,

@@ -75,7 +75,6 @@ fn returning_problem_gets_no_restart() {
         let edit = |it: &mut Finding| {
             it.remedies.push(Remedy::ReplacePods {
                 workload: it.resource.clone(),
-                pods: vec!["a".into()],
             })
         };
         with_finding(edit, &[applied(earlier, FixState::Fixed, minutes_ago)], |incident| {

@@ -183,7 +183,7 @@ impl Drill {
             reason: String::new(),
             plan_hash: None,
         };
-        let write = vote::record(&self.experiment, shown, &vote, &signer(), time(5))?;
+        let write = vote::record(&self.experiment, shown, &vote, Some("fingerprint"), &signer(), time(5))?;
         apply(&mut self.experiment, &write.verb);
         self.record = DrillRecord::verified(&self.experiment, &signer()).unwrap();
         Ok(())

@@ -1,0 +1,196 @@
+//! The migrations of which logs have told.
+
+use std::cmp::Reverse;
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+
+use super::{
+    Cluster,
+    metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, namespace},
+    pod::{ContainerView, containers},
+};
+use crate::{
+    logs::{data::is_migration, lines::split_time, records::Record},
+    model::{ContainerRef, ResourceRef, shares, text::contains_any},
+};
+
+pub(crate) const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
+/// Parts of the names of Jobs and init containers that change stored data.
+const NAMES: [&str; 8] = [
+    "alembic",
+    "convert",
+    "flyway",
+    "liquibase",
+    "migrat",
+    "restore",
+    "schema",
+    "upgrade",
+];
+/// The logs of Jobs and init containers are read for this long. A hook's pod is soon deleted.
+const READ_TIME: SignedDuration = SignedDuration::from_mins(15);
+const MAX_READS: usize = 10;
+const RETENTION: SignedDuration = SignedDuration::from_hours(24);
+const MAX_KEPT: usize = 500;
+const MAX_LINE_BYTES: usize = 2000;
+
+/// The last line of a container about a step of a migration.
+#[derive(Clone, Debug)]
+pub(crate) struct Migration {
+    pub container: ContainerRef,
+    pub image: String,
+    /// The Job of the pod, if it has one.
+    pub job: Option<String>,
+    /// The value of [`RELEASE_LABEL`].
+    pub release: Option<String>,
+    /// The creation of the pod.
+    pub time: Timestamp,
+    /// Not masked.
+    pub line: String,
+}
+
+impl Migration {
+    fn new(cluster: &Cluster, container: ContainerRef, line: &str) -> Option<Self> {
+        let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod))?;
+        let view = containers(pod).find(|it| it.status.name == container.container)?;
+        Some(Self {
+            image: image(&view).to_owned(),
+            job: job_of(pod).map(Into::into),
+            release: label(&pod.metadata, RELEASE_LABEL).map(Into::into),
+            time: created(&pod.metadata).unwrap_or_default(),
+            line: line.to_owned(),
+            container,
+        })
+    }
+
+    pub(crate) fn is_by(&self, image: &str) -> bool {
+        is_same_image(&self.image, image)
+    }
+
+    /// Returns the line without its time and level.
+    pub(crate) fn message(&self) -> String {
+        Record::of(&self.line).line.message.to_string()
+    }
+}
+
+/// A webhook can replace the registry, or add a digest.
+pub(crate) fn is_same_image(running: &str, declared: &str) -> bool {
+    let [running, declared] = [running, declared].map(|image| image.rsplit('/').next().unwrap_or(image));
+    let rest = running.strip_prefix(declared);
+    !declared.is_empty() && rest.is_some_and(|rest| rest.is_empty() || rest.starts_with('@'))
+}
+
+fn image<'a>(container: &ContainerView<'a>) -> &'a str {
+    let declared = container.spec.and_then(|spec| spec.image.as_deref());
+    declared.unwrap_or(&container.status.image)
+}
+
+fn job_of(pod: &Pod) -> Option<&str> {
+    let owner = controller(&pod.metadata)?;
+    (owner.kind == "Job").then_some(owner.name.as_str())
+}
+
+pub(crate) fn is_named_like_migration(name: &str) -> bool {
+    contains_any(name, &NAMES)
+}
+
+/// Returns the migrations of the selected namespaces: those of the present logs, and earlier ones.
+pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec<Migration> {
+    let earlier = cluster.past.migrations.iter();
+    let mut found: Vec<_> = earlier
+        .filter(|it| is_selected(&it.container.namespace))
+        .cloned()
+        .collect();
+    let is_step = |line: &&str| line.len() <= MAX_LINE_BYTES && is_migration(line);
+    let read = cluster.logs.containers().filter(|it| is_selected(&it.namespace));
+    let read = read.filter_map(|container| {
+        let mut lines = cluster.logs.lines(container).map(|line| split_time(line).1);
+        Some((container.clone(), lines.rfind(is_step)?))
+    });
+    let sampled = cluster
+        .log_counts
+        .migrations()
+        .filter(|(it, _)| is_selected(&it.namespace));
+    for migration in read
+        .chain(sampled)
+        .filter_map(|(it, line)| Migration::new(cluster, it, line))
+    {
+        // All replicas of a release can log the same step.
+        let is_known = |known: &Migration| {
+            known.container.namespace == migration.container.namespace
+                && known.container.container == migration.container.container
+                && (&known.image, &known.job) == (&migration.image, &migration.job)
+                && (known.container == migration.container || known.line == migration.line)
+        };
+        if !found.iter().any(is_known) {
+            found.push(migration);
+        }
+    }
+    found
+}
+
+/// Returns the migrations that the next diagnosis must know. The next run of a crashing container
+/// finds nothing left to migrate.
+pub(crate) fn to_keep(cluster: &Cluster, now: Timestamp) -> Vec<Migration> {
+    let mut all = find(cluster, |_| true);
+    all.retain(|it| now.duration_since(it.time) < RETENTION);
+    all.sort_by_key(|it| Reverse(it.time));
+    shares::remove_excess(&mut all, MAX_KEPT, |it| (&it.container.namespace, 1));
+    all
+}
+
+/// Returns the new Jobs and init containers that can have migrated data. No other read covers
+/// them, because they have not failed.
+pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<ContainerRef> {
+    let is_new = |pod: &&Pod| created(&pod.metadata).is_some_and(|time| now.duration_since(time) <= READ_TIME);
+    let mut pods: Vec<&Pod> = cluster.pods.iter().map(|pod| &**pod).filter(is_new).collect();
+    pods.sort_by_key(|pod| created(&pod.metadata));
+    let mut wanted: Vec<(ContainerRef, &str)> = Vec::new();
+    for pod in pods {
+        let is_hook = job_of(pod).is_some_and(|name| {
+            let job = cluster
+                .jobs
+                .find(&ResourceRef::new("Job", namespace(&pod.metadata), name));
+            let has_hook = |key: &&str| job.is_some_and(|job| annotation(&job.metadata, key).is_some());
+            is_named_like_migration(name) || HOOK_ANNOTATIONS.iter().any(has_hook)
+        });
+        let can_migrate = |it: &ContainerView<'_>| {
+            let has_main_image = || containers(pod).any(|main| !main.is_init && main.status.image == it.status.image);
+            let is_step = it.is_init && it.has_completed();
+            (is_hook && (it.is_running() || it.has_completed()))
+                || (is_step && (is_named_like_migration(&it.status.name) || has_main_image()))
+        };
+        let owner = controller(&pod.metadata).map_or("", |owner| owner.name.as_str());
+        for container in containers(pod).filter(can_migrate).map(|it| it.reference()) {
+            // The first pod of a revision finds the steps, and leaves none to the others.
+            let is_repeated = |(other, of): &(ContainerRef, &str)| {
+                (*of, &other.namespace, &other.container) == (owner, &container.namespace, &container.container)
+            };
+            if !wanted.iter().any(is_repeated) {
+                wanted.push((container, owner));
+            }
+        }
+    }
+    let newest_first = wanted.into_iter().rev().map(|(container, _)| container).collect();
+    let mut wanted = shares::take_turns(newest_first, |it: &ContainerRef| &it.namespace);
+    wanted.truncate(MAX_READS);
+    wanted
+}
+
+impl Cluster {
+    /// Returns whether a log of the namespace tells that an image has migrated data. None if no
+    /// log of that image was read.
+    pub fn has_migrated(&self, workload: &ResourceRef, image: &str) -> Option<bool> {
+        let migrations = find(self, |namespace| namespace == workload.namespace);
+        if migrations.iter().any(|it| it.is_by(image)) {
+            return Some(true);
+        }
+        let mut all = self.pods.in_namespace(&workload.namespace).flat_map(containers);
+        let is_read = |it: ContainerView<'_>| {
+            let container = it.reference();
+            is_same_image(self::image(&it), image)
+                && (self.logs.runs(&container).is_some() || self.log_counts.read_until(workload, &container).is_some())
+        };
+        all.any(is_read).then_some(false)
+    }
+}

@@ -1,0 +1,132 @@
+//! Recognizes the lines in which any program tells that it has changed, or cannot save, its data.
+
+use std::sync::LazyLock;
+
+use aho_corasick::AhoCorasick;
+
+use super::records::Record;
+use crate::model::{settings::words, text::has_any};
+
+/// Each line about a migration has one of these. The search is cheap enough for every line.
+static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
+    let stems = [
+        "migrat",
+        "upgrad",
+        "convert",
+        "applie",
+        "applying",
+        "changeset",
+        "column",
+        "alter t",
+        ".sql",
+        "/u ",
+    ];
+    let searcher = AhoCorasick::builder().ascii_case_insensitive(true).build(stems);
+    searcher.expect("the stems are few and short")
+});
+
+const MIGRATING: &str = "applied|applying|converted|converting|executed|executing|migrated|migrating|ran|running|run|\
+                         upgraded|upgrading|performed|completed|complete|done|finished|ok";
+const DATA: &str = "changeset|changesets|data|database|db|migrate|migrated|migrating|migration|migrations|records|\
+                    rows|schema|sql|storage|store|table|tables";
+/// Verbs that tell of a migration without the word for it.
+const REWRITING: &str = "converted|converting|migrated|migrating|upgraded|upgrading";
+const MIGRATIONS: &str = "changeset|changesets|migrate|migration|migrations|sql";
+/// Phrases that tell of one certain step, without a number.
+const STEPS: &str = "added column|alter table|applied migration|applying migration|drop column|dropped column|\
+                     executing migration|new format|new layout|new schema|rename column|renamed column|\
+                     running upgrade";
+const NOTHING: &str = "already|cannot|could not|current version|disabled|dry run|failed|no change|no changes|\
+                       no migration|no migrations|no new|no pending|not|nothing|skip|skipping|unapplied|up to date|\
+                       waiting|would";
+/// The fields of a structured line that hold the version or the number of steps.
+const STEP_FIELDS: [&str; 8] = [
+    "applied",
+    "count",
+    "file",
+    "migration",
+    "name",
+    "performed",
+    "to",
+    "version",
+];
+const TIME_UNITS: [&str; 7] = ["ms", "s", "sec", "seconds", "ns", "us", "µs"];
+
+const FAILING: &str = "cannot|can t|could not|couldn t|denied|error|errors|fail|failed|failing|failure|no space|\
+                       read only|unable";
+const SAVING: &str = "bgsave|dump|flush|flushing|persist|persisted|persistence|persisting|save|saved|saving|sync|\
+                      write|writing";
+/// The words of a program that holds its data in memory, and copies it to a disk.
+const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
+                      rdb|snapshot|snapshots|to disk";
+const UNSAVED: &str = "not persisted|only in memory|unflushed|unpersisted|unsaved";
+
+/// Returns whether a line without time tells that a migration has changed stored data.
+///
+/// Tools print "Running migrations" at each start, so a line counts only if it names a step.
+pub(crate) fn is_migration(line: &str) -> bool {
+    if !STEMS.is_match(line) {
+        return false;
+    }
+    let record = Record::of(line);
+    let mut text = record.line.message.to_string();
+    for (_, value) in record.fields().filter(|(key, _)| STEP_FIELDS.contains(key)) {
+        text = format!("{text} {value}");
+    }
+    let all = words(&text);
+    if has_any(&all, NOTHING) {
+        return false;
+    }
+    let tokens: Vec<&str> = text.split_whitespace().collect();
+    let names_file = tokens.iter().any(|token| is_step_name(token));
+    // golang-migrate prints only "3/u add_total (12ms)".
+    let is_bare_step = (tokens.iter()).any(|token| token.strip_suffix("/u").is_some_and(is_positive));
+    let is_of_data = has_any(&all, MIGRATIONS) || (has_any(&all, REWRITING) && has_any(&all, DATA));
+    is_bare_step
+        || has_any(&all, STEPS)
+        || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_step_number(&tokens))))
+}
+
+/// Recognizes `shop.0007_split_name` and `V7__total.sql`.
+fn is_step_name(token: &str) -> bool {
+    token.split(['.', '/']).any(|part| {
+        let (number, name) = part.split_once('_').unwrap_or_default();
+        let is_number = is_positive(number.trim_start_matches('V')) && (number.len() > 2 || number.starts_with('V'));
+        is_number && name.trim_start_matches('_').starts_with(char::is_alphabetic)
+    })
+}
+
+fn is_positive(text: &str) -> bool {
+    text.bytes().all(|byte| byte.is_ascii_digit()) && text.bytes().any(|byte| byte != b'0')
+}
+
+/// Returns whether the first number that is no time is a version, or a count above zero.
+fn has_step_number(tokens: &[&str]) -> bool {
+    let bare: Vec<&str> = (tokens.iter())
+        .map(|token| token.rsplit('=').next().unwrap_or_default())
+        .map(|token| token.trim_matches(|c: char| !c.is_alphanumeric()))
+        .collect();
+    let mut numbers = bare.iter().enumerate().filter_map(|(position, token)| {
+        let number = token
+            .rsplit("::")
+            .find(|part| part.contains(|c: char| c.is_ascii_digit()))?;
+        let number = number.trim_start_matches(['v', 'V']);
+        let is_duration = bare.get(position + 1).is_some_and(|next| TIME_UNITS.contains(next));
+        let is_number = number.bytes().all(|byte| byte.is_ascii_digit() || byte == b'.');
+        (is_number && !is_duration).then_some(number)
+    });
+    numbers
+        .next()
+        .is_some_and(|number| is_positive(&number.replace('.', "")))
+}
+
+/// Returns whether a line tells that a program holds data which it could not write to its disk.
+///
+/// A client also logs "cannot save the order", so `keeps_data` is true only for a data store.
+pub(crate) fn is_unsaved(line: &str, keeps_data: bool) -> bool {
+    let all = words(line);
+    let (is_saving, is_copy) = (has_any(&all, SAVING), has_any(&all, COPIES));
+    has_any(&all, UNSAVED)
+        || (has_any(&all, FAILING) && is_saving && is_copy)
+        || (has_any(&all, FAILING) && keeps_data && (is_copy || has_any(&all, "persist|save|saving")))
+}

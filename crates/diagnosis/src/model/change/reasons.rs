@@ -1,0 +1,212 @@
+//! Reads what people write beside a change, and tells whether they have meant its effect.
+//!
+//! Nearly every release has a stated reason, and a broken release is still a mistake. So a reason
+//! counts only if it forbids the way back, or says that something is closed on purpose.
+
+use std::collections::BTreeSet;
+
+use super::{Change, DELETED};
+use crate::model::{
+    settings::{Setting, words},
+    text::has_any,
+};
+
+const MAX_NOTE_BYTES: usize = 1000;
+/// Bounds the work for a ConfigMap that holds a dashboard or a script.
+const MAX_COMMENTS: usize = 50;
+/// A ticket alone, as in "config OPS-12", tells no reason.
+const MIN_EXPLAINING_WORDS: usize = 3;
+
+const NEGATIONS: [&str; 7] = [
+    "do not",
+    "don t",
+    "dont",
+    "never",
+    "must not",
+    "must not be",
+    "cannot be",
+];
+const UNDOING: &str = "revert|reverted|roll back|rollback|rolled back|undo|undone|downgrade|downgraded|reenable|\
+                       re enable|reopen|re open|unblock|recreate|re create";
+const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade";
+const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
+const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
+
+const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberately|until further notice|must stay|\
+                       must remain|kill switch|de propósito";
+/// The earlier state has done harm.
+const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
+                    exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\
+                    vulnerability|vulnerable";
+const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut off|deactivate|deactivated|\
+                       decommission|decommissioned|denied|deny|disable|disabled|disabling|freeze|frozen|halt|halted|\
+                       isolate|isolated|locked down|maintenance|off|offline|on hold|pause|paused|quarantine|\
+                       quarantined|retire|retired|scale down|scaled down|shut|stop|stopped|sunset|suspend|suspended|\
+                       take down|taken down|withdrawn|bloqueado|desativado|desligado|fechado|manutenção|parado|\
+                       pausado";
+/// Whoever switches one of these off expects the service to go on.
+const MECHANISMS: &str = "buffering|cache|caching|compression|connection|connections|debug|gzip|keepalive|log|logging|\
+                          logs|memory|metrics|pool|pooling|probe|profiling|retries|telemetry|tracing|verbose";
+const GROUNDS: &str = "because|do not|don t|due to|during|for now|incident|pending|per|requested|temporarily|ticket|\
+                       until|while|até|porque";
+const RELEASES: &str = "build|bump|deploy|deployed|merge|release|rollout|sync|update|upgrade|version";
+/// Words in the names of annotations, variables and keys that hold a text for people.
+const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|readme|reason|why";
+
+const OPEN_SWITCHES: &str = "accept|active|allow|allowed|enable|enabled|feature|open";
+const CLOSED_SWITCHES: &str = "block|blocked|closed|deny|disable|disabled|maintenance|paused|read only|readonly";
+const REFUSALS: &str = "deny|403|410|451|503";
+
+/// A thing that a text can forbid.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+pub(crate) enum Act {
+    Undo,
+    Start,
+    Restart,
+}
+
+/// A text by a person.
+pub(crate) struct Statement {
+    words: Vec<String>,
+    has_ticket: bool,
+}
+
+impl Statement {
+    pub(crate) fn new(text: &str) -> Self {
+        // `kubectl --record` states the command.
+        let is_command = text.starts_with("kubectl ") || text.starts_with("helm ");
+        let text = if is_command { "" } else { text };
+        Self {
+            words: words(text),
+            has_ticket: has_ticket(text),
+        }
+    }
+
+    pub(crate) fn forbids(&self, act: Act) -> bool {
+        let verbs = match act {
+            Act::Undo if self.has(ONE_WAY) => return true,
+            Act::Undo => UNDOING,
+            Act::Start => STARTING,
+            Act::Restart => RESTARTING,
+        };
+        let is_forbidden = |verb: &str| NEGATIONS.iter().any(|not| self.has(&format!("{not} {verb}")));
+        self.has(verbs) && verbs.split('|').any(is_forbidden)
+    }
+
+    /// Returns whether the text alone says that something is meant not to work.
+    pub(crate) fn announces_closure(&self) -> bool {
+        let is_grounded = self.has(CLOSING) && (self.has_ticket || self.has(GROUNDS));
+        self.has(PURPOSE) || ((is_grounded || self.has(HARM)) && !self.has(MECHANISMS))
+    }
+
+    /// Returns whether the text gives the reason for a change that visibly closes something.
+    pub(crate) fn explains_closure(&self) -> bool {
+        let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
+        let is_explanation = (self.has_ticket || self.has(GROUNDS))
+            && self.words.iter().filter(is_word).count() >= MIN_EXPLAINING_WORDS
+            && !self.has(RELEASES);
+        self.has(PURPOSE) || ((self.has(CLOSING) || self.has(HARM) || is_explanation) && !self.has(MECHANISMS))
+    }
+
+    /// Returns whether the text names a closure, so that its age does not matter much.
+    pub(crate) fn names_closure(&self) -> bool {
+        self.announces_closure() || (self.has(CLOSING) && !self.has(MECHANISMS))
+    }
+
+    fn has(&self, phrases: &str) -> bool {
+        has_any(&self.words, phrases)
+    }
+}
+
+/// Returns whether the message of a commit speaks against its revert.
+pub fn is_meant_to_stay(message: &str) -> bool {
+    let statement = Statement::new(message);
+    // Without the diff, "fix the leak" cannot be told from the closure of a route.
+    let is_closure = statement.has(PURPOSE) || (statement.has(CLOSING) && statement.has(GROUNDS));
+    statement.forbids(Act::Undo) || (is_closure && statement.announces_closure())
+}
+
+/// Recognizes `OPS-12` and `#123`.
+fn has_ticket(text: &str) -> bool {
+    let is_number = |text: &str| !text.is_empty() && text.bytes().all(|byte| byte.is_ascii_digit());
+    let mut tokens = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '#');
+    tokens.any(|token| match token.rsplit_once('-') {
+        Some((project, number)) => {
+            project.bytes().take_while(u8::is_ascii_uppercase).count() > 1 && is_number(number) && number.len() > 1
+        }
+        None => token.strip_prefix('#').is_some_and(is_number),
+    })
+}
+
+/// Returns whether an annotation is a text by a person that can speak against a fix.
+pub(crate) fn is_note(key: &str, text: &str) -> bool {
+    if text.len() > MAX_NOTE_BYTES || !text.contains(' ') || text.starts_with(['{', '[']) {
+        return false;
+    }
+    let statement = Statement::new(text);
+    let acts = [Act::Undo, Act::Start, Act::Restart];
+    acts.into_iter().any(|act| statement.forbids(act))
+        || (!text.contains([';', '{']) && statement.names_closure())
+        || (has_any(&words(key), NOTE_NAMES) && statement.explains_closure())
+}
+
+/// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
+fn comment(line: &str) -> Option<&str> {
+    let line = line.trim();
+    let starts = ["#", "//", ";", "-- ", "/*", "* ", "<!--"];
+    let whole = starts.iter().find_map(|start| line.strip_prefix(start));
+    let trailing = || [" # ", " // "].iter().find_map(|mark| Some(line.split_once(mark)?.1));
+    let value = || {
+        let (key, value) = line.split_once([':', '='])?;
+        has_any(&words(key), NOTE_NAMES).then_some(value)
+    };
+    let text = whole.or_else(trailing).or_else(value)?.trim_end_matches("-->");
+    Some(text.trim_matches(|c: char| c.is_whitespace() || "#/*\",".contains(c)))
+}
+
+impl Change {
+    fn added_lines(&self) -> impl Iterator<Item = Option<&str>> {
+        let [old, new] = self.texts().map(Option::unwrap_or_default);
+        let old: BTreeSet<&str> = old.lines().map(str::trim).collect();
+        new.lines()
+            .map(move |line| (!old.contains(line.trim())).then_some(line))
+    }
+
+    /// Returns the comments that the change has added. Adjacent lines are one comment.
+    pub(crate) fn comments(&self) -> Vec<String> {
+        let lines: Vec<Option<&str>> = self.added_lines().map(|line| comment(line?)).collect();
+        let blocks = lines.split(Option::is_none).filter(|block| !block.is_empty());
+        let joined = blocks.map(|block| block.iter().flatten().copied().collect::<Vec<_>>().join(" "));
+        joined.take(MAX_COMMENTS).collect()
+    }
+
+    /// Returns the new value, if the field holds a text for people.
+    pub(crate) fn note(&self) -> Option<&str> {
+        let [_, text] = self.texts();
+        let is_for_people = self.field.touches(&["annotations"]) || has_any(&words(&self.field), NOTE_NAMES);
+        text.filter(|text| is_for_people && is_note(&self.field, text))
+    }
+
+    /// Returns whether the change visibly stops, refuses or switches off something.
+    pub(crate) fn closes(&self) -> bool {
+        match (self.field.as_str(), self.to.as_deref()) {
+            ("spec.replicas", to) => return to == Some("0"),
+            ("spec.suspend" | "spec.unschedulable", to) => return to == Some("true"),
+            (DELETED, _) => return true,
+            _ if self.resource.kind == "NetworkPolicy" => return true,
+            _ if !self.field.touches(&["args", "command", "data", "env"]) => return false,
+            _ => {}
+        }
+        let is_closed = |setting: &Setting| {
+            let name: Vec<String> = setting.words().map(Into::into).collect();
+            let switches = match setting.value.to_lowercase().as_str() {
+                "false" | "off" | "no" | "0" | "disabled" => OPEN_SWITCHES,
+                "true" | "on" | "yes" | "1" | "enabled" => CLOSED_SWITCHES,
+                _ => return false,
+            };
+            has_any(&name, switches) && !has_any(&name, MECHANISMS)
+        };
+        let [_, added] = self.settings();
+        added.iter().any(is_closed) || self.added_lines().flatten().any(|line| has_any(&words(line), REFUSALS))
+    }
+}
