@@ -8,6 +8,7 @@ use crate::{
     change::{ChangeCoverage, ChangeItem},
     diagnosis::{IncidentPod, ReplicaCount},
     graph::IncidentGraph,
+    link::ToolLink,
     overview::IncidentBrief,
 };
 use serde::{Deserialize, Serialize};
@@ -134,6 +135,9 @@ pub struct WorkloadDetail {
     /// The 20 newest changes of the workload and its parts.
     pub changes: Vec<ChangeItem>,
     pub coverage: ChangeCoverage,
+    /// The links of the flag `--link`, for the last hour.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub links: Vec<ToolLink>,
 }
 
 impl WorkloadItem {

@@ -192,6 +192,7 @@ impl<'a> View<'a> {
                     .any(|all| all.contains(&row.member.resource))
         });
         Some(WorkloadDetail {
+            links: Vec::new(),
             resource: resource(workload),
             checked_at: moment::format(*time),
             owner: item.owner,
