@@ -145,7 +145,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "slo", address: address("slos", slo), texts: [slo["service"]] },
     { name: "insights", address: "/insights", texts: names(insights!) },
     { name: "insight", address: address("insights", insight), texts: [insight["recommendations"][0]] },
-    { name: "remediations", address: "/remediations", texts: plans!.map(({ title, name }) => title ?? name) },
+    { name: "remediations", address: "/remediations?waiting=all", texts: plans!.map(({ title, name }) => title ?? name) },
     { name: "remediation", address: address("remediations", plan), texts: [plan["result"]] },
     { name: "runbooks", address: "/runbooks", texts: names(runbooks!) },
     { name: "runbook", address: address("runbooks", runbook), texts: runbook["steps"].map(({ name }: Item) => name) },

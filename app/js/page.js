@@ -7,6 +7,7 @@ import "./history.js";
 import "./hydrate.js";
 import "./menus.js";
 import "./notifications.js";
+import "./readout.js";
 import "./session.js";
 import "./shortcuts.js";
 import "./suggestions.js";

@@ -65,7 +65,7 @@ export function openSearch(commands) {
     );
     if (words.length === 0) return show(matches, "");
     try {
-      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS, group: "incident" });
+      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS, group: "incident", workloads: true });
       const found = await getList(`search?${query}`, { signal });
       const objects = await Promise.all(found.map((result) => describe(result, pages)));
       signal.throwIfAborted();
@@ -107,6 +107,10 @@ function translateTitle(title) {
 
 async function describe({ kind, title, name, namespace, stateLabel, href }, pages) {
   const url = BASE + href.slice(1);
+  // A workload or a node is known by its name, so the name is not repeated.
+  if (kind === "Node" || href.startsWith("/workloads/")) {
+    return { label: visible(name), kind: tr(kind), detail: visible([namespace, tr(stateLabel)].filter(Boolean).join(" · ")), href: url };
+  }
   const list = pages.find((page) => url.startsWith(`${page.href.split("?")[0]}/`))?.label;
   const detail = [kind !== "AuditEvent" && name, namespace, stateLabel && tr(stateLabel)].filter(Boolean).join(" · ");
   const label = kind in CODE_TITLES && title !== name ? await labelOf(CODE_TITLES[kind], title) : translateTitle(title);

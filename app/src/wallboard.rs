@@ -14,7 +14,7 @@ use crate::{
         frame::source_label,
         incident_summary::headline,
         path::{short_path, stops},
-        time::{DAY, format_age, format_rfc3339, format_time, format_utc, parse_time, short_time},
+        time::{DAY, end_of_age, format_age, format_rfc3339, format_time, format_utc, parse_time, short_time},
     },
     pages::overview::{incidents::diagnosis_path, map},
     shell::{Assets, PageContext},
@@ -36,7 +36,8 @@ const SCRIPT: &str = include_str!("wallboard.js");
 /// Numbers of entries that fit on the screen.
 const MAX_INCIDENTS: usize = 4;
 const MAX_SNOOZED: &str = "2";
-const MAX_APPROVALS: &str = "3";
+/// `wallboard.css` hides those for which the map leaves no room.
+const MAX_APPROVALS: &str = "8";
 const MAX_NAMESPACES: usize = 12;
 const MAX_NAMED_KINDS: usize = 3;
 
@@ -166,7 +167,7 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
                         <p>{diagnosis.ok().and_then(|status| diagnosis_summary(&status, now))}</p>
                         {session_warning}
                     </section>
-                    <section>
+                    <section class="beside">
                         {map::workloads(&cluster_map, MAX_NAMESPACES)}
                         <h2>{tr("Fix ready")}</h2>
                         {entries(approvals, tr("No fix is ready."), |item| approval_entry(&item, now))}
@@ -265,7 +266,8 @@ fn entries<T>(list: Result<List<T>, ApiError>, empty: &'static str, entry: impl 
 
 fn incident_entry(incident: &IncidentItem, path: Option<AnyView>, now: i64) -> AnyView {
     let status = &incident.status;
-    let age = parse_time(status.relapsed_at.as_ref().unwrap_or(&status.began_at)).map(|at| format_age(now - at));
+    let age = parse_time(status.relapsed_at.as_ref().unwrap_or(&status.began_at))
+        .map(|at| format_age(end_of_age(at).unwrap_or(now) - at));
     let acknowledged = match &incident.acknowledged {
         Some(acknowledged) => tr_format!("acknowledged by {}", person_name(&acknowledged.by)),
         None => tr("not acknowledged").to_owned(),

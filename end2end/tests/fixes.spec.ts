@@ -100,7 +100,7 @@ test("queue and list lead to one page", async ({ page }) => {
   const queue = page.getByRole("table", { name: "Fix ready" });
   await expect(queue.locator("tbody tr").first()).toContainText(/Critical.*Fix ready/);
   const address = (await queue.getByRole("link", { name: "Roll back fare-search" }).getAttribute("href"))!;
-  await page.goto(`${preview.url}/remediations`);
+  await page.goto(`${preview.url}/remediations?waiting=all`);
   await hydrated(page);
   const link = page.getByRole("link", { name: /^Roll back.*fare-search/ });
   const response = await page.request.get(preview.url + (await link.getAttribute("href")), { maxRedirects: 0 });

@@ -17,7 +17,7 @@ for (const colorScheme of ["light", "dark"] as const) {
       await expect(graph.locator(".marks")).toContainText("Change");
       await expect(graph.locator("path.values")).toHaveCount(3);
       await expect(graph.locator("path.values").first()).toBeVisible();
-      await expect(graph.locator(".plot:visible")).toContainText(/Change .*\d+:\d+.*182 MiB.*Total limit 64 MiB/);
+      await expect(graph.locator(".plot:visible")).toContainText(/Change .*\d+:\d+.*200 MiB.*Total limit 64 MiB/);
       await graph.getByRole("link", { name: "Restarts" }).click();
       await expect(page).toHaveURL(/graph=restarts/);
       await expect(graph.locator(".plot:visible")).toHaveAccessibleName(/^Restarts/);
@@ -36,6 +36,16 @@ test.describe("in Portuguese, without JavaScript", () => {
     await expect(graph).toContainText("Réplicas prontas 1 antes, 0 no pior momento");
     await expect(graph.locator("path.values").first()).toBeVisible();
   });
+});
+
+test("pointer shows the value of its time", async ({ page, api }) => {
+  await open(page, await incident(api, "booking-api"));
+  const plot = page.locator(".plot:visible > [data-series]");
+  await plot.hover({ position: { x: 30, y: 30 } });
+  await expect(page.locator(".readout")).toHaveText(/^\d\d:\d\d:\d\d\s+booking-api: 182 MiB$/);
+  await expect(page.locator(".crosshair")).toBeVisible();
+  await page.getByRole("heading", { level: 1 }).hover();
+  await expect(page.locator(".readout")).toHaveCount(0);
 });
 
 test("incident without signals has no graph", async ({ page, api }) => {

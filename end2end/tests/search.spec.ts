@@ -23,7 +23,7 @@ test("search finds incidents once, and settings", async ({ page }) => {
   await page.keyboard.press("Control+k");
   const dialog = page.getByRole("dialog", { name: "Search" });
   await dialog.getByRole("combobox").fill("booking");
-  await expect(dialog.getByRole("option")).toHaveText([/^booking-api: out of memory/]);
+  await expect(dialog.getByRole("option")).toHaveText([/^booking-api: out of memory/, /^booking-api travel · Failing Deployment/]);
 
   await dialog.getByRole("combobox").fill("freeze");
   await dialog.getByRole("option", { name: /^Freeze fixes/ }).click();

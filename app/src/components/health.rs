@@ -14,14 +14,7 @@ use opsdeck_api::workload::{HealthCounts, WorkloadHealth as Health, WorkloadItem
 const MAX_PIPS: i64 = 8;
 
 pub(crate) fn word(health: Health) -> &'static str {
-    match health {
-        Health::Failing => tr("Failing"),
-        Health::Affected => tr("Affected"),
-        Health::Silenced => tr("Silenced"),
-        Health::Unknown => tr("Unknown"),
-        Health::RollingOut => tr("Rolling out"),
-        Health::Healthy => tr("Healthy"),
-    }
+    tr(health.label())
 }
 
 /// Renders the shape alone, so a text must name the health.

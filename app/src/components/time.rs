@@ -2,7 +2,7 @@
 //! clock of the server, so that it produces the same text. Then the page changes to local time, unless
 //! the user has selected UTC.
 
-use crate::{tr, tr_format, view};
+use crate::{PageContext, tr, tr_format, view};
 use leptos::prelude::*;
 use std::time::Duration;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -185,7 +185,14 @@ pub(crate) fn Age(
         let at = format_utc(unix);
         return unknown(tr_format!("{} is in the future. Check the clocks of the cluster.", at));
     }
-    time_view(unix, move || format_age(clock.now() - unix))
+    let end = end_of_age(unix);
+    time_view(unix, move || format_age(end.unwrap_or_else(|| clock.now()) - unix))
+}
+
+/// Returns the time of the recording if it contains an event. What it shows does not grow older.
+pub(crate) fn end_of_age(unix: i64) -> Option<i64> {
+    let recorded_at = with_context(|page: &PageContext| page.session.as_ref().ok()?.server.recorded_at.clone())??;
+    parse_time(&recorded_at).filter(|at| unix <= *at)
 }
 
 /// Time since an event: `12 min ago`. Events in the future are shown as `in 12 min`.

@@ -149,7 +149,13 @@ impl PartialEq for KindView {
 
 /// Links to a filtered list. None without a value.
 fn related(label: &'static str, path: &str, filter: &str, value: &str) -> Option<AnyView> {
-    let href = href(&Query::default().with(filter, non_empty(value)?).on(path));
+    let waiting = if path == "/remediations" { "all" } else { "" };
+    let href = href(
+        &Query::default()
+            .with(filter, non_empty(value)?)
+            .with("waiting", waiting)
+            .on(path),
+    );
     Some(view! { <li><a class="go" href=href>{tr(label)}</a></li> })
 }
 

@@ -45,7 +45,7 @@ pub struct IncidentSeries {
 }
 
 /// A series as it is shown. The numbers have their unit.
-#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(default)]
 pub struct SeriesView {
     /// For example `successful requests`.
@@ -61,6 +61,18 @@ pub struct SeriesView {
     pub scale: Vec<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<LimitView>,
+    /// Absent in the post-mortems of earlier releases.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub unit: Option<UnitView>,
+}
+
+/// The unit in which the values of a series are shown.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
+pub struct UnitView {
+    /// The text after a number, such as ` MiB` or `/s`.
+    pub suffix: String,
+    /// The value of one unit, such as 1048576.
+    pub size: Number,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -30,6 +30,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
             ]),
         ),
         ISSUE,
+        Filter::new("waiting", "Waiting for approval", FilterValues::Flag),
     ],
     has_period: false,
     sort_fields: &[

@@ -44,6 +44,9 @@ pub struct ServerInfo {
     pub origin: Origin,
     /// File name of the recording, if that is the origin.
     pub recording: Option<String>,
+    /// Time of the recording, if that is the origin.
+    #[schema(format = DateTime)]
+    pub recorded_at: Option<String>,
     #[schema(format = DateTime)]
     pub time: String,
     /// ID of the last event. Pass it to `/events` to receive all later changes.

@@ -148,6 +148,17 @@ impl WorkloadItem {
 }
 
 impl WorkloadHealth {
+    pub const fn label(self) -> &'static str {
+        match self {
+            Self::Failing => "Failing",
+            Self::Affected => "Affected",
+            Self::Silenced => "Silenced",
+            Self::Unknown => "Unknown",
+            Self::RollingOut => "Rolling out",
+            Self::Healthy => "Healthy",
+        }
+    }
+
     pub fn needs_attention(self) -> bool {
         self <= Self::Affected
     }

@@ -77,6 +77,10 @@ impl<'a> View<'a> {
         rows
     }
 
+    pub fn nodes(&self) -> Vec<Row<'a>> {
+        self.rows(&self.observed.census().nodes)
+    }
+
     fn rows(&self, members: &'a [Member]) -> Vec<Row<'a>> {
         let is_heard = |it: &&Concern| {
             let root = object::resource(&it.root.kind, &it.root.namespace, &it.root.name);

@@ -131,6 +131,10 @@ fn queries(path: &str) -> Vec<String> {
     }
     // A search for a part of the marker finds it, and does not repeat it.
     let search = format!("?q={}", &MARKER[1..]);
+    if path == "/search" {
+        let workloads = ["deployment", "node"].map(|kind| format!("?q={kind}&workloads=true&limit=50"));
+        return [[search, "?q=checkout".into()], workloads].concat();
+    }
     let others = ["?pageSize=100", "?format=csv", "?q=checkout", "?sort=-name"].map(String::from);
     [[search, format!("?namespace={FOREIGN}")].as_slice(), &others].concat()
 }

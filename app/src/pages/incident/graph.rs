@@ -3,7 +3,7 @@
 use crate::{
     components::{
         figures::collapsed,
-        format::capitalize,
+        format::{capitalize, format_percent},
         time::{Clock, parse_time, time_view},
     },
     tr, tr_format, view,
@@ -11,12 +11,13 @@ use crate::{
 use leptos::prelude::*;
 use leptos_router::hooks::use_location;
 use opsdeck_api::{
-    Query,
+    Number, Query,
     diagnosis::IncidentDiagnosis,
     fix::IncidentFixes,
     graph::{HEIGHT, IncidentGraph, IncidentSeries, SeriesView, WIDTH},
     incident::{IncidentItem, IncidentStatus},
 };
+use serde_json::json;
 
 /// The class, the label and the time of a vertical line.
 pub(crate) type Mark = (&'static str, &'static str, i64);
@@ -38,8 +39,43 @@ pub(super) fn of_incident(item: &IncidentItem, diagnosis: &IncidentDiagnosis, fi
     graph(diagnosis.graph.as_ref()?, Some(item), marks.collect())
 }
 
+/// Turns successful requests into failed ones, which the other parts of the pages name.
+fn with_failures(graph: &IncidentGraph) -> IncidentGraph {
+    let mut graph = graph.clone();
+    for series in graph.series.iter_mut().filter(|it| is_mirrored(it)) {
+        let failed = |share: Option<Number>| share.map(|it| Number(1.0 - it.0));
+        series.values = series.values.iter().map(|it| failed(*it)).collect();
+        let shares = [series.before, series.worst, series.latest];
+        if let Some(view) = &mut series.view {
+            view.title = "failed requests".into();
+            [view.before, view.worst, view.latest] = shares.map(|it| failed(it).map(|it| format_percent(it.0)));
+        }
+    }
+    graph
+}
+
+/// Only a view with a unit has a scale from 0 to 100 %, in which the line can be mirrored.
+fn is_mirrored(series: &IncidentSeries) -> bool {
+    series.signal == "success_ratio" && series.view.as_ref().is_some_and(|it| it.unit.is_some())
+}
+
+/// Returns the data from which `app/js/readout.js` shows the values under the pointer.
+fn readout(lines: &[&IncidentSeries], (from, until): (i64, i64), step: u32) -> Option<String> {
+    let unit = lines.first()?.view.as_ref()?.unit.as_ref()?;
+    let line = |series: &&IncidentSeries| {
+        let values = series
+            .values
+            .iter()
+            .map(|it| it.map(|it| (it.0 / unit.size.0 * 100.0).round() / 100.0));
+        json!([series.resource.name, values.collect::<Vec<_>>()])
+    };
+    let lines: Vec<_> = lines.iter().map(line).collect();
+    Some(json!({"from": from, "until": until, "step": step, "suffix": unit.suffix, "lines": lines}).to_string())
+}
+
 /// Shows one signal at a time. The parameter `graph` of the page selects it.
 pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut marks: Vec<Mark>) -> Option<AnyView> {
+    let graph = &with_failures(graph);
     let period = (parse_time(&graph.from)?, parse_time(&graph.until)?);
     marks.retain(|(.., at)| *at >= period.0);
     let is_open = incident.is_none_or(IncidentItem::is_open);
@@ -61,7 +97,7 @@ pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut 
         let href = untrack(|| query().with("graph", &first.signal).on(&page.get()));
         let tab = view! { <a href=href aria-current=move || (of_tab() == index).then_some("true") data-noscroll="">{capitalize(tr(&view.title))}</a> };
         let lines = Vec::from_iter(graph.series.iter().filter(|it| it.signal == first.signal));
-        let plot = plot(&lines, view, period, incident.map(|it| &it.status), &marks);
+        let plot = plot(&lines, view, period, graph.step_seconds, incident.map(|it| &it.status), &marks);
         Some((tab, view! { <div class="plot" role="img" aria-label=numbers(view, is_open) hidden=move || of_plot() != index>{plot}</div> }))
     });
     let (tabs, plots): (Vec<_>, Vec<_>) = parts.unzip();
@@ -80,6 +116,7 @@ fn plot(
     lines: &[&IncidentSeries],
     first: &SeriesView,
     (from, until): (i64, i64),
+    step: u32,
     status: Option<&IncidentStatus>,
     marks: &[Mark],
 ) -> AnyView {
@@ -93,6 +130,10 @@ fn plot(
     // The limit is known only for the time of the problem.
     let limit = (first.limit.as_ref()).map(|it| line("limit", format!("M{} {}H{end}", start.unwrap_or(0), it.y)));
     let names = lines.iter().map(|it| view! { <li>{it.resource.name.clone()}</li> });
+    let mirror = lines
+        .iter()
+        .any(|it| is_mirrored(it))
+        .then(|| format!("matrix(1 0 0 -1 0 {HEIGHT})"));
     // Each label has its own row, so that close marks do not overlap.
     let labels = marks.iter().map(|&(class, label, at)| {
         let (clock, side) = (Clock::current(), if 2 * x(at) > WIDTH { "end" } else { "start" });
@@ -105,11 +146,11 @@ fn plot(
     view! {
         <div class="flags">{labels.collect_view()}</div>
         <div class="scale">{first.scale.iter().map(|label| view! { <span>{decimals(label)}</span> }).collect_view()}</div>
-        <svg viewBox=format!("0 0 {WIDTH} {HEIGHT}") preserveAspectRatio="none" aria-hidden="true">
+        <svg viewBox=format!("0 0 {WIDTH} {HEIGHT}") preserveAspectRatio="none" aria-hidden="true" data-series=readout(lines, (from, until), step)>
             {start.map(|start| line("outage", format!("M{start} 0H{end}V{HEIGHT}H{start}z")))}
             {line("rules", grid.collect())} {limit}
             {marks.iter().map(|(class, _, at)| line(class, format!("M{} 0V{HEIGHT}", x(*at)))).collect_view()}
-            <g>{lines.iter().flat_map(|it| &it.view).map(|view| line("values", view.path.clone())).collect_view()}</g>
+            <g transform=mirror>{lines.iter().flat_map(|it| &it.view).map(|view| line("values", view.path.clone())).collect_view()}</g>
         </svg>
         <p class="axis">{time_of_day(from)} " " {time_of_day(from.midpoint(until))} " " {time_of_day(until)}</p>
         <ul class="lines">

@@ -65,6 +65,7 @@ fn row(item: IncidentItem) -> Vec<Cell> {
         Cell::severity("severity", &item.severity),
         Cell::link("Incident", plain(&headline(&item))).detail(identity(&item)),
         Cell::resource(&item.resource),
+        Cell::new("Owner", "", "c-owner c-wide", item.owner.as_deref().and_then(plain)).only_if(item.owner.is_some()),
         Cell::state("state", StateLabel::incident(item.status.stage, &item.state)).detail(acknowledgement(&item)),
         risk.class("c-risk num").only_if(is_rated),
         Cell::new("Attempts", "remediationAttempts", "c-tries num", Some(attempts)).only_if(is_rated),

@@ -1,6 +1,6 @@
 //! The list of fixes. The page of one fix is `pages/approval.rs`.
 
-use super::{Cell, KindView, WIDE_NUMBER, convert, incident};
+use super::{Cell, HiddenFlag, KindView, WIDE_NUMBER, convert, incident};
 use crate::{
     components::{
         badge::StateLabel,
@@ -14,6 +14,12 @@ use opsdeck_api::remediation::{REMEDIATIONS, RemediationItem};
 
 pub(super) static VIEW: KindView = KindView {
     row: |item, _| convert(item).map(row),
+    // The page Approvals lists these.
+    hidden_flags: &[HiddenFlag {
+        name: "waiting",
+        singular: "waiting for approval",
+        plural: "waiting for approval",
+    }],
     empty_hint: "Opsdeck proposes a fix if it knows one for an incident. You can also propose one on the page of the incident.",
     ..KindView::new(&REMEDIATIONS, "fix", "fixes")
 };

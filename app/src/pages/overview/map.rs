@@ -100,7 +100,7 @@ pub(super) fn nodes(overview: &Overview) -> Option<AnyView> {
     });
     let has_memory = has_all && overview.nodes.iter().any(|it| it.memory_percent.is_some());
     Some(view! {
-        <section class="panel map" aria-label=tr("Nodes")>
+        <section class="panel map" id="nodes" aria-label=tr("Nodes")>
             <header><h2>{plural(total as u64, "node", "nodes")} " " <small>{has_zones.then(|| tr("by zone"))}</small></h2></header>
             <ul class="body zones">{zones.collect_view()}</ul>
             {has_memory.then(|| view! { <footer>{tr("Fill: memory in use, 0 to 100%")}</footer> })}

@@ -237,3 +237,16 @@ async fn options_follow_rights_and_object() {
         assert_eq!([find("HelmRollback"), find("RetryJob")], [None; 2]);
     }
 }
+
+#[tokio::test]
+async fn search_finds_workloads_with_their_health() {
+    let app = start(Rights::None).await;
+    let health = get(&app, "/workloads/booking-api").await["spec"]["health"].take();
+    let found = get(&app, "/search?q=booking-api&workloads=true").await["items"][0].take();
+    assert_eq!(
+        json!([found["kind"], found["state"], found["href"]]),
+        json!(["Deployment", health, "/workloads/travel/booking-api?kind=Deployment"])
+    );
+    let stored = get(&app, "/search?q=booking-api").await;
+    assert!(!stored.to_string().contains("/workloads/"), "{stored}");
+}

@@ -25,6 +25,7 @@ use opsdeck_api::{
     incident::NUMBER_LABEL,
     postmortem::COMMENT_ENTRY,
 };
+use opsdeck_diagnosis::Signal;
 use opsdeck_resources::{
     AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _,
     issue::annotation,
@@ -203,14 +204,47 @@ fn label(issue: &Issue, object: &ResourceRef) -> String {
 fn impact(issue: &Issue, report: &IncidentDiagnosis) -> String {
     let resource = &issue.spec.resource;
     let mut text = format!("{} {} was affected.", resource.kind, resource.name);
+    if let Some(length) = status::outage(issue).duration().filter(|length| length.is_positive()) {
+        text += &format!(" The outage lasted {}.", duration::format(length));
+    }
     if let Some(replicas) = report.replicas.filter(|replicas| replicas.ready < replicas.desired) {
         text += &format!(" {} of {} replicas were ready.", replicas.ready, replicas.desired);
     }
+    text.extend(worst_figures(issue, report));
     let others: Vec<_> = report.affected.iter().map(|other| label(issue, other)).collect();
     if !others.is_empty() {
         text += &format!("{ALSO_AFFECTED}{}.", others.join(", "));
     }
     text
+}
+
+/// Returns a sentence for each signal that tells what users have lost. The graph of an incident
+/// has only the objects of its namespace.
+fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl Iterator<Item = String> + 'a {
+    let all = report.graph.iter().flat_map(|graph| &graph.series);
+    let own = all.filter(|series| series.resource.namespace == issue.spec.resource.namespace);
+    own.filter_map(|series| {
+        let (signal, name) = (Signal::named(&series.signal)?, &series.resource.name);
+        let (before, worst) = (series.before?.0, series.worst?.0);
+        let format = |value: f64| signal.unit().format(value);
+        match signal {
+            Signal::SuccessRatio if worst < before => Some(format!(
+                " Up to {} of the requests to {name} failed.",
+                format(1.0 - worst)
+            )),
+            Signal::ReadyReplicas if worst < before => Some(format!(
+                " The ready replicas of {name} fell from {} to {}.",
+                format(before),
+                format(worst)
+            )),
+            Signal::LatencyP90 | Signal::LatencyMean if worst > 2.0 * before => Some(format!(
+                " The latency of {name} rose from {} to {}.",
+                format(before),
+                format(worst)
+            )),
+            _ => None,
+        }
+    })
 }
 
 fn timeline(

@@ -15,7 +15,7 @@ const FEW_NODES: usize = 60;
 impl View<'_> {
     /// Returns the overview without incidents and changes.
     pub fn map(&self) -> Overview {
-        let (workloads, nodes) = (self.workloads(), self.rows(&self.observed.census().nodes));
+        let (workloads, nodes) = (self.workloads(), self.nodes());
         let (namespace_count, namespaces) = groups(&workloads);
         let few = if namespace_count == 1 {
             FEW_IN_ONE_NAMESPACE

@@ -1,11 +1,16 @@
-//! Search across all kinds that have a list.
+//! Search across all kinds that have a list, and across the workloads and nodes.
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::response::Response;
 use bytes::Bytes;
-use opsdeck_api::{List, fix::FixState, incident::INCIDENTS, incident::Stage, kinds::KindInfo, search::SearchResult};
-use opsdeck_domain::search::{Rank, SearchQuery, TopResults, headline};
-use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan};
+use opsdeck_api::{
+    List, Query, fix::FixState, incident::INCIDENTS, incident::Stage, kinds::KindInfo, search::SearchResult,
+};
+use opsdeck_domain::{
+    search::{Rank, SearchQuery, TopResults, headline},
+    workloads::{Row, View},
+};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Indexed, Snapshot},
     source::SyncState,
@@ -22,9 +27,11 @@ const MAX_LIMIT: usize = 50;
 const SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
 
 /// An object that matches the query.
-struct Match {
-    info: &'static KindInfo,
-    item: Bytes,
+enum Match {
+    /// A stored object, with its item in the list of its kind.
+    Stored(&'static KindInfo, Bytes),
+    /// A workload or a node.
+    Diagnosed(Box<SearchResult>),
 }
 
 /// A search in progress.
@@ -47,6 +54,7 @@ struct Search<'a> {
         ("q" = Option<String>, Query),
         ("limit" = Option<u64>, Query, minimum = 1),
         ("group" = Option<String>, Query),
+        ("workloads" = Option<bool>, Query, description = "Also finds workloads and nodes. Their `state` is their health."),
     ),
     responses((status = 200, body = List<SearchResult>)),
 )]
@@ -61,40 +69,59 @@ fn find(request: &ApiRequest) -> Result<Response, Error> {
     // `conditional` fails only if the first kind is unavailable, so available kinds come first.
     kinds.sort_by_key(|(kind, _)| matches!(request.app.source.sync_state(*kind), SyncState::Unavailable(_)));
     let sources: Vec<_> = kinds.iter().map(|(kind, _)| *kind).collect();
-    request.conditional(&sources, |snapshot| {
-        let query = SearchQuery::parse(request.params.get("q").unwrap_or_default());
-        let mut results = TopResults::new(limit);
-        if let Some(query) = &query {
-            let mut search = Search {
-                query,
-                snapshot,
-                results: &mut results,
-                incidents: HashSet::new(),
-            };
-            for &(kind, info) in &kinds {
-                match request.params.get("group") {
-                    Some("incident") => search.add_grouped(kind, info),
-                    _ => search.add_objects(kind, info),
+    let has_workloads = request.params.flag("workloads") == Some(true);
+    // The health changes with each diagnosis, without a write.
+    let diagnosed_at = request.app.observed().filter(|_| has_workloads).map(|it| it.time);
+    request.conditional_until(
+        &sources,
+        |_| diagnosed_at,
+        |snapshot| {
+            let query = SearchQuery::parse(request.params.get("q").unwrap_or_default());
+            let mut results = TopResults::new(limit);
+            if let Some(query) = &query {
+                let mut search = Search {
+                    query,
+                    snapshot,
+                    results: &mut results,
+                    incidents: HashSet::new(),
+                };
+                for &(kind, info) in &kinds {
+                    match request.params.get("group") {
+                        Some("incident") => search.add_grouped(kind, info),
+                        _ => search.add_objects(kind, info),
+                    }
+                }
+                if has_workloads {
+                    request.with_workloads(|view| search.add_diagnosed(view));
                 }
             }
-        }
-        let total_count = results.total() as u64;
-        let items = query.map(|query| results.into_sorted().map(|found| found.describe(&query)).collect());
-        let mut list = List::<SearchResult>::whole("SearchResultList", items.unwrap_or_default());
-        list.metadata.total_count = total_count;
-        list.metadata.page_size = limit as u64;
-        json(&list)
-    })
+            let total_count = results.total() as u64;
+            let items = query.map(|query| results.into_sorted().map(|found| found.describe(&query)).collect());
+            let mut list = List::<SearchResult>::whole("SearchResultList", items.unwrap_or_default());
+            list.metadata.total_count = total_count;
+            list.metadata.page_size = limit as u64;
+            json(&list)
+        },
+    )
 }
 
 // === impl Search ===
 
 impl Search<'_> {
     fn add(&mut self, rank: Rank, info: &'static KindInfo, item: &Bytes) {
-        self.results.add(rank, || Match {
-            info,
-            item: item.clone(),
-        });
+        self.results.add(rank, || Match::Stored(info, item.clone()));
+    }
+
+    fn add_diagnosed(&mut self, view: &View<'_>) {
+        let mut rows = [view.workloads(), view.nodes()].concat();
+        rows.sort_by_key(|row| row.health);
+        for row in rows {
+            let (kind, namespace, name) = row.member.resource.key();
+            if let Some(rank) = self.query.rank(&format!("{name}\n{kind} {namespace}").to_lowercase()) {
+                self.results
+                    .add(rank, || Match::Diagnosed(Box::new(describe_diagnosed(view, &row))));
+            }
+        }
     }
 
     fn add_objects(&mut self, kind: Kind, info: &'static KindInfo) {
@@ -135,11 +162,43 @@ impl Search<'_> {
     }
 }
 
+fn object_href(page: &str, namespace: &str, name: &str) -> String {
+    let [namespace, name] = [namespace, name].map(|it| utf8_percent_encode(it, SEGMENT));
+    format!("{page}/{namespace}/{name}")
+}
+
+fn describe_diagnosed(view: &View<'_>, row: &Row<'_>) -> SearchResult {
+    let item = view.item(row);
+    // A node has no page of its own.
+    let href = match (item.kind.as_str(), view.incident(row)) {
+        ("Node", Some(issue)) => object_href(INCIDENTS.page, issue.namespace(), issue.name()),
+        ("Node", None) => "/#nodes".to_owned(),
+        (kind, _) => Query::default()
+            .with("kind", kind)
+            .on(&object_href("/workloads", &item.namespace, &item.name)),
+    };
+    SearchResult {
+        title: item.name.clone(),
+        snippet: item.problem.map(|it| it.title).unwrap_or_default(),
+        href,
+        state: Some(format!("{:?}", item.health)),
+        state_label: Some(item.health.label().to_owned()),
+        severity: None,
+        kind: item.kind,
+        namespace: item.namespace,
+        name: item.name,
+    }
+}
+
 // === impl Match ===
 
 impl Match {
-    fn describe(&self, query: &SearchQuery) -> SearchResult {
-        let item: Value = serde_json::from_slice(&self.item).unwrap_or_default();
+    fn describe(self, query: &SearchQuery) -> SearchResult {
+        let (info, item) = match self {
+            Self::Stored(info, item) => (info, item),
+            Self::Diagnosed(result) => return *result,
+        };
+        let item: Value = serde_json::from_slice(&item).unwrap_or_default();
         let text = |pointer: &str| match item.pointer(pointer) {
             Some(Value::String(text)) => text.clone(),
             Some(Value::Object(object)) if object.contains_key("kind") => {
@@ -156,7 +215,7 @@ impl Match {
             page_query,
             search,
             ..
-        } = self.info;
+        } = info;
         let texts: Vec<_> = search.texts.iter().map(|pointer| text(pointer)).collect();
         let stage = Stage::deserialize(&item["status"]["stage"]).map(Stage::label);
         let label = stage.or_else(|_| FixState::deserialize(&item["fixState"]).map(FixState::label));
@@ -165,11 +224,7 @@ impl Match {
             kind: (*kind).into(),
             title: headline(&non_empty(search.title).unwrap_or_else(|| name.clone())),
             snippet: query.snippet(texts.iter().map(String::as_str)),
-            href: format!(
-                "{page}/{}/{}{page_query}",
-                utf8_percent_encode(&namespace, SEGMENT),
-                utf8_percent_encode(&name, SEGMENT)
-            ),
+            href: object_href(page, &namespace, &name) + page_query,
             state: non_empty("/state"),
             severity: non_empty(search.severity),
             namespace,

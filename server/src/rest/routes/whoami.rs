@@ -44,6 +44,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 cluster_name: request.app.cluster_name.clone(),
                 origin: diagnosis.origin,
                 recording: diagnosis.name.filter(|_| diagnosis.origin == Origin::Recording),
+                recorded_at: diagnosis.checked_at.filter(|_| diagnosis.origin == Origin::Recording),
                 time: moment::format(request.now),
                 revision: last_event_id(&request),
                 kinds_in_use: kinds_in_use(&request),

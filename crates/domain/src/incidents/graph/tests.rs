@@ -202,3 +202,30 @@ fn limit_sets_scale_and_outlives_finding() {
     assert_eq!(view.limit.unwrap().y, 0);
     assert!(view.path.starts_with("M0 50"));
 }
+
+#[test]
+fn scale_ends_at_round_number() {
+    const MIB: f64 = 1024.0 * 1024.0;
+    for (signal, largest, scale) in [
+        (Signal::MemoryBytes, 182.0 * MIB, "200 MiB, 100 MiB, 0 MiB"),
+        (Signal::Restarts, 5.0, "6, 3, 0"),
+        (Signal::ReadyReplicas, 1.0, "1, 0"),
+        (Signal::ReadyReplicas, 11.0, "12, 6, 0"),
+        (Signal::SuccessRatio, 0.41, "100 %, 50 %, 0 %"),
+        (Signal::LatencyP90, 0.27, "300 ms, 150 ms, 0 ms"),
+        (Signal::CpuCores, 0.4, "400m, 200m, 0m"),
+        (Signal::LogErrors, 0.0, "1/min, 0.5/min, 0/min"),
+    ] {
+        let series = Trend {
+            signal,
+            ..trend("shop", [(0, largest), (60, largest)])
+        };
+        let view = shown(found(None, series, 60));
+        assert_eq!(view.scale.join(", "), scale);
+        let unit = view.unit.unwrap();
+        assert_eq!(
+            view.latest.unwrap(),
+            format!("{:.0}{}", largest / unit.size.0, unit.suffix)
+        );
+    }
+}

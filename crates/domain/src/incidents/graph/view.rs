@@ -5,9 +5,9 @@ use super::{Axis, LEAD_SECONDS, MAX_SERIES, worst};
 use crate::text::{clean, shorten};
 use opsdeck_api::{
     Number, ResourceRef,
-    graph::{HEIGHT, IncidentGraph, IncidentSeries, LimitView, SeriesView, WIDTH},
+    graph::{HEIGHT, IncidentGraph, IncidentSeries, LimitView, SeriesView, UnitView, WIDTH},
 };
-use opsdeck_diagnosis::Signal;
+use opsdeck_diagnosis::{Signal, Unit};
 
 const BLOCKS: [char; 8] = ['▁', '▂', '▃', '▄', '▅', '▆', '▇', '█'];
 const MAX_BLOCKS: usize = 30;
@@ -40,11 +40,14 @@ pub fn blocks(series: &IncidentSeries) -> String {
 
 fn view(series: &IncidentSeries, axis: Axis, top: f64, subject: &ResourceRef) -> Option<SeriesView> {
     let (signal, object) = (Signal::named(&series.signal)?, &series.resource);
-    let top = if top > 0.0 { top } else { 1.0 };
+    let is_fixed = signal == Signal::SuccessRatio || top <= 0.0;
+    let top = if is_fixed { 1.0 } else { top };
+    let (suffix, size) = shown_unit(signal.unit(), top);
+    let top = round_up(top / size, signal.unit()) * size;
     let format = |number: Option<Number>| number.map(|number| signal.unit().format(number.0));
     let name = || shorten(&clean(&format!("{} {}", object.kind, object.name)), MAX_OBJECT_CHARS);
     // There is no half of a replica.
-    let is_odd = matches!(signal, Signal::ReadyReplicas | Signal::Restarts) && top % 2.0 != 0.0;
+    let is_odd = matches!(signal, Signal::ReadyReplicas | Signal::Restarts) && top.round() % 2.0 != 0.0;
     let scale = [Some(top), (!is_odd).then_some(top / 2.0), Some(0.0)];
     Some(SeriesView {
         title: signal.title().to_owned(),
@@ -58,7 +61,48 @@ fn view(series: &IncidentSeries, axis: Axis, top: f64, subject: &ResourceRef) ->
             label: signal.unit().format(limit.0),
             y: height(limit, top),
         }),
+        unit: Some(UnitView {
+            suffix: suffix.to_owned(),
+            size: Number(size),
+        }),
     })
+}
+
+/// Returns the suffix and the size of the unit in which [`Unit::format`] shows a value.
+fn shown_unit(unit: Unit, value: f64) -> (&'static str, f64) {
+    match unit {
+        Unit::Count => ("", 1.0),
+        Unit::Cores => ("m", 0.001),
+        Unit::Bytes => (" MiB", 1024.0 * 1024.0),
+        Unit::Ratio => (" %", 0.01),
+        Unit::Seconds if value < 1.0 => (" ms", 0.001),
+        Unit::Seconds => (" s", 1.0),
+        Unit::PerSecond => ("/s", 1.0),
+        Unit::PerMinute => ("/min", 1.0),
+    }
+}
+
+/// Returns the end of a scale: the next round number whose half is round, too.
+fn round_up(largest: f64, unit: Unit) -> f64 {
+    let least = match unit {
+        Unit::Count => 1.0,
+        Unit::Cores => 2.0,
+        _ => 0.2,
+    };
+    // Limits of memory are often powers of two.
+    if unit == Unit::Bytes && largest >= 1.0 && largest.log2().fract() == 0.0 {
+        return largest;
+    }
+    // The division by the unit can leave a value just above a round number.
+    let largest = largest.max(least) * (1.0 - 1e-9);
+    let magnitude = 10_f64.powf(largest.log10().floor());
+    let steps: &[f64] = if magnitude < 10.0 {
+        &[2.0, 4.0, 6.0, 8.0]
+    } else {
+        &[1.2, 1.6, 2.0, 3.0, 4.0, 6.0, 8.0]
+    };
+    let mut ends = steps.iter().map(|step| step * magnitude);
+    ends.find(|end| *end >= largest).unwrap_or(10.0 * magnitude)
 }
 
 /// Returns a line of steps that is interrupted at each gap.

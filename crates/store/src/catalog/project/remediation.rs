@@ -113,6 +113,7 @@ impl Project for RemediationPlan {
                 item.title.as_deref().unwrap_or_default(),
             ])
             .urgency(urgency)
+            .flag("waiting", urgency == 0)
             .filter_value("state", item.state)
             .filter_value("issue", item.issue_ref)
     }
