@@ -1,10 +1,13 @@
 //! The page with the changes of the cluster's objects.
 
+mod table;
+
 use crate::{
     components::{
         copy::with_code,
         diff::diff_view,
-        filter::{ChoiceFilter, TextFilter},
+        filter::{ChoiceFilter, TextFilter, period_tabs},
+        format::{format_count, plural},
         link::{href, resource_link, use_query},
         notice::EmptyNotice,
         pager::Pager,
@@ -22,22 +25,50 @@ use opsdeck_api::{
 };
 
 const PATH: &str = "/changes";
-const PERIODS: &[Choice] = &[("6h", "last 6 hours"), ("24h", "last 24 hours"), ("7d", "last 7 days")];
+const PERIODS: &[Choice] = &[("1h", "1 h"), ("24h", "24 h"), ("7d", "7 d")];
+const VERDICTS: &[Choice] = &[
+    ("Failed", "Failed"),
+    ("Unclear", "Unclear"),
+    ("RollingOut", "Rolling out"),
+    ("Watching", "Watching"),
+    ("Healthy", "Healthy"),
+];
+const PAGE_SIZE: &str = "50";
 
 pub(crate) fn changes() -> AnyView {
     let query = use_query();
-    let list: ApiResource<ChangeList> = use_api(move || query.get().on(PATH)).reload_every(POLL_INTERVAL);
+    let path = move || {
+        let size = query.with(|query| query.first("pageSize").unwrap_or(PAGE_SIZE).to_owned());
+        query.get().with("pageSize", &size).on(PATH)
+    };
+    let list: ApiResource<ChangeList> = use_api(path).reload_every(POLL_INTERVAL);
     view! {
         <Title text=tr("Changes") />
-        <div class="title"><h1>{tr("Changes")}</h1></div>
-        <div class="stack">
-            <div class="chips" role="group" aria-label=tr("Filters")>
-                <ChoiceFilter path=PATH name="since" label="Period" choices=PERIODS default="last hour" />
-                {object_filters(PATH)}
+        <div class="overview">
+            <div class="title"><h1>{tr("Changes")}</h1> {list.view_or_empty(|list| headline(&list))}</div>
+            <div class="toolbar">
+                <div class="chips" role="group" aria-label=tr("Filters")>
+                    <TextFilter path=PATH name="owner" label="Owner" hint="Exact value" />
+                    {object_filters(PATH)}
+                    <ChoiceFilter path=PATH name="verdict" label="Verdict" choices=VERDICTS multiple=true />
+                </div>
+                <ul class="legend" aria-hidden="true">
+                    <li><i class="write"></i> {tr("change")}</li>
+                    <li><i class="write blamed"></i> {tr("change behind an incident")}</li>
+                </ul>
+                {period_tabs(PATH, "since", PERIODS, "1h")}
             </div>
-            <div class="stack">{list.view_or_error(tr("the changes"), page)}</div>
+            {list.view_or_error(tr("the changes"), page)}
         </div>
     }
+}
+
+fn headline(list: &ChangeList) -> AnyView {
+    let behind = (list.behind_incidents > 0).then(|| {
+        let text = tr_format!("{} behind an incident", format_count(list.behind_incidents as u64));
+        view! { ", " <strong>{text}</strong> }
+    });
+    view! { <p class="state-now">{plural(list.metadata.total_count, "change", "changes")} {behind}</p> }
 }
 
 pub(crate) fn object_filters(path: &'static str) -> AnyView {
@@ -56,11 +87,10 @@ fn page(list: ChangeList) -> AnyView {
                 <a class="go" href=href("/changes?since=7d")>{tr("Show all changes of the last 7 days")}</a>
             </EmptyNotice>
         },
-        _ => {
-            view! { <div class="body stack">{change_list(list.items)} <Pager path=PATH meta=meta shown=shown /></div> }
-        }
+        _ => table::table(&list.items),
     };
-    view! { {gaps(&list.coverage)} <section class="panel">{content}</section> }
+    let pager = (meta.total_count > shown as u64).then(|| view! { <Pager path=PATH meta=meta shown=shown /> });
+    view! { <section class="panel">{content}</section> {pager} {gaps(&list.coverage)} }
 }
 
 pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {

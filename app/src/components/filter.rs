@@ -85,6 +85,22 @@ pub(crate) fn ChoiceFilter(
     }
 }
 
+/// Shows a link for each period. The page has `default` without the parameter.
+pub(crate) fn period_tabs(
+    path: &'static str,
+    name: &'static str,
+    choices: &'static [Choice],
+    default: &'static str,
+) -> AnyView {
+    let query = use_query();
+    let tab = move |&(value, label): &Choice| {
+        let target = move || href(&query.get().with(name, value).without("page").on(path));
+        let is_current = move || query.with(|query| query.first(name).unwrap_or(default) == value);
+        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{label}</a> }
+    };
+    view! { <nav class="tabs" aria-label=tr("Period")>{choices.iter().map(tab).collect_view()}</nav> }
+}
+
 fn choice_label<'a>(choices: &[(&str, &'a str)], value: &'a str) -> &'a str {
     let choice = choices.iter().find(|(choice, _)| *choice == value);
     choice.map_or(value, |(_, label)| tr(label))

@@ -5,7 +5,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::verdict::{ChangeVerdict, UnclearReason, VerdictState};
+use opsdeck_api::verdict::{ChangeVerdict, UnclearReason, VerdictIncident, VerdictState};
 
 /// Renders the state with its detail: "Failed: out of memory", "Rolling out, 2 of 4".
 pub(crate) fn verdict_badge(verdict: &ChangeVerdict) -> AnyView {
@@ -29,8 +29,11 @@ pub(crate) fn verdict_badge(verdict: &ChangeVerdict) -> AnyView {
 
 /// Renders a link to the incident that has followed the change.
 pub(crate) fn verdict_incident(verdict: &ChangeVerdict) -> Option<AnyView> {
-    let incident = verdict.incident.as_ref()?;
+    verdict.incident.as_ref().map(incident_number)
+}
+
+pub(crate) fn incident_number(incident: &VerdictIncident) -> AnyView {
     let href = object_href("/incidents", &incident.namespace, &incident.name);
     let label = incident.number.as_ref().unwrap_or(&incident.name).clone();
-    Some(view! { <a class="go" href=href>{label}</a> })
+    view! { <a class="go" href=href>{label}</a> }
 }

@@ -1,6 +1,10 @@
 //! The changes of the cluster's objects.
 
-use crate::{ListMeta, Phrase, ResourceRef, approval::DiffLine, verdict::ChangeVerdict};
+use crate::{
+    ListMeta, Phrase, ResourceRef,
+    approval::DiffLine,
+    verdict::{ChangeVerdict, VerdictIncident},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -13,6 +17,9 @@ pub struct ChangeList {
     pub metadata: ListMeta,
     pub items: Vec<ChangeItem>,
     pub coverage: ChangeCoverage,
+    /// The number of changes on all pages that have an `incident`.
+    #[serde(default)]
+    pub behind_incidents: usize,
 }
 
 /// A change of one field of an object. Credentials are masked.
@@ -42,6 +49,9 @@ pub struct ChangeItem {
     /// Absent if the change concerns no workload, or if no server has watched it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verdict: Option<ChangeVerdict>,
+    /// The incident that the change has caused, by its evidence. Only in `GET /changes`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub incident: Option<VerdictIncident>,
 }
 
 /// Tells which changes a list can lack.

@@ -1,5 +1,8 @@
 //! The changes of the cluster's objects, as they may be shown.
 
+mod culprits;
+
+pub use culprits::Culprits;
 pub use opsdeck_diagnosis::Change;
 
 use crate::{
@@ -108,6 +111,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         to: change.to,
         diff,
         verdict: None,
+        incident: None,
     }
 }
 

@@ -14,10 +14,10 @@ const POLICY_ANNOTATION: &str = "opsdeck.io/owners";
 
 /// The owners that labels name. The map has the custom resources, by kind, namespace and name.
 #[derive(Debug)]
-pub(crate) struct Owners<'a>(HashMap<[&'a str; 3], &'a str>, &'a Cluster);
+pub struct Owners<'a>(HashMap<[&'a str; 3], &'a str>, &'a Cluster);
 
 impl<'a> Owners<'a> {
-    pub(crate) fn new(cluster: &'a Cluster) -> Self {
+    pub fn new(cluster: &'a Cluster) -> Self {
         let custom = cluster.dynamic_objects.iter().map(|it| (&*it.kind, &it.metadata));
         let owners = custom.filter_map(|(kind, meta)| {
             let owner = in_labels(meta, cluster)?;
@@ -33,7 +33,7 @@ impl<'a> Owners<'a> {
         custom.or_else(|| in_labels(self.1.find_metadata(object)?, self.1))
     }
 
-    pub(crate) fn of(&self, object: &ResourceRef) -> Option<&'a str> {
+    pub fn of(&self, object: &ResourceRef) -> Option<&'a str> {
         (self.named_by(object)).or_else(|| self.named_by(&ResourceRef::new("Namespace", "", &object.namespace)))
     }
 

@@ -10,13 +10,17 @@ use opsdeck_api::{
 };
 use opsdeck_cluster::journal::Entry;
 use opsdeck_domain::{
-    changes::{Change, items_with_history},
+    changes::{Change, Culprits, items_with_history},
     duration::parse_typed,
+    incidents::status::is_open,
+    owners::Owners,
 };
-use opsdeck_resources::moment;
+use opsdeck_resources::{Typed as _, moment};
 use std::{collections::BTreeSet, sync::Arc};
 
 const DEFAULT_PERIOD: &str = "1h";
+/// Bounds the search for the incidents of changes, which reads a record of each.
+const MAX_INCIDENTS: usize = 1000;
 const INVALID_VERDICT: &str = "verdict must be RollingOut, Watching, Healthy, Failed or Unclear";
 const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
 
@@ -30,6 +34,7 @@ const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a ti
     params(
         ("since" = Option<String>, Query, description = "A duration such as `30m` or `2d`, or a time in RFC 3339. The default is `1h`."),
         ("verdict" = Option<VerdictState>, Query, description = "Selects the changes with this verdict. Can be repeated."),
+        ("owner" = Option<Vec<String>>, Query, description = "Selects by the owner of the object, or else of its namespace."),
         ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
     ),
     responses((status = 200, body = ChangeList)),
@@ -46,16 +51,43 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
         if !verdicts.is_empty() {
             entries.retain(|entry| entry.verdict.as_ref().is_some_and(|it| verdicts.contains(&it.state)));
         }
+        retain_owned(&mut entries, request);
+        let snapshot = request.snapshot();
+        let issues = snapshot
+            .believed_issues()
+            .filter(|it| is_open(it) || it.created_or_zero() >= since);
+        let culprits = Culprits::of(issues.take(MAX_INCIDENTS), snapshot.own_namespace());
+        let incident = |entry: &Entry| culprits.incident(&entry.change, entry.verdict.as_deref()).cloned();
+        let behind_incidents = entries.iter().filter(|entry| incident(entry).is_some()).count();
         let (metadata, page) = request.params.page_of(entries)?;
+        let mut items = request.masked_changes(&page);
+        for (item, entry) in items.iter_mut().zip(&page) {
+            item.incident = incident(entry);
+        }
         json(&ChangeList {
             api_version: API_VERSION.into(),
             kind: "ChangeList".into(),
             metadata,
-            items: request.masked_changes(&page),
+            items,
+            behind_incidents,
             coverage: request.change_coverage(),
         })
     };
     request.run_blocking(respond).await
+}
+
+/// Applies the parameter `owner`.
+pub(super) fn retain_owned(entries: &mut Vec<Arc<Entry>>, request: &ApiRequest) {
+    let wanted = request.params.get_all("owner");
+    if wanted.is_empty() {
+        return;
+    }
+    let observed = request.app.observed();
+    let owners = observed.as_ref().map(|it| Owners::new(&it.cluster));
+    entries.retain(|entry| {
+        let owner = owners.as_ref().and_then(|owners| owners.of(&entry.change.resource));
+        owner.is_some_and(|owner| wanted.contains(owner))
+    });
 }
 
 fn parse_verdicts(request: &ApiRequest) -> Result<Vec<VerdictState>, Error> {

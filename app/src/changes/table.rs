@@ -1,0 +1,89 @@
+//! The table of changes, with one row for each write.
+
+use crate::{
+    components::{
+        diff::diff_view,
+        link::{is_workload, workload_href},
+        time::{Clock, parse_time, time_view},
+        verdict::{incident_number, verdict_badge, verdict_incident},
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{change::ChangeItem, verdict::VerdictState};
+
+pub(super) fn table(changes: &[ChangeItem]) -> AnyView {
+    let writes = changes.chunk_by(|a, b| a.resource == b.resource && a.time == b.time);
+    let headers = [
+        ("", tr("Time")),
+        ("", tr("Object")),
+        ("c-wide", tr("Namespace")),
+        ("", tr("What changed")),
+        ("c-wide", tr("By")),
+        ("", tr("Verdict")),
+        ("", tr("Incident")),
+    ];
+    let headers = headers.map(|(class, label)| view! { <th scope="col" class=class>{label}</th> });
+    view! {
+        <table class="rows writes">
+            <caption class="vh">{tr("Changes")}</caption>
+            <thead><tr>{headers.collect_view()}</tr></thead>
+            <tbody>{writes.filter_map(row).collect_view()}</tbody>
+        </table>
+    }
+}
+
+fn row(fields: &[ChangeItem]) -> Option<AnyView> {
+    let (first, clock) = (fields.first()?, Clock::current());
+    let (object, verdict) = (&first.resource, first.verdict.as_ref());
+    let caused = fields.iter().find_map(|it| it.incident.as_ref());
+    let is_harmful = caused.is_some() || verdict.is_some_and(|it| it.state == VerdictState::Failed);
+    let mark = if caused.is_some() {
+        view! { <i class="write blamed" role="img" aria-label=tr("change behind an incident")></i> }
+    } else {
+        view! { <i class="write"></i> }
+    };
+    let time = first.time.as_deref().and_then(parse_time);
+    let name = if is_workload(object) {
+        view! { <a href=workload_href(object)>{object.name.clone()}</a> }
+    } else {
+        view! { <b>{object.name.clone()}</b> }
+    };
+    let kind = (object.kind != "Deployment").then(|| object.kind.clone());
+    Some(view! {
+        <tr class:harmful=is_harmful>
+            <td class="at">{mark} {time.map(|at| time_view(at, move || clock.short_time(at)))}</td>
+            <td class="object">{name} " " <small>{kind}</small></td>
+            <td class="c-wide dim">{object.namespace.clone()}</td>
+            <td class="what">{what(first, fields)}</td>
+            <td class="c-wide dim">{first.manager.clone()}</td>
+            <td class="judged">{verdict.map(verdict_badge)}</td>
+            <td class="caused">{caused.map(incident_number).or_else(|| verdict_incident(verdict?))}</td>
+        </tr>
+    })
+}
+
+/// Names the first field, and folds the reason and the diffs of all.
+fn what(first: &ChangeItem, fields: &[ChangeItem]) -> AnyView {
+    let more = (fields.len() > 1).then(|| tr_format!("and {} more", fields.len() - 1));
+    let reason = fields.iter().find_map(|it| it.reason.as_ref());
+    let parts = fields.iter().map(|it| match diff_view(&it.diff) {
+        Some(diff) => diff,
+        None => view! { <p class="mono">{it.summary.to_string()}</p> },
+    });
+    view! {
+        <details>
+            <summary><span class="mono">{summary(first)}</span> " " <small>{more}</small></summary>
+            {reason.map(|reason| view! { <p class="dim">{tr_format!("Stated reason: {}", reason)}</p> })}
+            {parts.collect_view()}
+        </details>
+    }
+}
+
+fn summary(change: &ChangeItem) -> AnyView {
+    let text = change.summary.to_string();
+    match text.rsplit_once(" → ") {
+        Some((before, after)) => view! { {format!("{before} → ")} <b>{after.to_owned()}</b> },
+        None => text.into_any(),
+    }
+}
