@@ -273,6 +273,12 @@ impl FileChange {
         self.hunks.iter().map(texts).collect()
     }
 
+    /// Returns the lines of the bad text, and the positions of those that the change has added.
+    pub(crate) fn added_lines(&self) -> (Vec<&str>, Vec<usize>) {
+        let added = self.hunks.iter().flat_map(|hunk| hunk.range.clone());
+        (lines::split(&self.bad), added.collect())
+    }
+
     /// Returns whether the change selects another artifact in an OCIRepository.
     pub(crate) fn selects_artifact(&self) -> bool {
         let file = lines::split(&self.bad);

@@ -9,6 +9,7 @@ mod flux;
 mod foreign;
 mod formats;
 pub(crate) mod kustomize;
+mod ownership;
 mod patches;
 pub(crate) mod paths;
 mod references;
@@ -220,6 +221,11 @@ impl Sources {
     /// Returns whether the object is a Kustomization that only reports a problem of its workloads.
     pub(crate) fn fails_health_check(&self) -> bool {
         (items(&self.live, "/status/conditions").iter()).any(|it| it["reason"] == "HealthCheckFailed")
+    }
+
+    /// Returns whether the object comes from a chart in a registry, which reads no further files.
+    pub(crate) fn has_remote_chart(&self) -> bool {
+        self.owner.reference.kind != "Kustomization" && self.owner.checkouts.is_empty()
     }
 
     /// Returns whether a commit reaches the object in one sync, without a further controller.

@@ -44,6 +44,26 @@ pub struct Suspect {
     pub is_secret: bool,
 }
 
+/// The search for a suspected value outside the followed files of one sync.
+#[derive(Clone, Copy)]
+struct Search<'a> {
+    change: &'a Change,
+    /// The sync is the one that has brought the change.
+    is_own_sync: bool,
+    /// That sync has changed no followed line.
+    is_unexplained: bool,
+}
+
+/// The result of a search in one file. A later variant is the better one.
+#[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
+enum Found {
+    /// Another version of a chart or of a remote base.
+    Version,
+    Value {
+        is_replaced: bool,
+    },
+}
+
 impl Suspect {
     pub fn is_by_time_alone(&self) -> bool {
         self.weight.is_some_and(|it| it.blame == opsdeck_diagnosis::Blame::Time)
@@ -91,16 +111,19 @@ impl<H: History> Reader<'_, H> {
             details.push((changes, is_first, revert::changed_secrets(&good, &bad)));
         }
         let (mut selection, mut blame) = (suspects::select(&steps, clues), Blame::default());
-        // A chart from a registry reads no further files, so an equal value elsewhere is chance.
-        let has_remote_chart =
-            self.sources.owner.reference.kind == "HelmRelease" && self.sources.owner.checkouts.is_empty();
-        let is_explained = has_remote_chart && selection.syncs.keys().any(|&index| steps[index].is_upgrade());
+        let is_explained =
+            self.sources.has_remote_chart() && selection.syncs.keys().any(|&index| steps[index].is_upgrade());
         if let Some(change) = selection.untraced.filter(|_| !is_explained) {
             let mut nearest = Vec::from_iter(0..steps.len());
             nearest.sort_by_key(|&index| clues.gap(change, &steps[index]));
             for index in nearest.into_iter().take(MAX_SEARCHED_SYNCS) {
                 let is_own_sync = clues.sync_of(&steps, change) == Some(index);
-                blame = self.search_all_files(&moves[index], is_own_sync, change, clues).await?;
+                let search = Search {
+                    change,
+                    is_own_sync,
+                    is_unexplained: is_own_sync && steps[index].is_empty(),
+                };
+                blame = self.search_all_files(&moves[index], search, clues).await?;
                 if !blame.commits.is_empty() {
                     return Ok(blame);
                 }
@@ -164,43 +187,56 @@ impl<H: History> Reader<'_, H> {
         Ok(found)
     }
 
-    /// Returns the commits of a sync that replace the old value by the new one in any file.
+    /// Returns the commits of a sync that write the new value into a line of the object, in any
+    /// file. Without one, a new version in such a line can stand for the value.
     ///
-    /// Such a line can be that of another team. So it is shown and reverted only if no other line
-    /// of the sync has the value, and a source of the object that is not followed can read it.
-    async fn search_all_files(
-        &mut self,
-        sync: &Move,
-        is_own_sync: bool,
-        change: &Change,
-        clues: &Clues,
-    ) -> Result<Blame, Error> {
+    /// The line is only recognized by names. So it is shown and reverted only if no other line of
+    /// the sync has the value, and a source of the object that is not followed can read it.
+    async fn search_all_files(&mut self, sync: &Move, search: Search<'_>, clues: &Clues) -> Result<Blame, Error> {
+        let (sources, change) = (self.sources, search.change);
         let opaque = self.version(&sync.to).await?.feed.opaque;
+        let ownership = sources.ownership(self.checkout, &opaque);
         let is_readable = |file: &FileChange| opaque.iter().any(|it| Path::new(&file.path).starts_with(it));
-        let object = self.sources.object.clone();
+        let object = &sources.object;
         let likeness = |path: &str| [&object.name, &object.namespace].map(|name| path.contains(name.as_str()));
-        let has_value = |file: &FileChange| Step::new(slice::from_ref(file), "", sync.at).makes(change);
+        let clue_of = |file: &FileChange| {
+            let (lines, added) = file.added_lines();
+            let has_own = |holds: &dyn Fn(&Step) -> bool| {
+                let mut found = added.iter().filter(|&&line| holds(&Step::of_line(lines[line])));
+                found.any(|&line| ownership.has_line(&file.path, &lines, line))
+            };
+            if has_own(&|line| line.sets(change)) {
+                let is_replaced = Step::new(slice::from_ref(file), "", sync.at).makes(change);
+                return (is_replaced || search.is_unexplained).then_some(Found::Value { is_replaced });
+            }
+            (search.is_unexplained && has_own(&Step::is_upgrade)).then_some(Found::Version)
+        };
         let mut changed = self.changed_paths(&sync.from, &sync.to);
         changed.sort_by_key(|path| std::cmp::Reverse(likeness(path)));
         let is_complete = changed.len() <= MAX_SEARCHED_FILES;
         changed.truncate(MAX_SEARCHED_FILES);
         let mut files = self.whole_changes(&sync.from, &sync.to, &changed).await?;
-        let is_unique = is_own_sync && is_complete && count_writers(&files, change) == 1;
-        files.retain(has_value);
+        let is_unique = search.is_own_sync && is_complete && count_writers(&files, change) == 1;
+        let clue = files.iter().filter_map(clue_of).max();
+        let has_clue = |file: &FileChange| clue.is_some() && clue_of(file) == clue;
+        files.retain(has_clue);
         let best = files.iter().map(|file| likeness(&file.path)).max();
         files.retain(|file| Some(likeness(&file.path)) == best);
         let (candidates, mut found) = (paths(&files), Blame::default());
         for commit in self.log_between(&sync.from, &sync.to, &candidates).await? {
             let [parent] = commit.parents.as_slice() else { continue };
             let mut files = self.whole_changes(parent, &commit.id, &candidates).await?;
-            files.retain(has_value);
+            files.retain(has_clue);
             let Some(file) = files.first() else { continue };
-            let weight = clues
-                .weigh_value(change, None)
-                .filter(|_| !clues.is_after_onset(commit.time));
+            let weight = match clue {
+                Some(Found::Version) => clues.weigh_by_time(change),
+                _ => clues.weigh_value(change, None),
+            };
+            let weight = weight.filter(|_| !clues.is_after_onset(commit.time));
+            let is_replaced = clue == Some(Found::Value { is_replaced: true });
             let is_one_line =
                 matches!(&file.texts()[..], [(old, new)] if !old.trim().contains('\n') && !new.trim().contains('\n'));
-            let is_traced = is_unique && is_one_line && is_readable(file) && found.commits.is_empty();
+            let is_traced = is_replaced && is_unique && is_one_line && is_readable(file) && found.commits.is_empty();
             if is_traced && weight.is_some() {
                 found.ranges.extend(commit.range());
                 self.found_files = paths(&files);

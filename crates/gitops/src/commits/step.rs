@@ -78,6 +78,13 @@ impl Step {
         }
     }
 
+    pub(super) fn of_line(added: &str) -> Self {
+        Self {
+            added: added.to_owned(),
+            ..Self::default()
+        }
+    }
+
     pub(super) fn is_empty(&self) -> bool {
         self.removed.is_empty() && self.added.is_empty()
     }
@@ -86,6 +93,11 @@ impl Step {
     pub(super) fn makes(&self, change: &Change) -> bool {
         let ([from, to], [removed, added]) = (changed_words(change), self.changed_words());
         overlap(&from, &removed) && overlap(&to, &added)
+    }
+
+    /// Returns whether the step adds the new value, whatever it replaces.
+    pub(super) fn sets(&self, change: &Change) -> bool {
+        overlap(&changed_words(change)[1], &self.changed_words()[1])
     }
 
     /// Returns whether the step removes the new value, or adds the old one.

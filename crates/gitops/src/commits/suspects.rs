@@ -202,6 +202,11 @@ impl Clues {
         self.weigh_change(fit, change, sync)
     }
 
+    /// Weighs a commit that has come with a change, but lacks its value.
+    pub(super) fn weigh_by_time(&self, change: &Change) -> Option<Weight> {
+        self.weigh_change(Fit::Possible, change, None)
+    }
+
     pub(super) fn is_after_onset(&self, time: Timestamp) -> bool {
         time > self.onset && weight(Fit::Possible, Some(self.onset.duration_since(time)), false).is_none()
     }

@@ -58,7 +58,7 @@ impl<'a> Target<'a> {
 
 /// Returns the number of other words in a name, if it contains the key as whole words. Charts name
 /// objects `RELEASE-COMPONENT`, and have the values of `repo-server` below `repoServer`.
-fn words_beside(name: &str, key: &str) -> Option<usize> {
+pub(super) fn words_beside(name: &str, key: &str) -> Option<usize> {
     let (words, key): (Vec<_>, _) = (name.split('-').collect(), key.to_lowercase().replace(['-', '_'], ""));
     let length = (1..=words.len()).find(|length| words.windows(*length).any(|run| run.concat() == key))?;
     Some(words.len() - length)

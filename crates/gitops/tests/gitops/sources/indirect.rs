@@ -24,13 +24,87 @@ async fn searched_value_is_reverted_if_unique() {
     let outcome = git.judge(&[0, 2], &new_image()).await;
     outcome.assert("1", Some(&git.head_with("web/app.cue", "2.0", "1.9")));
     assert_eq!(outcome.unfollowed, "a plugin renders Application web");
+    let foreign = plugin().commit("cart/app.cue", "1.9", "2.0");
+    foreign.judge(&[0, 1], &new_image()).await.assert("", None);
     for doubtful in [
-        plugin().commit("cart/app.cue", "1.9", "2.0"),
         own().amend("cart/app.cue", "1.9", "2.0"),
         own().amend("web/override.cue", "", "tag: 2.0\n"),
         own().amend("web/app.cue", "5", "6"),
     ] {
         doubtful.judge(&[0, 1], &new_image()).await.assert("1 untraced", None);
+    }
+}
+
+#[tokio::test]
+async fn umbrella_chart_outweighs_equal_tag() {
+    let cluster = ["web", "webhook"].map(|name| application(name, json!({"path": format!("charts/{name}")})));
+    let chart = "name: web\ndependencies:\n- name: service\n  version: 7.1.0\n  repository: https://charts.test\n";
+    let git = Repository::new((under_argo(&cluster), Files::new()))
+        .amend("charts/web/Chart.yaml", "", chart)
+        .amend("charts/webhook/values.yaml", "", "tag: 1.9\n")
+        .commit("charts/web/Chart.yaml", "7.1.0", "8.0.0")
+        .commit("charts/webhook/values.yaml", "1.9", "2.0");
+    let reverted = git.head_with("charts/web/Chart.yaml", "8.0.0", "7.1.0");
+    let outcome = git.judge(&[0, 2], &new_image()).await;
+    outcome.assert("1 by time", Some(&reverted));
+}
+
+#[tokio::test]
+async fn remote_chart_outweighs_equal_tag() {
+    let cluster = with_parent(application("web", json!({"chart": "service"})));
+    let definition = "kind: Application\nmetadata: {name: web}\nspec:\n  source:\n    targetRevision: 7.1.0\n";
+    let git = Repository::new((under_argo(&cluster), Files::new()))
+        .amend("apps/web.yaml", "", definition)
+        .amend("values/cart.yaml", "", "tag: 1.9\n")
+        .commit("apps/web.yaml", "7.1.0", "8.0.0")
+        .commit("values/cart.yaml", "1.9", "2.0");
+    assert_eq!(git.judge(&[0, 2], &new_image()).await.named, "1 by time");
+}
+
+/// Returns the sources of a Kustomization whose ExternalArtifact is not followed.
+fn under_unfollowed_artifact() -> Sources {
+    let mut cluster = deployed(&["shop_web_apps_Deployment", "shop_web-admin_apps_Deployment"]);
+    cluster[0]["spec"]["sourceRef"]["kind"] = "ExternalArtifact".into();
+    cluster[0]["metadata"]["labels"] = flux_labels("kustomize", "flux", "root");
+    let mut parent = flux("cluster", "flux_apps_kustomize.toolkit.fluxcd.io_Kustomization").remove(0);
+    parent["metadata"]["name"] = "root".into();
+    cluster.push(parent);
+    under_flux(&cluster)
+}
+
+#[tokio::test]
+async fn search_names_only_own_lines() {
+    for (path, marked, named) in [
+        ("apps/web/values.yaml", "tag: «1.9→2.0»\n", "1 untraced"),
+        ("apps/web-patch.yaml", "pool: 5\n«→tag: 2.0\n»", "1 untraced"),
+        (
+            "apps/web/release.yaml",
+            "version: «7.1.0→8.0.0»\n",
+            "1 by time untraced",
+        ),
+        ("apps/tags.yaml", "cart: 1.0\nweb:\n  tag: «1.9→2.0»\n", "1 untraced"),
+        (
+            "apps/tags.yaml",
+            "- name: web\n  pool: 5\n  tag: «1.9→2.0»\n",
+            "1 untraced",
+        ),
+        ("apps/tags.yaml", "- name: web\n- name: cart\n  tag: «1.9→2.0»\n", ""),
+        ("apps/tags.yaml", "web: 1.0\ncart: «1.9→2.0»\n", ""),
+        ("apps/web/values.yaml", "webAdmin:\n  tag: «1.9→2.0»\n", ""),
+        ("apps/web/README.md", "«a→b»\n", ""),
+    ] {
+        let (old, new) = versions(marked);
+        let mut git = Repository::new((under_unfollowed_artifact(), Files::new())).amend(path, "", &old);
+        let others = ["shop/cart", "webhook", "web-admin"].map(|name| format!("apps/{name}/values.yaml"));
+        for other in &others {
+            git = git.amend(other, "", "tag: 1.9\n");
+        }
+        git = git.commit(path, &old, &new);
+        for other in &others {
+            git = git.commit(other, "1.9", "2.0");
+        }
+        let outcome = git.judge(&[0, 4], &new_image()).await;
+        assert_eq!((&*outcome.named, outcome.files), (named, None), "{path}: {marked}");
     }
 }
 
