@@ -1,5 +1,6 @@
 //! All records in annotations.
 
+mod sealing;
 pub mod signature;
 #[cfg(test)]
 mod tests;

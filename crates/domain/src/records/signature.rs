@@ -4,7 +4,8 @@
 //! One signature covers the UID of the Issue, a serial and all such records. Each replica keeps the
 //! records with the highest serial, so a removed or earlier record changes nothing.
 
-use crate::{incidents::report, stored::keys};
+use super::sealing;
+use crate::{cipher::Cipher, incidents::report, stored::keys};
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use jiff::Timestamp;
 use opsdeck_resources::{Address, ObjectMeta, StringMap};
@@ -75,6 +76,11 @@ impl RecordKey {
         if mac.is_some_and(|mac| mac.verify_slice(&signature.unwrap_or_default()).is_err()) {
             annotations.insert(report::DIGEST.into(), report::UNVERIFIED.into());
         }
+    }
+
+    fn cipher(&self) -> Cipher {
+        let secret = self.0.clone().chain_update(keys::IMPACT).finalize().into_bytes();
+        Cipher::new(&secret, "opsdeck records", keys::IMPACT)
     }
 
     fn report_mac(&self, address: &Address, text: &str) -> Hmac<Sha256> {
@@ -150,6 +156,12 @@ impl TrustedRecords {
             annotations.retain(|key, _| !is_covered(key));
             annotations.extend(self.records.clone());
         }
+        let impact = metadata.annotations.as_mut().and_then(|all| all.get_mut(keys::IMPACT));
+        if let (Some(record), Some(key)) = (impact, key)
+            && let Some(opened) = sealing::open(record, &key.cipher())
+        {
+            *record = opened;
+        }
         Admission {
             needs_write: !self.is_empty() && signed.as_ref() != Some(self),
             has_ignored: stored.keys().any(|key| !self.records.contains_key(key)),
@@ -170,6 +182,11 @@ impl TrustedRecords {
                 Some(text) => next.records.insert(key.clone(), text.to_owned()),
                 None => next.records.remove(key),
             };
+        }
+        if let Some(record) = next.records.get_mut(keys::IMPACT)
+            && let Some(sealed) = sealing::seal(record, &key.cipher())
+        {
+            *record = sealed;
         }
         let signature = hex::encode(key.mac(uid, &next).finalize().into_bytes());
         let mut words = vec![next.serial.to_string(), signature];

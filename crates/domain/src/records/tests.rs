@@ -125,3 +125,26 @@ fn forged_impact_is_ignored() {
     TrustedRecords::default().admit(&mut metadata, Some(&key()), true);
     assert_eq!(json!(metadata.annotations), json!({}));
 }
+
+#[test]
+fn stored_impact_names_no_other_tenant() {
+    let owners = json!({"payments": {"kind": "Deployment", "namespace": "bank", "name": "teller"}});
+    let spread = json!({"root": "a", "namespaces": {"bank": [["Deployment", "teller"]]}, "owners": owners});
+    let mut patch = json!({"metadata": {"annotations": {keys::IMPACT: json!({"spread": spread}).to_string()}}});
+    TrustedRecords::default().sign(&mut patch, "one", &key(), noon());
+    let stored = &patch["metadata"]["annotations"];
+    for name in ["namespaces", "teller", "payments"] {
+        assert!(!stored.to_string().contains(name), "{stored}");
+    }
+    let read = |key: RecordKey, is_required| {
+        let mut metadata = metadata("one", stored);
+        let admission = TrustedRecords::default().admit(&mut metadata, Some(&key), is_required);
+        let record: Value = serde_json::from_str(&metadata.annotations.unwrap()[keys::IMPACT]).unwrap();
+        (record["spread"].clone(), admission.needs_write)
+    };
+    assert_eq!(read(key(), true), (spread, false));
+    assert_eq!(
+        read(RecordKey::derive(b"next").unwrap(), false),
+        (json!({"root": "a"}), true)
+    );
+}
