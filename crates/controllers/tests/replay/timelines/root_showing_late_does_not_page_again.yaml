@@ -1,5 +1,5 @@
 # A caller crashes while its database still looks Ready. A minute later the database crashes too,
-# and the first incident merges into that one.
+# and the first incident merges into that one. The open alert then names the database.
 start:
   - {node: "node-{1..3}"}
   - {deployment: data/postgres}
@@ -37,5 +37,5 @@ expect:
     - {resolved: 2m..4m, object: shop/orders, at: 1m..1m30s}
     - {resolved: never, object: data/postgres, at: 1m..3m}
   pages:
-    - {resolved: never, at: 1m..1m10s}
+    - {resolved: never, at: 1m..1m10s, root: data/postgres}
   proposals: []

@@ -1,0 +1,143 @@
+# The workload fails on a node that the release of the network plugin has not reached.
+start:
+  - {node: "node-{1..3}"}
+  - {deployment: "team-{1..2}/web", nodes: node-1}
+  - {deployment: "team-{3..4}/web", nodes: node-2}
+  - {deployment: "team-{5..6}/web", nodes: node-3}
+  - apply:
+      apiVersion: apps/v1
+      kind: DaemonSet
+      metadata: {name: calico-node, namespace: kube-system, uid: calico}
+      spec:
+        selector: {matchLabels: {app: calico-node}}
+        template: &template1
+          metadata: {labels: {app: calico-node}}
+          spec: {hostNetwork: true, containers: [{name: agent, image: "calico/node:3.28"}]}
+      status:
+        desiredNumberScheduled: 3
+        currentNumberScheduled: 3
+        numberReady: 3
+        numberMisscheduled: 0
+  - apply:
+      apiVersion: apps/v1
+      kind: ControllerRevision
+      metadata:
+        name: calico-node-r1
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r1}
+        ownerReferences: &owner
+          - {apiVersion: apps/v1, kind: DaemonSet, name: calico-node, uid: calico, controller: true}
+      revision: 1
+      data: {spec: {template: *template1}}
+  - apply:
+      apiVersion: v1
+      kind: Pod
+      metadata:
+        name: calico-node-r1-node-1
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r1}
+        ownerReferences: *owner
+      spec: {nodeName: node-1, containers: [{name: agent, image: "calico/node:3.28"}]}
+      status:
+        phase: Running
+        conditions: [{type: Ready, status: "True", lastTransitionTime: "2026-09-22T12:00:00Z"}]
+        containerStatuses:
+          - name: agent
+            image: "calico/node:3.28"
+            imageID: ""
+            ready: true
+            restartCount: 0
+            state: {running: {startedAt: "2026-09-22T12:00:00Z"}}
+  - apply:
+      apiVersion: v1
+      kind: Pod
+      metadata:
+        name: calico-node-r1-node-2
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r1}
+        ownerReferences: *owner
+      spec: {nodeName: node-2, containers: [{name: agent, image: "calico/node:3.28"}]}
+      status:
+        phase: Running
+        conditions: [{type: Ready, status: "True", lastTransitionTime: "2026-09-22T12:00:00Z"}]
+        containerStatuses:
+          - name: agent
+            image: "calico/node:3.28"
+            imageID: ""
+            ready: true
+            restartCount: 0
+            state: {running: {startedAt: "2026-09-22T12:00:00Z"}}
+  - apply:
+      apiVersion: v1
+      kind: Pod
+      metadata:
+        name: calico-node-r1-node-3
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r1}
+        ownerReferences: *owner
+      spec: {nodeName: node-3, containers: [{name: agent, image: "calico/node:3.28"}]}
+      status:
+        phase: Running
+        conditions: [{type: Ready, status: "True", lastTransitionTime: "2026-09-22T12:00:00Z"}]
+        containerStatuses:
+          - name: agent
+            image: "calico/node:3.28"
+            imageID: ""
+            ready: true
+            restartCount: 0
+            state: {running: {startedAt: "2026-09-22T12:00:00Z"}}
+at 1m:
+  - apply:
+      apiVersion: apps/v1
+      kind: DaemonSet
+      metadata: {name: calico-node, namespace: kube-system, uid: calico}
+      spec:
+        selector: {matchLabels: {app: calico-node}}
+        template: &template2
+          metadata: {labels: {app: calico-node}}
+          spec: {hostNetwork: true, containers: [{name: agent, image: "calico/node:3.29"}]}
+      status:
+        desiredNumberScheduled: 3
+        currentNumberScheduled: 3
+        numberReady: 3
+        numberMisscheduled: 0
+  - apply:
+      apiVersion: apps/v1
+      kind: ControllerRevision
+      metadata:
+        name: calico-node-r2
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r2}
+        ownerReferences: *owner
+      revision: 2
+      data: {spec: {template: *template2}}
+  - {delete: Pod/kube-system/calico-node-r1-node-1}
+  - apply:
+      apiVersion: v1
+      kind: Pod
+      metadata:
+        name: calico-node-r2-node-1
+        namespace: kube-system
+        labels: {app: calico-node, controller-revision-hash: r2}
+        ownerReferences: *owner
+      spec: {nodeName: node-1, containers: [{name: agent, image: "calico/node:3.29"}]}
+      status:
+        phase: Running
+        conditions: [{type: Ready, status: "True", lastTransitionTime: "2026-09-23T12:01:00Z"}]
+        containerStatuses:
+          - name: agent
+            image: "calico/node:3.29"
+            imageID: ""
+            ready: true
+            restartCount: 0
+            state: {running: {startedAt: "2026-09-23T12:01:00Z"}}
+at 1m10s:
+  - unready: team-5/web
+    message: 'Get "http://10.244.1.7:8080/ready": context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
+end: 3m30s
+expect:
+  incidents:
+    - {object: team-5/web}
+  pages:
+    - {object: team-5/web}
+  proposals: []
