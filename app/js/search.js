@@ -132,6 +132,7 @@ function settings() {
     ["notifications", tr("Notifications"), "Slack, Teams, PagerDuty, Opsgenie"],
     ["alerts", tr("Alerts"), "Alertmanager, Grafana"],
     ["doctor", tr("Check the installation"), "doctor"],
+    ["metrics", tr("Metrics"), "Prometheus"],
     ["on-call", tr("On call")],
     ["approval-rules", tr("Approval rules")],
     ["model", tr("Model"), "LLM"],

@@ -10,5 +10,6 @@ pub(crate) mod list;
 pub(crate) mod not_found;
 pub(crate) mod object;
 pub(crate) mod overview;
+pub(crate) mod reports;
 pub(crate) mod sign_in;
 pub(crate) mod unavailable;

@@ -13,7 +13,8 @@ use crate::{
     logs::logs,
     pages::{
         analytics::analytics, approval::Approval, approvals::Approvals, fix::fix, incident::Incident, list::ListPage,
-        not_found::NotFound, object::ObjectPage, overview::Overview, sign_in::SignIn, unavailable::Unavailable,
+        not_found::NotFound, object::ObjectPage, overview::Overview, reports::reports, sign_in::SignIn,
+        unavailable::Unavailable,
     },
     settings::{settings, share_installation},
     shell::PageContext,
@@ -78,6 +79,7 @@ fn pages() -> AnyView {
             <Route path=path!("/incidents/:namespace/:name/investigations") view=investigations />
             <Route path=path!("/incidents/:namespace/:name/logs") view=logs />
             <Route path=path!("/analytics") view=analytics />
+            <Route path=path!("/analytics/reports") view=reports />
             <Route path=path!("/changes") view=changes />
             <Route path=path!("/clusters") view=clusters />
             <Route path=path!("/declare") view=declare />

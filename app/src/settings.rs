@@ -4,16 +4,19 @@ mod access;
 mod agents;
 mod alerts;
 mod commands;
+mod data;
 mod doctor;
 mod fixes;
 mod installation;
 mod instances;
 mod keys;
+mod metrics;
 mod model;
 mod notifications;
 mod on_call;
 mod retention;
 mod rules;
+mod status;
 
 pub use commands::{Feature, Installation};
 
@@ -24,6 +27,7 @@ use crate::{
     pages::kinds::instances::runner,
     tr, view,
 };
+use data::Data;
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::Role;
@@ -36,16 +40,13 @@ pub struct PublicUrl(pub String);
 /// The id, the title and the content of a section.
 type Section = (&'static str, &'static str, fn() -> AnyView);
 
-/// The sections after these are folded.
-const OPEN_SECTIONS: usize = 3;
-
-/// `app/js/search.js` has the ids, too.
+/// `status.rs` and `app/js/search.js` have the ids, too.
 const SECTIONS: &[Section] = &[
     ("fixes", "Fixes", fixes::section),
     (channels::SECTION, "Notifications", notifications::section),
-    ("doctor", "Check the installation", doctor::section),
     ("on-call", "On call", on_call::section),
     ("alerts", "Alerts", alerts::section),
+    ("metrics", "Metrics", metrics::section),
     ("approval-rules", "Approval rules", rules::section),
     ("model", "Model", model::section),
     ("agents", "Agents", agents::section),
@@ -55,27 +56,32 @@ const SECTIONS: &[Section] = &[
     ("retention", "Retention", retention::section),
     ("cluster", "Cluster and permissions", installation::cluster),
     ("controllers", "Controllers", installation::controllers),
+    ("doctor", "Check the installation", doctor::section),
     ("kinds", "Other resources", installation::kinds),
 ];
 
 pub(crate) fn settings() -> AnyView {
+    let data = Data::provide();
     // The id is inside the `details`, so that the browser opens it for a link.
-    let sections = SECTIONS.iter().enumerate().map(|(index, (id, title, content))| {
-        let is_open = index < OPEN_SECTIONS;
+    let sections = SECTIONS.iter().map(|&(id, title, content)| {
         view! {
-            <section class="panel" aria-label=tr(title)>
-                <details open=is_open>
-                    <summary><h2>{tr(title)}</h2></summary>
-                    <div class="body stack tight" id=*id>{content()}</div>
+            <section aria-label=tr(title)>
+                <details>
+                    <summary><h2>{tr(title)}</h2> {status::line(id, data)}</summary>
+                    <div class="body stack tight" id=id>{content()}</div>
                 </details>
             </section>
         }
     });
     view! {
         <Title text=tr("Settings") />
-        <div class="title"><h1>{tr("Settings")}</h1></div>
-        <div class="stack settings">
-            {sections.collect_view()}
+        <div class="overview settings">
+            <div class="title">
+                <h1>{tr("Settings")}</h1>
+                {status::headline(data)}
+                <div class="order">{doctor::shortcut()} {fixes::shortcut()}</div>
+            </div>
+            <div class="panel parts">{sections.collect_view()}</div>
         </div>
     }
 }

@@ -7,9 +7,26 @@ const section = (page: Page, name: string) => page.getByRole("region", { name, e
 const fact = (page: Page, name: string, label: string) =>
   section(page, name).locator("dt").filter({ hasText: new RegExp(`^${label}$`) }).locator("+ dd");
 
+test("figures follow the period and the owner", async ({ page, api }) => {
+  const incidents = page.getByRole("list", { name: "Figures" }).locator("strong").first();
+  const expectIncidents = async (query: string) =>
+    expect(incidents).toHaveText(String((await api.get(`analytics/review?${query}`))["periods"][0].figures.incidents));
+  await open(page, "/analytics");
+  await expectIncidents("");
+  await page.getByRole("link", { name: "30 d" }).click();
+  await expect(page).toHaveURL("/analytics?days=30");
+  await expectIncidents("days=30");
+  await section(page, "Incidents and pages").locator("[data-value]").last().hover();
+  await expect(page.locator(".readout")).toContainText(/\d+ incidents?, \d+ pages? sent/);
+  await open(page, "/analytics?owner=nobody");
+  await expect(incidents).toHaveText("0");
+  await page.getByRole("link", { name: "More reports" }).click();
+  await expect(section(page, "Summary")).toBeVisible();
+});
+
 test("reports show the numbers of the API", async ({ page, api }) => {
   const summary = await api.get("analytics/summary");
-  await open(page, "/analytics");
+  await open(page, "/analytics/reports");
   await expect(fact(page, "Summary", "Incidents")).toHaveText(String(summary["totalIssues"]));
   const compliance = await api.get("analytics/compliance");
   await expect(fact(page, "Compliance", "Approvals")).toHaveText(String(compliance["ApprovalMetrics"]["TotalRequests"]));
@@ -24,16 +41,16 @@ test("reports can be filtered by time and namespace", async ({ page, api }) => {
   const all = await api.get("analytics/summary");
   const shop = await api.get("analytics/summary?namespace=shop");
   expect(shop["totalIssues"]).toBeLessThan(all["totalIssues"]);
-  await open(page, "/analytics");
+  await open(page, "/analytics/reports");
   await page.getByText("Namespace any").click();
   await page.getByRole("combobox", { name: "Namespace" }).fill("shop");
   await page.getByRole("button", { name: "Apply" }).locator("visible=true").click();
-  await expect(page).toHaveURL("/analytics?namespace=shop");
+  await expect(page).toHaveURL("/analytics/reports?namespace=shop");
   await expect(fact(page, "Summary", "Incidents")).toHaveText(String(shop["totalIssues"]));
 
   await page.getByText("Time any").click();
   await page.getByRole("link", { name: "last hour" }).click();
-  await expect(page).toHaveURL("/analytics?namespace=shop&range=1h");
+  await expect(page).toHaveURL("/analytics/reports?namespace=shop&range=1h");
   const from = new Date(Date.now() - 3_600_000).toISOString();
   const lastHour = await api.get(`analytics/summary?namespace=shop&from=${from}`);
   await expect(fact(page, "Summary", "Incidents")).toHaveText(String(lastHour["totalIssues"]));
@@ -41,13 +58,13 @@ test("reports can be filtered by time and namespace", async ({ page, api }) => {
 
 test("new incidents can be grouped by week", async ({ page, api }) => {
   const weeks = await api.list("analytics/trends?groupBy=week");
-  await open(page, "/analytics?groupBy=week");
+  await open(page, "/analytics/reports?groupBy=week");
   await section(page, "New incidents").getByText("Show as table").click();
   await expect(section(page, "New incidents").locator("tbody tr td").first()).toHaveText(weeks.at(-1)!["date"]);
 });
 
 test("menus close without the bundle", async ({ page }) => {
-  await open(page, "/analytics");
+  await open(page, "/analytics/reports");
   for (const close of [() => page.keyboard.press("Escape"), () => page.getByRole("heading", { level: 1 }).click()]) {
     await page.getByText("Time any").click();
     await expect(page.getByRole("link", { name: "last hour" })).toBeVisible();
@@ -61,7 +78,7 @@ test.describe("with changes", () => {
 
   test("live update keeps an open table", async ({ page }) => {
     await using server = await startServer({ keys: KEYS, objects: [incident("first")] });
-    await openSignedIn(page, `${server.url}/analytics`);
+    await openSignedIn(page, `${server.url}/analytics/reports`);
     const toggle = section(page, "New incidents").getByText("Show as table");
     await toggle.click();
     server.importObjects([incident("second")]);

@@ -12,6 +12,7 @@ test("admin checks the installation", async ({ page }) => {
   await signIn(page, ADMIN);
   const section = page.getByRole("region", { name: "Check the installation" });
   for (const name of ["Check now", "Check, and notify every channel"]) {
+    await section.getByRole("heading").click();
     await section.getByRole("button", { name }).click();
     await expect(section.getByText("No controller is failing.")).toBeInViewport();
     await expect(section).toContainText("gitops.secrets");

@@ -134,7 +134,7 @@ test.describe("without JavaScript", () => {
     await press(page, "Propose instead of the waiting fix");
     await expect(fix(page)).toContainText("A model suggested this fix");
 
-    await page.goto(`${preview.url}/analytics?namespace=travel`);
+    await page.goto(`${preview.url}/analytics/reports?namespace=travel`);
     await expect(page.getByRole("region", { name: "AI cost" })).toContainText(/input tokens1\s000Their output tokens200Their cost\$0\.0014/);
     await page.goto(`${preview.url}/settings`);
     await expect(page.getByRole("region", { name: "Model" })).toContainText(/1\s200 of [\d\s]+ tokens used today/);

@@ -148,6 +148,7 @@ test.describe("on a phone, without JavaScript", () => {
     await using preview = await openPreview(page);
     await page.getByText("More", { exact: true }).click();
     await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Settings" }).click();
+    await page.getByRole("link", { name: "Freeze fixes" }).click();
     await page.locator("#fixes").getByLabel("Namespace").fill("Not a name");
     await page.getByLabel("Reason").fill("Summer sale");
     await button(page, "Freeze fixes").click();

@@ -74,6 +74,7 @@ test.describe("after a refused form", () => {
     await page.goto(`${preview.url}/settings`);
     await signIn(page, KEY.admin);
     await hydrated(page);
+    await page.getByRole("link", { name: "Freeze fixes" }).click();
     await page.locator("#fixes").getByLabel("Namespace").fill("Not a name");
     await page.locator("#fixes").getByLabel("Reason").fill("Summer sale");
     await page.getByRole("button", { name: "Freeze fixes" }).click();

@@ -21,7 +21,6 @@ test("follow-up is planned and finished in review", async ({ page }) => {
 
   await page.goto(`${server.url}/analytics`);
   await hydrated(page);
-  await expect(page.getByRole("main").getByRole("heading", { level: 2 }).first()).toHaveText("Weekly review");
   const open = page.getByRole("region", { name: "Open follow-ups" });
   await formToggle(page, "Owner and date").click();
   await open.getByLabel("Owner").fill("Rui");

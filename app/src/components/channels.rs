@@ -65,7 +65,7 @@ pub(crate) fn no_own_channel() -> &'static str {
     tr("Your namespaces have no active notification channel of their own.")
 }
 
-fn warning(channel: &ChannelStatus) -> Option<String> {
+pub(crate) fn warning(channel: &ChannelStatus) -> Option<String> {
     let (id, reason) = (channel.id.as_str(), channel.message.trim_end_matches('.'));
     match channel.state {
         ChannelState::Failing => Some(tr_format!("The notification channel {} fails: {}.", id, reason)),

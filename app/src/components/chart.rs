@@ -40,8 +40,7 @@ pub(crate) fn BarChart(
         view! {
             // The group makes Leptos create an SVG link instead of an HTML link.
             <g>
-                <a href=bar.href aria-label=bar.label.clone()>
-                    <title>{bar.label.clone()}</title>
+                <a href=bar.href aria-label=bar.label.clone() data-value=bar.label.clone()>
                     <rect class="hit" x=left y="0" width=COLUMN_WIDTH height=HEIGHT />
                     <rect class="whole" x=x y=HEIGHT.saturating_sub(whole) width=BAR_WIDTH height=whole.saturating_sub(part) />
                     <rect class="part" x=x y=HEIGHT.saturating_sub(part) width=BAR_WIDTH height=part />
@@ -67,7 +66,7 @@ pub(crate) fn BarChart(
 }
 
 /// Rounds up to an even number, because the grid has a line at half the height.
-fn round_up(max: u64) -> u64 {
+pub(crate) fn round_up(max: u64) -> u64 {
     [2, 4, 6, 10, 20, 40, 60, 100]
         .into_iter()
         .find(|line| *line >= max)

@@ -149,7 +149,7 @@ fn checked(status: &DiagnosisStatus) -> String {
     parts.join(", ") + "."
 }
 
-fn logs_and_metrics(basis: &Basis) -> String {
+pub(crate) fn logs_and_metrics(basis: &Basis) -> String {
     let workloads = plural(basis.workloads as u64, "workload", "workloads");
     let mut text: String = match basis.workloads_with_logs {
         0 => tr("no logs").into(),

@@ -4,7 +4,7 @@ mod activity;
 pub(crate) mod incidents;
 pub(crate) mod map;
 mod outlook;
-mod warnings;
+pub(crate) mod warnings;
 
 use crate::{
     access::{coverage, limit},

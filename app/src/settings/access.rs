@@ -1,23 +1,22 @@
 //! The user's own roles and, for admins of the whole cluster, the single sign-on.
 
-use super::{Feature, fact};
+use super::{Data, Feature, fact};
 use crate::{
     PageContext,
-    access::{has_role, roles},
+    access::roles,
     components::{
         badge::{State, StateLabel, Tone},
         copy::{Command, with_code},
         format::capitalize,
         icon::Icon,
-        resource::{ApiResource, use_api},
         time::format_duration,
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Role, Single,
-    access::{AccessSettings, GroupAccess, ProviderSettings},
+    Single,
+    access::{GroupAccess, ProviderSettings},
 };
 
 const GROUPS_EXAMPLE: &str = "\
@@ -25,13 +24,13 @@ const GROUPS_EXAMPLE: &str = "\
 - {group: shop-team, role: operator, namespaces: [shop-*, edge]}";
 
 pub(super) fn section() -> AnyView {
-    if !has_role(Role::Admin, "") {
+    let Some(settings) = Data::current().access else {
         return view! {
             {own_access()}
             <p class="dim">{tr("Admins of the whole cluster also see the provider and the groups.")}</p>
         };
-    }
-    let settings: ApiResource<Single<AccessSettings>> = use_api(|| "/access".into());
+    };
+
     let settings = settings.view_or_error(tr("the settings"), |Single { spec, .. }| {
         let problems = spec.problems.iter();
         let problems = problems.map(|text| view! { <p class="notice bad">{with_code(&capitalize(text))}</p> });

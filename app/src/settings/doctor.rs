@@ -37,6 +37,12 @@ pub(super) fn section() -> AnyView {
     }
 }
 
+/// Renders the button above all sections.
+pub(super) fn shortcut() -> Option<AnyView> {
+    let button = view! { <button class="btn" type="submit">{tr("Check now")}</button> };
+    has_role(Role::Admin, "").then(|| form(DOCTOR_PATH, "doctor", button))
+}
+
 fn row(check: &PartCheck) -> AnyView {
     let (tone, icon) = match check.state {
         CheckState::Works => (Tone::Good, Icon::Check),

@@ -1,13 +1,12 @@
 //! The rights, the mode and the limits of fixes, and the switch that freezes them.
 
-use super::{Feature, fact, failure, form};
+use super::{Data, Feature, fact, failure, form};
 use crate::{
     PageContext,
     access::{has_role, has_role_anywhere, limit},
     components::{
         copy::with_code,
         fix::describe_freeze,
-        resource::{ApiResource, use_api},
         time::{Ago, format_duration},
     },
     tr, tr_format, view,
@@ -22,7 +21,7 @@ const FREEZE: &str = "/fix-settings/freeze";
 const UNFREEZE: &str = "/fix-settings/unfreeze";
 
 pub(super) fn section() -> AnyView {
-    let settings: ApiResource<Single<FixSettings>> = use_api(|| "/fix-settings".into());
+    let settings = Data::current().fixes;
     settings.view_or_error(tr("the settings"), |Single { spec, .. }| {
         let notice = spec
             .notice
@@ -51,6 +50,25 @@ pub(super) fn section() -> AnyView {
     })
 }
 
+/// Renders the link to the form that freezes fixes, if the section has one.
+pub(super) fn shortcut() -> AnyView {
+    Data::current().fixes.view_or_empty(|Single { spec, .. }| {
+        let has_form = has_role_anywhere(Role::Operator) && (spec.notice.is_none() || spec.rights != "none");
+        // `external`, because only the browser opens a `details` for a link.
+        has_form
+            .then(|| view! { <a class="btn" href="#fixes" rel="external">{tr("Freeze fixes")}</a> })
+            .into_any()
+    })
+}
+
+pub(super) fn describe_mode(settings: &FixSettings) -> &'static str {
+    match settings.mode.as_str() {
+        "observe" => tr("Opsdeck proposes fixes, and applies none."),
+        "auto" => tr("Opsdeck applies fixes by itself, unless the change needs a person or a rule asks for approval."),
+        _ => tr("A fix runs after its approval."),
+    }
+}
+
 fn facts(settings: &FixSettings) -> AnyView {
     let rights = match settings.rights.as_str() {
         "workloads" => tr("Opsdeck may change workloads, Services and autoscalers."),
@@ -63,11 +81,7 @@ fn facts(settings: &FixSettings) -> AnyView {
             };
         }
     };
-    let mode = match settings.mode.as_str() {
-        "observe" => tr("Opsdeck proposes fixes, and applies none."),
-        "auto" => tr("Opsdeck applies fixes by itself, unless the change needs a person or a rule asks for approval."),
-        _ => tr("A fix runs after its approval."),
-    };
+    let mode = describe_mode(settings);
     let namespaces = match settings.namespaces.as_slice() {
         [] => tr("All").to_owned(),
         names => names.join(", "),

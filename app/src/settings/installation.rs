@@ -1,13 +1,12 @@
 //! The cluster that Opsdeck reads, its controllers, and the kinds that it shows.
 
-use super::{Feature, fact};
+use super::{Data, Feature, fact};
 use crate::{
     PageContext,
     components::{
         copy::with_code,
         frame::{other_pages, source_label},
         link::href,
-        resource::{ApiResource, use_api},
         time::Ago,
     },
     tr, view,
@@ -15,12 +14,11 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Single,
-    controller::{ControllerReport, ControllerState, ControllerStatus},
-    diagnosis::DiagnosisStatus,
+    controller::{ControllerState, ControllerStatus},
 };
 
 pub(super) fn cluster() -> AnyView {
-    let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
+    let diagnosis = Data::current().diagnosis;
     diagnosis.view_or_error(tr("the diagnosis"), |Single { spec: status, .. }| {
         let user = expect_context::<PageContext>().session.unwrap_or_default();
         let checked = match status.checked_at {
@@ -46,7 +44,7 @@ pub(super) fn cluster() -> AnyView {
 }
 
 pub(super) fn controllers() -> AnyView {
-    let report: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
+    let report = Data::current().controllers;
     report.view_or_error(tr("the controllers"), |Single { spec: report, .. }| {
         let operator = match report.operator_active {
             true => tr("The ChatCLI operator runs in this cluster. Opsdeck leaves its work to it."),

@@ -1,16 +1,12 @@
 //! The namespaces in which Opsdeck runs Instances.
 
-use super::{Feature, fact, installation::controller_state};
-use crate::{
-    components::resource::{ApiResource, use_api},
-    pages::kinds::instances::runner::CONTROLLER,
-    tr, view,
-};
+use super::{Data, Feature, fact, installation::controller_state};
+use crate::{pages::kinds::instances::runner::CONTROLLER, tr, view};
 use leptos::prelude::*;
-use opsdeck_api::{Single, controller::ControllerReport};
+use opsdeck_api::Single;
 
 pub(super) fn section() -> AnyView {
-    let report: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
+    let report = Data::current().controllers;
     report.view_or_error(tr("the controllers"), |Single { spec: report, .. }| {
         let mut controllers = report.controllers.into_iter();
         let status = controllers.find(|status| status.name == CONTROLLER && !status.namespaces.is_empty());

@@ -1,15 +1,15 @@
 //! The API keys of an admin's namespaces, with the forms that create and revoke them.
 
 use super::{
+    Data,
     access::{namespaces, table},
     failure, form, public_url,
 };
 use crate::{
     PageContext,
-    access::{has_role_anywhere, limit},
+    access::limit,
     components::{
         copy::Command,
-        resource::{ApiResource, use_api},
         time::{DAY, format_age, format_utc, parse_time},
     },
     tr, tr_format, view,
@@ -29,10 +29,10 @@ static WAS_SHOWN: AtomicBool = AtomicBool::new(false);
 const EXPIRY_WARNING: i64 = 14 * DAY;
 
 pub(super) fn section() -> AnyView {
-    if !has_role_anywhere(Role::Admin) {
+    let Some(keys) = Data::current().keys else {
         return view! { <p class="dim">{tr("Admins create and revoke API keys.")}</p> };
-    }
-    let keys: ApiResource<KeyList> = use_api(|| KEYS_PATH.into());
+    };
+
     let keys = keys.view_or_error(tr("the settings"), |KeyList { items, managed_in, .. }| {
         let owner = managed_in.map(|place| {
             tr_format!("The keys in {} are managed outside Opsdeck, such as by Helm or Git. This page only prints the change to make there.", place)

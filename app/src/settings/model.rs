@@ -1,19 +1,15 @@
 //! The language model that explains incidents, and its budget.
 
-use super::{Feature, fact};
+use super::{Data, Feature, fact};
 use crate::{
-    components::{
-        copy::with_code,
-        format::format_count,
-        resource::{ApiResource, use_api},
-    },
+    components::{copy::with_code, format::format_count},
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Single, explanation::ModelSettings};
 
 pub(super) fn section() -> AnyView {
-    let settings: ApiResource<Single<ModelSettings>> = use_api(|| "/model".into());
+    let settings = Data::current().model;
     settings.view_or_error(tr("the settings"), |Single { spec, .. }| match spec.model.clone() {
         Some(model) => facts(model, spec),
         None => first_step(),

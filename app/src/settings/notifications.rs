@@ -1,16 +1,15 @@
 //! The notification channels, with the forms that test them and enable imported policies.
 
-use super::{Feature, fact, failure, form};
+use super::{Data, Feature, fact, failure, form};
 use crate::{
     PageContext, Submission,
     access::{has_role, limit},
     client::convert,
     components::{
         badge::State,
-        channels::{CHANNELS_PATH, SECTION, no_own_channel, state_label, type_label},
+        channels::{SECTION, no_own_channel, state_label, type_label},
         copy::with_code,
         link::{href, object_href, object_path},
-        resource::{ApiResource, use_api},
         time::Ago,
     },
     tr, tr_format, view,
@@ -18,7 +17,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Role, Single,
-    notification::{Attempt, ChannelState, ChannelStatus, NotificationSettings, PolicyRef, TEST_PATH},
+    notification::{Attempt, ChannelState, ChannelStatus, PolicyRef, TEST_PATH},
     policy::NOTIFICATION_POLICIES,
 };
 
@@ -31,7 +30,7 @@ struct Offer {
 }
 
 pub(super) fn section() -> AnyView {
-    let settings: ApiResource<Single<NotificationSettings>> = use_api(|| CHANNELS_PATH.into());
+    let settings = Data::current().channels;
     settings.view_or_error(tr("the notification channels"), |Single { spec, .. }| {
         let offer = Offer {
             is_sending: spec.notice.is_empty(),

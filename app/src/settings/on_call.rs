@@ -1,15 +1,12 @@
 //! The present and the next shifts of each on-call calendar.
 
-use super::fact;
-use crate::{
-    components::{resource::use_api, time::DateTime},
-    tr, view,
-};
+use super::{Data, fact};
+use crate::{components::time::DateTime, tr, view};
 use leptos::prelude::*;
-use opsdeck_api::{List, on_call::OnCall};
+use opsdeck_api::on_call::OnCall;
 
 pub(super) fn section() -> AnyView {
-    let calendars = use_api::<List<OnCall>>(|| "/oncall".into());
+    let calendars = Data::current().calendars;
     view! {
         <p>{tr("The shifts come from the iCalendar URLs in the chart value onCall.calendars.")}</p>
         {calendars.view_or_error(tr("On call"), |list| view! { <dl class="facts">{list.items.iter().map(shifts).collect_view()}</dl> })}

@@ -1,11 +1,10 @@
 //! The periods for which objects are kept, and the numbers of stored objects.
 
-use super::{Installation, fact};
+use super::{Data, Installation, fact};
 use crate::{
     components::{
         copy::{Command, with_code},
         format::format_count,
-        resource::{ApiResource, use_api},
         time::format_duration,
     },
     tr, tr_format, view,
@@ -20,8 +19,8 @@ use opsdeck_api::{
 const DRY_RUN: &str = "prune --dry-run --keep-incidents 90d --keep-audit-events 400d";
 
 pub(super) fn section() -> AnyView {
-    let settings: ApiResource<Single<RetentionSettings>> = use_api(|| "/retention".into());
-    let controllers: ApiResource<Single<ControllerReport>> = use_api(|| "/controllers".into());
+    let settings = Data::current().retention;
+    let controllers = Data::current().controllers;
     let is_off = |report: ControllerReport| {
         let mut all = report.controllers.into_iter();
         all.any(|controller| controller.name == "retention" && controller.state == ControllerState::Off)

@@ -1,5 +1,6 @@
 //! The rules that decide who approves a fix.
 
+use super::Data;
 use crate::{
     client::convert,
     components::{
@@ -7,7 +8,6 @@ use crate::{
         badge::{State, StateLabel},
         figures::collapsed,
         link::{href, object_href},
-        resource::{ApiResource, use_api},
     },
     tr, view,
 };
@@ -34,7 +34,7 @@ spec:
       requiredApprovers: 2";
 
 pub(super) fn section() -> AnyView {
-    let policies: ApiResource<List<PolicyItem>> = use_api(|| format!("{}?pageSize=20", APPROVAL_POLICIES.list));
+    let policies = Data::current().policies;
     let policies = policies.view_or_error(tr("the approval policies"), |List { items, .. }| {
         if items.is_empty() {
             return view! { <p class="dim">{tr("There are no approval policies.")}</p> };

@@ -132,7 +132,7 @@ async fn analytics_page_shows_weeks_and_runbooks() {
     let api = MockApi::signed_in()
         .with("/analytics/mttr", &List::whole("MTTRMetrics", vec![day]))
         .with("/analytics/runbooks", &List::whole("RunbookStats", vec![runbook]));
-    let page = api.render("/analytics").await;
+    let page = api.render("/analytics/reports").await;
     page.assert_contains("Week of 21 Sep: 30 min, 2 incidents");
     page.assert_contains("/runbooks?q=oom-raise-memory");
     page.assert_contains("75");

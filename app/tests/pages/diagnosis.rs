@@ -297,7 +297,7 @@ async fn analytics_hides_reports_without_data() {
         "/analytics/summary",
         &Single::<_>::report("Any", opsdeck_api::analytics::AnalyticsSummary::default()),
     );
-    let page = api.render("/analytics").await;
+    let page = api.render("/analytics/reports").await;
     page.assert_contains("<h2>Summary</h2>");
     for text in [
         "(MTTR)",

@@ -17,7 +17,7 @@ async fn analytics_page_shows_partial_data() {
         503,
         "Deployment objects are still being read",
     );
-    let page = api.render("/analytics").await;
+    let page = api.render("/analytics/reports").await;
     page.assert_contains("$1.50");
     page.assert_contains("$0.50");
     page.assert_contains("Could not show Capacity");

@@ -2,6 +2,7 @@
 
 mod capacity;
 mod compliance;
+mod review;
 mod week;
 
 pub use capacity::{CapacityForecast, Compute, Forecast, IncidentCorrelation, Trend, UsagePercentage};
@@ -9,7 +10,8 @@ pub use compliance::{
     ActionOutcome, ApprovalMetrics, AuditSummary, ComplianceReport, IncidentMetrics, IncidentSla, RemediationMetrics,
     ReportPeriod, SlaMetrics,
 };
-pub use week::{OpenFollowUp, RepeatedCause, WeekFigures, WeekReview};
+pub use review::{CauseCount, DayCount, DeployCount, NoisyResource, Review, ReviewPeriod};
+pub use week::{DAY_HOURS, OpenFollowUp, RepeatedCause, WeekFigures, WeekReview};
 
 use crate::Number;
 use serde::{Deserialize, Serialize};

@@ -59,6 +59,7 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
         &["RemediationPlan", "ApprovalRequest", "AuditEvent"],
     ),
     ("/fix-settings", &["AuditEvent"]),
+    ("/analytics/review", &["Issue", "PostMortem"]),
     ("/analytics/fixes", &["RemediationPlan"]),
     // A delivery changes its Issue, and the switch of an imported policy is an audit event.
     (

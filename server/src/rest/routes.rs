@@ -158,6 +158,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(analytics::get_capacity)),
         (VIEWER, routes!(analytics::get_cost)),
         (VIEWER, routes!(analytics::get_week)),
+        (VIEWER, routes!(analytics::get_review)),
         (VIEWER, routes!(analytics::get_fix_stats)),
         (VIEWER, routes!(on_call::list_on_call)),
         (VIEWER, routes!(clusters::list_clusters)),

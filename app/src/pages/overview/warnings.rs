@@ -15,6 +15,10 @@ pub(super) fn notices(warnings: List<Warning>) -> AnyView {
 }
 
 fn notice(warning: &Warning) -> AnyView {
+    settings_notice("notice bad", &text(warning), section(warning))
+}
+
+pub(crate) fn text(warning: &Warning) -> String {
     let start = match &warning.usage {
         Some(usage) => {
             tr_format!(
@@ -26,12 +30,16 @@ fn notice(warning: &Warning) -> AnyView {
         None if warning.pod.is_empty() => String::new(),
         None => format!("{}: ", warning.pod),
     };
-    let section = match warning.kind {
+    start + tr(&warning.message)
+}
+
+/// Returns the id of the section of the settings that a warning concerns.
+pub(crate) fn section(warning: &Warning) -> &'static str {
+    match warning.kind {
         WarningKind::Storage => "retention",
         WarningKind::Controller => "controllers",
         WarningKind::Namespace => "cluster",
         WarningKind::Records => "notifications",
         WarningKind::Access => "access",
-    };
-    settings_notice("notice bad", &(start + tr(&warning.message)), section)
+    }
 }

@@ -2,7 +2,11 @@
 
 use crate::{ResourceRef, postmortem::FollowUp};
 use serde::{Deserialize, Serialize};
+use std::ops::Range;
 use utoipa::ToSchema;
+
+/// A page in another hour is at night.
+pub const DAY_HOURS: Range<i8> = 7..22;
 
 /// The last seven days against the seven before, without chaos experiments.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]

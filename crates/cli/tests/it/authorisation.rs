@@ -106,6 +106,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/analytics/capacity", Role(Viewer)),
     ("GET", "/analytics/cost", Role(Viewer)),
     ("GET", "/analytics/week", Role(Viewer)),
+    ("GET", "/analytics/review", Role(Viewer)),
     ("GET", "/analytics/fixes", Role(Viewer)),
     ("GET", "/oncall", Role(Viewer)),
     ("GET", "/clusters", Role(Viewer)),

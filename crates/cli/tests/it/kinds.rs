@@ -40,6 +40,7 @@ const SERVER_ROUTES: &[&str] = &[
 /// Routes that read signed records, freezes, the model's budget or the state of channels. Other
 /// kinds only announce their changes.
 const STATE_ROUTES: &[&str] = &[
+    "/analytics/review",
     "/analytics/week",
     "/drills",
     "/fix-settings",

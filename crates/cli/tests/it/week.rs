@@ -70,6 +70,81 @@ fn week_is_compared_with_the_last() {
 }
 
 #[test]
+fn review_adds_up_to_the_weekly_figures() {
+    let issues = [
+        paged("night", "2026-09-22T15:00:00Z", "pagerduty"),
+        paged("day", "2026-09-16T12:00:00Z", "pagerduty"),
+        paged("last", "2026-09-16T11:59:59Z", "opsgenie"),
+        paged("old", "2026-09-01T15:00:00Z", "pagerduty"),
+    ];
+    let (now, scope) = (noon().in_tz("Asia/Tokyo").unwrap(), analytics::Scope::default());
+    let review = |owners: &[String], days| {
+        let objects = analytics::ReviewObjects {
+            issues: issues.iter().collect(),
+            ..Default::default()
+        };
+        analytics::review(
+            objects,
+            |it| it.metadata.name.as_deref() == Some("day"),
+            (&scope, owners),
+            days,
+            &now,
+        )
+    };
+    let (all, week) = (
+        review(&[], 7),
+        analytics::week(&issues, [], Vec::new(), (&scope, &[]), &now),
+    );
+    assert_eq!(
+        [all.periods[0].figures, all.periods[1].figures],
+        [week.this_week, week.last_week]
+    );
+    let incidents: Vec<_> = all
+        .periods
+        .iter()
+        .map(|it| (it.figures.incidents, it.unknown_causes))
+        .collect();
+    assert_eq!(incidents, [(2, 1), (1, 0), (0, 0), (1, 0)]);
+    let by_day: Vec<_> = all.periods[0].dates.iter().map(|it| it.pages).collect();
+    assert_eq!(by_day, [1, 0, 0, 0, 0, 0, 0, 1]);
+    assert_eq!([all.pages_by_hour[0], all.pages_by_hour[21]], [1, 1]);
+    assert_eq!((all.noisiest[0].pages, all.noisiest[0].pages_at_night), (2, 1));
+    assert_eq!(
+        (all.repeated_causes[0].incidents, all.repeated_causes[0].earlier),
+        (2, 1)
+    );
+    let owned = review(&["old".into()], 30);
+    assert_eq!((owned.periods.len(), owned.periods[0].figures.incidents), (1, 1));
+    assert_eq!(owned.owners, ["day", "last", "night", "old"]);
+}
+
+#[test]
+fn deploys_count_each_judged_write_once() {
+    let changes = [
+        ("web", "image", "Failed", "1"),
+        ("web", "limit", "Failed", "1"),
+        ("web", "image", "Healthy", "2"),
+        ("web", "image", "Unclear", "3"),
+        ("web", "spec.replicas", "Healthy", "4"),
+        ("cart", "image", "Healthy", "1"),
+    ]
+    .map(|(name, field, state, since)| {
+        let resource = json!({"kind": "Deployment", "namespace": "shop", "name": name});
+        let change = serde_json::from_value(json!({"resource": resource, "field": field})).unwrap();
+        (
+            change,
+            serde_json::from_value(json!({"state": state, "since": since})).unwrap(),
+        )
+    });
+    let judged = changes.iter().map(|(change, verdict)| (change, verdict));
+    let counts = analytics::deploys(judged, |it| (it.name == "web").then(|| "shop".to_owned()));
+    assert_eq!(
+        json!(counts),
+        json!([{"owner": "shop", "total": 2, "failed": 1}, {"owner": null, "total": 1, "failed": 0}])
+    );
+}
+
+#[test]
 fn page_counts_by_severity_at_sending() {
     let lowered = json!({"severity": "high", "originalSeverity": "critical", "by": "mira", "at": noon()});
     for (at_sending, present, correction, pages) in [

@@ -16,7 +16,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{
     Silence,
-    analytics::{OpenFollowUp, RepeatedCause, WeekFigures, WeekReview},
+    analytics::{DAY_HOURS, OpenFollowUp, RepeatedCause, WeekFigures, WeekReview},
 };
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
 use std::{
@@ -26,7 +26,6 @@ use std::{
 };
 
 const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
-const DAY_HOURS: Range<i8> = 7..22;
 const MAX_CAUSES: usize = 10;
 const MAX_FOLLOW_UPS: usize = 100;
 const MAX_QUOTED_CHARS: usize = 80;
@@ -40,18 +39,17 @@ pub fn week<'a>(
     now: &Zoned,
 ) -> WeekReview {
     let mut issues = Vec::from_iter(scope.in_namespaces(issues).filter(|it| owners::selects(owners, it)));
-    let names = BTreeSet::from_iter(issues.iter().map(|it| (it.namespace(), it.name())));
-    let is_owned = |it: &&PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
-    let open_follow_ups = open_follow_ups(scope.in_namespaces(postmortems).filter(is_owned), now);
+    let mut open_follow_ups = open_follow_ups(scope.in_namespaces(postmortems), &issues, owners, now);
+    open_follow_ups.truncate(MAX_FOLLOW_UPS);
     let start = later(now.timestamp(), -WEEK);
     let weeks = [start..Timestamp::MAX, later(start, -WEEK)..start];
-    let ended_at = |issue: &Issue| issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue));
-    issues.retain(|issue| !origin::is_chaos(issue) && ended_at(issue).is_none_or(|at| at >= weeks[1].start));
+    retain_since(&mut issues, weeks[1].start);
+    let pages = pages(&issues);
     silences.retain(|silence| is_long(silence, scope));
     WeekReview {
         time_zone: now.time_zone().iana_name().unwrap_or("UTC").to_owned(),
-        this_week: figures(&issues, &weeks[0], now),
-        last_week: figures(&issues, &weeks[1], now),
+        this_week: figures(&issues, &pages, &weeks[0], now),
+        last_week: figures(&issues, &pages, &weeks[1], now),
         repeated_causes: repeated_causes(&issues, &weeks),
         long_silences: silences,
         open_follow_ups,
@@ -59,7 +57,7 @@ pub fn week<'a>(
 }
 
 /// A highest severity and a recurring silence are meant to stay.
-fn is_long(silence: &Silence, scope: &Scope) -> bool {
+pub(super) fn is_long(silence: &Silence, scope: &Scope) -> bool {
     let [start, end] = [&silence.starts_at, &silence.ends_at].map(|at| at.as_deref().and_then(moment::parse));
     (scope.namespaces.is_empty() || silence.namespace.iter().all(|it| scope.namespaces.contains(it)))
         && (silence.active && silence.max_severity.is_none() && silence.window.is_none())
@@ -68,33 +66,49 @@ fn is_long(silence: &Silence, scope: &Scope) -> bool {
             .is_none_or(|(start, end)| end.duration_since(start) >= WEEK)
 }
 
-fn figures(issues: &[&Issue], week: &Range<Timestamp>, now: &Zoned) -> WeekFigures {
-    let (mut figures, mut repair, mut pages) = (WeekFigures::default(), Mean::default(), BTreeSet::new());
-    for issue in issues {
-        // One event on several channels is one page, and so is the summary of a storm.
-        for entry in DeliveryRecord::of(issue)
-            .deliveries
-            .iter()
-            .filter(|it| it.has_paged(issue))
-        {
+/// The time of a page, and its incident.
+pub(super) type Page<'a> = (Timestamp, &'a Issue);
+
+/// One event on several channels is one page, and so is the summary of a storm.
+pub(super) fn pages<'a>(issues: &[&'a Issue]) -> Vec<Page<'a>> {
+    let mut pages = BTreeMap::new();
+    for &issue in issues {
+        let record = DeliveryRecord::of(issue);
+        for entry in record.deliveries.iter().filter(|it| it.has_paged(issue)) {
             let summary = entry.batch.map(Batch::due);
-            pages.insert((summary.unwrap_or(entry.at), summary.is_none().then(|| issue.address())));
+            let key = (summary.unwrap_or(entry.at), summary.is_none().then(|| issue.address()));
+            pages.entry(key).or_insert(issue);
         }
-        if week.contains(&issue.created_or_zero()) {
-            figures.dismissed += u64::from(ending::of(issue) == Some(Ending::Dismissed));
-            figures.incidents += u64::from(is_counted(issue));
-            time_to_repair(issue).into_iter().for_each(|took| repair.add(took));
-        }
+    }
+    pages.into_iter().map(|((at, _), issue)| (at, issue)).collect()
+}
+
+pub(super) fn is_night(at: Timestamp, now: &Zoned) -> bool {
+    !DAY_HOURS.contains(&now.time_zone().to_datetime(at).hour())
+}
+
+pub(super) fn figures(issues: &[&Issue], pages: &[Page<'_>], week: &Range<Timestamp>, now: &Zoned) -> WeekFigures {
+    let (mut figures, mut repair) = (WeekFigures::default(), Mean::default());
+    for issue in issues.iter().filter(|it| week.contains(&it.created_or_zero())) {
+        figures.dismissed += u64::from(ending::of(issue) == Some(Ending::Dismissed));
+        figures.incidents += u64::from(is_counted(issue));
+        time_to_repair(issue).into_iter().for_each(|took| repair.add(took));
     }
     for (at, _) in pages.iter().filter(|(at, _)| week.contains(at)) {
         figures.pages += 1;
-        figures.pages_at_night += u64::from(!DAY_HOURS.contains(&now.time_zone().to_datetime(*at).hour()));
+        figures.pages_at_night += u64::from(is_night(*at, now));
     }
     figures.repair_seconds = (repair.count > 0).then(|| repair.seconds().0 as i64);
     figures
 }
 
-fn is_counted(issue: &Issue) -> bool {
+/// Removes the chaos experiments, and the incidents that have ended before a time.
+pub(super) fn retain_since(issues: &mut Vec<&Issue>, start: Timestamp) {
+    let ended_at = |issue: &Issue| issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue));
+    issues.retain(|issue| !origin::is_chaos(issue) && ended_at(issue).is_none_or(|at| at >= start));
+}
+
+pub(super) fn is_counted(issue: &Issue) -> bool {
     !matches!(ending::of(issue), Some(Ending::Dismissed | Ending::Superseded))
 }
 
@@ -118,9 +132,17 @@ fn repeated_causes(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<Repe
     causes.take(MAX_CAUSES).collect()
 }
 
-fn open_follow_ups<'a>(postmortems: impl Iterator<Item = &'a PostMortem>, now: &Zoned) -> Vec<OpenFollowUp> {
+/// `issues` are those of the owners.
+pub(super) fn open_follow_ups<'a>(
+    postmortems: impl Iterator<Item = &'a PostMortem>,
+    issues: &[&Issue],
+    owners: &[String],
+    now: &Zoned,
+) -> Vec<OpenFollowUp> {
+    let names = BTreeSet::from_iter(issues.iter().map(|it| (it.namespace(), it.name())));
+    let is_owned = |it: &&PostMortem| owners.is_empty() || names.contains(&(it.namespace(), &*it.spec.issue_ref.name));
     let (mut all, today) = (Vec::new(), now.date().to_string());
-    for postmortem in postmortems {
+    for postmortem in postmortems.filter(is_owned) {
         let open = follow_ups::list(postmortem).into_iter().filter(|it| !it.done);
         all.extend(open.map(|follow_up| OpenFollowUp {
             namespace: postmortem.namespace().to_owned(),
@@ -130,7 +152,6 @@ fn open_follow_ups<'a>(postmortems: impl Iterator<Item = &'a PostMortem>, now: &
         }));
     }
     all.sort_by_cached_key(|it| (it.follow_up.due.is_none(), it.follow_up.due.clone()));
-    all.truncate(MAX_FOLLOW_UPS);
     all
 }
 

@@ -5,19 +5,24 @@ use axum::response::Response;
 use opsdeck_api::{
     List, Single,
     analytics::{
-        AnalyticsSummary, CapacityForecast, ComplianceReport, CostSummary, MeanPoint, RemediationStat, TopResource,
-        TrendPoint, WeekReview,
+        AnalyticsSummary, CapacityForecast, ComplianceReport, CostSummary, MeanPoint, RemediationStat, Review,
+        TopResource, TrendPoint, WeekReview,
     },
+    diagnosis::Certainty,
 };
-use opsdeck_domain::analytics::{
-    self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period, Scope,
-    SummaryObjects,
+use opsdeck_domain::{
+    analytics::{
+        self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period,
+        ReviewObjects, Scope, SummaryObjects,
+    },
+    owners::Owners,
 };
 use opsdeck_resources::{
-    ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Issue, Kind, PostMortem, RemediationPlan, Runbook,
-    ServiceLevelObjective,
+    AIInsight, ApprovalRequest, AuditEvent, ConfigMap, Deployment, IncidentSLA, Issue, Kind, PostMortem,
+    RemediationPlan, Runbook, ServiceLevelObjective, Typed as _,
 };
 use opsdeck_store::catalog::{Indexed, Snapshot};
+use serde::Deserialize;
 
 const DEFAULT_TOP_RESOURCES: usize = 10;
 
@@ -169,6 +174,60 @@ pub(crate) async fn get_week(request: ApiRequest) -> Result<Response, Error> {
         json(&Single::<_, ()>::report("WeekReview", review))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))
+}
+
+/// Get the review of a period
+///
+/// Has the figures of the weekly review with their trends, and the share of failed deploys.
+#[utoipa::path(
+    get,
+    path = "/analytics/review",
+    params(
+        ("days" = Option<String>, Query, pattern = "^(7|30|90)?$", description = "The length of the period. The default is 7."),
+        ("owner" = Option<Vec<String>>, Query, description = "Selects incidents, their follow-ups, and deploys."),
+    ),
+    responses((status = 200, body = Single<Review>)),
+)]
+pub(crate) async fn get_review(request: ApiRequest) -> Result<Response, Error> {
+    let days = match request.params.get("days") {
+        None | Some("7") => 7,
+        Some("30") => 30,
+        Some("90") => 90,
+        Some(_) => return Err(Error::invalid("days", "days must be 7, 30 or 90")),
+    };
+    let freshness = Freshness::of(&[Kind::Issue, Kind::PostMortem], &*request.app.source)?;
+    let respond = move |request: &ApiRequest| {
+        let (snapshot, scope, observed) = (request.snapshot(), scope(request), request.app.observed());
+        let entries = request
+            .journal_entries(|it| scope.namespaces.is_empty() || scope.namespaces.contains(&it.resource.namespace));
+        let judged = entries
+            .iter()
+            .filter_map(|it| Some((&it.change, it.verdict.as_deref()?)));
+        let owners = observed.as_ref().map(|it| Owners::new(&it.cluster));
+        let objects = ReviewObjects {
+            issues: snapshot.objects::<Issue>().collect(),
+            postmortems: snapshot.objects::<PostMortem>().collect(),
+            silences: super::silences::visible(request),
+            deploys: analytics::deploys(judged, |object| owners.as_ref()?.of(object).map(str::to_owned)),
+        };
+        let wanted = Vec::from_iter(request.params.get_all("owner"));
+        let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
+        let is_unknown = |issue: &Issue| certainty(&snapshot, issue) == Some(Certainty::Unknown);
+        let review = analytics::review(objects, is_unknown, (&scope, &wanted), days, &now);
+        json(&Single::<_, ()>::report("Review", review))
+    };
+    Ok(freshness.add_headers(request.run_blocking(respond).await?))
+}
+
+/// Reads the list item of the incident's insight, which is much shorter than its report.
+fn certainty(snapshot: &Snapshot, issue: &Issue) -> Option<Certainty> {
+    #[derive(Deserialize)]
+    struct Item {
+        certainty: Option<Certainty>,
+    }
+    let insight = snapshot.insight_of(issue)?;
+    let row = snapshot.table::<AIInsight>().get(insight.namespace(), insight.name())?;
+    serde_json::from_slice::<Item>(&row.item).ok()?.certainty
 }
 
 /// Get the compliance report

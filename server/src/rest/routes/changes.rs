@@ -77,7 +77,7 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
 }
 
 /// Applies the parameter `owner`.
-pub(super) fn retain_owned(entries: &mut Vec<Arc<Entry>>, request: &ApiRequest) {
+fn retain_owned(entries: &mut Vec<Arc<Entry>>, request: &ApiRequest) {
     let wanted = request.params.get_all("owner");
     if wanted.is_empty() {
         return;

@@ -117,7 +117,7 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     }
     if path.starts_with("/analytics/") {
         add_parameter(operation, NAMESPACE.name, "", filter_schema(&NAMESPACE));
-        if path != "/analytics/week" {
+        if !["/analytics/week", "/analytics/review"].contains(&path) {
             add_period(operation);
         }
     }

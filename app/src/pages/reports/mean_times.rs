@@ -66,7 +66,7 @@ pub(super) fn weekly_chart(days: &[MeanPoint]) -> AnyView {
         });
     view! {
         <div class="body">
-            <BarChart bars=bars.collect() label=tr("Time to resolve by week") unit=" min" />
+            <BarChart bars=bars.collect() label=tr("Time to repair by week") unit=" min" />
         </div>
     }
 }
