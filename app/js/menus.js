@@ -59,6 +59,7 @@ addEventListener(
     const field = menu && findField(menu);
     if (field?.type === "date") hideDatePicker(field);
     menu?.removeAttribute("open");
+    target.closest(".other-acts")?.previousElementSibling.removeAttribute("open");
   },
   // Before the page reads the form.
   { capture: true },
@@ -70,6 +71,10 @@ function closeMenus(clicked = null) {
     if (menu.contains(clicked)) continue;
     if (menu.contains(document.activeElement)) menu.querySelector("summary").focus();
     menu.open = false;
+  }
+  // The items of "More" follow their `details`, so that an open form stays visible.
+  for (const more of document.querySelectorAll(".more-acts[open]")) {
+    if (!more.parentElement.contains(clicked)) more.open = false;
   }
 }
 

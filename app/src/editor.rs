@@ -1,6 +1,6 @@
 //! The editors: plain forms, which the server renders again after each button.
 
-use crate::{FixEditor, RunbookEditor};
+use crate::{FixEditor, ProposalEditor, RunbookEditor};
 use leptos::prelude::*;
 
 /// The handler of a form provides its state as context. Links to an editor need `rel="external"`.
@@ -8,6 +8,7 @@ use leptos::prelude::*;
 pub enum Editor {
     Runbook(Box<RunbookEditor>),
     Fix(Box<FixEditor>),
+    Proposal(Box<ProposalEditor>),
 }
 
 impl Editor {
@@ -15,6 +16,7 @@ impl Editor {
         match self {
             Self::Runbook(editor) => editor.view(),
             Self::Fix(editor) => editor.view(),
+            Self::Proposal(editor) => editor.view(),
         }
     }
 }

@@ -38,6 +38,8 @@ mod live;
 mod logs;
 mod pages;
 #[cfg(feature = "ssr")]
+mod proposal_editor;
+#[cfg(feature = "ssr")]
 mod provider_failure;
 mod routes;
 #[cfg(feature = "ssr")]
@@ -66,6 +68,7 @@ pub use {
     client::ServerApi,
     editor::Editor,
     fix_editor::FixEditor,
+    proposal_editor::ProposalEditor,
     provider_failure::ProviderFailure,
     runbook_editor::{EditorChoices, RunbookEditor},
     session::session,

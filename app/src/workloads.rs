@@ -1,6 +1,6 @@
 //! The list of workloads, and the page of one.
 
-mod calls;
+pub(crate) mod calls;
 mod table;
 
 pub(crate) use table::workloads;

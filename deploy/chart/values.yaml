@@ -262,6 +262,9 @@ model:
   # Ports of the model's pods, or of a proxy. With `url`, the NetworkPolicy opens these and the port of the URL.
   ports: []
 
+# Links from incidents and workloads to Grafana, Argo CD or a log store. Each has a `title`, and a `url` with placeholders such as `${namespace}`.
+links: []
+
 workloadLogs:
   # Let operators read the masked logs of all workloads in their namespaces, and not only those of open incidents.
   enabled: false

@@ -17,6 +17,11 @@ failure:
     	at shop.http.Client.get(Client.java:141)
     	at shop.api.Handler.handle(Handler.java:57)
     	at java.base/java.lang.Thread.run(Thread.java:1583)
+# The lines of numbering until it is restarted. They explain samples/unknown-cause.
+stale:
+  - "INFO granted a block of series 41 in $ms ms"
+  - "INFO granted a block of series 41 in $ms ms"
+  - "INFO series 42 has begun; it is loaded at the next start"
 # The lines of the workloads that are not listed below.
 routine:
   - "INFO GET /v1/$name/$id 200 in $ms ms"
@@ -31,6 +36,8 @@ workloads:
     - '{"level":"info","msg":"entry booked","entry":"$id","duration_ms":$ms}'
     - '{"level":"info","msg":"balance read","account":"$id","duration_ms":$ms}'
   mailer: ['level=info msg="mail sent" message_id=$id duration=$msms']
+  numbering: ["INFO granted a block of series 42 in $ms ms"]
   payments: ["INFO charge ch_$id captured in $ms ms", "INFO charge ch_$id authorized for $count EUR"]
   thumbnails: ["INFO resized image $id to 3 sizes in $ms ms"]
+  tickets: ["INFO issued ticket $id in $ms ms"]
   trip-planner: ["INFO planned trip $id with $count options in $ms ms"]

@@ -4,6 +4,7 @@
 mod assets;
 mod fix_editor;
 mod forms;
+mod proposal_editor;
 mod redirect;
 mod reference;
 mod runbook_editor;
@@ -96,6 +97,7 @@ pub fn router(app: AppState, api: Router) -> Router {
             "/incidents/{namespace}/{name}/fix",
             get(fix_editor::show).post(fix_editor::submit),
         )
+        .merge(proposal_editor::routes())
         .route("/runbooks/new", editor.clone())
         .route("/runbooks/{namespace}/{name}/edit", editor)
         .route(&bundled, get(assets::bundled_file))

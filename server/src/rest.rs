@@ -7,6 +7,7 @@ mod fallback;
 mod freshness;
 mod json;
 mod limits;
+mod links;
 mod listing;
 mod middleware;
 mod params;

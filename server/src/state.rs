@@ -80,6 +80,7 @@ pub struct App {
     pub logs: Option<LogReader>,
     /// Operators also read the logs of workloads without an open incident.
     pub workload_logs: bool,
+    pub links: Vec<opsdeck_api::link::LinkTemplate>,
     /// Writes the logs of the preview.
     pub log_simulator: Option<LogSimulator>,
     /// The changes that the watches have seen, in all namespaces and not masked.
@@ -203,6 +204,7 @@ impl App {
             installation: Installation::default(),
             logs: None,
             workload_logs: false,
+            links: Vec::new(),
             log_simulator: None,
             journal: Journal::default(),
             silences: SilenceStore::default(),

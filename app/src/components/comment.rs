@@ -1,7 +1,14 @@
 //! Text that a person has written, such as a comment.
 
-use crate::view;
+use crate::{
+    components::{format::person_name, time::Ago},
+    tr, view,
+};
 use leptos::prelude::*;
+use opsdeck_api::incident::IncidentItem;
+
+/// The timeline has the rest of a note.
+const MAX_NOTE_CHARS: usize = 280;
 
 /// Characters at the end of an address that belong to the sentence.
 const PUNCTUATION: [char; 7] = ['.', ',', ';', ':', '!', '?', '\''];
@@ -15,6 +22,21 @@ pub(crate) fn comment_text(text: &str) -> AnyView {
         rest = after;
     }
     view! { <p class="comment" dir="auto">{parts} {rest.to_owned()}</p> }
+}
+
+/// Renders the last comment on an incident. None if it has none.
+pub(crate) fn newest_note(incident: &IncidentItem) -> Option<AnyView> {
+    let note = incident.comments.iter().max_by_key(|it| &it.at)?;
+    let text = match note.text.char_indices().nth(MAX_NOTE_CHARS) {
+        // A part of a web address must not become a link.
+        Some((end, _)) => view! { <p class="comment" dir="auto">{format!("{}…", &note.text[..end])}</p> },
+        None => comment_text(&note.text),
+    };
+    Some(view! {
+        <div class="newest-note" role="note" aria-label=tr("Newest note")>
+            <p class="dim"><b>{person_name(&note.by).to_owned()}</b> ", " <Ago at=note.at.clone() /></p> {text}
+        </div>
+    })
 }
 
 /// Returns the text before the first web address, the address, and the text after it.

@@ -54,6 +54,10 @@ pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) ->
         let workloads = href(&format!("/workloads?namespace={namespace}"));
         return view! { <a class="clip" href=workloads>{tr("Part of a shared change")}</a> }.into_any();
     }
+    if let Some(workload) = opsdeck_api::fix::standalone_workload(namespace, name).filter(|_| title.is_none()) {
+        let text = crate::tr_format!("None, only {}", workload.name);
+        return view! { <a class="clip" href=super::link::workload_href(&workload)>{text}</a> };
+    }
     let class = if title.is_some() { "clip" } else { "mono clip" };
     let title = super::incident_summary::translate_title(title.unwrap_or(name));
     view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }.into_any()

@@ -297,7 +297,14 @@ pub(crate) fn operation_bar(
     });
     let (forms, others): (Vec<_>, Vec<_>) = views.unzip();
     // The forms follow the `details`, so that an open one stays visible while it is closed.
-    let more = has_more.then(|| view! { <details class="more-acts"><summary class="btn">{tr("More")}</summary></details> <div class="other-acts">{others} {folded_link}</div> });
+    let more = has_more.then(|| {
+        view! {
+            <div class="more-menu">
+                <details class="more-acts"><summary class="btn">{tr("More")}</summary></details>
+                <div class="other-acts">{others} {folded_link}</div>
+            </div>
+        }
+    });
     let result = {
         let object = object.clone();
         state.render_once(object.page(), Box::new(move || result_view(state, object.clone())))

@@ -11,6 +11,7 @@ pub(crate) mod graph;
 pub(crate) mod investigation;
 pub(crate) mod path;
 mod sentence;
+mod unknown;
 
 use crate::{
     access::has_role,
@@ -19,16 +20,18 @@ use crate::{
         approval,
         badge::{Severity, State, StateLabel},
         channels,
+        comment::newest_note,
         diagnosis::{has_gaps, unchecked},
         field::non_empty,
         figures::collapsed,
         fix,
         form::bulk,
         format::plural,
+        icon::Icon,
         incident_summary::{IncidentSummary, NextStep, headline, summarize},
         insight::insight_panel,
         judgement,
-        link::{href, object_href, object_path, use_object_name},
+        link::{encode_segment, href, is_workload, object_href, object_path, use_object_name},
         notice::{ErrorNotice, settings_notice},
         object_actions::incident_actions,
         plan::plan_panel,
@@ -37,6 +40,7 @@ use crate::{
         resource::{ApiResource, quiet_transition, transition, use_api, use_api_with, use_spec},
         state_history::state_history,
         timeline::Timeline,
+        tool_links::tool_links,
     },
     pages::{
         kinds::incidents::acknowledgement,
@@ -49,22 +53,25 @@ use opsdeck_api::{
     List, Query, Role, Single,
     approval::ApprovalItem,
     audit::{AuditEventItem, REPORTED_FIX},
-    diagnosis::{Certainty, DiagnosisStatus, IncidentDiagnosis},
+    diagnosis::{Certainty, DiagnosisStatus, IncidentDiagnosis, SuggestedFix},
     explanation::{COPY_SUFFIX, IncidentExplanations},
     fix::IncidentFixes,
-    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, StatePeriod},
+    incident::{ALERT_CAUSE, INCIDENTS, IncidentItem, Stage, StatePeriod},
     insight::{InsightItem, RULES_PROVIDER},
     investigation::{IncidentInvestigations, RUN_PROVIDER},
     notification::IncidentNotifications,
     on_call::OnCall,
     postmortem::PostMortemItem,
     remediation::RemediationDetail,
+    workload::WorkloadDetail,
 };
 
 /// An incident with the objects that belong to it.
 struct IncidentDetails {
     incident: IncidentItem,
     diagnosis: IncidentDiagnosis,
+    /// None after the problem, or if the object is no workload.
+    workload: Option<WorkloadDetail>,
     notifications: IncidentNotifications,
     explanations: IncidentExplanations,
     runs: IncidentInvestigations,
@@ -99,6 +106,8 @@ pub(crate) fn Incident() -> impl IntoView {
         investigation::load(api, path)
     });
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));
+    let workload: ApiResource<Option<WorkloadDetail>> =
+        use_api_with(route(""), |api, path, _| load_workload(api, path));
     let fixes = use_spec(route("/fixes"));
     let related =
         move |list: &'static str| move || object.with(|(namespace, name)| issue_query(namespace, name).on(list));
@@ -126,6 +135,7 @@ pub(crate) fn Incident() -> impl IntoView {
         Ok(IncidentDetails {
             incident,
             diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
+            workload: workload.get().await.unwrap_or_default(),
             notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
             explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),
             runs: runs.get().await.unwrap_or_default(),
@@ -176,6 +186,40 @@ async fn count_of_resource(api: Api, incident_path: String) -> Result<u64, ApiEr
     api.count(&query.on("/incidents")).await
 }
 
+async fn load_workload(api: Api, incident_path: String) -> Result<Option<WorkloadDetail>, ApiError> {
+    let incident: IncidentItem = api.spec(&incident_path).await?;
+    let object = &incident.resource;
+    if !is_workload(object) || incident.cause.is_empty() || incident.status.ended_at.is_some() {
+        return Ok(None);
+    }
+    let query = Query::default()
+        .with("namespace", &object.namespace)
+        .with("kind", &object.kind);
+    let path = query.on(&format!("/workloads/{}", encode_segment(&object.name)));
+    // The workload can be deleted, or outside the caller's namespaces.
+    let detail = api.spec::<WorkloadDetail>(&path).await.ok();
+    // The page embeds the data, and shows the changes and pods of the diagnosis instead.
+    Ok(detail.map(|detail| WorkloadDetail {
+        changes: Vec::new(),
+        pods: Vec::new(),
+        ..detail
+    }))
+}
+
+impl IncidentDetails {
+    fn clues(&self) -> clues::Clues<'_> {
+        clues::Clues {
+            resource: &self.incident.resource,
+            diagnosis: &self.diagnosis,
+            workload: self.workload.as_ref(),
+        }
+    }
+
+    fn lacks_cause(&self) -> bool {
+        unknown::lacks_cause(&self.incident, &self.diagnosis)
+    }
+}
+
 /// Returns the data of a part of the page, or notes its error.
 fn loaded<T: Default>(what: &'static str, data: Result<T, ApiError>, errors: &mut Vec<(&'static str, ApiError)>) -> T {
     data.unwrap_or_else(|error| {
@@ -189,23 +233,44 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
     let errors = (details.errors.iter().cloned()).map(|(what, error)| view! { <ErrorNotice what=what error=error /> });
     let reported = details.audit.iter().find(|event| event.event_type == REPORTED_FIX);
     let (summary, analysis) = work_of_operator(details);
-    let open_clues = needs_clues(details).then(|| clues::panels(diagnosis));
+    let (lacks_cause, is_waiting) = (details.lacks_cause(), fix::waiting(fixes).is_some());
+    let has_suspect = diagnosis.changes.iter().any(|change| change.is_suspect());
+    let path = path::path(incident, diagnosis).filter(|_| !lacks_cause || has_suspect);
+    let mut graph = graph::of_incident(incident, diagnosis, &graph::fix_times(fixes));
+    let clues = match lacks_cause {
+        true => Some(unknown::panels(
+            incident,
+            details.clues(),
+            graph.take_if(|_| !is_waiting),
+        )),
+        false => details.clues().panels().filter(|_| needs_clues(details)),
+    };
+    // A fix that waits or runs stays on the first screen.
+    let (before, after) = match lacks_cause && (is_waiting || incident.status.stage == Stage::Applying) {
+        true => (None, clues),
+        false => (clues, None),
+    };
+    // The buttons lead to what a command would only show.
+    let advice = diagnosis.fix.clone().map(|fix| SuggestedFix {
+        command: fix.command.clone().filter(|_| !(lacks_cause && fix.read_only)),
+        ..fix
+    });
     view! {
         {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
-        {path::path(incident, diagnosis)} {elsewhere::notes(diagnosis)} {open_clues}
-        {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)}
+        {path} {elsewhere::notes(diagnosis)}
+        {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)} {before}
         <div class="beside">
-            {graph::of_incident(incident, diagnosis, &graph::fix_times(fixes))}
-            {fix::waiting(fixes).map(|_| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
-            {fix::fix_card(incident, fixes, diagnosis.fix.as_ref(), reported.map(|event| &*event.note))}
+            {graph}
+            {is_waiting.then(|| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
+            {fix::fix_card(incident, fixes, advice.as_ref(), reported.map(|event| &*event.note))}
         </div>
-        {analysis}
+        {after} {analysis}
     }
 }
 
 /// Returns whether the clues are unfolded. They must not push a waiting fix off the screen.
 fn needs_clues(details: &IncidentDetails) -> bool {
-    details.incident.status.ended_at.is_none() && fix::waiting(&details.fixes).is_none()
+    details.lacks_cause() || (details.incident.status.ended_at.is_none() && fix::waiting(&details.fixes).is_none())
 }
 
 /// Returns the summary and the panels of the analyses and plans that Opsdeck has not made.
@@ -250,13 +315,13 @@ fn folds(details: &IncidentDetails) -> AnyView {
         {deadlines::deadlines_panel(&details.notifications)} {facts::facts(incident)}
         {may_snooze_all.then(|| bulk::workload_actions(incident))} {state_history(details.history.clone())}
     };
-    let folded_clues = (!needs_clues(details)).then(|| fold(tr("Clues"), false, clues::panels(report)));
+    let folded_clues = (!needs_clues(details)).then(|| fold(tr("Clues"), false, details.clues().panels()));
     let link = |href: String, label: &'static str| view! { <a class="go" href=href>{label}</a> };
     let logs = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
     view! {
         <div class="folds">
             {details.post_mortems.first().map(|it| link(object_href("/postmortems", &it.namespace, &it.name), tr("Post-mortem")))}
-            {(!report.pods.is_empty()).then(|| link(logs, tr("Logs")))}
+            {(!report.pods.is_empty() && !details.lacks_cause()).then(|| link(logs, tr("Logs")))}
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
             {folded_clues}
@@ -302,6 +367,8 @@ fn head(details: &IncidentDetails) -> AnyView {
         false => ("namespace", &incident.namespace),
     };
     let is_applied = details.plans.iter().any(|plan| plan.item.state == "Verifying");
+    let is_corrected = incident.correction.as_ref().is_some_and(|it| it.cause.is_some());
+    let is_unknown = details.lacks_cause() && !incident.is_symptom() && !is_corrected;
     let lead = match incident.cause.is_empty() {
         true => incident.description.clone().into_any(),
         false => sentence::sentence(incident, &details.diagnosis, is_applied),
@@ -318,18 +385,23 @@ fn head(details: &IncidentDetails) -> AnyView {
                 <h1>{headline(incident)}</h1>
                 <Severity severity=incident.severity.clone() />
                 <State label=StateLabel::incident(incident.status.stage, &incident.state) />
+                {is_unknown.then(|| view! { <span class="cause-unknown">{Icon::Question.view()} {tr("Cause unknown")}</span> })}
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
             <p class="lead" class:impact=!incident.cause.is_empty()>{lead}</p>
             {incident_actions(incident)}
         </div>
+        {newest_note(incident).filter(|_| !incident.cause.is_empty())}
     }
 }
 
 /// Names the owner, the people on call, and the person who takes care of the incident.
 fn people(
     IncidentDetails {
-        incident, calendars, ..
+        incident,
+        calendars,
+        diagnosis,
+        ..
     }: &IncidentDetails,
 ) -> AnyView {
     let calendar = |owner| calendars.iter().find(|it| it.owner.as_ref() == owner);
@@ -342,6 +414,7 @@ fn people(
             {incident.owner.as_ref().map(|owner| entry(tr("Owner"), owner))}
             {non_empty(&on_call).map(|names| entry(tr("On call"), names))}
             {acknowledgement(incident).filter(|_| !incident.cause.is_empty()).map(|it| view! { <p>{it}</p> })}
+            {tool_links(&diagnosis.links)}
         </div>
     }
 }

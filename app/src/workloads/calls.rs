@@ -16,7 +16,7 @@ use opsdeck_api::{
 
 const MAX_UNFOLDED: usize = 5;
 
-pub(super) fn calls(detail: &WorkloadDetail) -> AnyView {
+pub(crate) fn calls(detail: &WorkloadDetail) -> AnyView {
     let name = &detail.resource.name;
     view! {
         <section class="panel calls" aria-label=tr("Calls")>

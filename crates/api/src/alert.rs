@@ -22,6 +22,9 @@ pub struct IncidentAlert {
     pub url: Option<String>,
     /// The `http` or `https` URL in the annotation `runbook_url`.
     pub runbook_url: Option<String>,
+    /// The `http` or `https` URL in the annotation `dashboard_url`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dashboard_url: Option<String>,
 }
 
 /// The webhook of Alertmanager or Grafana. Other members are ignored.
@@ -38,7 +41,7 @@ pub struct WebhookAlert {
     pub status: Option<String>,
     /// Identify the alert, and name its workload and severity.
     pub labels: StringMap,
-    /// `summary`, `description`, `message` and `runbook_url` are shown.
+    /// `summary`, `description`, `message`, `runbook_url` and `dashboard_url` are shown.
     pub annotations: Option<StringMap>,
     #[schema(format = DateTime)]
     pub starts_at: Option<String>,

@@ -211,6 +211,9 @@ pub struct IncidentDiagnosis {
     /// The web page that a team's log rule names.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub link: Option<String>,
+    /// The links of the flag `--links`, and the `dashboard_url` of an alert.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub links: Vec<crate::link::ToolLink>,
     /// The deciding fact comes first. At most 5.
     pub evidence: Vec<IncidentEvidence>,
     /// The most telling facts, found without knowing the program. At most 3.

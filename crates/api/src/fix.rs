@@ -1,9 +1,25 @@
 //! Fixes of incidents, from the proposal to the undo.
 
-use crate::{Action, Phrases, ResourceRef, approval::DiffLine};
+use crate::{Action, Phrases, ResourceRef, WorkloadKind, approval::DiffLine};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use utoipa::ToSchema;
+
+/// Starts the name under which a workload has its fixes without an incident.
+const STANDALONE_PREFIX: &str = "workload.";
+
+/// Returns the name that a fix without an incident has instead of its incident's. No Issue is
+/// stored under that name.
+pub fn standalone_name(kind: &str, name: &str) -> String {
+    format!("{STANDALONE_PREFIX}{}.{name}", kind.to_lowercase())
+}
+
+/// Returns the workload of a name from [`standalone_name`].
+pub fn standalone_workload(namespace: &str, name: &str) -> Option<ResourceRef> {
+    let (kind, name) = name.strip_prefix(STANDALONE_PREFIX)?.split_once('.')?;
+    let kind = WorkloadKind::names(WorkloadKind::is_top_level).find(|it| it.eq_ignore_ascii_case(kind))?;
+    Some(ResourceRef::new(kind, namespace, name))
+}
 
 /// The fixes of an incident.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -204,7 +220,7 @@ pub struct GitOps {
 #[schema(example = json!({ "actions": [{ "type": "ScaleDeployment", "params": { "replicas": "3" } }] }))]
 pub struct ProposalBody {
     #[serde(default)]
-    pub actions: Vec<Action>,
+    pub actions: Vec<ProposedAction>,
     /// Name of a runbook in the incident's namespace or in Opsdeck's, instead of `actions`.
     pub runbook: Option<String>,
     /// Id of an explanation, instead of `actions` and `target`. Proposes the actions of the model.
@@ -214,6 +230,26 @@ pub struct ProposalBody {
     pub target: Option<ResourceRef>,
     #[schema(max_length = 4096)]
     pub reason: Option<String>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, ToSchema)]
+pub struct ProposedAction {
+    #[serde(rename = "type")]
+    pub kind: String,
+    #[serde(default)]
+    pub params: std::collections::BTreeMap<String, String>,
+    /// Like `target` of the proposal. All actions must have the same one.
+    pub target: Option<ResourceRef>,
+}
+
+impl From<Action> for ProposedAction {
+    fn from(Action { kind, params }: Action) -> Self {
+        Self {
+            kind,
+            params,
+            target: None,
+        }
+    }
 }
 
 /// The settings of fixes in this installation.

@@ -12,10 +12,6 @@ crate::words! {
 }
 
 impl WorkloadOperation {
-    pub fn parse(word: &str) -> Option<Self> {
-        Self::ALL.into_iter().find(|operation| operation.as_str() == word)
-    }
-
     pub const fn label(self) -> &'static str {
         match self {
             Self::Restart => "Restart",

@@ -135,7 +135,7 @@ pub struct WorkloadDetail {
     /// The 20 newest changes of the workload and its parts.
     pub changes: Vec<ChangeItem>,
     pub coverage: ChangeCoverage,
-    /// The links of the flag `--link`, for the last hour.
+    /// The links of the flag `--links`, for the last hour.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub links: Vec<ToolLink>,
 }

@@ -83,6 +83,7 @@ pub struct Config {
     pub mcp: bool,
     /// Let operators read the logs of workloads without an open incident.
     pub workload_logs: bool,
+    pub links: Vec<opsdeck_api::link::LinkTemplate>,
     pub installation: Installation,
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
@@ -217,6 +218,7 @@ impl Config {
             drills: drills::Settings::default(),
             mcp: false,
             workload_logs: false,
+            links: Vec::new(),
             installation: Installation::default(),
             aiops_instance: None,
             source,
@@ -313,6 +315,8 @@ impl TryFrom<ServeArgs> for Config {
             sign_in_token: None,
             mcp: args.mcp,
             workload_logs: args.workload_logs,
+            links: serde_json::from_str(args.links.as_deref().unwrap_or("[]"))
+                .map_err(|error| ConfigError(format!("--links: {error}")))?,
             installation,
             source,
             fixes: fix_config(args.remediation)?,

@@ -130,6 +130,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         silences,
         logs,
         workload_logs: config.workload_logs,
+        links: config.links.clone(),
         log_simulator: matches!(config.source, SourceConfig::Sample { .. }).then_some(sample_log as LogSimulator),
         journal,
         fleet,

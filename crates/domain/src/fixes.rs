@@ -31,6 +31,7 @@ pub mod runbook;
 mod sealed;
 mod settings;
 pub mod signature;
+pub mod standalone;
 mod storable;
 mod terms;
 pub mod view;

@@ -27,7 +27,12 @@ fn check(bytes: &[u8]) {
         assert!((1..=253).contains(&resource.name.chars().count()));
         assert!(!resource.name.contains(char::is_control));
         assert!(details.name.chars().count() <= 101 && details.summary.chars().count() <= 601);
-        for url in details.url.iter().chain(&details.runbook_url) {
+        for url in details
+            .url
+            .iter()
+            .chain(&details.runbook_url)
+            .chain(&details.dashboard_url)
+        {
             assert!(url.starts_with("https://") || url.starts_with("http://"));
         }
     }

@@ -137,6 +137,7 @@ spec:
               "OPSDECK_KEEP_AUDIT_EVENTS" ((.Values.retention).auditEvents | default "")
               "OPSDECK_LOG_AUDIT_EVENTS" ((.Values.audit).log | default "")
               "OPSDECK_WORKLOAD_LOGS" ((.Values.workloadLogs).enabled | default "")
+              "OPSDECK_LINKS" (empty .Values.links | ternary "" (toJson .Values.links))
               "OPSDECK_MCP" ((.Values.mcp).enabled | default "")
               "OPSDECK_METRICS_TLS" (.Values.monitoring.tls | default "")
               "OPSDECK_PUBLIC_URL" .Values.publicUrl

@@ -104,6 +104,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(workloads::objects::list_workload_events)),
         (VIEWER, routes!(workloads::objects::list_workload_revisions)),
         (VIEWER, routes!(workloads::objects::get_workload_manifest)),
+        (OPERATOR, routes!(workloads::fixes::propose_workload_fix)),
         (VIEWER, routes!(drills::list_drills)),
         (VIEWER, routes!(slos::list_slos)),
         (VIEWER, routes!(slos::get_slo)),

@@ -125,6 +125,10 @@ pub struct ServeArgs {
     /// of open incidents. With --mcp, agents read them, too.
     #[arg(long, env = "OPSDECK_WORKLOAD_LOGS", value_parser = BoolishValueParser::new())]
     pub workload_logs: bool,
+    /// Links from incidents and workloads to other tools, as a JSON list of objects with `title` and
+    /// `url`. A URL can have placeholders for the workload and the time range.
+    #[arg(long, env = "OPSDECK_LINKS", value_name = "JSON")]
+    pub links: Option<String>,
     /// Helm release of the server, for the commands on the page Settings. The chart sets it.
     #[arg(long, env = "OPSDECK_HELM_RELEASE", value_name = "NAME")]
     pub helm_release: Option<String>,

@@ -79,6 +79,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/remediations/{name}/patch", Role(Viewer)),
     ("GET", "/incidents/{name}/fixes", Role(Viewer)),
     ("POST", "/incidents/{name}/fixes", Role(Agent)),
+    ("POST", "/workloads/{name}/fixes", Role(Operator)),
     ("GET", "/remediations/{name}/fix", Role(Viewer)),
     ("POST", "/remediations/{name}/undo", Role(Operator)),
     ("POST", "/remediations/{name}/runbook", Role(Operator)),

@@ -13,7 +13,7 @@ use opsdeck_domain::{
         incident::{self, Incident},
         mirror,
         parts::{self, Parts},
-        revert, waiting,
+        revert, standalone, waiting,
     },
     incidents::status::is_open,
 };
@@ -60,7 +60,7 @@ struct Inputs {
     plans: Arc<[Plan]>,
     control: Control,
     latest: Latest,
-    /// Replaces the stored Issue, if the incident is a part of a shared change.
+    /// Replaces the stored Issue, for a part of a shared change or a workload without an incident.
     part: Option<Issue>,
     now: Timestamp,
 }
@@ -174,6 +174,8 @@ impl<'a> Worker<'a> {
         let stored = snapshot.get::<Issue>(&key.namespace, &key.name);
         let part = if parts::may_be_part(key, stored) {
             Parts::new(snapshot.believed_issues(), latest.as_deref()).issue(key, &plans)
+        } else if stored.is_none() {
+            standalone::issue_named(&key.namespace, &key.name)
         } else {
             None
         };

@@ -20,7 +20,8 @@ use opsdeck_domain::{
     approvals::vote::{NewVote, VoteError},
     explanations,
     fixes::{
-        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal, view,
+        FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal,
+        standalone, view,
     },
     investigations::Run,
     notifications::paging,
@@ -183,7 +184,7 @@ impl Workflow<'_> {
         actions: Vec<Action>,
     ) -> Result<Plan, FixError> {
         let body = ProposalBody {
-            actions,
+            actions: actions.into_iter().map(Into::into).collect(),
             target: Some(wire::resource(&issue.spec.resource)),
             reason: Some(format!("Suggested by the model {}.", run.model)),
             ..ProposalBody::default()
@@ -205,7 +206,11 @@ impl Workflow<'_> {
     pub async fn undo(&self, plan: &Plan) -> Result<Plan, FixError> {
         let snapshot = self.snapshot();
         let (namespace, incident) = (plan.object.namespace(), &plan.record.incident);
-        let part = parts::root_uid(incident).map(|_| parts::derived(namespace, incident));
+        let part = if incident.is_standalone() {
+            Some(standalone::issue_of(&incident.problem))
+        } else {
+            parts::root_uid(incident).map(|_| parts::derived(namespace, incident))
+        };
         let issue = part.as_ref().or(snapshot.get::<Issue>(namespace, &incident.name));
         let issue = issue.ok_or_else(|| FixError::NotFound("the incident of this fix is deleted".into()))?;
         refuse(self.why_off())?;
@@ -272,7 +277,7 @@ impl Workflow<'_> {
         for action in suggested {
             question.check(&action).map_err(invalid)?;
             let (kind, params) = (action.action, action.params);
-            body.actions.push(Action { kind, params });
+            body.actions.push(Action { kind, params }.into());
         }
         body.target = Some(question.target().clone());
         body.reason.take_if(|reason| reason.trim().is_empty());

@@ -59,7 +59,11 @@ pub struct SimulatedCluster {
 impl SimulatedCluster {
     /// Creates the cluster of the sample recording. `has_shop` adds the objects of `samples/shop`.
     pub fn new(has_shop: bool, now: Timestamp) -> Self {
-        let (mut recording, objects) = (sample::recording(now), sample::recorded_objects(now));
+        let (mut recording, objects) = if has_shop {
+            (shop::recording(now), shop::changeable_objects(now))
+        } else {
+            (sample::recording(now), sample::recorded_objects(now))
+        };
         let (cluster, now, journal) = (&mut recording.cluster, recording.time, sample::journal(now));
         let workloads = if has_shop {
             add_shop(cluster, &journal, now)
@@ -135,6 +139,10 @@ impl SimulatedCluster {
                     .or_default() += 1;
             }
         }
+        if let Some(restarted) = self.restarted_dependency() {
+            (cluster.pods).retain(|pod| !pod.metadata.name.iter().any(|it| it.starts_with(shop::STALE)));
+            add_objects(&mut cluster, &shop::ready_pods(&restarted, 0, now));
+        }
         let mut present = lock(&self.present);
         cluster.signals = present.0.signals.clone();
         *present = (cluster, diagnosis);
@@ -146,7 +154,18 @@ impl SimulatedCluster {
         self.objects().iter().find(is_wanted).cloned().unwrap_or_default()
     }
 
+    /// Returns the Deployment behind the unknown cause, if a fix has given it new pods.
+    fn restarted_dependency(&self) -> Option<Value> {
+        let is_wanted = |it: &&Value| it["kind"] == "Deployment" && it["metadata"]["name"] == shop::STALE;
+        let recorded = self.recorded_objects.iter().find(is_wanted)?;
+        let present = self.objects().iter().find(is_wanted).cloned()?;
+        (present["spec"]["template"] != recorded["spec"]["template"]).then_some(present)
+    }
+
     fn is_repaired(&self, finding: &Finding, time: Timestamp) -> bool {
+        if finding.resource.name == shop::UNEXPLAINED {
+            return self.restarted_dependency().is_some();
+        }
         let container = &self.object(&finding.resource)["spec"]["template"]["spec"]["containers"][0];
         let limit = container["resources"]["limits"]["memory"]
             .as_str()

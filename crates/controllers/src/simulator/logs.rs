@@ -20,7 +20,14 @@ static LINES: LazyLock<shop::LogLines> = LazyLock::new(shop::log_lines);
 /// Returns the log of a ready pod, with the time in front of each line. As many of its requests
 /// fail as the signals of its workload tell.
 pub fn sample_log(cluster: &Cluster, workload: &ResourceRef, pod: &WorkloadPod, now: Timestamp) -> String {
-    let routine = LINES.workloads.get(&workload.name).unwrap_or(&LINES.routine);
+    let is_old = pod
+        .created
+        .is_some_and(|created| now.duration_since(created).as_hours() >= 24);
+    let routine = if workload.name == shop::STALE && is_old {
+        &LINES.stale
+    } else {
+        LINES.workloads.get(&workload.name).unwrap_or(&LINES.routine)
+    };
     let callee = failing_callee(cluster, workload, now);
     let successes = cluster.series(workload, Signal::SuccessRatio);
     let created = pod.created.unwrap_or_default().as_second();

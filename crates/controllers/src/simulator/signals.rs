@@ -46,6 +46,13 @@ pub(super) fn courses(workloads: &[shop::Workload]) -> Vec<Course> {
     add(recorded("fare-search"), ReadyReplicas, 1.0, 19, &[1.0]);
     add(recorded("loyalty"), ReadyReplicas, 1.0, 42, &[1.0]);
     add(recorded("loyalty"), Restarts, 0.0, 42, &restarts.map(f64::from));
+    if !workloads.is_empty() {
+        let unexplained = || recorded(shop::UNEXPLAINED);
+        add(unexplained(), ReadyReplicas, 2.0, 12, &[1.0]);
+        add(unexplained(), Restarts, 0.0, 12, &[2., 4., 5., 5., 6., 6., 6., 6., 7.]);
+        add(unexplained(), Signal::MemoryLimitRatio, 0.41, 0, &[]);
+        add(unexplained(), Signal::CpuThrottled, 0.0, 0, &[]);
+    }
     for (number, it) in workloads.iter().enumerate() {
         let resource = || ResourceRef::new("Deployment", &it.namespace, &it.name);
         let share = f64::from(it.memory) / 100.0;

@@ -1,10 +1,11 @@
-//! The state and the recent changes of workloads with a problem that only an alert reports.
+//! The state and the recent changes of workloads with a problem that only an alert or a
+//! person reports.
 
 use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use jiff::Timestamp;
-use opsdeck_api::Phrase;
+use opsdeck_api::{Phrase, clue::Check};
 
 use super::situation::{self, Situation};
 use crate::{
@@ -12,8 +13,12 @@ use crate::{
         edit::Edit,
         recent::{RecentChanges, SuspectRollout},
     },
+    clues::{self, Clues},
     facts::{Cluster, Index, metadata::revision},
-    model::{Change, Remedy, ResourceRef},
+    model::{
+        Cause, Change, Remedy, ResourceRef, Severity, Symptom,
+        clue::{Clue, RuledOut},
+    },
     remedies::objections::Review,
 };
 
@@ -28,6 +33,9 @@ pub struct Inspection {
     pub suspect: Option<SuspectRollout>,
     /// The sign that speaks against the rollback of the suspect.
     pub objection: Option<Phrase>,
+    /// The most telling fact comes first.
+    pub clues: Vec<Clue>,
+    pub ruled_out: Vec<RuledOut>,
 }
 
 /// Inspects the first `limit` objects that are workloads of the cluster. Each object comes with the
@@ -71,7 +79,16 @@ pub fn inspect(
             };
             Some(review.judge(&rollback).err()?.text)
         });
+        let symptom = Symptom {
+            since: Some(since),
+            confidence: 1.0,
+            ..Symptom::new(Cause::UnknownCause, workload.resource.clone(), Severity::High, "")
+        };
+        let Clues { best, mut ruled_out } = clues::collect(&index, &symptom);
+        ruled_out.retain(|it| suspect.is_none() || it.check != Check::Deploy);
         let inspection = Inspection {
+            clues: best,
+            ruled_out,
             objection,
             situation: Situation {
                 edit: Edit::open(&index, &workload.resource, &[]),

@@ -226,6 +226,7 @@ impl Alert {
             ends_at: None,
             url: link(&fields.generator_url),
             runbook_url: runbook.and_then(|url| link(url)),
+            dashboard_url: fields.annotations.get("dashboard_url").and_then(|url| link(url)),
         }
     }
 }

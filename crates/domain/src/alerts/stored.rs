@@ -315,7 +315,7 @@ impl AlertRecord {
     fn details_bytes(&self) -> usize {
         let texts = self.details.iter().flat_map(|Details { alert, .. }| {
             let labels = alert.labels.iter().flat_map(|(name, value)| [name, value]);
-            let links = alert.url.iter().chain(&alert.runbook_url);
+            let links = alert.url.iter().chain(&alert.runbook_url).chain(&alert.dashboard_url);
             labels.chain(links).chain([&alert.name, &alert.summary])
         });
         texts.map(String::len).sum()

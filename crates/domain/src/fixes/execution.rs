@@ -211,6 +211,13 @@ impl FixRecord {
             }
             Verdict::Paused => (self.message, self.until) = (PAUSED.into(), None),
             Verdict::Soaking { until } => (self.message, self.until) = (SOAKING.into(), Some(until)),
+            Verdict::Fixed(_) if self.incident.is_standalone() => {
+                self.end(
+                    FixState::Fixed,
+                    phrase!("The change is applied, and the workload is healthy."),
+                    now,
+                );
+            }
             Verdict::Fixed(_) if self.incident.cause.is_none() => self.end(FixState::Inconclusive, NOT_DIAGNOSED, now),
             Verdict::Fixed(text) => {
                 let checks = self

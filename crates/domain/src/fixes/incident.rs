@@ -225,7 +225,8 @@ impl<'a> Incident<'a> {
         // The plans of the ChatCLI operator belong to their Issue.
         let has_owner = plan.metadata.owner_references.iter().flatten().next().is_some();
         let incident = IncidentRef::of(self.issue.filter(|issue| is_open(issue))?);
-        if !is_new || has_owner || !self.has_say() || self.settings.obstacle(&incident.problem).is_some() {
+        let is_foreign = has_owner || incident.is_standalone();
+        if !is_new || is_foreign || !self.has_say() || self.settings.obstacle(&incident.problem).is_some() {
             return None;
         }
         let ignored = match plan.spec.safety_constraints.join("; ").as_str() {

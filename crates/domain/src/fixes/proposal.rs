@@ -48,8 +48,8 @@ pub fn by_person<'a>(
         .as_deref()
         .map(str::trim)
         .filter(|reason| !reason.is_empty());
-    let target =
-        target(body, &actions, incident).ok_or_else(|| Invalid::new("target", "the incident has no object"))?;
+    let target = given_target(body, incident)?.or_else(|| default_target(&actions, incident));
+    let target = target.ok_or_else(|| Invalid::new("target", "the incident has no object"))?;
     let proposal = Proposed {
         suggested_by: body.explanation.as_ref().map(|_| Suggester::Model),
         steps_of: runbook.map(str::to_owned),
@@ -138,15 +138,34 @@ pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<
     }
 }
 
-/// A changed proposal keeps the target of the original, which need not be the incident's object.
-fn target(body: &ProposalBody, actions: &[Action], incident: &Incident<'_>) -> Option<ResourceRef> {
-    if let Some(given) = body.target.as_ref().filter(|given| !given.name.is_empty()) {
+/// Returns the target that the proposal or its actions name.
+fn given_target(body: &ProposalBody, incident: &Incident<'_>) -> Result<Option<ResourceRef>, Invalid> {
+    let resolve = |given: Option<&opsdeck_api::ResourceRef>| {
+        let given = given.filter(|given| !given.name.is_empty())?;
         let namespace = match given.namespace.as_str() {
             "" if given.kind != "Node" => incident.namespace,
             namespace => namespace,
         };
-        return Some(ResourceRef::new(&given.kind, namespace, &given.name));
+        Some(ResourceRef::new(&given.kind, namespace, &given.name))
+    };
+    let of_proposal = resolve(body.target.as_ref());
+    let of_actions = Vec::from_iter(
+        body.actions
+            .iter()
+            .map(|it| resolve(it.target.as_ref()).or(of_proposal.clone())),
+    );
+    let target = of_proposal.or_else(|| of_actions.first().cloned().flatten());
+    match of_actions.iter().position(|other| *other != target) {
+        Some(index) => Err(Invalid::new(
+            format!("actions[{index}].target"),
+            "all actions of a fix have the same target; propose one fix for each object",
+        )),
+        None => Ok(target),
     }
+}
+
+/// A changed proposal keeps the target of the original, which need not be the incident's object.
+fn default_target(actions: &[Action], incident: &Incident<'_>) -> Option<ResourceRef> {
     let first_type = |actions: &[Action]| actions.first().map(|action| action.action.clone());
     let earlier = incident.plans().rev().map(|plan| &plan.record.proposal);
     let mut earlier = earlier.filter(|it| it.target.namespace == incident.namespace || it.target.kind == "Node");

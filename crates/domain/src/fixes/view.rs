@@ -97,6 +97,9 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
     };
     Some(match record.incident.is_from_alert() {
         _ if record.is_containment() => phrase!("The workload stays stopped for {}.", time),
+        _ if record.incident.is_standalone() => {
+            phrase!("For {}, the diagnosis finds no problem of the workload.", time)
+        }
         true => phrase!("The alert ends, and the diagnosis finds no problem for {}.", time),
         false => phrase!("For {}, the diagnosis finds neither this problem nor a new one.", time),
     })

@@ -17,6 +17,7 @@ pub use self::{
     phrases::phrases,
 };
 pub(crate) use self::{
+    clues::{stored_check, stored_clue},
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
 };

@@ -63,8 +63,14 @@ fn manifests_in(folder: &Dir<'_>, now: Timestamp) -> Vec<Value> {
 
 /// Returns the cluster in `samples/recording`, as if it had been recorded at `now`.
 pub fn recording(now: Timestamp) -> Recording {
-    let folder = MANIFESTS.get_dir("recording").expect("the folder exists");
-    let text: String = folder.files().filter_map(File::contents_utf8).collect();
+    read_recording(&["recording"], now)
+}
+
+fn read_recording(folders: &[&str], now: Timestamp) -> Recording {
+    let folders = folders
+        .iter()
+        .map(|name| MANIFESTS.get_dir(name).expect("the folder exists"));
+    let text: String = folders.flat_map(Dir::files).filter_map(File::contents_utf8).collect();
     let input = Input::from_text("sample recording", resolve_times(&text, now));
     input.read().expect("a valid recording")
 }

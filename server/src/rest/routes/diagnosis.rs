@@ -80,6 +80,7 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let others = snapshot.table::<Issue>().matching(&same_object);
         report.earlier_correction = correction::earlier(issue, others.map(|row| &*row.object));
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
+        report.links = request.incident_links(issue, &report);
         json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
 }

@@ -1,5 +1,6 @@
 //! The workloads of the latest diagnosis, which every replica has.
 
+pub(in crate::rest) mod fixes;
 pub(in crate::rest) mod logs;
 pub(in crate::rest) mod objects;
 
@@ -137,6 +138,7 @@ pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) 
         });
         entries.truncate(MAX_CHANGES);
         (detail.changes, detail.coverage) = (request.masked_changes(&entries), request.change_coverage());
+        detail.links = request.workload_links(&detail.resource, &detail.pods);
         json(&Single::<_, ()>::report("Workload", detail))
     };
     request.run_blocking(respond).await

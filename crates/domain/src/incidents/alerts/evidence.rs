@@ -66,7 +66,7 @@ impl AlertEvidence {
         let diagnosed = others.into_iter().filter(|issue| origin::is_diagnosed(issue));
         let diagnosed: BTreeMap<_, _> = diagnosed.map(|issue| (&issue.spec.resource, issue.name())).collect();
         // Tenants can create any number of Issues, which must not displace the incidents of alerts.
-        issues.sort_by_key(|issue| origin::is_reported(issue));
+        issues.sort_by_key(|issue| (origin::is_reported(issue), origin::is_declared(issue)));
         let mut seen = HashSet::new();
         issues.retain(|&issue| seen.insert(&issue.spec.resource));
         issues.sort_by_key(|&issue| (origin::is_reported(issue), &issue.spec.severity));
@@ -85,7 +85,11 @@ impl AlertEvidence {
             for event in &mut inspection.situation.events {
                 event.message = credentials.mask(&printable(&event.message));
             }
-            if let Some(text) = &mut inspection.objection {
+            let clues = inspection.clues.iter_mut().map(|it| (&mut it.text, &it.object));
+            let checks = inspection.ruled_out.iter_mut().map(|it| (&mut it.text, &it.object));
+            let objection = inspection.objection.iter_mut().map(|text| (text, &object));
+            for (text, source) in clues.chain(checks).chain(objection) {
+                let credentials = credentials.clone().and(&cluster.credentials(&source.namespace));
                 let masked = credentials.mask(&printable(text));
                 if *text != masked {
                     *text = masked.into();
@@ -133,12 +137,17 @@ impl AlertedWorkload {
         let next = graph::updated(issue, earlier.as_ref(), trends, &Cluster::default(), "", self.time);
         let is_graph_due = next.is_some() && graph::is_due(issue, earlier.as_ref(), self.time);
         report.graph = next.or(earlier);
-        let facts = json!([report.cause, report.fix]);
+        // Texts and counts change all the time, and are stored with the next points of the graph.
+        let sources = Vec::from_iter(report.clues.iter().map(|it| it.origin));
+        let checks = Vec::from_iter(report.ruled_out.iter().map(|it| it.check));
+        let facts = json!([report.cause, report.fix, sources, checks]);
         let digest = report::digest_of(&facts, &self.inspection.situation);
         let annotations = |insight| {
             let mut annotations = report::to_annotations(insight, &report, &digest, self.time)?;
+            let clues = self.inspection.clues.iter().flat_map(|it| [&it.source, &it.text]);
+            let texts = clues.chain(self.inspection.ruled_out.iter().map(|it| &it.text));
             annotations[keys::REPORT_SLOTS] =
-                report::encode_slots(&self.cause(issue), self.advice().as_ref(), []).into();
+                report::encode_slots(&self.cause(issue), self.advice().as_ref(), texts).into();
             Some(annotations)
         };
         let Some(insight) = insight else {
@@ -212,6 +221,8 @@ impl AlertedWorkload {
         let mut report = IncidentDiagnosis {
             cause: self.cause(issue).into(),
             revision: *revision,
+            clues: self.inspection.clues.iter().map(report::stored_clue).collect(),
+            ruled_out: self.inspection.ruled_out.iter().map(report::stored_check).collect(),
             fix,
             ..report::of_situation(situation, self.time)
         };
@@ -223,7 +234,7 @@ impl AlertedWorkload {
 /// Returns whether the cluster can add facts to an incident.
 pub fn is_wanted(issue: &Issue) -> bool {
     let has_namespace = !issue.spec.resource.namespace.is_empty();
-    (origin::is_from_alert(issue) || origin::is_reported(issue))
+    (origin::is_from_alert(issue) || origin::is_declared(issue) || origin::is_reported(issue))
         && is_open(issue)
         && has_namespace
         && started_at(issue).is_some()

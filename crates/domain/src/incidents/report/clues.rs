@@ -27,7 +27,16 @@ pub(super) fn kept_checks(finding: &Finding) -> impl Iterator<Item = &RuledOut> 
 
 /// Returns the clues of a finding, masked and of limited size.
 pub fn clues(finding: &Finding) -> Vec<IncidentClue> {
-    let convert = |clue: &Clue| IncidentClue {
+    kept_clues(finding).map(stored_clue).collect()
+}
+
+/// Returns the checks of a finding that have found nothing, masked and of limited size.
+pub fn checks(finding: &Finding) -> Vec<IncidentCheck> {
+    kept_checks(finding).map(stored_check).collect()
+}
+
+pub(crate) fn stored_clue(clue: &Clue) -> IncidentClue {
+    IncidentClue {
         source: line(&clue.source),
         text: shorten_middle(&clean(&clue.text), MAX_CLUE_CHARS),
         origin: clue.origin,
@@ -36,18 +45,15 @@ pub fn clues(finding: &Finding) -> Vec<IncidentClue> {
         first_time: clue.first_time.map(moment::format),
         last_time: clue.last_time.map(moment::format),
         reasons: clue.reasons.clone(),
-    };
-    kept_clues(finding).map(convert).collect()
+    }
 }
 
-/// Returns the checks of a finding that have found nothing, masked and of limited size.
-pub fn checks(finding: &Finding) -> Vec<IncidentCheck> {
-    let convert = |check: &RuledOut| IncidentCheck {
+pub(crate) fn stored_check(check: &RuledOut) -> IncidentCheck {
+    IncidentCheck {
         check: check.check,
         text: line(&check.text),
         object: resource(&check.object),
-    };
-    kept_checks(finding).map(convert).collect()
+    }
 }
 
 /// Returns whether the clues or the checks are a reason to replace a report of this age. Counts,

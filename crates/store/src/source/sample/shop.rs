@@ -2,13 +2,18 @@
 
 mod rollouts;
 
-use super::{RECORDED_NAMESPACE, parse, resolve_times, text};
+use super::{RECORDED_NAMESPACE, parse, read_recording, recorded_objects, resolve_times, text};
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_cluster::recording::Recording;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, sync::LazyLock};
 
 pub const NODES: usize = 9;
+/// The workload of `samples/unknown-cause`.
+pub const UNEXPLAINED: &str = "tickets";
+/// The workload whose new pods end the problem of [`UNEXPLAINED`].
+pub const STALE: &str = "numbering";
 /// The hash of the current pod template of each Deployment.
 const HASH: &str = "6b8f7c9d54";
 
@@ -34,8 +39,23 @@ pub struct LogLines {
     pub probe: Vec<String>,
     pub warning: Vec<String>,
     pub failure: Vec<String>,
+    pub stale: Vec<String>,
     pub routine: Vec<String>,
     pub workloads: BTreeMap<String, Vec<String>>,
+}
+
+/// Returns the recording with the failure in `samples/unknown-cause`.
+pub fn recording(now: Timestamp) -> Recording {
+    read_recording(&["recording", "unknown-cause"], now)
+}
+
+/// Returns the manifests that a fix of the preview can change.
+pub fn changeable_objects(now: Timestamp) -> Vec<Value> {
+    let mut objects = recorded_objects(now);
+    objects.extend(parse(&resolve_times(text("unknown-cause/tickets.yaml"), now)));
+    let rows = workloads().into_iter().filter(|it| it.namespace == RECORDED_NAMESPACE);
+    objects.extend(rows.flat_map(|it| it.objects(now)));
+    objects
 }
 
 pub fn log_lines() -> LogLines {

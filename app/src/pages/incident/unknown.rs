@@ -1,0 +1,106 @@
+//! The incident of a workload whose cause is unknown: the facts, the calls and the next steps.
+
+use super::{
+    clues::{Clues, news_panel},
+    graph::{self, time_of_day},
+};
+use crate::{
+    access::has_role,
+    components::{
+        icon::Icon,
+        link::{cause_href, is_workload, object_href, resource_link, workload_tab_href},
+        proposal_link::proposal_buttons,
+        time::parse_time,
+    },
+    tr, tr_format, view,
+    workloads::calls::calls,
+};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Query, Role,
+    diagnosis::{Certainty, IncidentDiagnosis},
+    incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem},
+};
+
+const MAX_LAST_LINES: usize = 3;
+
+/// Returns whether a workload has a problem at present, and Opsdeck names no cause.
+pub(super) fn lacks_cause(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> bool {
+    let is_reported = [ALERT_CAUSE, DECLARED_CAUSE].contains(&incident.cause.as_str());
+    (is_reported || diagnosis.certainty == Some(Certainty::Unknown))
+        && incident.is_open()
+        && incident.status.ended_at.is_none()
+        && is_workload(&incident.resource)
+        && has_role(Role::Viewer, &incident.resource.namespace)
+}
+
+/// `graph` is that of the incident. Until it has one, the graph of the workload takes its place.
+pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<AnyView>) -> AnyView {
+    let graph = graph.or_else(|| graph::graph(clues.workload?.graph.as_ref()?, Some(incident), Vec::new()));
+    let connected = (clues.workload).filter(|it| !it.calls.is_empty() || !it.called_by.is_empty());
+    let list = clues.list();
+    let is_ranked = list.is_some();
+    let body = list.unwrap_or_else(|| without_clues(incident, clues.diagnosis));
+    view! {
+        <div class="unknown">
+            <div class="stack">{news_panel(body, is_ranked, Some(next_steps(incident, clues)))} {connected.map(calls)}</div>
+            <div class="stack">{graph} {clues.ruled_out(other_change(clues.diagnosis))}</div>
+        </div>
+    }
+}
+
+fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
+    let text = match diagnosis.checked_at {
+        Some(_) => tr("Nothing new in the logs and events that Opsdeck has read."),
+        None => tr("Opsdeck has not looked for clues in this workload."),
+    };
+    let cause = (incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty()).then(|| diagnosis.cause.clone());
+    let lines = diagnosis.log.as_ref().map_or(&[][..], |log| &log.lines);
+    let last = lines[lines.len().saturating_sub(MAX_LAST_LINES)..].join("\n");
+    view! {
+        <div class="body stack tight">
+            <p>{text}</p>
+            {cause.map(|text| view! { <p class="dim pre">{text}</p> })}
+            {(!last.is_empty()).then(|| view! { <pre class="quote">{last}</pre> })}
+        </div>
+    }
+}
+
+fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
+    let workload = &incident.resource;
+    let is_operator = has_role(Role::Operator, &workload.namespace);
+    // Viewers get only the lines that the diagnosis has stored.
+    let logs = if is_operator && clues.workload.is_some() {
+        Some(workload_tab_href(workload, "logs", Query::default()))
+    } else {
+        let stored = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
+        (!clues.diagnosis.pods.is_empty()).then_some(stored)
+    };
+    let query = Query::default().with("incident", &incident.name);
+    let teach = is_operator.then(|| cause_href(&incident.namespace, &incident.name));
+    view! {
+        <footer>
+            {logs.map(|href| view! { <a class="btn go" href=href>{Icon::List.view()} {tr("Logs")}</a> })}
+            {clues.workload.map(|_| proposal_buttons(workload, &query))}
+            <span class="hand-over">
+                {teach.map(|href| view! { <a class="btn teach" href=href rel="external">{Icon::Check.view()} {tr("I know the cause")}</a> })}
+            </span>
+        </footer>
+    }
+}
+
+/// Names the newest change that is no suspect, so that nobody has to wonder about it.
+fn other_change(diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+    let others = Vec::from_iter(diagnosis.changes.iter().filter(|it| !it.is_suspect()));
+    let newest = others.iter().max_by_key(|it| &it.time)?;
+    let time = newest.time.as_deref().and_then(parse_time);
+    Some(view! {
+        <footer>
+            <h3>{tr("Also changed, not a suspect")}</h3>
+            <p>
+                {resource_link(&newest.resource)} {time.map(|at| view! { ", " {time_of_day(at)} })}
+                {(others.len() > 1).then(|| format!(", {}", tr_format!("{} more", others.len() - 1)))}
+            </p>
+        </footer>
+    })
+}
