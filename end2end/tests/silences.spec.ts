@@ -1,23 +1,37 @@
 // The tasks with which a team tells Opsdeck what it knows. Each takes at most three steps.
-import { expect, open, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, hydrated, open, PHONE, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { button, field, formToggle, incident, INCIDENT, KEYS, openSignedIn } from "../approval-fixtures.ts";
 import { startServer } from "../server.ts";
+import type { Page } from "@playwright/test";
 
 test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (400|401)/] });
 
 const start = () => startServer({ keys: KEYS, objects: [incident("api-latency"), incident("api-next")] });
 
-test("broken namespace is silenced from its incident", async ({ page }) => {
+const group = (page: Page, name: string) => page.getByRole("region", { name, exact: true });
+const submit = (page: Page) => button(page, /^Silence/);
+
+test("phone silences a namespace with three taps and a reason", async ({ page }) => {
   await using server = await start();
+  await page.setViewportSize(PHONE);
   await openSignedIn(page, server.url + INCIDENT);
-  await page.locator(".more-acts > summary").click();
-  await page.getByRole("link", { name: "Silence the namespace" }).click();
-  await expect(page.getByRole("main")).toContainText("Matches 2 open incidents");
+  await page.getByRole("main").getByRole("link", { name: "Silence", exact: true }).click();
+  await hydrated(page);
+  await expect(submit(page)).toBeInViewport({ ratio: 1 });
+  await page.getByRole("radio", { name: /^Namespace shop/ }).check();
   await field(page, "Reason").fill("Load test");
-  await button(page, "Create silence").click();
-  await expect(page.getByRole("article")).toContainText(/namespace=shop\s*Active/);
-  await open(page, server.url + INCIDENT);
+  await submit(page).click();
+  await expect(page).toHaveURL(server.url + INCIDENT);
   await expect(page.getByRole("main")).toContainText("Silenced for");
+
+  await open(page, `${server.url}/silences`);
+  const active = group(page, "Active");
+  await expect(active).toContainText(/Namespace shop.*Load test.*2 open incidents/);
+  await active.getByText("Extend", { exact: true }).click();
+  await button(page, "4 hours").click();
+  await expect(active).toContainText(/(4 h \d+ min|5 h) left/);
+  await button(page, "End now").click();
+  await expect(group(page, "Ended").getByRole("link", { name: "Repeat" })).toBeVisible();
 });
 
 test("false alarm is dismissed and silenced", async ({ page }) => {
@@ -28,7 +42,7 @@ test("false alarm is dismissed and silenced", async ({ page }) => {
   await button(page, "Dismiss").click();
   await expect(page.getByRole("main")).toContainText("Dismissed by sre-mira");
   await button(page, "Silence it for 7 days").click();
-  await expect(page.getByRole("article")).toContainText(/workload=api.*Nightly backup/);
+  await expect(group(page, "Active")).toContainText(/api.*Nightly backup/);
 });
 
 test("corrected diagnosis shows on the next incident", async ({ page }) => {
@@ -46,17 +60,19 @@ test("corrected diagnosis shows on the next incident", async ({ page }) => {
 
 test("maintenance is planned and called off", async ({ page }) => {
   await using server = await start();
-  await openSignedIn(page, `${server.url}/silences`);
+  await openSignedIn(page, `${server.url}/silences/new`);
   await field(page, "Namespace").fill("shop");
-  await field(page, "Start in UTC").fill("2099-01-01 22:00");
+  await page.getByText("Set times").click();
+  await field(page, "Start in UTC").fill("2099-01-01T22:00");
   await expect(page.getByRole("main")).toContainText("Matches 2 open incidents");
-  await field(page, "Or the end").fill("2099-01-02 02:00");
-  await button(page, "Create silence").click();
-  await expect(page.getByRole("alert")).toContainText("Reason is required");
+  await field(page, "Or the end").fill("2099-01-01T02:00");
   await field(page, "Reason").fill("Database upgrade");
-  await button(page, "Create silence").click();
-  await expect(page.getByRole("article")).toContainText("Planned");
-  await button(page, "End silence").click();
+  await submit(page).click();
+  await expect(page.getByRole("alert")).toContainText("Not done.");
+  await field(page, "Or the end").fill("2099-01-02T02:00");
+  await submit(page).click();
+  await expect(group(page, "Planned")).toContainText(/Database upgrade.*for 4 h/);
+  await button(page, "Cancel").click();
   await expect(page.getByRole("main")).toContainText("No active or planned silences.");
 });
 
@@ -88,15 +104,16 @@ test.describe("without JavaScript", () => {
     await field(page, "Why it is a false alarm").fill("Nightly backup");
     await button(page, "Dismiss").click();
     await button(page, "Silence it for 7 days").click();
-    await button(page, "End silence").click();
+    await button(page, "End now").click();
 
+    await page.getByRole("link", { name: "New silence" }).click();
     await field(page, "Namespace").fill("shop");
-    await field(page, "Duration").fill("2h");
+    await page.getByRole("radio", { name: "4 hours" }).check();
     await field(page, "Reason").fill("Load test");
     await button(page, "Show matches").click();
     await expect(main).toContainText("Matches 1 open incident");
-    await button(page, "Create silence").click();
-    await expect(page.getByRole("article")).toContainText(/Active.*Load test/);
+    await submit(page).click();
+    await expect(group(page, "Active")).toContainText("Load test");
 
     await page.goto(`${server.url}/declare`);
     await field(page, "Title").fill("Charged twice");

@@ -3,7 +3,7 @@
 use super::*;
 use opsdeck_api::{
     Number,
-    analytics::{MeanPoint, RemediationStat},
+    analytics::{MeanPoint, RemediationStat, Review},
     approval::{ApprovalDiff, DiffLine, LineChange},
     incident::StatePeriod,
     postmortem::AffectedResource,
@@ -112,6 +112,36 @@ async fn post_mortem_shows_how_problem_spread() {
     let page = api.render("/postmortems/shop/pm-1").await;
     page.assert_contains("<li>The cache is empty</li><li>The database is overloaded</li>");
     page.assert_contains("Slow responses");
+}
+
+#[tokio::test]
+async fn analytics_compares_periods_and_folds_lists() {
+    let period = |incidents, night| {
+        let figures = json!({"incidents": incidents, "pages": night, "pagesAtNight": night, "dismissed": 0});
+        json!({"figures": figures, "unknownCauses": 0, "dates": []})
+    };
+    let noisy = |night| json!({"resource": incident().resource, "incidents": 1, "pages": night, "pagesAtNight": night});
+    let render = async |periods: Vec<Value>| {
+        let deploys = json!([{"owner": "<b>shop</b>", "total": 8, "failed": 2}]);
+        let noisiest = [7, 1, 1, 1, 1, 1].map(noisy);
+        let review = filled::<Review>(json!({"days": 7, "periods": periods, "noisiest": noisiest, "deploys": deploys}));
+        let api = MockApi::signed_in().with("/analytics/review", &Single::<_>::report("Review", review));
+        api.render("/analytics").await
+    };
+    let page = render(vec![period(21, 12), period(28, 4)]).await;
+    for text in [
+        "Fewer incidents than in the 7 days before, but <strong>more pages at night</strong>, mostly from web.",
+        "↓ 25",
+        "↑ 3×",
+        "<summary>2 more</summary>",
+        "&lt;b&gt;shop&lt;/b&gt;",
+        "2 of 8 deploys",
+    ] {
+        page.assert_contains(text);
+    }
+    let first_week = render(vec![period(21, 12)]).await;
+    first_week.assert_lacks("days before");
+    first_week.assert_lacks("Oldest first");
 }
 
 #[tokio::test]

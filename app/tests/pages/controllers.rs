@@ -46,3 +46,25 @@ async fn overview_shows_problem_of_controller() {
         page.assert_lacks("Opsdeck decides approvals.");
     }
 }
+
+#[tokio::test]
+async fn settings_count_broken_and_limited_parts() {
+    let failing = json!({"name": "incidents", "state": "failing", "restarts": 1, "message": "No <b>access</b>."});
+    let report = json!({"leader": true, "operatorActive": false, "controllers": [failing]});
+    let calendars = vec![json!({"now": [], "next": []})];
+    let api = MockApi::signed_in()
+        .with("/controllers", &Single::<_>::report("ControllerReport", report))
+        .with("/oncall", &List::whole("OnCallList", calendars))
+        .with_error("/model", 503, "not ready");
+    let page = api.render("/settings").await;
+    for text in [
+        "1 part is broken.",
+        "1 part is limited.",
+        "incidents: No &lt;b&gt;access",
+        "A calendar has nobody on call now.",
+        "level is-Unknown",
+    ] {
+        page.assert_contains(text);
+    }
+    page.assert_lacks("No part reports a problem.");
+}
