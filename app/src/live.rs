@@ -6,7 +6,7 @@
 mod stream;
 
 use leptos::prelude::*;
-use opsdeck_api::kinds::KindInfo;
+use opsdeck_api::kinds::{KindInfo, matches_route};
 #[cfg(not(feature = "ssr"))]
 pub(crate) use stream::connect;
 
@@ -44,6 +44,10 @@ pub(crate) struct Live {
 
 impl Change {
     pub(crate) fn affects(self, path: &str) -> bool {
+        // These lines cost many reads of the cluster, and move only while the user follows them.
+        if matches_route("/workloads/{name}/logs", path.split('?').next().unwrap_or_default()) {
+            return false;
+        }
         match self {
             Self::Kind(kind) => kind.affects(path),
             Self::Routes(routes) => routes.iter().any(|route| path.starts_with(route)),

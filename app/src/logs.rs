@@ -66,15 +66,16 @@ pub(crate) fn logs() -> AnyView {
     }
 }
 
-fn follows(query: &Query) -> bool {
+pub(crate) fn follows(query: &Query) -> bool {
     query.first("follow") != Some("false")
 }
 
 /// A log scrolls from its end. New lines would move those that a person has scrolled back to.
-fn is_being_read() -> bool {
-    document()
-        .get_element_by_id("log")
-        .is_some_and(|log| log.scroll_top() < -1 || has_selection())
+pub(crate) fn is_being_read() -> bool {
+    document().get_element_by_id("log").is_some_and(|log| {
+        let has_open_record = matches!(log.query_selector("[open]"), Ok(Some(_)));
+        log.scroll_top() < -1 || has_open_record || has_selection()
+    })
 }
 
 /// `app/js/focus.js` sets the attribute.

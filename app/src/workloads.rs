@@ -1,26 +1,23 @@
-//! The list of workloads, and the page of one.
+//! The list of workloads, and the page of one with its tabs.
 
 pub(crate) mod calls;
+mod events;
+mod head;
+mod logs;
+mod manifest;
+mod overview;
+mod revisions;
 mod table;
 
 pub(crate) use table::workloads;
 
 use crate::{
-    changes::{change_list, gaps},
     client::{Api, ApiError},
     components::{
-        badge::{State, StateLabel},
-        health,
-        incident_summary::headline,
-        link::{encode_segment, href, object_href, resource_link, use_object_name, use_query},
-        resource::{POLL_INTERVAL, use_api_with},
-        time::{Ago, DateTime},
+        link::{encode_segment, href, object_href, use_object_name, use_query},
+        resource::{ApiResource, POLL_INTERVAL, use_api_with},
     },
-    pages::incident::{
-        diagnosis::{items, panel, pod},
-        graph::graph,
-    },
-    shell::set_status,
+    hydration::with_cleanup,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -33,6 +30,25 @@ use opsdeck_api::{
 };
 
 const PATH: &str = "/workloads";
+/// The value of the parameter `tab`, and the label.
+const TABS: [(&str, &str); 5] = [
+    ("", "Overview"),
+    ("logs", "Logs"),
+    ("events", "Events"),
+    ("revisions", "Revisions"),
+    ("yaml", "YAML"),
+];
+
+/// The workload, if it exists, and the incidents of the workload, its parts and its problem.
+type Loaded = (Option<WorkloadDetail>, List<IncidentItem>);
+
+/// The URL of the page, and the data that all tabs share.
+#[derive(Clone, Copy)]
+struct Page {
+    object: Memo<(String, String)>,
+    query: Memo<Query>,
+    data: ApiResource<Loaded>,
+}
 
 fn readiness(count: ReplicaCount) -> String {
     tr_format!("{} of {} replicas ready", count.ready, count.desired)
@@ -40,42 +56,98 @@ fn readiness(count: ReplicaCount) -> String {
 
 pub(crate) fn workload() -> AnyView {
     let (object, query) = (use_object_name(), use_query());
-    let kind = move || query.get().first("kind").unwrap_or_default().to_owned();
-    let in_namespace = move || Query::default().with("namespace", &object.get().0);
-    let selector = move || in_namespace().with("kind", &kind()).with("name", &object.get().1);
+    let tab = Memo::new(move |_| {
+        let selected = query.with(|query| TABS.into_iter().find(|(name, _)| query.first("tab") == Some(*name)));
+        selected.unwrap_or(TABS[0])
+    });
     let data = use_api_with(
-        move || selector().to_string(),
+        move || selector(object, query).with("tab", tab.get().0).to_string(),
         |api, query, _| load(api, Query::parse(&query)),
     );
-    let content =
-        (data.reload_every(POLL_INTERVAL)).view_or_error(tr("this workload"), move |(detail, incidents): Loaded| {
-            let all_changes = href(&untrack(selector).with("since", "7d").on("/changes"));
-            let link = view! { <a class="go" href=all_changes>{tr("All changes")}</a> };
-            match detail {
-                Some(detail) => details(detail, &incidents, link),
-                None => unknown(&incidents, link),
-            }
-        });
-    let title = move || format!("{} {}", kind(), object.get().1);
+    let data = data.reload_every(POLL_INTERVAL);
+    let page = Page { object, query, data };
+    let title = move || {
+        let name = format!("{} {}", page.parameter("kind"), object.get().1);
+        match tab.get() {
+            ("", _) => name,
+            (_, label) => format!("{} · {name}", tr(label)),
+        }
+    };
+    let links = TABS.map(|(name, label)| {
+        let is_current = move || (tab.get().0 == name).then_some("page");
+        view! { <a href=move || page.href(name, Query::default()) aria-current=is_current>{tr(label)}</a> }
+    });
+    let content = move || {
+        let render = match tab.get().0 {
+            "logs" => logs::logs,
+            "events" => events::events,
+            "revisions" => revisions::revisions,
+            "yaml" => manifest::manifest,
+            _ => overview::overview,
+        };
+        with_cleanup(|| untrack(|| render(page)))
+    };
+    let in_namespace = move || href(&Query::default().with("namespace", &object.get().0).on(PATH));
     view! {
         <Title text=title />
-        <div class="head">
-            <p class="crumbs">
-                <a href=href(PATH)>{tr("Workloads")}</a> " / "
-                <a href=move || href(&in_namespace().on(PATH))>{move || object.get().0}</a>
-            </p>
-            <div class="title"><h1>{title}</h1></div>
+        <div class="workload">
+            <div class="head">
+                <p class="crumbs">
+                    <a href=href(PATH)>{tr("Workloads")}</a> " / " <a href=in_namespace>{move || object.get().0}</a>
+                </p>
+                <div class="title"><h1>{move || object.get().1}</h1> {data.view_or_empty(head::status)}</div>
+                {data.view_or_empty(head::facts_and_actions)}
+            </div>
+            <nav class="page-tabs" aria-label=tr("Workload")>{links.collect_view()}</nav>
+            {content}
         </div>
-        <div class="stack">{content}</div>
     }
 }
 
-/// The workload, if it exists, and the incidents of the workload, its parts and its problem.
-type Loaded = (Option<WorkloadDetail>, List<IncidentItem>);
+fn selector(object: Memo<(String, String)>, query: Memo<Query>) -> Query {
+    let ((namespace, name), query) = (object.get(), query.get());
+    let selector = Query::default().with("namespace", &namespace);
+    (selector.with("kind", query.first("kind").unwrap_or_default())).with("name", &name)
+}
+
+impl Page {
+    fn parameter(self, name: &str) -> String {
+        self.query
+            .with(|query| query.first(name).unwrap_or_default().to_owned())
+    }
+
+    /// Returns the URL of a tab with the parameters of `query`.
+    fn href(self, tab: &str, query: Query) -> String {
+        let (namespace, name) = self.object.get();
+        let query = query.with("kind", &self.parameter("kind")).with("tab", tab);
+        query.on(&object_href(PATH, &namespace, &name))
+    }
+
+    /// Returns the URL of the current tab with other values. An empty one removes its parameter.
+    fn href_with(self, values: &[(&str, &str)]) -> String {
+        let query = (values.iter()).fold(self.query.get(), |all, (name, value)| all.with(name, value));
+        self.href(&self.parameter("tab"), query)
+    }
+
+    /// Returns the API path of a route such as `logs`, with the `parameters` that the URL has.
+    fn api_path(self, route: &str, parameters: &[&str]) -> String {
+        let ((namespace, name), given) = (self.object.get(), self.query.get());
+        let mut query = Query::default().with("namespace", &namespace);
+        for (parameter, value) in given.pairs() {
+            if !value.is_empty() && (parameter == "kind" || parameters.contains(&parameter)) {
+                query = query.and(parameter, value);
+            }
+        }
+        query.on(&format!("{PATH}/{}/{route}", encode_segment(&name)))
+    }
+}
 
 async fn load(api: Api, query: Query) -> Result<Loaded, ApiError> {
+    let is_overview = query.first("tab").is_none();
+    let query = query.without("tab");
     let name = query.first("name").unwrap_or_default();
-    let detail: Option<WorkloadDetail> = match api.spec(&query.on(&format!("{PATH}/{}", encode_segment(name)))).await {
+    let path = query.on(&format!("{PATH}/{}", encode_segment(name)));
+    let mut detail: Option<WorkloadDetail> = match api.spec(&path).await {
         Err(error) if error.status == 404 => None,
         response => response?,
     };
@@ -93,76 +165,12 @@ async fn load(api: Api, query: Query) -> Result<Loaded, ApiError> {
         causes.items.retain(|it| it.resource == *root);
         incidents.items.splice(..0, causes.items);
     }
+    // The HTML contains all loaded data, and the other tabs need the room for their own.
+    if let Some(detail) = detail.as_mut().filter(|_| !is_overview) {
+        incidents.items.retain(IncidentItem::is_open);
+        incidents.items.truncate(1);
+        detail.neighbors.clear();
+        detail.changes.iter_mut().for_each(|change| change.diff.clear());
+    }
     Ok((detail, incidents))
-}
-
-/// Incidents and changes outlive their workload.
-fn unknown(incidents: &List<IncidentItem>, all_changes: AnyView) -> AnyView {
-    if incidents.items.is_empty() {
-        set_status(404);
-    }
-    view! {
-        <p class="notice">{tr("Opsdeck does not see this workload. It may be deleted, or Opsdeck does not read its cluster.")} " " {all_changes}</p>
-        {incident_panel(incidents)}
-    }
-}
-
-fn details(detail: WorkloadDetail, incidents: &List<IncidentItem>, all_changes: AnyView) -> AnyView {
-    let pods = rows_or(detail.pods.iter().map(pod), tr("No pods."));
-    let calls = calls::calls(&detail);
-    let changes = match detail.changes.is_empty() {
-        true => view! { <p class="dim">{tr("No recorded changes.")}</p> },
-        false => change_list(detail.changes),
-    };
-    let parts = detail
-        .parts
-        .iter()
-        .map(|object| view! { <li>{resource_link(object)}</li> });
-    let parts = rows_or(parts, tr("No Service, ConfigMap or autoscaler."));
-    let owner = detail.owner.map(|owner| format!(" · {}: {owner}", tr("Owner")));
-    view! {
-        <p>{health::label(detail.health)} " · " <b>{detail.replicas.map(readiness)}</b> " " <span class="dim">{tr("as of ")} <DateTime at=detail.checked_at /> {owner}</span></p>
-        {calls}
-        <div class="two">
-            <div class="stack">
-                {detail.graph.as_ref().and_then(|it| graph(it, None, Vec::new()))}
-                {incident_panel(incidents)}
-                {panel(tr("Changes"), all_changes, view! { {changes} {gaps(&detail.coverage)} })}
-            </div>
-            <div class="stack">
-                {panel(tr("Pods"), shown_part(detail.pods.len(), detail.pod_count as u64), pods)}
-                {panel(tr("Related objects"), ().into_any(), parts)}
-            </div>
-        </div>
-    }
-}
-
-fn incident_panel(incidents: &List<IncidentItem>) -> AnyView {
-    let rows = incidents.items.iter().map(|incident| {
-        view! {
-            <li>
-                <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{headline(incident)}</a>
-                <p class="dim">
-                    <State label=StateLabel::incident(incident.status.stage, &incident.state) /> " "
-                    <Ago at=incident.status.ended_at.clone().unwrap_or(incident.status.began_at.clone()) />
-                </p>
-            </li>
-        }
-    });
-    let note = shown_part(rows.len(), incidents.metadata.total_count);
-    panel(tr("Incidents"), note, rows_or(rows, tr("No incidents.")))
-}
-
-/// Empty if all items are shown.
-fn shown_part(shown: usize, total: u64) -> AnyView {
-    (total > shown as u64)
-        .then(|| tr_format!("{} of {}", shown, total))
-        .into_any()
-}
-
-fn rows_or(rows: impl ExactSizeIterator<Item = AnyView>, none: &'static str) -> AnyView {
-    match rows.len() {
-        0 => view! { <p class="dim">{none}</p> },
-        _ => items(rows.collect()),
-    }
 }

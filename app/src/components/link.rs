@@ -37,6 +37,12 @@ pub(crate) fn workload_tab_href(workload: &ResourceRef, tab: &str, query: Query)
     query.with("kind", &workload.kind).with("tab", tab).on(&page)
 }
 
+/// Returns the URL of the state and the YAML of a pod, a node or another object of a workload.
+pub(crate) fn state_href(workload: &ResourceRef, object: &ResourceRef) -> String {
+    let query = Query::default().with("object", &format!("{}/{}", object.kind, object.name));
+    workload_tab_href(workload, "yaml", query)
+}
+
 pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
     let has_page = WorkloadKind::is_top_level(&resource.kind) || resource.kind == "Rollout";
     has_page && !resource.namespace.is_empty()

@@ -325,7 +325,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
             {folded_clues}
-            {fold(tr("Evidence"), is_open, diagnosis::evidence_panel(report))}
+            {fold(tr("Evidence"), is_open, diagnosis::evidence_panel(&incident.resource, report))}
             {fold(tr("Model"), is_open || needs_model, model)}
             {fold(tr("Earlier incidents"), is_open, diagnosis::earlier_panel(incident, report))}
             {fold(&activity, is_open, Some(timeline(details)))}

@@ -1,18 +1,19 @@
 //! The panels with the details of the diagnosis: changes, evidence and earlier incidents.
 
 use crate::{
+    access::has_role,
     components::{
         copy::Command,
         diagnosis::origin,
         format::{capitalize, plural, resource_label},
-        link::{href, is_workload, object_href, resource_link},
+        link::{href, is_workload, object_href, resource_link, workload_tab_href},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Query, ResourceRef,
+    Query, ResourceRef, Role,
     diagnosis::{
         Blame, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentLog, IncidentPod, NoRevert, Origin,
     },
@@ -106,7 +107,7 @@ pub(super) fn earlier_panel(incident: &IncidentItem, diagnosis: &IncidentDiagnos
     (!rows.is_empty()).then(|| panel(tr("Earlier incidents"), ().into_any(), items(rows)))
 }
 
-pub(super) fn evidence_panel(diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+pub(super) fn evidence_panel(resource: &ResourceRef, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
     let mut affected: Vec<_> = diagnosis.affected.iter().map(affected).collect();
     let more = diagnosis.affected_count.saturating_sub(affected.len());
     affected.extend((more > 0).then(|| view! { <li>{tr_format!("{} more", more)}</li> }));
@@ -114,7 +115,7 @@ pub(super) fn evidence_panel(diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
     let lists = [
         (tr("Facts"), facts.map(|item| view! { <li>{fact(item)}</li> }).collect()),
         (tr("Affected objects"), affected),
-        (tr("Pods"), diagnosis.pods.iter().map(pod).collect()),
+        (tr("Pods"), diagnosis.pods.iter().map(|it| pod(it, resource)).collect()),
         (tr("Events"), diagnosis.events.iter().map(event).collect()),
     ];
     let lists = lists.into_iter().filter(|(_, rows)| !rows.is_empty());
@@ -148,16 +149,26 @@ fn affected(resource: &ResourceRef) -> AnyView {
     view! { <li><a class="go" href=href(&query.on("/incidents"))>{resource_label(resource)}</a></li> }
 }
 
-pub(crate) fn pod(pod: &IncidentPod) -> AnyView {
-    let is_ready = pod.ready;
-    let ready = if is_ready { tr("ready") } else { tr("not ready") };
-    let restarts = plural(pod.restarts.max(0) as u64, "restart", "restarts");
-    let node = match pod.node.as_deref().unwrap_or_default() {
-        "" => String::new(),
-        node => tr_format!(", on node {}", node),
+/// The pod and its node link to their state, if `owner` is the workload of the pod.
+pub(crate) fn pod(pod: &IncidentPod, owner: &ResourceRef) -> AnyView {
+    let has_page = is_workload(owner) && owner.namespace == pod.namespace;
+    let name = |kind: &str, name: &str, is_visible: bool| {
+        if !has_page || !is_visible {
+            return name.to_owned().into_any();
+        }
+        let query = Query::default().with("object", &format!("{kind}/{name}"));
+        view! { <a class="go" href=workload_tab_href(owner, "yaml", query)>{name.to_owned()}</a> }
     };
-    let detail = format!("{}, {ready}, {restarts}{node}", pod.status.as_str());
-    row(!is_ready, pod.name.as_str(), ().into_any(), &detail)
+    let ready = if pod.ready { tr("ready") } else { tr("not ready") };
+    let restarts = plural(pod.restarts.max(0) as u64, "restart", "restarts");
+    let node = pod.node.as_deref().filter(|node| !node.is_empty());
+    let node = node.map(|node| view! { {tr(", on node ")} {name("Node", node, has_role(Role::Viewer, ""))} });
+    view! {
+        <li class=if pod.ready { "marked" } else { "marked bad" }>
+            <p><b>{name("Pod", &pod.name, true)}</b></p>
+            <p>{format!("{}, {ready}, {restarts}", pod.status)} {node}</p>
+        </li>
+    }
 }
 
 fn event(event: &IncidentEvent) -> AnyView {

@@ -1,0 +1,125 @@
+//! The tab with the state and the YAML of a workload, of its pods and of what it uses.
+
+use super::Page;
+use crate::{
+    access::has_role,
+    components::{
+        badge::Tone,
+        copy::copy_button,
+        field::non_empty,
+        format::plural,
+        icon::Icon,
+        notice::ErrorNotice,
+        resource::{transition, use_spec},
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Query, ResourceRef, Role,
+    workload::objects::{ContainerState, ObjectCondition, WorkloadManifest},
+};
+
+pub(super) fn manifest(page: Page) -> AnyView {
+    let manifest = use_spec::<WorkloadManifest>(move || page.api_path("manifest", &["object"]));
+    let content = transition(move || async move {
+        match manifest.get().await {
+            Ok(manifest) => view! { {object_list(page, &manifest)} {object(page, manifest)} },
+            Err(error) => view! {
+                <p><a class="go" href=page.href("yaml", Query::default())>{tr("All objects")}</a></p>
+                <ErrorNotice what=tr("this object") error=error />
+            },
+        }
+    });
+    view! { <div class="manifests">{content}</div> }
+}
+
+fn selector(object: &ResourceRef) -> Query {
+    Query::default().with("object", &format!("{}/{}", object.kind, object.name))
+}
+
+fn object_list(page: Page, manifest: &WorkloadManifest) -> AnyView {
+    let links = manifest.objects.iter().map(|object| {
+        let is_current = (*object == manifest.resource).then_some("true");
+        view! {
+            <li>
+                <a href=page.href("yaml", selector(object)) aria-current=is_current>
+                    <small>{object.kind.clone()}</small> " " {object.name.clone()}
+                </a>
+            </li>
+        }
+    });
+    view! { <nav class="panel" aria-label=tr("Objects")><ul>{links.collect_view()}</ul></nav> }
+}
+
+fn object(page: Page, manifest: WorkloadManifest) -> AnyView {
+    let resource = &manifest.resource;
+    let has_logs = resource.kind == "Pod" && has_role(Role::Agent, &resource.namespace);
+    let of_pod = Query::default().with("pod", &resource.name);
+    let containers = manifest.containers.iter().map(|it| {
+        let logs = has_logs.then(|| log_links(page, of_pod.clone(), it));
+        state_row(it.warning, &it.name, container_summary(it), &it.message, logs)
+    });
+    let rows = Vec::from_iter(containers.chain(manifest.conditions.iter().map(condition)));
+    let events = page.href("events", selector(resource));
+    let copy = (manifest.yaml.clone()).map(|yaml| copy_button(tr("Copy"), move || yaml.clone()));
+    let yaml = manifest.yaml.map(|yaml| {
+        view! {
+            <pre class="yaml">{yaml}</pre>
+            <footer><span class="dim">{tr("Credentials are masked as ***")}</span></footer>
+        }
+    });
+    view! {
+        <section class="panel" aria-label="YAML">
+            <header>
+                <h2><span>{format!("{} {}", resource.kind, resource.name)}</span></h2>
+                <a class="go" href=events>{tr("Events")}</a>
+                {copy}
+            </header>
+            {(!rows.is_empty()).then(|| view! { <ul class="states" aria-label=tr("State")>{rows}</ul> })}
+            {manifest.notice.map(|notice| view! { <p class="notice">{notice}</p> })}
+            {yaml}
+        </section>
+    }
+}
+
+fn container_summary(container: &ContainerState) -> String {
+    let mut parts = vec![
+        container.status.clone(),
+        plural(container.restarts, "restart", "restarts"),
+    ];
+    if let Some(code) = container.last_exit_code {
+        let reason = container.last_reason.as_deref().unwrap_or("-");
+        parts.push(tr_format!("last run: {}, exit code {}", reason, code));
+    }
+    parts.join(", ")
+}
+
+fn log_links(page: Page, of_pod: Query, container: &ContainerState) -> AnyView {
+    let query = of_pod.with("container", &container.name);
+    let previous = (container.restarts > 0).then(|| {
+        let target = page.href("logs", query.clone().with("previous", "true"));
+        view! { " · " <a class="go" href=target>{tr("Previous container")}</a> }
+    });
+    view! { <p><a class="go" href=page.href("logs", query)>{tr("Logs")}</a> {previous}</p> }
+}
+
+fn condition(condition: &ObjectCondition) -> AnyView {
+    let status = condition.status.clone();
+    state_row(condition.warning, &condition.name, status, &condition.message, None)
+}
+
+fn state_row(is_warning: bool, name: &str, status: String, message: &str, links: Option<AnyView>) -> AnyView {
+    let (tone, icon) = if is_warning {
+        (Tone::Bad, Icon::Cross)
+    } else {
+        (Tone::Good, Icon::Check)
+    };
+    let message = non_empty(message).map(|text| view! { <p class="dim">{text.to_owned()}</p> });
+    view! {
+        <li>
+            <p class=format!("state {}", tone.class())>{icon.view()} <b>{name.to_owned()}</b></p>
+            <div><p>{status}</p> {message} {links}</div>
+        </li>
+    }
+}

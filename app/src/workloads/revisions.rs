@@ -1,0 +1,124 @@
+//! The tab with the revisions of a workload, their differences and their verdicts.
+
+use super::{Loaded, Page};
+use crate::{
+    components::{
+        diff::diff_view,
+        figures::collapsed,
+        notice::EmptyNotice,
+        resource::{POLL_INTERVAL, use_spec},
+        time::{Clock, format_age, parse_time, time_view},
+        verdict::{verdict_badge, verdict_incident},
+    },
+    pages::incident::graph::graph,
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::workload::{
+    WorkloadDetail,
+    objects::{WorkloadRevision, WorkloadRevisions},
+};
+
+const MAX_UNFOLDED: usize = 5;
+/// The differences that the line of a folded revision names.
+const MAX_SUMMARIES: usize = 2;
+
+pub(super) fn revisions(page: Page) -> AnyView {
+    let list = use_spec(move || page.api_path("revisions", &[])).reload_every(POLL_INTERVAL);
+    let list = list.view_or_error(tr("the revisions"), move |it: WorkloadRevisions| panel(&it.revisions));
+    let signals = page
+        .data
+        .view_or_empty(|(detail, _): Loaded| signals(detail).into_any());
+    view! { <div class="revisions"><div>{list}</div> <div class="stack tight">{signals}</div></div> }
+}
+
+/// Renders the graph with the start of the current revision.
+fn signals(detail: Option<WorkloadDetail>) -> Option<AnyView> {
+    let detail = detail?;
+    let rollout = detail.rolled_out_at.as_deref().and_then(parse_time);
+    let marks = rollout.map(|at| ("at-change", tr("Rollout"), at));
+    graph(detail.graph.as_ref()?, None, Vec::from_iter(marks))
+}
+
+fn panel(revisions: &[WorkloadRevision]) -> AnyView {
+    if revisions.is_empty() {
+        let advice = tr("This kind has none, or Opsdeck has not read its ReplicaSets and ControllerRevisions.");
+        return view! { <section class="panel"><EmptyNotice why=tr("No revisions are known.")>{advice}</EmptyNotice></section> };
+    }
+    let rows = (revisions.iter().enumerate()).map(|(at, it)| row(it, revisions.get(at + 1), at == 0));
+    let mut first = Vec::from_iter(rows);
+    let older = first.split_off(first.len().min(MAX_UNFOLDED));
+    let label = tr_format!("Older revisions: {}", older.len());
+    let older = (!older.is_empty()).then(|| collapsed(&label, view! { <ol class="revision-list">{older}</ol> }));
+    view! { <section class="panel" aria-label=tr("Revisions")><ol class="revision-list">{first}</ol> {older}</section> }
+}
+
+fn row(revision: &WorkloadRevision, earlier: Option<&WorkloadRevision>, is_current: bool) -> AnyView {
+    let images = revision.images.iter().filter_map(|image| image.rsplit('/').next());
+    let (clock, time) = (Clock::current(), revision.time.as_deref().and_then(parse_time));
+    let time = time.map(|at| time_view(at, move || clock.short_time(at)));
+    let manager = revision.manager.as_ref().map(|name| tr_format!(", by {}", name));
+    let reason =
+        (revision.reason.as_ref()).map(|it| view! { <p class="dim">{tr_format!("Stated reason: {}", it)}</p> });
+    let number = revision
+        .number
+        .map(|number| view! { <span class="vh">{tr("Revision")} " "</span> {number.to_string()} });
+    view! {
+        <li>
+            <b class="number">{number}</b>
+            <div>
+                <p><b>{Vec::from_iter(images).join(", ")}</b></p>
+                <p class="dim">{time} {manager}</p>
+                {reason}
+            </div>
+            <div class="result">{result(revision, is_current)}</div>
+            <div class="offer">
+                {revision.verdict.as_ref().and_then(verdict_incident)}
+                {is_current.then(|| view! { <span class="tag">{tr("Current")}</span> })}
+            </div>
+            {earlier.map(|earlier| differences(revision, earlier, is_current))}
+        </li>
+    }
+}
+
+fn result(revision: &WorkloadRevision, is_current: bool) -> AnyView {
+    let verdict = revision.verdict.as_ref().map(|it| view! { <p>{verdict_badge(it)}</p> });
+    let failing = (revision.failing_pods > 0)
+        .then(|| view! { <p class="state bad">{tr_format!("Failing pods: {}", revision.failing_pods)}</p> });
+    let duration = revision.duration_seconds.map(format_age).map(|time| {
+        let text = if is_current {
+            tr_format!("Current for {}", time)
+        } else {
+            tr_format!("Replaced after {}", time)
+        };
+        view! { <p class="dim">{text}</p> }
+    });
+    view! { {verdict} {failing} {duration} }
+}
+
+fn differences(revision: &WorkloadRevision, earlier: &WorkloadRevision, is_current: bool) -> AnyView {
+    if revision.changes.is_empty() {
+        return view! { <p class="differences dim">{tr("No difference in the fields that Opsdeck compares.")}</p> };
+    }
+    let changes = revision.changes.iter().map(|change| {
+        view! { <li><p>{change.summary.to_string()}</p> {diff_view(&change.diff)}</li> }
+    });
+    let hidden = revision.change_count.saturating_sub(revision.changes.len());
+    let hidden = (hidden > 0).then(|| view! { <li><p>{tr_format!("{} more", hidden)}</p></li> });
+    let list = view! { <ul>{changes.collect_view()} {hidden}</ul> };
+    let content = if is_current {
+        let title = match earlier.number {
+            Some(number) => tr_format!("Compared with revision {}", number),
+            None => tr_format!("Compared with {}", earlier.name),
+        };
+        view! { <p class="dim">{title}</p> {list} }
+    } else {
+        let summaries = revision.changes.iter().take(MAX_SUMMARIES);
+        let mut label = Vec::from_iter(summaries.map(|it| it.summary.to_string()));
+        if revision.change_count > MAX_SUMMARIES {
+            label.push(tr_format!("{} more", revision.change_count - MAX_SUMMARIES));
+        }
+        collapsed(&label.join("; "), list)
+    };
+    view! { <div class="differences">{content}</div> }
+}
