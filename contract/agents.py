@@ -8,7 +8,8 @@ import httpx2
 from mcp import Client, StdioServerParameters
 from mcp.client.streamable_http import streamable_http_client
 
-READING_TOOLS = ["list_problems", "get_problem", "read_logs", "list_changes", "get_objects", "get_workload"]
+WORKLOAD_TOOLS = ["get_workload", "search_logs", "list_events", "list_revisions", "get_manifest"]
+READING_TOOLS = ["list_problems", "get_problem", "read_logs", "list_changes", "get_objects", *WORKLOAD_TOOLS]
 TOOLS = [*READING_TOOLS, "propose_fix", "wait_for_fix"]
 # "auto" selects the stateless protocol of 2026-07-28, and "legacy" the one with `initialize`.
 MODES = ["auto", "legacy"]
@@ -31,6 +32,8 @@ async def investigate(client: Client) -> dict[str, str]:
     assert len((await call(client, "read_logs", **problem, lines=2))["lines"]) == 2
     assert "spec" in (await call(client, "get_objects", **problem, kind="Deployment", name="loyalty"))["manifest"]
     assert (await call(client, "get_workload", namespace="travel", name="loyalty"))["pods"]
+    assert (await call(client, "search_logs", namespace="travel", name="loyalty"))["lines"]
+    assert (await call(client, "list_revisions", namespace="travel", name="loyalty"))["revisions"]
     assert (await client.call_tool("get_problem", {**problem, "problem": "missing"})).is_error
     return problem
 

@@ -10,7 +10,7 @@ test("change, workload and incident are linked", async ({ page }) => {
   await expect(page).toHaveURL(/incidents.travel.booking-api/);
   await hydrated(page);
   await page.getByRole("region", { name: "Cause" }).getByRole("link").click();
-  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Deployment booking-api");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("booking-api");
 });
 
 test("change behind an incident is marked and linked", async ({ page }) => {

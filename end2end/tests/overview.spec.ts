@@ -26,7 +26,7 @@ test("map follows a repair and keeps the focus", async ({ page }) => {
   await page.getByRole("link", { name: "checkout" }).click();
   const calls = page.getByRole("region", { name: "Calls" });
   await calls.getByRole("link", { name: /itinerary/ }).click();
-  await expect(page.getByRole("heading", { level: 1 })).toHaveText("Deployment itinerary");
+  await expect(page.getByRole("heading", { level: 1 })).toHaveText("itinerary");
   await expect(calls.getByRole("link")).toHaveText([/checkout/, /partner-api/, /trip-planner/]);
   expect(await findViolations(page)).toEqual([]);
 });

@@ -8,7 +8,9 @@ use crate::{
         health,
         icon::Icon,
         link::{href, object_href},
+        proposal_link::proposal_buttons,
         time::Ago,
+        tool_links::tool_links,
     },
     silences::NEW_SILENCE_PAGE,
     tr, tr_format, view,
@@ -41,7 +43,7 @@ pub(super) fn facts_and_actions((detail, _): Loaded) -> AnyView {
         return ().into_any();
     };
     let owner = (detail.owner.clone()).map(|owner| view! { <p>{tr("Owner")} " " <b>{owner}</b></p> });
-    view! { <div class="people">{owner}</div> {facts(&detail)} {actions(&detail.resource)} }
+    view! { <div class="people">{owner} {tool_links(&detail.links)}</div> {facts(&detail)} {actions(&detail.resource)} }
 }
 
 fn facts(detail: &WorkloadDetail) -> AnyView {
@@ -78,8 +80,9 @@ fn actions(workload: &ResourceRef) -> Option<AnyView> {
     // `external`, so that the pages do not show the result of an earlier form.
     Some(view! {
         <div class="acts">
+            {proposal_buttons(workload, &Query::default())}
             <a class="btn" href=href(&silence.on(NEW_SILENCE_PAGE)) rel="external">{Icon::Ban.view()} {tr("Silence")}</a>
-            <a class="btn" href=href(&declare.on("/declare")) rel="external">{Icon::Alert.view()} {tr("Declare incident")}</a>
+            <a class="btn" href=href(&declare.on("/declare")) rel="external">{Icon::Alert.view()} {tr("Declare")}</a>
         </div>
     })
 }

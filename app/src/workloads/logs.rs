@@ -66,6 +66,9 @@ pub(super) fn logs(page: Page) -> AnyView {
         let (logs, loaded) = (logs.get().await, page.data.get().await.ok());
         let (detail, incidents) = loaded.map(|(detail, list)| (detail, list.items)).unwrap_or_default();
         match logs {
+            Err(error) if error.status == 404 && detail.is_none() => {
+                view! { <ErrorNotice what=tr("this workload") error=error /> }
+            }
             Ok(logs) if logs.pod_count == 0 => no_pods(page),
             Ok(logs) => view! {
                 {histogram::histogram(page, &logs, detail.as_ref().map_or(&[][..], |it| it.changes.as_slice()))}

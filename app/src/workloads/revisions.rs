@@ -5,8 +5,9 @@ use crate::{
     components::{
         diff::diff_view,
         figures::collapsed,
-        notice::EmptyNotice,
-        resource::{POLL_INTERVAL, use_spec},
+        notice::{EmptyNotice, ErrorNotice},
+        proposal_link::proposal_href,
+        resource::{POLL_INTERVAL, transition, use_spec},
         time::{Clock, format_age, parse_time, time_view},
         verdict::{verdict_badge, verdict_incident},
     },
@@ -14,9 +15,13 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::workload::{
-    WorkloadDetail,
-    objects::{WorkloadRevision, WorkloadRevisions},
+use opsdeck_api::{
+    Query, ResourceRef,
+    operation::WorkloadOperation,
+    workload::{
+        WorkloadDetail,
+        objects::{WorkloadRevision, WorkloadRevisions},
+    },
 };
 
 const MAX_UNFOLDED: usize = 5;
@@ -24,12 +29,29 @@ const MAX_UNFOLDED: usize = 5;
 const MAX_SUMMARIES: usize = 2;
 
 pub(super) fn revisions(page: Page) -> AnyView {
-    let list = use_spec(move || page.api_path("revisions", &[])).reload_every(POLL_INTERVAL);
-    let list = list.view_or_error(tr("the revisions"), move |it: WorkloadRevisions| panel(&it.revisions));
-    let signals = page
-        .data
-        .view_or_empty(|(detail, _): Loaded| signals(detail).into_any());
+    let list = use_spec::<WorkloadRevisions>(move || page.api_path("revisions", &[])).reload_every(POLL_INTERVAL);
+    let list = transition(move || async move {
+        let (list, loaded) = (list.get().await, page.data.get().await.ok());
+        let workload = loaded.and_then(|(detail, _)| detail).map(|detail| detail.resource);
+        match list {
+            Ok(list) => panel(&list.revisions, workload.as_ref()),
+            Err(error) => view! { <ErrorNotice what=tr("the revisions") error=error /> },
+        }
+    });
+    let signals = (page.data).view_or_empty(|(detail, _): Loaded| signals(detail).into_any());
     view! { <div class="revisions"><div>{list}</div> <div class="stack tight">{signals}</div></div> }
+}
+
+/// None if the revision has failed, or if the user may not propose a rollback.
+fn rollback_button(revision: &WorkloadRevision, workload: Option<&ResourceRef>) -> Option<AnyView> {
+    let number = revision.number.filter(|_| revision.can_roll_back)?;
+    let query = Query::default().with("revision", &number.to_string());
+    let target = proposal_href(workload?, WorkloadOperation::RollBack, query)?;
+    let name = format!(": {}", tr_format!("Revision {}", number));
+    // `external`, because only the server renders the page.
+    Some(
+        view! { <a class="btn" href=target rel="external">{tr("Roll back to this")} <span class="vh">{name}</span></a> },
+    )
 }
 
 /// Renders the graph with the start of the current revision.
@@ -40,12 +62,12 @@ fn signals(detail: Option<WorkloadDetail>) -> Option<AnyView> {
     graph(detail.graph.as_ref()?, None, Vec::from_iter(marks))
 }
 
-fn panel(revisions: &[WorkloadRevision]) -> AnyView {
+fn panel(revisions: &[WorkloadRevision], workload: Option<&ResourceRef>) -> AnyView {
     if revisions.is_empty() {
         let advice = tr("This kind has none, or Opsdeck has not read its ReplicaSets and ControllerRevisions.");
         return view! { <section class="panel"><EmptyNotice why=tr("No revisions are known.")>{advice}</EmptyNotice></section> };
     }
-    let rows = (revisions.iter().enumerate()).map(|(at, it)| row(it, revisions.get(at + 1), at == 0));
+    let rows = (revisions.iter().enumerate()).map(|(at, it)| row(it, revisions.get(at + 1), at == 0, workload));
     let mut first = Vec::from_iter(rows);
     let older = first.split_off(first.len().min(MAX_UNFOLDED));
     let label = tr_format!("Older revisions: {}", older.len());
@@ -53,7 +75,12 @@ fn panel(revisions: &[WorkloadRevision]) -> AnyView {
     view! { <section class="panel" aria-label=tr("Revisions")><ol class="revision-list">{first}</ol> {older}</section> }
 }
 
-fn row(revision: &WorkloadRevision, earlier: Option<&WorkloadRevision>, is_current: bool) -> AnyView {
+fn row(
+    revision: &WorkloadRevision,
+    earlier: Option<&WorkloadRevision>,
+    is_current: bool,
+    workload: Option<&ResourceRef>,
+) -> AnyView {
     let images = revision.images.iter().filter_map(|image| image.rsplit('/').next());
     let (clock, time) = (Clock::current(), revision.time.as_deref().and_then(parse_time));
     let time = time.map(|at| time_view(at, move || clock.short_time(at)));
@@ -75,6 +102,7 @@ fn row(revision: &WorkloadRevision, earlier: Option<&WorkloadRevision>, is_curre
             <div class="offer">
                 {revision.verdict.as_ref().and_then(verdict_incident)}
                 {is_current.then(|| view! { <span class="tag">{tr("Current")}</span> })}
+                {rollback_button(revision, workload)}
             </div>
             {earlier.map(|earlier| differences(revision, earlier, is_current))}
         </li>

@@ -8,6 +8,8 @@ use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
 
 const PREFIX: &str = "/api/v1";
+/// The parameters of reads. Other invalid fields belong to a proposal.
+const FILTERS: [&str; 4] = ["level", "search", "since", "until"];
 const MAX_NAME_BYTES: usize = 253;
 
 /// The error of a tool is a message that names the cause and what to do.
@@ -69,7 +71,7 @@ fn describe(error: &ErrorBody) -> String {
     let advice = match error.reason {
         Some(Reason::Forbidden) => " Reading needs the role viewer, and proposing the role agent. Tell the user.",
         Some(Reason::NotFound) => " list_problems and get_problem show the valid names.",
-        Some(Reason::Invalid) if error.fields.iter().all(|it| it.field != "since") => {
+        Some(Reason::Invalid) if error.fields.iter().all(|it| !FILTERS.contains(&it.field.as_str())) => {
             " get_problem shows the actions that apply, with their parameters."
         }
         Some(Reason::Unavailable | Reason::KindUnavailable | Reason::Timeout) => " Try again in a few seconds.",

@@ -1,13 +1,17 @@
 //! The list of tools. Each is the type of its arguments, in a file of its own.
 
 mod fix;
+mod get_manifest;
 mod get_objects;
 mod get_problem;
 mod get_workload;
 mod list_changes;
+mod list_events;
 mod list_problems;
+mod list_revisions;
 mod propose_fix;
 mod read_logs;
+mod search_logs;
 mod wait_for_fix;
 
 use crate::{
@@ -24,13 +28,17 @@ use serde::{Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::sync::Arc;
 
-pub(crate) static TOOLS: [Entry; 8] = [
+pub(crate) static TOOLS: [Entry; 12] = [
     Entry::of::<list_problems::ListProblems>(),
     Entry::of::<get_problem::GetProblem>(),
     Entry::of::<read_logs::ReadLogs>(),
     Entry::of::<list_changes::ListChanges>(),
     Entry::of::<get_objects::GetObjects>(),
     Entry::of::<get_workload::GetWorkload>(),
+    Entry::of::<search_logs::SearchLogs>(),
+    Entry::of::<list_events::ListEvents>(),
+    Entry::of::<list_revisions::ListRevisions>(),
+    Entry::of::<get_manifest::GetManifest>(),
     Entry::of::<propose_fix::ProposeFix>(),
     Entry::of::<wait_for_fix::WaitForFix>(),
 ];

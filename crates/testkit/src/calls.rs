@@ -87,12 +87,13 @@ fn targets(path: &str, objects: &[Address]) -> BTreeSet<String> {
     if path == "/keys/{name}" {
         return [format!("/keys/ci-{MARKER}")].into();
     }
-    if path == "/workloads/{name}" {
+    if let Some(route) = path.strip_prefix("/workloads/{name}") {
         let foreign = format!("api-{MARKER}");
         let names = [
-            format!("cart?namespace={OWN}"),
-            format!("{foreign}?namespace={FOREIGN}"),
-            foreign,
+            format!("cart{route}?namespace={OWN}"),
+            format!("orders{route}?namespace={OWN}"),
+            format!("{foreign}{route}?namespace={FOREIGN}"),
+            format!("{foreign}{route}"),
         ];
         return names.map(|name| format!("/workloads/{name}")).into();
     }

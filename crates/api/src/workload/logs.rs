@@ -130,6 +130,12 @@ impl LogSource {
 }
 
 impl WorkloadLogs {
+    /// Returns a sentence for each log that is missing or cut.
+    pub fn notices(&self) -> Vec<String> {
+        let notice = |source: &LogSource| Some(format!("{}: {}", source.pod, source.notice.as_ref()?));
+        self.sources.iter().filter_map(notice).collect()
+    }
+
     /// Returns the lines of a record for a terminal or a model.
     pub fn lines_of(&self, record: &LogEntry) -> Vec<String> {
         let time = record.time.as_deref().and_then(|time| time.get(..19));

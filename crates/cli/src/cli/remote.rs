@@ -6,6 +6,7 @@ mod incidents;
 mod keys;
 mod login;
 mod logins;
+mod logs;
 mod proof;
 mod show;
 mod silences;
@@ -41,6 +42,9 @@ pub enum RemoteCommand {
     Incidents(IncidentsArgs),
     /// Show an incident with its cause, changes and fixes.
     Show(IncidentArgs),
+    /// Print the masked logs of all pods of a workload, merged by time.
+    #[command(after_help = "Example:\n  opsdeck logs payments -n billing --level error --follow")]
+    Logs(logs::LogsArgs),
     /// Show the fix that waits, ask, approve exactly that change, and follow its proof.
     Approve(VoteArgs),
     /// Show the fix that waits for an incident, ask, and reject it.
@@ -133,6 +137,7 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Incidents(args) => incidents::list(args).await?,
         RemoteCommand::Undo(args) => return vote::undo(args).await,
         RemoteCommand::Show(args) => show::run(args).await?,
+        RemoteCommand::Logs(args) => logs::run(args).await?,
         RemoteCommand::Snooze { incident, duration } => {
             incidents::act(incident, "snooze", &json!({"duration": duration}), "Snoozed.").await?;
         }

@@ -229,7 +229,7 @@ async fn arguments_have_one_plain_type() {
     let listed = request.key(AGENT).expect_ok().await.json();
     let tools = listed["result"]["tools"].as_array().unwrap();
     let mut schemas: Vec<_> = tools.iter().map(|tool| &tool["inputSchema"]).collect();
-    assert_eq!(schemas[6]["properties"]["actions"]["type"], "array");
+    assert_eq!(schemas[10]["properties"]["actions"]["type"], "array");
     while let Some(schema) = schemas.pop() {
         let has_unusual = ["$ref", "anyOf", "oneOf", "format"]
             .iter()

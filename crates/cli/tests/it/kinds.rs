@@ -35,6 +35,10 @@ const SERVER_ROUTES: &[&str] = &[
     "/overview",
     "/workloads",
     "/workloads/{name}",
+    "/workloads/{name}/logs",
+    "/workloads/{name}/events",
+    "/workloads/{name}/revisions",
+    "/workloads/{name}/manifest",
 ];
 
 /// Routes that read signed records, freezes, the model's budget or the state of channels. Other

@@ -83,3 +83,4 @@ mod unread_responses;
 mod week;
 mod wording;
 mod workload_kinds;
+mod workload_tabs;

@@ -195,6 +195,14 @@ async fn pages_show_no_foreign_object() {
         assert!(!answer.body.contains("insufficient permissions"), "{page:?}");
         assert!(page.send(&world, api_key(ADMIN)).await.has_marker, "{page:?}");
     }
+    for tab in ["logs", "events", "revisions", "yaml"] {
+        let foreign = format!("{FOREIGN}/api-{MARKER}");
+        for (workload, status) in [(format!("{OWN}/orders"), 200), (foreign, 404)] {
+            let page = Call::get(format!("/workloads/{workload}?tab={tab}"));
+            let answer = page.send(&world, api_key("admin")).await;
+            assert_eq!((answer.status.as_u16(), answer.has_marker), (status, false), "{page:?}");
+        }
+    }
     // Rendering is slow, so one object of each kind stands for the foreign ones.
     let mut seen = BTreeSet::new();
     for object in addresses(&world) {

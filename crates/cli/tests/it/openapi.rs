@@ -65,6 +65,10 @@ async fn responses_match_document() {
             "/remediations/{name}/fix",
             "/remediations/{name}/patch",
             "/workloads/{name}",
+            "/workloads/{name}/logs",
+            "/workloads/{name}/events",
+            "/workloads/{name}/revisions",
+            "/workloads/{name}/manifest",
         ];
         if path == "/events" || of_cluster.contains(&path) {
             continue;

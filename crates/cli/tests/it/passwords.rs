@@ -1,7 +1,7 @@
 //! Plants passwords in a namespace, and searches every output for them.
 
 use crate::{
-    agents::{call, logs::reader_of},
+    agents::{call, logs::reader_of, with_recording},
     test_app::{ABOUT, ADMIN, KEYS, TestApp, access_control},
 };
 use flate2::read::GzDecoder;
@@ -195,6 +195,73 @@ async fn no_output_shows_a_planted_password() {
         app.map_audit_events(Clone::clone)
     ]);
     assert_masked("store", &stored.to_string());
+}
+
+/// Returns the cluster with the Deployment `api`, which has two revisions, a pod and events.
+fn cluster_with_workload(now: Timestamp) -> Cluster {
+    let mut cluster = cluster(now);
+    let template = |word: &str| {
+        let env = json!([{"name": "API_TOKEN", "value": word}, {"name": "MOTD", "value": format!("use {word}")}]);
+        let container = json!({"name": "app", "env": env, "envFrom": [{"configMapRef": {"name": "settings"}}]});
+        json!({"metadata": {"labels": {"app": "api"}}, "spec": {"containers": [container]}})
+    };
+    let spec = |word| json!({"replicas": 1, "selector": {"matchLabels": {"app": "api"}}, "template": template(word)});
+    let metadata = |name: &str, revision: &str, kind: &str, owner: &str| {
+        json!({
+            "namespace": "shop", "name": name, "labels": {"app": "api"}, "creationTimestamp": now,
+            "annotations": {"deployment.kubernetes.io/revision": revision, "note": BARE},
+            "ownerReferences": [{"apiVersion": "apps/v1", "kind": kind, "name": owner, "uid": "a", "controller": true}],
+        })
+    };
+    let mut deployment = json!({"metadata": metadata("api", "2", "", ""), "spec": spec("lionfish")});
+    deployment["metadata"]["ownerReferences"] = json!([]);
+    cluster.add("Deployment", vec![deployment]).unwrap();
+    for (name, revision, word) in [("api-old", "1", "goldfish"), ("api-new", "2", "lionfish")] {
+        let set = json!({"metadata": metadata(name, revision, "Deployment", "api"), "spec": spec(word)});
+        cluster.add("ReplicaSet", vec![set]).unwrap();
+    }
+    let status = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "False", "message": BARE}]});
+    let metadata = metadata("api-new-x2m4q", "2", "ReplicaSet", "api-new");
+    let pod = json!({"metadata": metadata, "spec": template("lionfish")["spec"], "status": status});
+    cluster.add("Pod", vec![pod]).unwrap();
+    let about = json!({"kind": "Pod", "namespace": "shop", "name": "api-new-x2m4q"});
+    let event =
+        json!({"involvedObject": about, "type": "Warning", "reason": "Hook", "message": BARE, "lastTimestamp": now});
+    add(&mut cluster, "Event", "of-api", event);
+    cluster
+}
+
+#[tokio::test]
+async fn no_tab_shows_a_planted_password() {
+    let now = Timestamp::now();
+    let observed = Observed::new(cluster_with_workload(now), Default::default(), Vec::new(), now);
+    let timed_log = |_: &_| String::from_iter(log().iter().map(|line| format!("2026-01-01T12:00:00Z {line}\n")));
+    let app = App {
+        workload_logs: true,
+        logs: Some(reader_of(timed_log).await),
+        latest: watch::channel(Some(Arc::new(observed))).1,
+        ..with_recording(access_control(KEYS, "")).await
+    };
+    let app = TestApp::from_app(app, None);
+    let routes = [
+        "logs",
+        "logs?download=true",
+        "events",
+        "revisions",
+        "manifest",
+        "manifest?object=Pod/api-new-x2m4q",
+    ];
+    let routes = routes.map(|route| format!("/api/v1/workloads/api/{route}"));
+    let tabs = ["logs", "events", "revisions", "yaml"].map(|tab| format!("/workloads/shop/api?tab={tab}"));
+    for path in routes.iter().chain(&tabs) {
+        assert_masked(path, &app.get(path).key(ADMIN).expect_ok().await.text);
+    }
+    for tool in ["search_logs", "list_events", "list_revisions", "get_manifest"] {
+        let answer = call(&app, ADMIN, tool, &json!({"name": "api", "namespace": "shop"})).await;
+        assert_masked(tool, &answer.unwrap().to_string());
+    }
+    let guess = app.get("/api/v1/workloads/api/logs?search=fish").key(ADMIN);
+    assert_eq!(guess.expect_ok().await.json()["spec"]["total"], 0);
 }
 
 #[test]

@@ -14,7 +14,7 @@ use std::sync::Arc;
 pub const MAX_SOURCES: usize = 10;
 pub const MAX_RECORDS: usize = 500;
 /// The records may take this much of a page, which has them as HTML and as JSON.
-const PAGE_BYTES: usize = 120_000;
+const PAGE_BYTES: usize = 110_000;
 /// The time, the pod, the level and the markup of a record, in both forms.
 const RECORD_BYTES: usize = 200;
 const MAX_LINE_CHARS: usize = 1000;
@@ -66,6 +66,14 @@ struct Selection<'m, 'a> {
     /// The records that match everything except the pattern.
     candidates: Vec<&'m Record<'a>>,
     matching: Vec<&'m Record<'a>>,
+}
+
+impl LogFilter {
+    /// Returns the start and the end of a period that has an end.
+    pub fn closed_period(&self) -> Option<(Timestamp, Timestamp)> {
+        let until = self.until?;
+        Some((self.since.or(until.checked_sub(DEFAULT_PERIOD).ok())?, until))
+    }
 }
 
 impl Logs {
@@ -188,7 +196,7 @@ fn page_bytes(entry: &LogEntry) -> usize {
     const LINE_BREAK_BYTES: usize = 8;
     let further_markup = if entry.more.is_empty() { 0 } else { RECORD_BYTES / 2 };
     let bytes = |line: &String| {
-        let escaped = line.matches(['"', '\\', '<', '>', '&', '\t', '*']).count();
+        let escaped = line.matches(['"', '\\', '<', '>', '&', '\t']).count();
         2 * line.len() + escaped * ESCAPED_BYTES + LINE_BREAK_BYTES
     };
     RECORD_BYTES + further_markup + bytes(&entry.text) + entry.more.iter().map(bytes).sum::<usize>()

@@ -39,8 +39,11 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 13] = [
+const FIX_ROUTES: [&str; 16] = [
     "/workloads/{name}",
+    "/workloads/{name}/events",
+    "/workloads/{name}/revisions",
+    "/workloads/{name}/manifest",
     "/explanations",
     "/investigations",
     "/investigations/stop",

@@ -133,7 +133,9 @@ fn call_all_tools(url: &str, key: &str, objects: &[Address]) {
         for Address { kind, namespace, name } in objects {
             let arguments = match (tool, kind) {
                 ("list_problems" | "list_changes", Kind::Issue) => json!({"namespace": namespace}),
-                ("get_workload", Kind::Issue) => json!({"namespace": namespace, "name": "web"}),
+                ("get_workload" | "search_logs" | "list_events" | "list_revisions" | "get_manifest", Kind::Issue) => {
+                    json!({"namespace": namespace, "name": "web"})
+                }
                 ("get_problem" | "read_logs" | "get_objects", Kind::Issue) => {
                     json!({"namespace": namespace, "problem": name})
                 }

@@ -87,6 +87,7 @@ impl World {
         directory.on_call = serde_json::from_value(json!({"calendars": Vec::from_iter(calendars)})).unwrap();
         let app = App {
             key_store: KeyStore::in_memory(&keys),
+            workload_logs: true,
             latest: watch::channel(Some(Arc::new(observed))).1,
             fixes: Arc::new(FixStore::new(settings, Location::default())),
             notifications: Arc::new(directory),

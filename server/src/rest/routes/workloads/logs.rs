@@ -202,7 +202,7 @@ async fn read_current(
     previous: bool,
     filter: &LogFilter,
 ) -> Option<SourceLog> {
-    let (reader, period) = (request.app.logs.as_ref()?, filter.since.zip(filter.until));
+    let (reader, period) = (request.app.logs.as_ref()?, filter.closed_period());
     Some(match reader.read_timed(&container, previous, period).await {
         Ok(log) => SourceLog {
             source: LogSource {

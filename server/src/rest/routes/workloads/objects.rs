@@ -75,8 +75,8 @@ pub(crate) async fn list_workload_revisions(Path(name): Path<String>, request: A
 /// Get the manifest of a workload, or of one of its objects
 ///
 /// Viewers get the state of the object. Its YAML needs the role operator, or agent with `--mcp`.
-/// Only operators get the values of a ConfigMap, and nobody those of a Secret. Nodes need a role
-/// for the whole cluster.
+/// Operators get the values of a ConfigMap, but not through MCP. Nobody gets those of a Secret.
+/// Nodes need a role for the whole cluster.
 #[utoipa::path(
     get,
     path = "/workloads/{name}/manifest",
@@ -123,7 +123,9 @@ fn select(request: &ApiRequest, target: &Target) -> Result<Selected, Error> {
 }
 
 fn detail(request: &ApiRequest, namespace: &str) -> Detail {
-    if request.caller.grants.role_in(namespace) >= Some(Role::Operator) {
+    let caller = &request.caller;
+    // What an agent reads goes to its model, whatever the role of its key.
+    if caller.grants.role_in(namespace) >= Some(Role::Operator) && !caller.is_agent_in(namespace) {
         Detail::Settings
     } else if request.may_read_manifests(namespace) {
         Detail::Manifests

@@ -1,0 +1,215 @@
+//! The command `opsdeck logs`.
+
+use super::{
+    CommonArgs,
+    client::{Client, Refusal},
+    warn,
+};
+use crate::cli::{
+    fix::FixFormat,
+    print,
+    terminal::{PLAIN, RED, Text, YELLOW},
+};
+use axum::BoxError;
+use clap::Args;
+use http::StatusCode;
+use jiff::Timestamp;
+use opsdeck_api::{
+    Query,
+    workload::logs::{LogEntry, LogEntryLevel, WorkloadLogs},
+};
+use std::{collections::HashMap, time::Duration};
+use tokio::time::sleep;
+
+const FOLLOW_INTERVAL: Duration = Duration::from_secs(3);
+/// The most that the API returns.
+const FOLLOW_RECORDS: &str = "500";
+
+#[derive(Debug, Args)]
+pub struct LogsArgs {
+    /// Name of the workload, or kind and name such as StatefulSet/db.
+    #[arg(value_parser = workload_name)]
+    workload: String,
+    #[command(flatten)]
+    common: CommonArgs,
+    /// Only this pod. Can be repeated [default: up to ten pods, failing ones first].
+    #[arg(long, value_name = "NAME")]
+    pod: Vec<String>,
+    /// Container to read [default: the one that fails, or else that of the application].
+    #[arg(short, long, value_name = "NAME")]
+    container: Option<String>,
+    /// Read the runs before the last restart.
+    #[arg(short, long, conflicts_with = "follow")]
+    previous: bool,
+    /// Only lines with this text, in any case.
+    #[arg(long, value_name = "TEXT")]
+    search: Option<String>,
+    /// Only lines of this level or a higher one.
+    #[arg(long, value_parser = ["warning", "error"])]
+    level: Option<String>,
+    /// A duration such as 1h, or a time such as 2026-09-23T12:00:00Z.
+    #[arg(long, value_name = "TIME")]
+    since: Option<String>,
+    /// Number of lines from the end, at most 500.
+    #[arg(long, default_value_t = 100, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=500))]
+    tail: u16,
+    /// Print the patterns of the lines instead, new and severe ones first.
+    #[arg(long, conflicts_with = "follow")]
+    patterns: bool,
+    /// Keep printing new lines.
+    #[arg(short, long)]
+    follow: bool,
+}
+
+/// The time of the last printed record of each pod. Their clocks can differ.
+#[derive(Default)]
+struct Printed(HashMap<String, Option<Timestamp>>);
+
+pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
+    if args.follow && matches!(args.common.output, FixFormat::Json) {
+        return Err("--follow prints only text: leave out --output json".into());
+    }
+    let (client, _) = Client::connect(&args.common.server).await?;
+    let logs: WorkloadLogs = client.get(&args.target(&args.tail.to_string())).await?;
+    warn_of_gaps(&logs, args);
+    args.common.print(&logs, |text| {
+        if args.patterns {
+            write_patterns(text, &logs);
+        } else {
+            logs.records.iter().for_each(|record| write_record(text, &logs, record));
+        }
+    })?;
+    if !args.follow {
+        return Ok(());
+    }
+    if !logs.live {
+        return Err("the server shows a recording, which gets no new lines".into());
+    }
+    follow(&client, args, &logs).await
+}
+
+async fn follow(client: &Client, args: &LogsArgs, first: &WorkloadLogs) -> Result<(), BoxError> {
+    // A pod whose lines are all before the first printed one has nothing new before that time.
+    let start = first.records.first().and_then(time);
+    let mut printed = Printed(first.sources.iter().map(|it| (it.pod.clone(), start)).collect());
+    printed.take_new(first);
+    let mut notices = first.notices();
+    loop {
+        sleep(FOLLOW_INTERVAL).await;
+        let logs: WorkloadLogs = match client.get(&args.target(FOLLOW_RECORDS)).await {
+            Err(error) if is_busy(&error) => continue,
+            response => response?,
+        };
+        let (new, mut text) = (printed.take_new(&logs), Text::for_stdout());
+        if logs.earlier > 0 && new.len() == logs.records.len() {
+            warn("some lines are left out, because the pods write too many. Use --search or --level.");
+        }
+        let current = logs.notices();
+        for notice in current.iter().filter(|it| !notices.contains(it)) {
+            warn(notice);
+        }
+        notices = current;
+        new.into_iter()
+            .for_each(|record| write_record(&mut text, &logs, record));
+        if !print(&text.to_string())? {
+            return Ok(());
+        }
+    }
+}
+
+fn is_busy(error: &BoxError) -> bool {
+    let refusal = error.downcast_ref::<Refusal>();
+    refusal.is_some_and(|it| it.status == StatusCode::TOO_MANY_REQUESTS)
+}
+
+fn time(record: &LogEntry) -> Option<Timestamp> {
+    record.time.as_deref()?.parse().ok()
+}
+
+impl Printed {
+    /// Returns the records that were not printed yet, and notes them as printed.
+    fn take_new<'a>(&mut self, logs: &'a WorkloadLogs) -> Vec<&'a LogEntry> {
+        let (before, mut new) = (self.0.clone(), Vec::new());
+        for record in &logs.records {
+            let Some(source) = logs.sources.get(record.source) else {
+                continue;
+            };
+            if time(record) > before.get(&source.pod).copied().flatten() {
+                self.0.insert(source.pod.clone(), time(record));
+                new.push(record);
+            }
+        }
+        new
+    }
+}
+
+impl LogsArgs {
+    fn target(&self, records: &str) -> String {
+        let (kind, name) = self.workload.split_once('/').unwrap_or(("", &self.workload));
+        let options = [
+            ("namespace", &self.common.namespace),
+            ("container", &self.container),
+            ("search", &self.search),
+            ("level", &self.level),
+            ("since", &self.since),
+        ];
+        let mut query = Query::default().with("kind", kind).with("lines", records);
+        for (parameter, value) in options {
+            query = query.with(parameter, value.as_deref().unwrap_or_default());
+        }
+        for pod in &self.pod {
+            query = query.and("pod", pod);
+        }
+        (query.with("previous", &self.previous.to_string())).on(&format!("/workloads/{name}/logs"))
+    }
+}
+
+/// Refuses everything that could select another route.
+fn workload_name(text: &str) -> Result<String, &'static str> {
+    let name = text.split_once('/').map_or(text, |(_, name)| name);
+    let is_name = name.split('.').all(opsdeck_resources::is_dns_label);
+    is_name
+        .then(|| text.to_owned())
+        .ok_or("expected the name of a workload, such as payments or StatefulSet/db")
+}
+
+fn warn_of_gaps(logs: &WorkloadLogs, args: &LogsArgs) {
+    let (read, pods) = (logs.sources.len(), logs.pod_count);
+    logs.notices().iter().for_each(|notice| warn(notice));
+    if pods == 0 {
+        warn("the workload has no pods.");
+    } else if logs.total == 0 && !args.follow {
+        warn("no line matches.");
+    }
+    if read < pods && args.pod.is_empty() {
+        warn(&format!(
+            "these are the logs of {read} of {pods} pods. Choose others with --pod."
+        ));
+    }
+    if let Some(time) = &logs.complete_since {
+        warn(&format!("the lines are complete only since {time}."));
+    }
+}
+
+fn write_record(text: &mut Text, logs: &WorkloadLogs, record: &LogEntry) {
+    let style = match record.level {
+        Some(LogEntryLevel::Error) => RED,
+        Some(LogEntryLevel::Warning) => YELLOW,
+        Some(LogEntryLevel::Info) | None => PLAIN,
+    };
+    for line in logs.lines_of(record) {
+        text.styled(style, line);
+    }
+}
+
+fn write_patterns(text: &mut Text, logs: &WorkloadLogs) {
+    for pattern in &logs.patterns {
+        let level = pattern.level.map_or("", LogEntryLevel::word);
+        let new = pattern.new_since.as_ref().map(|time| format!(" (new since {time})"));
+        let (count, template) = (pattern.count, &pattern.template);
+        text.line(format!("{count:>6} {level:<5} {template}{}", new.unwrap_or_default()));
+    }
+    if logs.pattern_count > logs.patterns.len() {
+        text.line(format!("… and {} more", logs.pattern_count - logs.patterns.len()));
+    }
+}
