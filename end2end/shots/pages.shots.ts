@@ -22,7 +22,12 @@ test.describe(() => {
     await page.screenshot({ path: README_SCREENSHOT });
 
     const incident = await page.getByRole("link", { name: "booking-api: out of memory" }).first().getAttribute("href");
-    for (const [name, path] of Object.entries({ incident, silences: "/silences", analytics: "/analytics" })) {
+    const guide = {
+      "unknown-cause": await page.getByRole("link", { name: /^tickets: / }).first().getAttribute("href"),
+      "dependency-logs": "/workloads/travel/numbering?tab=logs",
+      restart: "/workloads/travel/numbering/restart",
+    };
+    for (const [name, path] of Object.entries({ incident, silences: "/silences", analytics: "/analytics", ...guide })) {
       await open(page, `${preview.url}${path}`);
       await page.screenshot({ path: `${MANUAL_IMAGES}/${name}.png` });
     }

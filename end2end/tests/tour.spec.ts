@@ -23,3 +23,27 @@ test("tour leads from overview to resolved incident", async ({ page }) => {
   await page.getByRole("navigation").getByRole("link", { name: "Changes" }).click();
   await expect(main).toContainText("fare-rules");
 });
+
+test("tour solves the unknown cause", async ({ page }) => {
+  await using preview = await startPreview();
+  await page.goto(preview.url);
+  await signIn(page, KEY.admin);
+  await hydrated(page);
+  const main = page.getByRole("main");
+  await main.getByRole("link", { name: /^tickets: / }).first().click();
+  await expect(page.getByRole("region", { name: "What is new" })).toContainText("the airline expects series 42");
+  await expect(page.getByRole("region", { name: "Ruled out" })).toContainText("5 days old");
+  expect((await main.innerText()).match(/\p{L}\S*/gu)!.length).toBeLessThanOrEqual(200);
+
+  await page.getByRole("region", { name: "Calls" }).getByRole("link", { name: /numbering/ }).click();
+  await expect(page.getByRole("heading", { level: 1 })).toContainText("numbering");
+  await main.getByRole("link", { name: "Logs", exact: true }).click();
+  await expect(main).toContainText("it is loaded at the next start");
+  await main.getByRole("link", { name: "Restart", exact: true }).click();
+  await expect(page.getByRole("radio", { name: /^tickets: / })).toBeChecked();
+  await page.getByRole("button", { name: "Propose fix" }).click();
+  await hydrated(page);
+  await expect(page.locator("#fix ins").first()).toBeVisible();
+  await page.getByRole("button", { name: "Approve", exact: true }).click();
+  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 30_000 });
+});

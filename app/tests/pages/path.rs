@@ -76,8 +76,9 @@ async fn clues_are_listed_unless_cause_is_shown() {
         "<h2>What is new</h2>",
         "&lt;b&gt;no key",
         "Not in healthy pods",
-        "38 occurrences",
-        "<dt>Memory</dt>",
+        "38 lines",
+        "<dd>41% of the limit</dd>",
+        "Cause unknown",
     ] {
         page.assert_contains(text);
     }

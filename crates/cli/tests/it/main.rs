@@ -79,6 +79,7 @@ mod single_sign_on;
 mod soak;
 mod status;
 mod test_app;
+mod unknown_cause;
 mod unread_responses;
 mod week;
 mod wording;

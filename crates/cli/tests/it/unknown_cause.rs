@@ -1,0 +1,164 @@
+//! The incident of the preview whose cause no rule knows, the proposals for a workload, and the
+//! links to other tools.
+
+use crate::preview::{get, preview};
+use opsdeck_api::{
+    ResourceRef,
+    link::{LinkTemplate, LinkValues},
+};
+use opsdeck_testkit::{
+    client::{self, TestResponse},
+    process::ServerProcess,
+    wait::wait_until,
+};
+use serde_json::{Value, json};
+use std::process::Command;
+
+const ADMIN: [(&str, &str); 1] = [("x-api-key", "preview")];
+
+struct Preview(ServerProcess);
+
+impl Preview {
+    async fn start() -> Self {
+        let mut command = Command::new(preview().get_program());
+        Self(ServerProcess::start(command.args(["preview", "--samples", "own"])).await)
+    }
+
+    fn read(&self, path: &str) -> Value {
+        get(self.0.address, &format!("/api/v1/{path}")).body
+    }
+
+    fn post(&self, path: &str, body: &Value) -> TestResponse {
+        client::send(
+            self.0.address,
+            "POST",
+            &format!("/api/v1/{path}"),
+            &ADMIN,
+            &body.to_string(),
+        )
+        .unwrap()
+    }
+
+    fn page(&self, path: &str) -> String {
+        client::send(self.0.address, "GET", path, &ADMIN, "").unwrap().text
+    }
+
+    fn incident(&self) -> String {
+        self.read("incidents?resource=tickets")["items"][0]["name"]
+            .as_str()
+            .unwrap()
+            .into()
+    }
+
+    /// Approves the fix of a response, and waits until it is in a state.
+    async fn approve(&self, proposed: &TestResponse, state: &str) {
+        let fix = &proposed.body["spec"];
+        assert_eq!(fix["state"], "WaitingForApproval", "{}", proposed.text);
+        let [name, request] = [fix, &fix["approval"]].map(|it| it["name"].as_str().unwrap());
+        let vote = json!({"approver": "ana", "planHash": fix["approval"]["planHash"]});
+        let voted = self.post(&format!("approvals/{request}/approve?namespace=travel"), &vote);
+        assert_eq!(voted.status, 200, "{}", voted.text);
+        let path = format!("remediations/{name}/fix?namespace=travel");
+        wait_until(state, async || self.read(&path)["spec"]["state"] == state).await;
+    }
+}
+
+fn deployment(name: &str) -> Value {
+    json!({"kind": "Deployment", "namespace": "travel", "name": name})
+}
+
+#[tokio::test]
+async fn restart_of_dependency_ends_unknown_cause() {
+    let preview = Preview::start().await;
+    let incident = preview.incident();
+    let diagnosis = preview.read(&format!("incidents/{incident}/diagnosis"))["spec"].take();
+    assert_eq!(diagnosis["certainty"], "unknown");
+    let page = preview.page(&format!("/incidents/travel/{incident}"));
+    for text in [
+        "expects series 42</pre>",
+        "tab=logs",
+        "% of the limit</dd>",
+        "/workloads/travel/numbering",
+        "/workloads/travel/tickets/restart?incident=",
+        "I know the cause",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+    let form = preview.page("/workloads/travel/numbering/restart");
+    assert!(form.contains(&format!("value=\"{incident}\"")));
+
+    let path = format!("incidents/{incident}/fixes?namespace=travel");
+    let restart = |name| json!({"type": "RestartDeployment", "target": deployment(name)});
+    let mixed = preview.post(&path, &json!({"actions": [restart("numbering"), restart("tickets")]}));
+    assert_eq!(mixed.body["fields"][0]["field"], "actions[1].target", "{}", mixed.text);
+    let proposed = preview.post(&path, &json!({"actions": [restart("numbering")]}));
+    assert_eq!(proposed.body["spec"]["target"], deployment("numbering"));
+    preview.approve(&proposed, "Fixed").await;
+    let state = || preview.read(&format!("incidents/{incident}"))["spec"]["state"].take();
+    wait_until("it is resolved", async || state() == "Resolved").await;
+}
+
+#[tokio::test]
+async fn fix_without_incident_is_proven_and_undone() {
+    let preview = Preview::start().await;
+    let incidents = || preview.read("incidents")["items"].as_array().unwrap().len();
+    let (before, path) = (incidents(), "workloads/seat-maps/fixes?namespace=travel");
+    let scale = json!([{"type": "ScaleDeployment", "params": {"replicas": "5"}}]);
+    let other = preview.post(path, &json!({"actions": scale, "target": deployment("timetables")}));
+    assert_eq!(other.status, 400, "{}", other.text);
+
+    let proposed = preview.post(path, &json!({"actions": scale}));
+    assert!(
+        proposed.body["spec"]["operations"][0]["diff"]
+            .to_string()
+            .contains("replicas: 5"),
+        "{}",
+        proposed.text
+    );
+    preview.approve(&proposed, "Fixed").await;
+    let name = proposed.body["spec"]["name"].as_str().unwrap();
+    let undo = preview.post(&format!("remediations/{name}/undo?namespace=travel"), &json!({}));
+    preview.approve(&undo, "Undone").await;
+    assert_eq!(incidents(), before);
+}
+
+fn template(url: &str) -> Result<LinkTemplate, serde_json::Error> {
+    serde_json::from_value(json!({"title": "Grafana", "url": url}))
+}
+
+#[test]
+fn link_values_are_encoded() {
+    let fill = |url: &str, name: &str| {
+        let values = LinkValues {
+            workload: &ResourceRef::new("Deployment", "shop", name),
+            pod: None,
+            from: (1000, "1970-01-01T00:00:01Z".into()),
+            to: (2000, "1970-01-01T00:00:02Z".into()),
+        };
+        template(url).unwrap().fill(&values).map(|link| link.url)
+    };
+    assert_eq!(
+        fill(
+            "https://g.example/${namespace}?q={\"app\":\"${workload}\"}&from=${from}&to=${toTime}",
+            "a&b/${pod}"
+        )
+        .unwrap(),
+        "https://g.example/shop?q={\"app\":\"a%26b%2F%24%7Bpod%7D\"}&from=1000&to=1970-01-01T00%3A00%3A02Z"
+    );
+    assert_eq!(fill("https://g.example/${pod}", "web"), None);
+    assert_eq!(fill("https://g.example/d/${workload}/x", ".."), None);
+}
+
+#[test]
+fn invalid_link_template_names_its_fault() {
+    for (url, fault) in [
+        ("javascript:alert(1)", "must start with https://"),
+        ("https://${workload}/x", "needs a host"),
+        ("https://me:secret@g.example/", "needs a host"),
+        ("https://g.example/${node}", "unknown placeholder: use ${namespace}"),
+        ("https://g.example/${pod", "unknown placeholder"),
+    ] {
+        let error = template(url).unwrap_err().to_string();
+        assert!(error.contains(fault) && !error.contains("secret"), "{error}");
+    }
+}
