@@ -52,6 +52,7 @@ mod shared;
 mod signals;
 mod tenants;
 mod watches;
+mod workload_logs;
 mod write_outage;
 mod writes;
 
