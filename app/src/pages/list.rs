@@ -119,7 +119,15 @@ fn all_pages(kind: &KindView, list: &List<IgnoredAny>, query: &Query) -> AnyView
 /// Returns the query for a list or an export. An invalid filter is an error, because the result would
 /// contain more than the user asks for.
 fn strict_query(kind: &KindView, page: &Query) -> Query {
-    api_query(kind, page).with("strict", "true")
+    let is_of_list = |name: &str| {
+        kind.info.filter(name).is_some()
+            || (kind.info.has_period && PERIOD_PARAMETERS.contains(&name))
+            || ["q", "sort", "page", "pageSize"].contains(&name)
+    };
+    // The API refuses the other parameters that the address of a page can have.
+    let query = api_query(kind, page);
+    let unknown = query.pairs().filter(|(name, _)| !is_of_list(name));
+    (unknown.fold(query.clone(), |query, (name, _)| query.without(name))).with("strict", "true")
 }
 
 /// Returns the query for the API, with defaults for order, page size and hidden flags.

@@ -161,6 +161,9 @@ pub fn active() -> Query {
 #[serde(rename_all = "camelCase")]
 pub struct IncidentItem {
     pub name: String,
+    /// For example `INC-20260923-007`. Absent for a moment after the incident is opened.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub number: Option<String>,
     pub namespace: String,
     pub severity: String,
     pub source: String,

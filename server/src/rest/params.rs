@@ -20,6 +20,8 @@ const MAX_PAGE_SIZE: usize = 100;
 /// Limits the warnings about malformed parts of a query, and the length of each.
 const MAX_MALFORMED_WARNINGS: usize = 4;
 const MAX_WARNING_CHARS: usize = 64;
+/// The parameters of every list, which can be read after its filters are checked.
+const COMMON_NAMES: [&str; 7] = ["bom", "format", "lang", "namespace", "page", "pageSize", "strict"];
 
 /// The query parameters of a request, and warnings about invalid ones.
 #[derive(Debug, Default)]
@@ -29,6 +31,8 @@ pub(super) struct Params {
     ignored: Mutex<Vec<(String, String)>>,
     /// Warnings about unknown values of filters, which are applied all the same.
     unmatched: OnceLock<Vec<String>>,
+    /// The names for which the handler has asked. Only kept with `strict=true`.
+    known: Option<Mutex<BTreeSet<String>>>,
 }
 
 // === impl Params ===
@@ -45,6 +49,7 @@ impl Params {
 
     pub(super) fn new(query: Query) -> Self {
         Self {
+            known: (query.first("strict") == Some("true")).then(Mutex::default),
             query,
             ..Self::default()
         }
@@ -52,12 +57,14 @@ impl Params {
 
     /// Returns the first value, unless it is empty.
     pub(super) fn get(&self, name: &str) -> Option<&str> {
+        self.note_known(name);
         self.query.first(name).filter(|value| !value.is_empty())
     }
 
     /// Returns all non-empty values of a repeatable parameter. A set, because clients can send
     /// thousands.
     pub(super) fn get_all(&self, name: &str) -> BTreeSet<String> {
+        self.note_known(name);
         self.query
             .all(name)
             .filter(|value| !value.is_empty())
@@ -101,6 +108,7 @@ impl Params {
     /// Returns the requested page of a list that is not in the catalog. Invalid values are errors.
     pub(super) fn page_of<T>(&self, all: Vec<T>) -> Result<(ListMeta, Vec<T>), Error> {
         let (page, size) = (self.page(), self.page_size());
+        self.reject_unknown()?;
         self.reject_ignored()?;
         let meta = ListMeta {
             total_count: all.len() as u64,
@@ -155,7 +163,7 @@ impl Params {
         let first = self.unmatched.get_or_init(|| unmatched.collect()).first();
         match (self.flag("strict"), first) {
             (Some(true), Some(message)) => Err(Error::invalid("query", message)),
-            (Some(true), None) => self.reject_ignored(),
+            (Some(true), None) => self.reject_unknown().and_then(|()| self.reject_ignored()),
             _ => Ok(()),
         }
     }
@@ -164,6 +172,26 @@ impl Params {
     pub(super) fn reject_ignored(&self) -> Result<(), Error> {
         let first = self.describe_ignored("is invalid").into_iter().next();
         first.map_or(Ok(()), |message| Err(Error::invalid("query", message)))
+    }
+
+    fn note_known(&self, name: &str) {
+        if let Some(Ok(mut known)) = self.known.as_ref().map(Mutex::lock) {
+            known.insert(name.to_owned());
+        }
+    }
+
+    /// With `strict=true`, returns an error for a parameter for which the handler has not asked.
+    fn reject_unknown(&self) -> Result<(), Error> {
+        let Some(Ok(mut known)) = self.known.as_ref().map(Mutex::lock) else {
+            return Ok(());
+        };
+        known.extend(COMMON_NAMES.map(str::to_owned));
+        let Some((name, _)) = self.query.pairs().find(|(name, _)| !known.contains(*name)) else {
+            return Ok(());
+        };
+        let names = Vec::from_iter(known.iter().map(String::as_str)).join(", ");
+        let message = format!("unknown parameter {name:.MAX_WARNING_CHARS$}: use one of {names}");
+        Err(Error::invalid("query", message))
     }
 
     fn describe_ignored(&self, verdict: &str) -> Vec<String> {

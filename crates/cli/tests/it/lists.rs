@@ -61,6 +61,11 @@ async fn strict_list_rejects_invalid_filter() {
         ("incidents?from=yesterday&strict=true", 400),
         ("incidents?snoozed=maybe&strict=true", 400),
         ("incidents?snoozed=false&strict=true", 200),
+        ("incidents?sevrity=critical", 200),
+        ("incidents?sevrity=critical&strict=true", 400),
+        ("workloads?helth=Failing&strict=true", 400),
+        ("workloads?owner=a&name=b&namespace=c&strict=true", 200),
+        ("incidents?q=a&sort=name&page=1&pageSize=5&lang=pt-BR&strict=true", 200),
         ("incidents?from=yesterday&format=csv", 400),
         ("audit/export?to=today&strict=true", 400),
     ] {

@@ -171,7 +171,7 @@ fn add_filters(operation: &mut Value, info: &KindInfo) {
         &sort,
         json!({ "type": "string", "pattern": pattern }),
     );
-    let strict = "Return an error for invalid parameters instead of ignoring them.";
+    let strict = "Return an error for invalid and unknown parameters instead of ignoring them.";
     add_parameter(operation, "strict", strict, json!({ "type": "boolean" }));
     let bom = "Start a CSV file with a byte order mark, which Excel needs to read UTF-8.";
     add_parameter(operation, "bom", bom, json!({ "type": "boolean" }));

@@ -52,7 +52,7 @@ fn list(request: &ApiRequest, view: Option<&View<'_>>) -> Result<WorkloadList, E
     let params = &request.params;
     let healths = serde_json::from_value::<Vec<WorkloadHealth>>(params.get_all("health").into_iter().collect());
     let wanted = healths.as_deref().unwrap_or_default();
-    let mut rows = view.map_or(Vec::new(), |view| matching(request, view));
+    let mut rows = matching(request, view);
     let counts = rows.iter().map(|row| row.health).collect();
     rows.retain(|row| wanted.is_empty() || wanted.contains(&row.health));
     let is_sorted = workloads::sort(&mut rows, params.get("sort").unwrap_or("namespace"));
@@ -76,9 +76,9 @@ fn list(request: &ApiRequest, view: Option<&View<'_>>) -> Result<WorkloadList, E
     })
 }
 
-fn matching<'a>(request: &ApiRequest, view: &View<'a>) -> Vec<Row<'a>> {
+fn matching<'a>(request: &ApiRequest, view: Option<&View<'a>>) -> Vec<Row<'a>> {
     let (matches, owners) = (request.params.object_filter(), request.params.get_all("owner"));
-    let mut rows = view.workloads();
+    let mut rows = view.map_or(Vec::new(), View::workloads);
     rows.retain(|Row { member, .. }| {
         let (kind, namespace, name) = member.resource.key();
         matches(kind, namespace, name) && (owners.is_empty() || member.owner.iter().any(|it| owners.contains(it)))

@@ -38,6 +38,7 @@ fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: 
     let chaos_experiment = chaos_experiment(issue);
     IncidentItem {
         name: wire::name(meta),
+        number: None,
         namespace: wire::namespace(meta),
         severity: spec.severity.to_string(),
         source: spec.source.to_string(),
@@ -154,7 +155,7 @@ impl Project for Issue {
         let effect = context.silences().on_issue(self, context.now);
         let lowered = effect.lowered(&self.spec.severity);
         let severity = lowered.as_ref().unwrap_or(&self.spec.severity);
-        let item = IncidentItem {
+        let mut item = IncidentItem {
             severity: severity.to_string(),
             uncapped_severity: lowered.is_some().then(|| self.spec.severity.to_string()),
             silenced: (effect.silenced.filter(|_| status::is_open(self))).map(|(until, id)| Silenced {
@@ -164,6 +165,7 @@ impl Project for Issue {
             cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
             ..incident_item(self, fixes, context.now)
         };
+        item.number = item.number();
         let state = Some(&*item.state).filter(|state| !state.is_empty());
         let state = state.unwrap_or(NO_STATE).to_owned();
         Projection::of(&item)
