@@ -18,7 +18,7 @@ use hyper_util::{
 use ipnet::IpNet;
 use opsdeck_macros::OpaqueDebug;
 use rustls::{
-    ClientConfig, RootCertStore,
+    CertificateError, ClientConfig, RootCertStore,
     crypto::ring,
     pki_types::{CertificateDer, ServerName},
 };
@@ -67,6 +67,13 @@ pub enum Error {
          value extraCaBundle"
     )]
     Certificate { host: String, cause: String },
+    #[error(
+        "the certificate of {host} is marked as that of a CA, so a server cannot use it. With openssl req -x509, add \
+         -addext basicConstraints=critical,CA:FALSE and -addext subjectAltName=DNS:NAME"
+    )]
+    CaAsServer { host: String },
+    #[error("the certificate of {host} is not valid: {cause}. Use a name of the certificate, or replace it")]
+    CertificateName { host: String, cause: String },
     #[error("cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and {NETWORK_POLICY}")]
     Unreachable { host: String, cause: String },
     #[error("{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and {NETWORK_POLICY}")]
@@ -198,7 +205,14 @@ impl Error {
         match (find_cause(error), find_cause(error)) {
             (Some(&Refusal::Always(address)), _) => Self::Refused { host, address },
             (Some(&Refusal::Private(address)), _) => Self::NotAllowed { host, address },
-            (None, Some(rustls::Error::InvalidCertificate(_))) => Self::Certificate { host, cause },
+            (None, Some(rustls::Error::InvalidCertificate(error))) => match error {
+                // rustls has no variant for this error of webpki.
+                CertificateError::Other(_) if cause.contains("CaUsedAsEndEntity") => Self::CaAsServer { host },
+                CertificateError::NotValidForName | CertificateError::NotValidForNameContext { .. } => {
+                    Self::CertificateName { host, cause }
+                }
+                _ => Self::Certificate { host, cause },
+            },
             (None, _) => Self::Unreachable { host, cause },
         }
     }

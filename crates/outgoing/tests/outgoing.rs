@@ -55,9 +55,15 @@ async fn server(response: &'static str) -> String {
 }
 
 async fn tls_server() -> (SocketAddr, CertificateDer<'static>) {
-    let identity = rcgen::generate_simple_self_signed(["127.0.0.1".to_owned()]).unwrap();
-    let certificate = identity.cert.der().clone();
-    let key = PrivateKeyDer::try_from(identity.signing_key.serialize_der()).unwrap();
+    tls_server_marked(rcgen::IsCa::NoCa).await
+}
+
+async fn tls_server_marked(is_ca: rcgen::IsCa) -> (SocketAddr, CertificateDer<'static>) {
+    let mut params = rcgen::CertificateParams::new(["127.0.0.1".to_owned()]).unwrap();
+    params.is_ca = is_ca;
+    let pair = rcgen::KeyPair::generate().unwrap();
+    let certificate = params.self_signed(&pair).unwrap().der().clone();
+    let key = PrivateKeyDer::try_from(pair.serialize_der()).unwrap();
     let config = ServerConfig::builder().with_no_client_auth();
     let acceptor = TlsAcceptor::from(Arc::new(
         config.with_single_cert(vec![certificate.clone()], key).unwrap(),
@@ -249,4 +255,12 @@ async fn proxy_tunnels_with_its_credentials() {
     let head = tunnel.await.unwrap();
     assert!(head.starts_with(&format!("CONNECT {address} ")), "{head}");
     assert!(head.contains("Basic YW5hOnB3"), "{head}");
+}
+
+#[tokio::test]
+async fn certificate_of_ca_names_its_fix() {
+    let (address, certificate) = tls_server_marked(rcgen::IsCa::Ca(rcgen::BasicConstraints::Unconstrained)).await;
+    let client = direct(vec![certificate]);
+    let error = client.connect_tls("127.0.0.1", address.port()).await.unwrap_err();
+    assert!(error.to_string().contains("CA:FALSE"), "{error}");
 }
