@@ -4,7 +4,7 @@ use super::{
     connection::ConnectionArgs,
     diagnose::{DiagnoseFormat, check_namespace, exit_code, read_cluster},
     print,
-    terminal::printable,
+    terminal::{self, printable},
     values::parse_duration,
 };
 use crate::config::parse_namespace;
@@ -72,8 +72,8 @@ fn print_changes(args: &ChangesArgs) -> Result<(), BoxError> {
     print(&match args.output {
         DiagnoseFormat::Text if changes.is_empty() => NO_CHANGES.to_owned(),
         DiagnoseFormat::Text => list.items.iter().map(line).collect(),
-        DiagnoseFormat::Json => serde_json::to_string_pretty(&list)? + "\n",
-        DiagnoseFormat::Yaml => serde_saphyr::to_string(&list)?,
+        DiagnoseFormat::Json => terminal::to_json(&list)?,
+        DiagnoseFormat::Yaml => terminal::to_yaml(&list)?,
     })?;
     Ok(())
 }

@@ -12,11 +12,11 @@ const GROUPS: [&str; 4] = [
 
 const EXAMPLES: &str = "\
 Examples:
-  opsdeck preview                                 # the dashboard with sample data
+  opsdeck preview --samples own                   # the dashboard with sample data
   opsdeck diagnose -n shop                        # what is broken, and why
   opsdeck fix deploy/web -n shop                  # shows the diff, and asks
   opsdeck login --server https://ops.example.com
-  opsdeck show INC-20260923-007
+  opsdeck show 7                                  # an incident, by number or workload
   opsdeck keys create --name ci --role viewer --expires-in 90d
   opsdeck help approve                            # the flags of a command";
 

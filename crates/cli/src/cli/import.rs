@@ -3,6 +3,7 @@
 pub(super) mod cluster;
 
 use super::storage::{StorageArgs, needs_cluster};
+use crate::cli::terminal::printable;
 use crate::config::{self, ConfigError};
 use axum::BoxError;
 use clap::Args;
@@ -79,7 +80,7 @@ pub fn run(args: &ImportArgs) -> Result<(), BoxError> {
 
 fn import_recording(recording: &Recording, store_file: &Path) -> Result<(), BoxError> {
     for warning in &recording.warnings {
-        eprintln!("warning: {warning}");
+        eprintln!("{}", printable(&format!("warning: {warning}")));
     }
     let catalog = Arc::new(Catalog::new(0));
     let store = Arc::new(Embedded::open(store_file, catalog.clone())?);
@@ -117,9 +118,9 @@ fn print_problems(report: &import::ImportReport) {
         eprintln!("silence: {:?}", silence.selectors());
     }
     for (warning, count) in &report.warnings {
-        eprintln!("warning: {warning} ({count})");
+        eprintln!("{}", printable(&format!("warning: {warning} ({count})")));
     }
     for object in &report.invalid.listed {
-        eprintln!("skipped: {object}");
+        eprintln!("{}", printable(&format!("skipped: {object}")));
     }
 }

@@ -7,6 +7,7 @@ mod keys;
 mod login;
 mod logins;
 mod logs;
+mod names;
 mod proof;
 mod show;
 mod silences;
@@ -24,7 +25,7 @@ use super::{
     diagnose::exit_code,
     fix::FixFormat,
     print,
-    terminal::{Text, YELLOW, printable},
+    terminal::{Text, YELLOW, to_json},
 };
 use axum::BoxError;
 use clap::{Args, Subcommand};
@@ -39,8 +40,12 @@ use tokio::runtime::Runtime;
 #[derive(Debug, Subcommand)]
 pub enum RemoteCommand {
     /// List the open incidents of a server, most severe first.
+    #[command(
+        after_help = "Examples:\n  opsdeck incidents --severity critical,high\n  opsdeck incidents --ended -n shop"
+    )]
     Incidents(IncidentsArgs),
     /// Show an incident with its cause, changes and fixes.
+    #[command(after_help = "Examples:\n  opsdeck show 7\n  opsdeck show checkout -n shop")]
     Show(IncidentArgs),
     /// Print the masked logs of all pods of a workload, merged by time.
     #[command(after_help = "Example:\n  opsdeck logs payments -n billing --level error --follow")]
@@ -69,6 +74,14 @@ pub enum RemoteCommand {
     },
     /// Acknowledge an incident.
     Ack(IncidentArgs),
+    /// Add a note to an incident. It goes to the incident's chats, too.
+    #[command(after_help = "Example:\n  opsdeck comment 7 'The provider has confirmed an outage'")]
+    Comment {
+        #[command(flatten)]
+        incident: IncidentArgs,
+        /// The note.
+        text: String,
+    },
     /// List the silences, create one, or end one.
     #[command(after_help = "Example:\n  opsdeck silence -n dev --for 2h --reason 'Load test'")]
     Silence(silences::SilenceArgs),
@@ -88,7 +101,9 @@ pub enum RemoteCommand {
     #[command(after_help = "Example:\n  opsdeck week -n shop")]
     Week(team::TeamArgs),
     /// Add a follow-up to a post-mortem, plan it, or mark it as done.
-    #[command(after_help = "Example:\n  opsdeck follow-up 5f0c2a91 --done")]
+    #[command(
+        after_help = "Examples:\n  opsdeck follow-up 7 --add 'Alert on the queue'\n  opsdeck follow-up 5f0c2a91 --done"
+    )]
     FollowUp(team::FollowUpArgs),
     /// Try each configured part of a server. Exits with 1 if one has failed.
     #[command(after_help = "Example:\n  opsdeck doctor --server https://ops.example.com")]
@@ -145,6 +160,9 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
             incidents::act(incident, "resolve", &json!({"resolution": reason}), "Resolved.").await?;
         }
         RemoteCommand::Ack(args) => incidents::act(args, "acknowledge", &json!({}), "Acknowledged.").await?,
+        RemoteCommand::Comment { incident, text } => {
+            incidents::act(incident, "comment", &json!({"text": text}), "Note added.").await?;
+        }
         RemoteCommand::Silence(args) => silences::silence(args).await?,
         RemoteCommand::Dismiss(args) => silences::dismiss(args).await?,
         RemoteCommand::Correct(args) => silences::correct(args).await?,
@@ -169,8 +187,7 @@ fn print_as(format: FixFormat, json: &impl Serialize, write: impl FnOnce(&mut Te
     write(&mut text);
     match format {
         FixFormat::Text => print(&text.to_string())?,
-        // JSON escapes only the control characters below the space.
-        FixFormat::Json => print(&(printable(&serde_json::to_string_pretty(json)?) + "\n"))?,
+        FixFormat::Json => print(&to_json(json)?)?,
     };
     Ok(())
 }

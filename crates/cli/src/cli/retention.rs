@@ -219,7 +219,7 @@ fn print_incidents(title: &str, incidents: &[(&ClosedIncident, &str)], out: &mut
             name(incident),
             text.lines().next().unwrap_or_default()
         );
-        writeln!(out, "{}", printable(&line))?;
+        writeln!(out, "{}", super::terminal::printable(&line))?;
     }
     writeln!(out)
 }

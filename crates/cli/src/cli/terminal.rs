@@ -1,8 +1,10 @@
 //! Text for a terminal: colours, wrapping, and the removal of control characters.
 
 use anstyle::{AnsiColor, Style};
+use axum::BoxError;
 use opsdeck_api::approval::DiffLine;
 use opsdeck_domain::fixes::view;
+use serde::Serialize;
 use std::{
     env,
     fmt::{self, Write as _},
@@ -142,10 +144,34 @@ pub(crate) fn severity_style(severity: &str) -> Style {
     }
 }
 
-/// Removes control characters, with which text from a cluster could change the terminal.
+/// Returns whether a character can control the terminal, or change the order in which it shows text.
+fn is_dangerous(c: char) -> bool {
+    let is_layout =
+        matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    is_layout || (c.is_control() && c != '\n' && c != '\t')
+}
+
+/// Removes the characters with which text from a cluster could change the terminal.
 pub(crate) fn printable(text: &str) -> String {
-    text.replace('\t', " ")
-        .replace(|c: char| c != '\n' && c.is_control(), "")
+    text.replace('\t', " ").replace(is_dangerous, "")
+}
+
+/// Returns JSON that is safe in a terminal. serde escapes only the characters below the space.
+pub(crate) fn to_json(value: &impl Serialize) -> serde_json::Result<String> {
+    let mut json = String::new();
+    for c in serde_json::to_string_pretty(value)?.chars() {
+        if is_dangerous(c) {
+            let _ = write!(json, "\\u{:04x}", u32::from(c));
+        } else {
+            json.push(c);
+        }
+    }
+    Ok(json + "\n")
+}
+
+/// Returns YAML that is safe in a terminal. Its plain scalars have no escapes.
+pub(crate) fn to_yaml(value: &impl Serialize) -> Result<String, BoxError> {
+    Ok(serde_saphyr::to_string(value)?.replace(is_dangerous, ""))
 }
 
 /// Escapes control, bidirectional and zero-width characters, which could disguise a change.

@@ -45,10 +45,11 @@ fn code(texts: impl IntoIterator<Item: AsRef<str>>) -> String {
 fn flag_row(flag: &Flag) -> [String; 4] {
     let value = flag.value_name.as_ref().map(|name| format!(" {name}"));
     let first = flag.names[0].clone() + &value.unwrap_or_default();
-    let (help, default) = match flag.help.split_once(" [default: ") {
-        Some((help, default)) => (help, default.trim_end_matches([']', '.']).to_owned()),
-        None if flag.is_required => (flag.help.as_str(), "required".to_owned()),
-        None => (flag.help.as_str(), code(&flag.default)),
+    let described = flag.help.split_once(" [default: ");
+    let (help, default) = match described.and_then(|(start, rest)| Some((start, rest.rsplit_once(']')?))) {
+        Some((start, (default, end))) => (format!("{start}{end}"), default.to_owned()),
+        None if flag.is_required => (flag.help.clone(), "required".to_owned()),
+        None => (flag.help.clone(), code(&flag.default)),
     };
     let mut help = format!("{}.", help.trim_end_matches('.'));
     if !flag.values.is_empty() {

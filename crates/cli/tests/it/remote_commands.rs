@@ -36,6 +36,11 @@ fn incident(namespace: &str, name: &str, severity: &str, number: usize) -> Value
     issue
 }
 
+fn ended(mut issue: Value) -> Value {
+    issue["status"] = json!({"state": "Resolved", "resolvedAt": "2026-09-23T12:00:00Z"});
+    issue
+}
+
 fn objects() -> Vec<Value> {
     let actions = json!([{"type": "ScaleDeployment", "params": {"replicas": "5", "note": ESCAPES}}]);
     let issue = json!({"name": "latency"});
@@ -47,6 +52,7 @@ fn objects() -> Vec<Value> {
     let mut objects = vec![
         incident("shop", "latency", "critical", 7),
         incident("edge", "latency", "high", 8),
+        ended(incident("shop", "slow", "high", 3)),
         crate::week::postmortem(),
         object("RemediationPlan", "shop", "plan", plan),
         object("ApprovalRequest", "shop", "scale", request),
@@ -93,7 +99,10 @@ impl Site {
         assert_eq!(output.status.code(), Some(status), "{line}: {output:?}");
         let texts = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         assert!(
-            texts.concat().chars().all(|c| c == '\n' || !c.is_control()),
+            texts
+                .concat()
+                .chars()
+                .all(|c| c == '\n' || (!c.is_control() && c != '\u{202e}')),
             "{texts:?}"
         );
         texts
@@ -175,9 +184,14 @@ async fn incidents_are_listed_and_acknowledged() {
         ("mira", "incidents -n A/b", 64, "expected the name of a namespace"),
         ("viewer", "incidents", 0, "acknowledged by mira"),
         ("mira", "incidents -n other", 0, "No open incidents in namespace other"),
-        ("mira", "ack latency", 2, "latency -n shop, latency -n edge"),
+        (
+            "mira",
+            "ack latency",
+            2,
+            "INC-20260923-007-shop -n shop, INC-20260923-008-edge -n edge",
+        ),
         ("mira", "ack laten", 2, "there is no incident laten"),
-        ("viewer", "ack 8", 2, "there is no open incident 8"),
+        ("viewer", "ack 8", 2, "there is no incident 8"),
         ("viewer", "ack 7", 2, "operator"),
         ("wrong", "incidents", 2, "invalid API key"),
         ("", "incidents", 2, "not signed in"),
@@ -197,12 +211,12 @@ async fn vote_needs_confirmation_and_matching_hash() {
     for (line, status, expected) in [
         ("approve 7 --dry-run", 0, "replicas=5"),
         ("approve 7 --dry-run", 0, r"\u{202e}é"),
-        ("incidents", 0, "Next: opsdeck approve latency -n shop"),
+        ("incidents", 0, "Next: opsdeck approve INC-20260923-007-shop -n shop"),
         ("approve 7", 2, "Add --yes"),
         ("approve 7 --yes --hash 0123456789abcdef", 2, "another hash"),
         ("approve 7 --yes --hash=", 2, "another hash"),
         ("approve 7 --yes --approval other", 2, "one of these: scale"),
-        ("approve 8 --yes", 2, "no fix of latency waits"),
+        ("approve 8 --yes", 2, "no fix of INC-20260923-008-edge waits"),
         (&bound, 0, "The fix needs 1 more."),
         (&bound, 2, "already"),
     ] {
@@ -219,6 +233,9 @@ async fn team_reviews_its_week() {
     site.assert_prints("viewer", "oncall", 0, "onCall.calendars");
     let saved = site.json("mira", "follow-up pm --add Resize --owner Ana --due 2020-01-31");
     site.assert_prints("viewer", "week", 0, "Resize (Ana, 2020-01-31, overdue)");
+    site.assert_prints("mira", "follow-up 3 --add Cache", 0, "Saved");
+    site.assert_prints("viewer", "week", 0, "Cache");
+    site.assert_prints("mira", "follow-up 7 --add Cache", 2, "has no post-mortem");
     let done = format!("follow-up {} --done", saved["followUps"][1]["id"].as_str().unwrap());
     site.assert_prints("mira", &done, 0, "Saved");
     assert!(!site.run("viewer", "week", 0)[0].contains("Resize"));
@@ -238,6 +255,52 @@ async fn incident_is_shown_snoozed_and_resolved() {
         ("--help", 0, "through a server:\n  incidents"),
     ] {
         site.assert_prints("mira", line, status, expected);
+    }
+}
+
+#[tokio::test]
+async fn numbers_and_workloads_name_incidents() {
+    let site = Site::start().await;
+    for (line, status, expected) in [
+        ("show api -n shop", 0, "INC-20260923-007"),
+        ("show deploy/api -n edge", 0, "INC-20260923-008"),
+        ("show sts/api -n edge", 2, "there is no incident sts/api"),
+        ("show api", 2, "several incidents match api"),
+        ("show 3", 0, "INC-20260923-003"),
+        ("undo 3 --yes", 2, "INC-20260923-003-shop has no fix"),
+        ("comment api Restarted -n shop", 0, "Note added."),
+        ("show 7", 0, "Note: Restarted"),
+        (
+            "incidents --severity critical,high",
+            0,
+            "2 open incidents with severity critical or high",
+        ),
+        ("incidents --ended", 0, "1 ended incident at"),
+        ("resolve 8", 0, "Resolved."),
+        ("show api -n edge", 0, "INC-20260923-008"),
+        ("incidents --ended --limit 1", 0, "The latest 1 of 2 ended incidents"),
+    ] {
+        site.assert_prints("mira", line, status, expected);
+    }
+    let incident = site.json("mira", "show 7")["incident"].take();
+    assert_eq!(incident["number"], "INC-20260923-007-shop");
+    assert!(incident["description"].as_str().unwrap().contains('\u{202e}'));
+}
+
+#[tokio::test]
+async fn unknown_name_gets_warning() {
+    let site = Site::start().await;
+    for (line, expected) in [
+        ("incidents --owner shpo", "the owner shpo"),
+        ("incidents -n nope", "the namespace nope"),
+        ("incidents --workload apo", "the workload apo"),
+        ("week --owner shpo", "the owner shpo"),
+        ("oncall --owner shpo", "the owner shpo"),
+        ("incidents --owner shop -n edge --workload api", ""),
+    ] {
+        let [_, warning] = site.run("mira", line, 0);
+        assert!(warning.contains(expected), "{line}: {warning}");
+        assert_eq!(warning.is_empty(), expected.is_empty(), "{line}: {warning}");
     }
 }
 

@@ -5,6 +5,7 @@ use super::{
     contexts::{ContextResult, Outcome},
     report::Report,
 };
+use crate::cli::terminal;
 use axum::BoxError;
 use opsdeck_api::{diagnosis::Basis, graph::IncidentGraph};
 use opsdeck_diagnosis::{Finding, ResourceRef};
@@ -99,7 +100,7 @@ fn coverage(report: &Report) -> Coverage<'_> {
 
 fn serialize(list: &DiagnosisList<'_>, format: DiagnoseFormat) -> Result<String, BoxError> {
     Ok(match format {
-        DiagnoseFormat::Yaml => serde_saphyr::to_string(list)?,
-        _ => serde_json::to_string_pretty(list)? + "\n",
+        DiagnoseFormat::Yaml => terminal::to_yaml(list)?,
+        _ => terminal::to_json(list)?,
     })
 }

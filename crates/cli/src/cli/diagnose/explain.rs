@@ -6,7 +6,7 @@ use crate::{
         model::EndpointArgs,
         print,
         progress::show_progress,
-        terminal::{BOLD, PLAIN, Text, printable},
+        terminal::{self, BOLD, PLAIN, Text, printable},
     },
     config::ConfigError,
 };
@@ -129,8 +129,8 @@ impl Explainer {
         };
         let text = match format {
             DiagnoseFormat::Text => list.footer(),
-            DiagnoseFormat::Json => serde_json::to_string_pretty(&list)? + "\n",
-            DiagnoseFormat::Yaml => format!("---\n{}", serde_saphyr::to_string(&list)?),
+            DiagnoseFormat::Json => terminal::to_json(&list)?,
+            DiagnoseFormat::Yaml => format!("---\n{}", terminal::to_yaml(&list)?),
         };
         print(&text)?;
         Ok(())

@@ -8,7 +8,7 @@ use super::{
 use crate::cli::{
     diagnose::finding::{join, write_advice, write_problem},
     question::interject,
-    terminal::{GREEN, PLAIN, RED, Text, YELLOW},
+    terminal::{self, GREEN, PLAIN, RED, Text, YELLOW},
 };
 use anstyle::Style;
 use jiff::Timestamp;
@@ -129,7 +129,7 @@ impl Output {
             self.print(format!("Not checked: {}", report.unchecked.join(", ")));
         }
         if self.0 == FixFormat::Json {
-            let _ = writeln!(io::stdout(), "{}", serde_json::to_string_pretty(report)?);
+            let _ = write!(io::stdout(), "{}", terminal::to_json(report)?);
         }
         Ok(())
     }

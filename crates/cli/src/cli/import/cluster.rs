@@ -1,6 +1,7 @@
 //! The import into a cluster, and its report.
 
 use super::{ImportArgs, print_problems};
+use crate::cli::terminal::printable;
 use crate::config::{ConfigError, parse_namespace};
 use axum::BoxError;
 use opsdeck_cluster::ClusterAccess;
@@ -60,7 +61,7 @@ fn print_details(report: &RestoreReport, secret: &str) {
         eprintln!("conflict: {address}: the cluster keeps another object with this name");
     }
     for (address, message) in report.rejected.iter().take(MAX_LISTED_OBJECTS) {
-        eprintln!("rejected: {address}: {message}");
+        eprintln!("{}", printable(&format!("rejected: {address}: {message}")));
     }
     let unverified = format!(
         "fixes lose their details, because the Secret {secret} is missing, forbidden or has another key. Restore it \
@@ -82,7 +83,7 @@ fn print_details(report: &RestoreReport, secret: &str) {
         ),
     ] {
         if count > 0 {
-            eprintln!("warning: {text} ({count})");
+            eprintln!("{}", printable(&format!("warning: {text} ({count})")));
         }
     }
 }

@@ -124,16 +124,16 @@ impl Client {
         self.spec(&self.call(Method::POST, target, body.to_string()).await?)
     }
 
+    pub(super) async fn page<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<List<T>, BoxError> {
+        self.parse(&self.call(Method::GET, &query.on(path), String::new()).await?)
+    }
+
     /// Returns the items of all pages.
     pub(super) async fn list<T: DeserializeOwned>(&self, path: &str, query: Query) -> Result<Vec<T>, BoxError> {
         let mut items = Vec::new();
         for page in 1..=MAX_PAGES {
-            let target = query
-                .clone()
-                .with("pageSize", "100")
-                .with("page", &page.to_string())
-                .on(path);
-            let list: List<T> = self.parse(&self.call(Method::GET, &target, String::new()).await?)?;
+            let query = query.clone().with("pageSize", "100").with("page", &page.to_string());
+            let list: List<T> = self.page(path, query).await?;
             items.extend(list.items);
             if list.metadata.page_size.saturating_mul(page.into()) >= list.metadata.total_count {
                 return Ok(items);

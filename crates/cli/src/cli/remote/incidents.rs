@@ -3,9 +3,10 @@
 use super::{
     CommonArgs,
     client::{Client, in_namespace},
+    names::{Names, find_incident, reference},
 };
 use crate::cli::{
-    diagnose::finding::{format_age, join},
+    diagnose::finding::format_age,
     terminal::{BOLD, GREEN, Text, severity_style},
 };
 use axum::BoxError;
@@ -15,10 +16,12 @@ use opsdeck_api::{
     List, Query, Role,
     access::Scope,
     approval::{ApprovalItem, IssueName},
-    incident::{IncidentEnding, IncidentItem, NUMBER_LABEL, unresolved},
+    incident::{IncidentEnding, IncidentItem, unresolved},
 };
 use opsdeck_remediation::commands::quote;
 use serde_json::Value;
+
+pub(super) const SEVERITIES: [&str; 4] = ["critical", "high", "medium", "low"];
 
 #[derive(Debug, Args)]
 pub struct IncidentsArgs {
@@ -30,21 +33,77 @@ pub struct IncidentsArgs {
     /// Only the incidents of this owner.
     #[arg(long)]
     owner: Option<String>,
+    /// Only these severities.
+    #[arg(long, value_parser = SEVERITIES, value_delimiter = ',')]
+    severity: Vec<String>,
+    /// Only the incidents of this workload or node.
+    #[arg(long, value_name = "NAME")]
+    workload: Option<String>,
+    /// List the latest ended incidents instead, newest first.
+    #[arg(long)]
+    ended: bool,
+    /// The number of ended incidents, at most 100.
+    #[arg(long, default_value_t = 20, requires = "ended", value_parser = clap::value_parser!(u8).range(1..=100))]
+    limit: u8,
 }
 
 #[derive(Debug, Args)]
 pub struct IncidentArgs {
-    /// Name or number, such as INC-20260923-007. For an open incident, 7 is enough.
+    /// Number, such as 7 or INC-20260923-007, or the name of the workload or of the incident.
     incident: String,
     #[command(flatten)]
     pub(super) common: CommonArgs,
 }
 
-pub(super) async fn list(IncidentsArgs { common, owner, .. }: &IncidentsArgs) -> Result<(), BoxError> {
+impl IncidentsArgs {
+    fn query(&self) -> Query {
+        let states = if self.ended {
+            Query::parse("state=Resolved&state=Failed&sort=-resolvedAt")
+        } else {
+            unresolved().with("sort", "need")
+        };
+        (self.severity.iter().fold(states, |query, it| query.and("severity", it)))
+            .with("namespace", self.common.namespace.as_deref().unwrap_or_default())
+            .with("owner", self.owner.as_deref().unwrap_or_default())
+            .with("resource", self.workload.as_deref().unwrap_or_default())
+    }
+
+    /// Returns a text such as `2 open incidents of payments with severity high`.
+    fn describe(&self, shown: usize, total: u64) -> String {
+        let state = if self.ended { "ended" } else { "open" };
+        let mut text = match total {
+            0 => format!("No {state} incidents"),
+            1 => format!("1 {state} incident"),
+            _ if total > shown as u64 => format!("The latest {shown} of {total} {state} incidents"),
+            _ => format!("{total} {state} incidents"),
+        };
+        text.extend(self.owner.iter().map(|owner| format!(" of {owner}")));
+        text.extend(self.workload.iter().map(|name| format!(" about {name}")));
+        if !self.severity.is_empty() {
+            text += &format!(" with severity {}", self.severity.join(" or "));
+        }
+        text
+    }
+}
+
+pub(super) async fn list(args: &IncidentsArgs) -> Result<(), BoxError> {
+    let common = &args.common;
     let (client, caller) = Client::connect(&common.server).await?;
-    let query = unresolved().with("owner", owner.as_deref().unwrap_or_default());
-    let list = List::whole("IncidentList", read(&client, common, query).await?);
     let part = listed_part(common.namespace.as_deref(), &caller.grants.scope(Role::Viewer))?;
+    let list: List<IncidentItem> = if args.ended {
+        let query = args.query().with("pageSize", &args.limit.to_string());
+        client.page("/incidents", query).await?
+    } else {
+        List::whole("IncidentList", client.list("/incidents", args.query()).await?)
+    };
+    if list.items.is_empty() {
+        let names = Names {
+            namespace: common.namespace.as_deref(),
+            owner: args.owner.as_deref(),
+            workload: args.workload.as_deref(),
+        };
+        names.warn_if_unknown(&client).await;
+    }
     // The stage "Fix ready" also covers fixes that are only suggested, or approved already.
     let query = pending_approvals(common.namespace.as_deref().unwrap_or_default());
     let approvals: Vec<ApprovalItem> = client.list("/approvals", query).await.unwrap_or_default();
@@ -57,20 +116,16 @@ pub(super) async fn list(IncidentsArgs { common, owner, .. }: &IncidentsArgs) ->
             write_incident(text, incident);
             text.line("");
         }
-        let count = match list.items.len() {
-            0 => "No open incidents".into(),
-            1 => "1 open incident".into(),
-            count => format!("{count} open incidents"),
-        };
-        let owner = owner.as_ref().map(|it| format!(" of {it}")).unwrap_or_default();
-        text.line(format!("{count}{owner}{part} at {}", client.url));
+        let count = args.describe(list.items.len(), list.metadata.total_count);
+        text.line(format!("{count}{part} at {}", client.url));
         if let Some(ready) = list
             .items
             .iter()
             .filter(needs_vote)
             .min_by_key(|it| it.silenced.is_some())
         {
-            let [name, namespace, url] = [&ready.name, &ready.namespace, &client.url.to_string()].map(|it| quote(it));
+            let (name, url) = (reference(ready), client.url.to_string());
+            let [name, namespace, url] = [&name, &ready.namespace, &url].map(|it| quote(it));
             text.command(
                 "Next: ",
                 &format!("opsdeck approve {name} -n {namespace} --server {url}"),
@@ -104,30 +159,8 @@ pub(super) async fn act(args: &IncidentArgs, verb: &str, body: &Value, result: &
 }
 
 impl IncidentArgs {
-    /// A name has no precedence over a number, because a tenant can choose both.
     pub(super) async fn find(&self, client: &Client) -> Result<IncidentItem, BoxError> {
-        let wanted = self.incident.as_str();
-        let position = wanted.parse::<u32>().ok();
-        let query = position.map_or_else(|| Query::default().with("q", wanted), |_| unresolved());
-        let mut found = read(client, &self.common, query).await?;
-        found.retain(|incident| {
-            let label = incident.labels.get(NUMBER_LABEL).cloned();
-            let own_position = label
-                .as_ref()
-                .and_then(|number| number.rsplit('-').next()?.parse().ok());
-            let mut names = [Some(incident.name.clone()), incident.number(), label]
-                .into_iter()
-                .flatten();
-            names.any(|name| name.eq_ignore_ascii_case(wanted)) || position.is_some() && position == own_position
-        });
-        if found.len() > 1 {
-            let names = join(found.iter().map(|it| format!("{} -n {}", it.name, it.namespace)));
-            return Err(format!("several incidents match {wanted}. Name one: {names}").into());
-        }
-        let open = if position.is_some() { "open " } else { "" };
-        let missing =
-            || format!("there is no {open}incident {wanted} that you may see. opsdeck incidents lists the open ones");
-        Ok(found.pop().ok_or_else(missing)?)
+        find_incident(client, self.common.namespace.as_deref(), &self.incident).await
     }
 }
 
@@ -135,27 +168,23 @@ pub(super) fn pending_approvals(namespace: &str) -> Query {
     Query::parse("state=Pending&expired=false").with("namespace", namespace)
 }
 
-async fn read(client: &Client, args: &CommonArgs, query: Query) -> Result<Vec<IncidentItem>, BoxError> {
-    let query = query.with("namespace", args.namespace.as_deref().unwrap_or_default());
-    client.list("/incidents", query.with("sort", "need")).await
-}
-
 pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
     let title = incident.description.lines().next().unwrap_or_default();
-    let title = format!(
-        "{}  {title}",
-        incident.number().unwrap_or_else(|| incident.name.clone())
-    );
+    let title = format!("{}  {title}", reference(incident));
     text.heading(
         (severity_style(&incident.severity), &incident.severity.to_uppercase()),
         (BOLD, &title),
     );
-    let began = incident.status.began_at.parse::<Timestamp>().ok();
+    let ago = |verb: &str, time: &str| {
+        let age = Timestamp::now().duration_since(time.parse::<Timestamp>().ok()?);
+        Some(format!("{verb} {} ago", format_age(age)))
+    };
     let facts = [
         Some(incident.status.stage.label().to_owned()),
         Some(format!("namespace {}", incident.namespace)),
         incident.owner.as_ref().map(|owner| format!("owner {owner}")),
-        began.map(|at| format!("began {} ago", format_age(Timestamp::now().duration_since(at)))),
+        ago("began", &incident.status.began_at),
+        incident.status.ended_at.as_ref().and_then(|at| ago("ended", at)),
         incident
             .acknowledged
             .as_ref()

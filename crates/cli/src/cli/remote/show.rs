@@ -4,15 +4,22 @@ use super::{
     client::{Client, in_namespace},
     incidents::{IncidentArgs, write_incident},
 };
-use crate::cli::diagnose::finding::write_additions;
+use crate::cli::{
+    diagnose::finding::{format_age, write_additions},
+    terminal::Text,
+};
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::{
-    diagnosis::{IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
-    fix::IncidentFixes,
+    ResourceRef,
+    diagnosis::{Certainty, IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
+    fix::{Fix, IncidentFixes},
 };
 use opsdeck_domain::incidents::report::{Additions, deciding_line};
 use serde_json::json;
+
+const MAX_NOTES: usize = 3;
+const MAX_AFFECTED: usize = 5;
 
 pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let (client, _) = Client::connect(&args.common.server).await?;
@@ -24,6 +31,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let report = json!({"incident": incident, "diagnosis": diagnosis, "fixes": fixes});
     args.common.print(&report, |text| {
         write_incident(text, &incident);
+        text.entry("Certainty: ", diagnosis.certainty.map(Certainty::name));
         if let Some(earlier) = &diagnosis.earlier_correction {
             let severity = earlier.severity.iter().map(|it| format!("severity {it}"));
             let parts = Vec::from_iter(severity.chain(earlier.cause.clone())).join(", ");
@@ -31,20 +39,55 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
         }
         text.entry("Evidence: ", [deciding_line(&diagnosis)]);
         write_additions(text, &Additions::of_report(&diagnosis), Timestamp::now());
-        let commits = diagnosis.commits.iter().map(IncidentCommit::summary);
-        text.entry(
-            "Changed: ",
-            commits.chain(diagnosis.changes.iter().map(IncidentChange::line)),
-        );
+        text.entry("Affected: ", [affected(&diagnosis)]);
+        write_changes(text, &diagnosis, &incident.resource.namespace);
         text.entry("Not seen: ", diagnosis.unread.iter().map(UnreadKind::line));
         text.entry("Advice: ", diagnosis.fix.iter().map(|fix| fix.marked_text()));
-        for fix in &fixes.items {
-            text.entry(
-                "Fix: ",
-                [&format!("{}: {}", fix.state.label(), fix.title), &fix.message],
-            );
+        fixes.items.iter().for_each(|fix| write_fix(text, fix));
+        for note in &incident.comments[incident.comments.len().saturating_sub(MAX_NOTES)..] {
+            let author = note.by.replace('\n', " ") + &age(Some(note.at.as_str()));
+            text.entry("Note: ", [&note.text, &format!("({author})")]);
         }
         text.entry("Warning: ", &fixes.notice);
         text.command("Incident: ", &format!("{}/incidents/{namespace}/{name}", client.url));
     })
+}
+
+fn affected(diagnosis: &IncidentDiagnosis) -> String {
+    let describe = |ResourceRef { kind, name, namespace }: &ResourceRef| match namespace.as_str() {
+        "" => format!("{kind} {name}"),
+        _ => format!("{kind} {namespace}/{name}"),
+    };
+    let names = Vec::from_iter(diagnosis.affected.iter().take(MAX_AFFECTED).map(describe));
+    match diagnosis.affected_count.saturating_sub(names.len()) {
+        0 => names.join(", "),
+        count if names.is_empty() => format!("{count} other objects"),
+        count => format!("{} and {count} more", names.join(", ")),
+    }
+}
+
+fn write_changes(text: &mut Text, diagnosis: &IncidentDiagnosis, home: &str) {
+    let describe = |change: &IncidentChange| {
+        let (object, age) = (change.object_label(home), age(change.time.as_deref()));
+        format!("{object}{age}: {}", change.line()).replace('\n', " ")
+    };
+    let (suspects, others): (Vec<_>, Vec<_>) = diagnosis.changes.iter().partition(|it| it.is_suspect());
+    let commits = diagnosis.commits.iter().map(IncidentCommit::summary);
+    text.entry("Changed: ", commits.chain(suspects.into_iter().map(describe)));
+    text.entry("Also changed: ", others.into_iter().map(describe));
+}
+
+fn write_fix(text: &mut Text, fix: &Fix) {
+    // The title of an undo starts with its own label.
+    let label = if fix.undoes.is_some() { "Undo: " } else { "Fix: " };
+    let title = fix.title.strip_prefix(label).unwrap_or(&fix.title);
+    let state = format!("{}. {}", fix.state.label(), fix.message);
+    text.entry(label, [title, state.trim_end()]);
+}
+
+/// Returns a text such as `, 6 min ago`. Empty for an unknown time.
+fn age(time: Option<&str>) -> String {
+    let time = time.and_then(|time| time.parse::<Timestamp>().ok());
+    let age = time.map(|time| format!(", {} ago", format_age(Timestamp::now().duration_since(time))));
+    age.unwrap_or_default()
 }

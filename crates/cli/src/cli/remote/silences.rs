@@ -3,7 +3,8 @@
 use super::{
     CommonArgs,
     client::{Client, in_namespace},
-    incidents::{IncidentArgs, write_incident},
+    incidents::{IncidentArgs, SEVERITIES, write_incident},
+    names::Names,
 };
 use crate::cli::terminal::{BOLD, GREEN, Text};
 use axum::BoxError;
@@ -17,8 +18,12 @@ use opsdeck_api::{
 use opsdeck_remediation::commands::quote;
 use serde::Serialize;
 use serde_json::{Value, json};
+use std::time::Duration;
+use tokio::time::sleep;
 
-const SEVERITIES: [&str; 4] = ["critical", "high", "medium", "low"];
+/// The leader numbers a new incident a moment after it is stored.
+const NUMBER_POLLS: usize = 8;
+const POLL_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Args)]
 pub struct SilenceArgs {
@@ -180,7 +185,22 @@ pub(super) async fn declare(args: &DeclareArgs) -> Result<(), BoxError> {
     let namespace = &args.common.namespace;
     let body =
         json!({"title": args.title, "severity": args.severity, "namespace": namespace, "workload": args.workload});
-    let item: IncidentItem = client.post("/incidents/declare", &body).await?;
+    // Afterwards, the new incident would match.
+    let names = Names {
+        namespace: namespace.as_deref(),
+        workload: args.workload.as_deref().and_then(|it| it.rsplit('/').next()),
+        ..Names::default()
+    };
+    names.warn_if_unknown(&client).await;
+    let mut item: IncidentItem = client.post("/incidents/declare", &body).await?;
+    let target = in_namespace(&format!("/incidents/{}", item.name), &item.namespace);
+    for _ in 0..NUMBER_POLLS {
+        if item.number().is_some() {
+            break;
+        }
+        sleep(POLL_INTERVAL).await;
+        item = client.get(&target).await.unwrap_or(item);
+    }
     args.common.print(&item, |text| write_incident(text, &item))
 }
 

@@ -4,6 +4,7 @@ use super::{
     CommonArgs,
     client::{Client, in_namespace},
     incidents::listed_part,
+    names::{Names, find_incident, reference},
 };
 use crate::cli::terminal::BOLD;
 use axum::BoxError;
@@ -23,7 +24,7 @@ pub struct TeamArgs {
 
 #[derive(Debug, Args)]
 pub struct FollowUpArgs {
-    /// The id that `opsdeck week` prints in brackets. With --add, the name of the post-mortem.
+    /// The id that `opsdeck week` prints in brackets. With --add, the incident or its post-mortem.
     id: String,
     /// Add a follow-up with this text.
     #[arg(long, value_name = "TEXT", conflicts_with = "done", required_unless_present_any = ["owner", "due", "done"])]
@@ -44,6 +45,13 @@ pub struct FollowUpArgs {
 pub(super) async fn on_call(TeamArgs { owner, common }: &TeamArgs) -> Result<(), BoxError> {
     let (client, _) = Client::connect(&common.server).await?;
     let mut list = List::whole("OnCallList", client.list::<OnCall>("/oncall", Query::default()).await?);
+    if !list.items.iter().any(|it| it.owner == *owner) {
+        let names = Names {
+            owner: owner.as_deref(),
+            ..Names::default()
+        };
+        names.warn_if_unknown(&client).await;
+    }
     (list.items).retain(|it| owner.is_none() || it.owner.is_none() || it.owner == *owner);
     common.print(&list, |text| {
         if list.items.is_empty() {
@@ -66,6 +74,12 @@ pub(super) async fn on_call(TeamArgs { owner, common }: &TeamArgs) -> Result<(),
 pub(super) async fn week(TeamArgs { owner, common }: &TeamArgs) -> Result<(), BoxError> {
     let (client, caller) = Client::connect(&common.server).await?;
     let part = listed_part(common.namespace.as_deref(), &caller.grants.scope(Role::Viewer))?;
+    let names = Names {
+        namespace: common.namespace.as_deref(),
+        owner: owner.as_deref(),
+        ..Names::default()
+    };
+    names.warn_if_unknown(&client).await;
     let query = namespace_query(common).with("owner", owner.as_deref().unwrap_or_default());
     let review: WeekReview = client.get(&query.on("/analytics/week")).await?;
     common.print(&review, |text| {
@@ -79,7 +93,17 @@ pub(super) async fn week(TeamArgs { owner, common }: &TeamArgs) -> Result<(), Bo
 pub(super) async fn follow_up(args: &FollowUpArgs) -> Result<(), BoxError> {
     let (id, (client, _)) = (&args.id, Client::connect(&args.common.server).await?);
     let mut found: Vec<PostMortemItem> = client.list("/postmortems", namespace_query(&args.common)).await?;
-    found.retain(|it| it.name == *id || it.follow_ups.iter().any(|it| it.id == *id));
+    let is_named = |it: &PostMortemItem| it.name == *id || it.follow_ups.iter().any(|it| it.id == *id);
+    if args.add.is_some() && !found.iter().any(is_named) {
+        let incident = find_incident(&client, args.common.namespace.as_deref(), id).await?;
+        found.retain(|it| it.issue_ref == incident.name && it.namespace == incident.namespace);
+        if found.is_empty() {
+            let number = reference(&incident);
+            return Err(format!("{number} has no post-mortem. To keep a note, use opsdeck comment").into());
+        }
+    } else {
+        found.retain(is_named);
+    }
     let [PostMortemItem { name, namespace, .. }] = &found[..] else {
         return Err(format!("{} post-mortems match {id}. Check it, and the namespace", found.len()).into());
     };
@@ -90,7 +114,10 @@ pub(super) async fn follow_up(args: &FollowUpArgs) -> Result<(), BoxError> {
     (body["owner"], body["due"]) = (json!(args.owner), json!(args.due));
     let target = in_namespace(&format!("/postmortems/{name}/{verb}"), namespace);
     let saved: PostMortemItem = client.post(&target, &body).await?;
-    (args.common).print(&saved, |text| text.line(format!("Saved in the post-mortem {name}.")))
+    (args.common).print(&saved, |text| {
+        let title = if saved.title.is_empty() { name } else { &saved.title };
+        text.line(format!("Saved in the post-mortem {}", title.replace('\n', " ")));
+    })
 }
 
 fn namespace_query(args: &CommonArgs) -> Query {

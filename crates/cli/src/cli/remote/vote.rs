@@ -3,6 +3,7 @@
 use super::{
     client::{Client, Refusal, in_namespace},
     incidents::{IncidentArgs, pending_approvals, write_incident},
+    names::reference,
     proof, to_stderr,
 };
 use crate::cli::{
@@ -101,12 +102,13 @@ pub(super) async fn undo(args: &ConfirmArgs) -> Result<bool, BoxError> {
         return Err("no undo was requested: there is no terminal to ask. Add --yes".into());
     }
     let (client, _) = Client::connect(&args.incident.common.server).await?;
-    let IncidentItem { name, namespace, .. } = args.incident.find(&client).await?;
+    let incident = args.incident.find(&client).await?;
+    let (number, IncidentItem { name, namespace, .. }) = (reference(&incident), incident);
     let target = in_namespace(&format!("/incidents/{name}/fixes"), &namespace);
     let fixes = client.get::<IncidentFixes>(&target).await?.items;
     let waits = |fix: &Fix| fix.undoes.is_some() && fix.state == FixState::WaitingForApproval;
     let fix = fixes.into_iter().find(|fix| waits(fix) || fix.can_undo);
-    let mut fix = fix.ok_or_else(|| format!("{name} has no fix that can be undone. See opsdeck show {name}"))?;
+    let mut fix = fix.ok_or_else(|| format!("{number} has no fix that can be undone. See opsdeck show {number}"))?;
     if !waits(&fix) {
         let target = in_namespace(&format!("/remediations/{}/undo", fix.name), &namespace);
         fix = client.post(&target, &json!({})).await?;
@@ -143,7 +145,7 @@ async fn vote(args: &ConfirmArgs, options: &VoteOptions, choice: Choice) -> Resu
     if !args.yes && !io::stdin().is_terminal() {
         return Err("no vote was sent: there is no terminal to ask. Add --yes".into());
     }
-    if !args.yes && !ask(question, &incident.name).await {
+    if !args.yes && !ask(question, &reference(&incident)).await {
         return common
             .print(&report, |text| text.line("No vote was sent. The fix keeps waiting."))
             .map(|()| true);
@@ -224,7 +226,8 @@ async fn waiting(client: &Client, incident: &IncidentItem) -> Result<Vec<Waiting
             .first()
             .map(|fix| format!("{}: {}. {}", fix.state.label(), fix.title, fix.message));
         let message = format!(
-            "no fix of {name} waits for approval. {}",
+            "no fix of {} waits for approval. {}",
+            reference(incident),
             last.or(fixes.notice).unwrap_or_default()
         );
         return Err(message.trim_end().replace('\n', " ").into());
