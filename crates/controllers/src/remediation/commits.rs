@@ -13,7 +13,10 @@ use futures_util::FutureExt as _;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
-    fixes::{incident::Incident, revert::RevertOffer},
+    fixes::{
+        incident::Incident,
+        revert::{self, RevertOffer},
+    },
     incidents::{
         commits::{self, CommitRecord},
         report,
