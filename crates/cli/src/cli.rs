@@ -37,6 +37,7 @@ mod storage;
 pub mod stress;
 mod terminal;
 mod values;
+pub mod verify;
 
 use self::{
     changes::ChangesArgs,
@@ -55,6 +56,7 @@ use self::{
     retention::PruneArgs,
     serve::{PreviewArgs, ServeArgs},
     stress::StressArgs,
+    verify::VerifyArgs,
 };
 use clap::{
     Arg, ArgMatches, Command as ClapCommand, CommandFactory as _, FromArgMatches as _, Parser, Subcommand,
@@ -84,6 +86,8 @@ pub enum Command {
     Diagnose(DiagnoseArgs),
     /// Print the recent changes that the objects of a cluster reveal.
     Changes(ChangesArgs),
+    /// Watch a deploy, and tell whether it has made anything worse.
+    Verify(VerifyArgs),
     /// Write what the diagnosis reads to a file, for `opsdeck diagnose -f`.
     Record(RecordArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.

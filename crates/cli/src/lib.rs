@@ -10,7 +10,7 @@ use crate::{
         config_check::{self, ConfigCommand},
         config_convert, diagnose, export, fix, healthcheck, import,
         keys::{self, KeysCommand},
-        lists, manifests, mcp, record, remote, retention, stress,
+        lists, manifests, mcp, record, remote, retention, stress, verify,
     },
     config::{Config, ConfigError},
 };
@@ -32,8 +32,8 @@ pub fn main() -> ExitCode {
     };
     let has_audit_events = matches!(&cli.command, Command::Serve(args) if args.log_audit_events);
     let only_errors = match &cli.command {
-        // `prune` starts the watches of a server, but reports their state itself.
-        Command::Prune(_) => true,
+        // These commands start the watches of a server, but report their state themselves.
+        Command::Prune(_) | Command::Verify(_) => true,
         Command::Fix(args) => args.investigate,
         // The lines of the log name no cluster.
         Command::Diagnose(args) => args.has_several_contexts(),
@@ -49,6 +49,7 @@ pub fn main() -> ExitCode {
         Command::Preview(args) => Config::try_from(args).map_err(Into::into).and_then(run::run),
         Command::Diagnose(args) => return diagnose::run(&args),
         Command::Changes(args) => return changes::run(&args),
+        Command::Verify(args) => return verify::run(&args),
         Command::Record(args) => return record::run(&args),
         Command::Fix(args) => return fix::run(&args),
         Command::Remote(command) => return remote::run(&command),

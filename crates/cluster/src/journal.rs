@@ -15,7 +15,8 @@ pub use self::{
 use self::state::State;
 use crate::Clock;
 use jiff::Timestamp;
-use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings};
+use opsdeck_api::verdict::ChangeVerdict;
+use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings, Write};
 use opsdeck_macros::OpaqueDebug;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex, MutexGuard, PoisonError};
@@ -35,7 +36,30 @@ impl Journal {
         self.lock().entries(keep)
     }
 
-    /// Returns a receiver that is notified of new entries.
+    /// Returns all entries of each object that has a selected one, oldest first.
+    pub fn histories(&self, is_selected: impl Fn(&Entry) -> bool) -> Vec<Vec<Arc<Entry>>> {
+        let state = self.lock();
+        let all = state.records.values().map(|record| &record.entries);
+        let selected = all.filter(|entries| entries.iter().any(|entry| is_selected(entry)));
+        selected.cloned().collect()
+    }
+
+    /// Gives a verdict to the entries of a write.
+    pub fn set_verdict(&self, write: &Write, verdict: ChangeVerdict) {
+        let verdict = Arc::new(verdict);
+        self.update(|state| {
+            let record = state.records.get_mut(&write.object);
+            if record.is_some_and(|record| record.set_verdict(write, &verdict)) {
+                state.has_new_entries = true;
+                // After a restart, an open trial begins again.
+                if verdict.state.is_decided() {
+                    state.unsaved.add(&write.object);
+                }
+            }
+        });
+    }
+
+    /// Returns a receiver that is notified of new entries and verdicts.
     pub fn subscribe(&self) -> watch::Receiver<()> {
         self.changed.subscribe()
     }

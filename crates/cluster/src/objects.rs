@@ -140,6 +140,13 @@ impl ObjectWatches {
         }
     }
 
+    /// Returns the namespace of the context, without reading the cluster.
+    pub async fn default_namespace(access: &ClusterAccess) -> Result<String, ClusterConfigError> {
+        let client = access.config().await?.client().await?;
+        let namespace = Some(client.default_namespace()).filter(|name| !name.is_empty());
+        Ok(namespace.unwrap_or("default").to_owned())
+    }
+
     pub fn context_namespace(&self) -> &str {
         let namespace = Some(self.reader.client.default_namespace());
         namespace.filter(|name| !name.is_empty()).unwrap_or("default")

@@ -16,8 +16,8 @@ use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{
-    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states, logs_to_sample,
-    nodes_to_sample,
+    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states, leaving_logs,
+    logs_to_sample, nodes_to_sample,
 };
 use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
@@ -151,6 +151,15 @@ impl Sampler {
         self.signals.prune(&retention);
         self.logs.counts.prune(&retention);
         self.copy_to(cluster);
+    }
+
+    /// Counts the logs of the pods that are being deleted. No round reads them.
+    pub async fn read_leaving_logs(&mut self, cluster: &Cluster, now: Timestamp) {
+        let targets = leaving_logs(cluster);
+        let reads = schedule::next_reads(&targets, |it| self.logs.history(it), usize::MAX, false, now);
+        self.logs.rules = cluster.log_rules.clone();
+        let deadline = Instant::now() + ROUND_TIMEOUT;
+        self.logs.read(&self.client, reads, deadline, now).await;
     }
 
     /// Notes the ready replicas and the restarts of the workloads.

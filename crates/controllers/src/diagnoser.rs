@@ -278,6 +278,13 @@ impl Diagnoser {
         Ok((diagnosis, cluster))
     }
 
+    /// Counts the logs that a rollout is about to delete.
+    pub(crate) async fn read_leaving_logs(&mut self, now: Timestamp) {
+        let mut cluster = self.watches.cluster();
+        cluster.log_rules = self.rules.borrow().clone();
+        self.sampler.read_leaving_logs(&cluster, now).await;
+    }
+
     pub fn prometheus_warning(&self) -> Option<String> {
         self.prometheus.as_ref()?.warning().map(str::to_owned)
     }

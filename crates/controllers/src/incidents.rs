@@ -18,6 +18,7 @@ use crate::{
     notifications::Directory,
     remediation::Latest,
     runtime::{Context, Controller, Problem, Run},
+    verdicts::Verdicts,
 };
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::DiagnosisStatus;
@@ -31,6 +32,7 @@ use opsdeck_domain::{
     },
     silences::Facts,
 };
+use opsdeck_remediation::proof::Diagnosed;
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::BoxError};
 use slow_writes::SlowWrites;
@@ -70,11 +72,18 @@ impl Controller for Detector {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
             let (mut tracker, mut slow) = (None, SlowWrites::in_background());
-            let mut log = DecisionLog::default();
+            let (mut log, mut verdicts) = (DecisionLog::default(), Verdicts::default());
             loop {
                 let (catalog, snapshot) = (context.catalog.clone(), context.catalog.snapshot());
                 // Boxed, because a debug build copies a future into each wrapper on the stack.
-                let check = Box::pin(self.check(context, &mut tracker, &mut slow, &mut log, snapshot.clone()));
+                let check = Box::pin(self.check(
+                    context,
+                    &mut tracker,
+                    &mut slow,
+                    &mut log,
+                    &mut verdicts,
+                    snapshot.clone(),
+                ));
                 check.instrument(context.span(None)).await?;
                 let pause = self.diagnoser.pause();
                 tokio::select! {
@@ -101,6 +110,7 @@ impl Detector {
         tracker: &mut Option<IncidentTracker>,
         slow: &mut SlowWrites,
         log: &mut DecisionLog,
+        verdicts: &mut Verdicts,
         snapshot: Arc<Snapshot>,
     ) -> Result<(), BoxError> {
         if let Err(error) = self.diagnoser.check_access().await {
@@ -169,6 +179,16 @@ impl Detector {
             log.skipped_findings(tracker.skipped());
         }
         self.report(context, problem);
+        let (watches, started) = (&self.diagnoser.watches, Instant::now());
+        let diagnosed = Diagnosed {
+            cluster: &cluster,
+            diagnosis: &diagnosis,
+            time: now,
+        };
+        verdicts.update(&watches.journal(), diagnosed, &context.catalog.snapshot(), |it| {
+            watches.part(it)
+        });
+        self.diagnoser.took += started.elapsed();
         if !self.latest.is_closed() {
             let mut observed = spawn_blocking(move || Observed::new(cluster, diagnosis, unread_kinds, now)).await?;
             observed.alerts = alerts;

@@ -26,6 +26,8 @@ mod simulator;
 pub mod slos;
 pub mod sources;
 pub mod takeover;
+mod verdicts;
+pub mod verification;
 
 // One binary for all tests of this crate saves the time of linking another.
 #[cfg(test)]

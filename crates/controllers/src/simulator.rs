@@ -13,12 +13,14 @@ pub use logs::sample_log;
 use crate::{
     incidents::write_incidents,
     runtime::{Context, Controller, Run},
+    verdicts::Verdicts,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     incidents::lifecycle::{IncidentTracker, Observation, update_graph},
     object::{conditional, is_managed, whole_second},
 };
+use opsdeck_remediation::proof::Diagnosed;
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Change, Issue, IssueState, PlanState, RemediationPlan, Typed, Verb,
 };
@@ -39,6 +41,9 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Number of intervals between two new incidents.
 const INCIDENT_INTERVALS: u32 = 90;
 
+/// Number of intervals between two updates of the verdicts on changes.
+const VERDICT_INTERVALS: u32 = 5;
+
 /// No new incidents are started while this many approval requests are pending.
 const MAX_PENDING_APPROVALS: usize = 9;
 
@@ -54,6 +59,7 @@ pub(crate) struct Simulator {
     /// The number of problems in the last diagnosis.
     problems: Option<usize>,
     ticks: u32,
+    verdicts: Verdicts,
 }
 
 impl Simulator {
@@ -63,6 +69,7 @@ impl Simulator {
             cluster,
             problems: None,
             ticks: 0,
+            verdicts: Verdicts::default(),
         }
     }
 
@@ -77,6 +84,16 @@ impl Simulator {
             unread_kinds: &[],
             time: observed.time,
         };
+        if self.ticks % VERDICT_INTERVALS == 1 {
+            let diagnosed = Diagnosed {
+                cluster: &observed.cluster,
+                diagnosis: &observed.diagnosis,
+                time: observed.time,
+            };
+            let (journal, snapshot) = (&self.cluster.journal, context.catalog.snapshot());
+            self.verdicts
+                .update(journal, diagnosed, &snapshot, |_| observed.cluster.clone());
+        }
         if self.problems.replace(problems).is_none_or(|before| before == problems) {
             return update_graphs(observation, context).await;
         }

@@ -15,5 +15,6 @@ pub(crate) mod recent;
 pub(crate) mod timeline;
 pub(crate) mod topics;
 pub(crate) mod weight;
+pub(crate) mod writes;
 
 pub(crate) use self::weight::{Blame, Certainty, Distance, Facts, Fit, Weight, weigh};

@@ -8,7 +8,7 @@ mod nodes;
 mod runs;
 mod starts;
 
-pub(crate) use self::nodes::HEARTBEAT_SPREAD;
+pub(crate) use self::{nodes::HEARTBEAT_SPREAD, starts::names_no_error};
 use crate::{
     facts::Index,
     model::{Cause, Decision, Expectation, Fix, Reason, Symptom, WithholdReason},

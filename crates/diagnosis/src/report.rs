@@ -7,6 +7,7 @@ pub(crate) mod health;
 pub(crate) mod inspection;
 mod path;
 pub(crate) mod profile;
+pub(crate) mod reach;
 pub(crate) mod situation;
 pub(crate) mod standing;
 pub(crate) mod trends;

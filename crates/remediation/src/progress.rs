@@ -128,7 +128,7 @@ fn pod_counts(workload: &Value) -> (i64, i64, i64) {
     }
 }
 
-fn rollout(workload: &Value) -> Progress {
+pub(crate) fn rollout(workload: &Value) -> Progress {
     let (wanted, ready, existing) = pod_counts(workload);
     let updated = workload.number("/status/updatedReplicas") + workload.number("/status/updatedNumberScheduled");
     // With OnDelete or a partition, some pods keep their revision on purpose.

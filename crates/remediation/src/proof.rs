@@ -9,8 +9,12 @@ mod errors;
 mod level;
 mod scope;
 mod sightings;
+mod trial;
 
-pub use self::sightings::Sightings;
+pub use self::{
+    sightings::Sightings,
+    trial::{Judgement, Problems, Trial, Watched},
+};
 
 use self::{
     baseline::{Baseline, Comparison},

@@ -15,6 +15,7 @@ Examples:
   opsdeck preview --samples own                   # the dashboard with sample data
   opsdeck diagnose -n shop                        # what is broken, and why
   opsdeck fix deploy/web -n shop                  # shows the diff, and asks
+  opsdeck verify -n shop -- helm upgrade shop .   # whether a deploy works
   opsdeck login --server https://ops.example.com
   opsdeck show 7                                  # an incident, by number or workload
   opsdeck keys create --name ci --role viewer --expires-in 90d
@@ -25,7 +26,7 @@ pub(super) fn with_groups(command: Command) -> Command {
     for command in command.get_subcommands().filter(|command| !command.is_hide_set()) {
         let (name, about) = (command.get_name(), command.get_about().cloned().unwrap_or_default());
         let group = match name {
-            "diagnose" | "changes" | "record" | "fix" | "mcp" => 0,
+            "diagnose" | "changes" | "verify" | "record" | "fix" | "mcp" => 0,
             _ if RemoteCommand::has_subcommand(name) && name != "doctor" => 1,
             "crds" | "openapi" | "rbac" | "completions" => 3,
             _ => 2,

@@ -4,7 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::verdict::ChangeVerdict;
 use opsdeck_diagnosis::{
-    Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, manifest_changes,
+    Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, Write, manifest_changes,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -33,6 +33,9 @@ pub struct Entry {
     /// Increases with each entry of one process.
     #[serde(skip, default = "next_id")]
     pub id: u64,
+    /// Like `id`, but also increases with each verdict.
+    #[serde(skip, default = "next_id")]
+    pub version: u64,
     /// Has a time, and lacks `earlier`.
     pub change: Change,
     /// JSON text, which is many times smaller than a tree of maps.
@@ -85,6 +88,7 @@ impl Entry {
         let long_texts = change.has_long_values().then(|| [change.from.take(), change.to.take()]);
         Self {
             id: next_id(),
+            version: next_id(),
             change,
             earlier,
             long_texts,
@@ -210,6 +214,18 @@ impl Record {
             Arc::make_mut(entry).change.reason.get_or_insert_with(|| reason.clone());
         }
         true
+    }
+
+    /// Returns whether the verdict is new.
+    pub(super) fn set_verdict(&mut self, write: &Write, verdict: &Arc<ChangeVerdict>) -> bool {
+        let mut is_new = false;
+        for entry in &mut self.entries {
+            if write.includes(&entry.change) && entry.verdict.as_ref() != Some(verdict) {
+                let entry = Arc::make_mut(entry);
+                (entry.verdict, entry.version, is_new) = (Some(verdict.clone()), next_id(), true);
+            }
+        }
+        is_new
     }
 
     /// Returns false if the deletion is known.

@@ -7,7 +7,7 @@ use super::{
     history,
     signals::{self, Course},
 };
-use crate::remediation::Latest;
+use crate::{remediation::Latest, verdicts::judge_history};
 use async_trait::async_trait;
 use jiff::Timestamp;
 use opsdeck_api::{Silence, diagnosis::DiagnosisStatus};
@@ -25,7 +25,7 @@ use opsdeck_domain::{
 };
 use opsdeck_remediation::{
     DryRun, ObjectRef, Objects, Operation, PreparedFix, Progress, Query, Refusal, Request, State, Stop, actions,
-    fields, propose::proposals,
+    fields, proof::Diagnosed, propose::proposals,
 };
 use opsdeck_store::{
     lock,
@@ -82,6 +82,12 @@ impl SimulatedCluster {
         {
             finding.since = finding.changes.first().and_then(|change| change.time);
         }
+        let diagnosed = Diagnosed {
+            cluster,
+            diagnosis: &diagnosis,
+            time: now,
+        };
+        judge_history(&journal, diagnosed);
         let simulated = Self {
             present: Mutex::new((cluster.clone(), diagnosis.clone())),
             objects: Mutex::new(objects.clone()),

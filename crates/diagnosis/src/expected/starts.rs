@@ -97,7 +97,7 @@ fn of_pod(
 }
 
 /// Returns whether a symptom only says that pods are not ready yet.
-fn names_no_error(symptom: &Symptom) -> bool {
+pub(crate) fn names_no_error(symptom: &Symptom) -> bool {
     match symptom.cause {
         Cause::UnknownCause | Cause::RolloutStuck => true,
         Cause::ProbeFailed | Cause::ReadinessProbePort | Cause::ReadinessProbeTiming => symptom.confidence < CERTAIN,

@@ -106,6 +106,27 @@ fn sampled_containers(workload: &Workload<'_>) -> Vec<(ContainerRef, Option<Time
     sampled.map(|c| (c.reference(), c.started_at())).collect()
 }
 
+/// Returns the logs that a rollout is about to delete. They tell which errors are usual.
+pub fn leaving_logs(cluster: &Cluster) -> Vec<LogTarget> {
+    let targets = workloads(cluster)
+        .into_iter()
+        .filter(|it| !it.is_batch())
+        .map(|workload| {
+            let pods = workload.pods.iter().copied();
+            let leaving = pods
+                .filter(|pod| pod.metadata.deletion_timestamp.is_some())
+                .take(MAX_PODS);
+            let running = leaving.flat_map(containers).filter(|c| c.is_running());
+            LogTarget {
+                containers: Vec::from_iter(running.take(MAX_CONTAINERS).map(|c| (c.reference(), c.started_at()))),
+                workload: workload.resource.clone(),
+                config_maps: Vec::new(),
+                priority: Priority::Suspect,
+            }
+        });
+    targets.filter(|target| !target.containers.is_empty()).collect()
+}
+
 /// Returns the workload of each pod, by namespace and name.
 pub fn workloads_of_pods(cluster: &Cluster) -> HashMap<(&str, &str), ResourceRef> {
     let all = workloads(cluster)

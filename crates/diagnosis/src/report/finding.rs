@@ -12,6 +12,7 @@ use super::{
 use crate::{
     changes::{Certainty, edit::Edit},
     clues::{Clues, ruled_out::is_contradicted},
+    expected::names_no_error,
     facts::{Index, metadata},
     model::{
         Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
@@ -88,6 +89,9 @@ pub struct Finding {
     /// may crash again.
     #[serde(skip)]
     pub serving_since: Option<Timestamp>,
+    /// True if the finding only says that pods are not ready yet.
+    #[serde(skip)]
+    pub names_no_error: bool,
     /// The name of the current revision, if its rollout is the first suspect.
     #[serde(skip)]
     pub(crate) failed_revision: Option<String>,
@@ -172,6 +176,7 @@ impl Finding {
         Self {
             summary: format!("{}: {}", symptom.resource, symptom.title),
             start: symptom.start(),
+            names_no_error: names_no_error(&symptom),
             backends: symptom.backends().to_vec(),
             cause: symptom.cause,
             resource: symptom.resource,

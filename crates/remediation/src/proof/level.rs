@@ -3,7 +3,7 @@
 use super::{Diagnosed, after};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
-use opsdeck_diagnosis::{ResourceRef, Series, Signal, Unit};
+use opsdeck_diagnosis::{Cluster, ResourceRef, Series, Signal, Unit};
 use serde::{Deserialize, Serialize};
 
 /// The level before a fix is the mean of at most this time.
@@ -14,7 +14,7 @@ const RECENT_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// Errors in the first seconds after a rollout do not count.
 pub(super) const WARM_UP_TIME: SignedDuration = SignedDuration::from_secs(5);
 /// A point of a metric is an average of up to this time, so it can include errors of the rollout.
-const METRIC_WINDOW: SignedDuration = SignedDuration::from_mins(2);
+pub(super) const METRIC_WINDOW: SignedDuration = SignedDuration::from_mins(2);
 /// The time between the first and the last point that a result needs. Logs have a point every 5 s.
 const MIN_SPAN: SignedDuration = SignedDuration::from_secs(10);
 pub(super) const MIN_SPAN_TO_UNDO: SignedDuration = SignedDuration::from_secs(25);
@@ -97,6 +97,21 @@ impl Level {
             role: Role::Optional,
             before: mean(series.within(start..)).or_else(|| mean(series.within(earliest..))),
             normal: since.and_then(|since| mean(series.within(..since))),
+        }
+    }
+
+    /// Returns the level just before a change.
+    pub(super) fn before_change(resource: &ResourceRef, signal: Signal, time: Timestamp, cluster: &Cluster) -> Self {
+        // The last interval has data from both sides of the change.
+        let period = after(time, -BASELINE_TIME)..after(time, -WARM_UP_TIME);
+        let points = cluster.series(resource, signal).within(period);
+        let before = points.mean();
+        Self {
+            resource: resource.clone(),
+            signal: signal.name().into(),
+            role: Role::Optional,
+            before: before.filter(|mean| mean.is_finite() && points.len() >= MIN_BASELINE_POINTS),
+            normal: None,
         }
     }
 

@@ -69,7 +69,7 @@ struct EventStream {
 
 struct JournalWatch {
     changes: watch::Receiver<()>,
-    /// Id of the newest entry that the caller may see.
+    /// Version of the newest entry that the caller may see.
     newest: Option<u64>,
     paused_until: Instant,
 }
@@ -81,7 +81,7 @@ struct JournalWatch {
     params(
         ("kinds" = Option<String>, Query, description = "Kinds of custom resources, separated by commas. The default is all."),
         ("namespace" = Option<Vec<String>>, Query),
-        ("journal" = Option<bool>, Query, description = "Sends the event `journal` when `GET /changes` has new items."),
+        ("journal" = Option<bool>, Query, description = "Sends the event `journal` when `GET /changes` has new items or verdicts."),
         ("fleet" = Option<bool>, Query, description = "Sends the event `fleet` when another cluster has changed. Needs a cluster-wide role."),
         ("health" = Option<bool>, Query, description = "Sends the event `health` after the first diagnosis, and when a workload or a node has another health or other replicas."),
         ("lastEventId" = Option<String>, Query, description = "Replaces the header `Last-Event-ID` in the first request."),
@@ -242,7 +242,7 @@ impl EventStream {
             let namespace = &change.resource.namespace;
             self.scope.contains(namespace) && (self.namespaces.is_empty() || self.namespaces.contains(namespace))
         });
-        let newest = entries.iter().map(|entry| entry.id).max();
+        let newest = entries.iter().map(|entry| entry.version).max();
         watch.paused_until = Instant::now() + JOURNAL_PAUSE;
         if mem::replace(&mut watch.newest, newest) < newest {
             self.pending.push_back(format_event("journal", None, "{}"));

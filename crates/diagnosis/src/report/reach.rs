@@ -1,0 +1,232 @@
+//! The workloads that run with a write, the state of their pods, and their callers.
+
+mod errors;
+mod undo;
+
+use std::{collections::BTreeSet, fmt};
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+
+pub use self::errors::NewError;
+use crate::{
+    changes::writes::{Write, WriteKind},
+    facts::{
+        Cluster, Index, Workload,
+        config::is_reloadable,
+        metadata::created,
+        pod::{
+            ContainerView, PERMANENT_ERRORS, containers, finished_at, is_active, is_ready, is_starting, ready_since,
+            run_time, started_at,
+        },
+        selector,
+    },
+    graph::Relation,
+    model::{ResourceRef, time::after},
+};
+
+/// Bounds the work for an object that all workloads of a namespace use.
+const MAX_WORKLOADS: usize = 50;
+/// The time of a write and that of its first pod have no fractions, and come from two requests.
+const POD_TOLERANCE: SignedDuration = SignedDuration::from_secs(2);
+/// A program that ends sooner can be waiting for something that starts with it.
+const MIN_WORKING_RUN: SignedDuration = SignedDuration::from_secs(10);
+/// A caller whose pods have started this shortly before a write has a change of its own.
+const CALLER_CHANGE_TIME: SignedDuration = SignedDuration::from_secs(10);
+
+/// Finds the reach of writes in one state of a cluster.
+pub struct Reaches<'a>(Index<'a>);
+
+/// The objects that a write can break. They are all in its namespace, because the tenant of another
+/// one could fail any change by logging errors.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Reach {
+    pub workloads: Vec<Runner>,
+    /// The Services of the workloads, or the written one.
+    pub services: BTreeSet<ResourceRef>,
+    /// The workloads that call them, also through others.
+    pub callers: BTreeSet<ResourceRef>,
+    /// The callers that have got new pods at about the same time.
+    pub changed_callers: BTreeSet<ResourceRef>,
+    /// Those of the workloads and the callers, and those of others that name one of the Services.
+    pub new_errors: Vec<NewError>,
+    /// Another workload of the namespace is not ready, or has become so since the write.
+    pub has_unsteady_neighbor: bool,
+}
+
+/// A workload that runs with a write. After a rollout, only its new pods count.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct Runner {
+    pub resource: ResourceRef,
+    pub desired: i32,
+    pub ready: i32,
+    pub has_all_replicas: bool,
+    pub first_ready: Option<Timestamp>,
+    /// The last time at which a ready pod has started, or has become ready.
+    pub last_start: Option<Timestamp>,
+    /// A container has crashed and is not ready, or cannot be created.
+    pub is_failing: bool,
+    /// Some pods are not ready yet, and none of them has failed.
+    pub is_starting: bool,
+    pub has_working_old_pods: bool,
+    /// The last crash of each container that had been working.
+    pub crashes: Vec<Timestamp>,
+    /// The number of times that those containers have ended.
+    pub crash_count: i32,
+    /// False while no pod has the written values, as after a change of its variables.
+    pub uses_write: bool,
+    /// The kubelet has to deliver new files to running pods.
+    pub awaits_files: bool,
+}
+
+impl<'a> Reaches<'a> {
+    pub fn new(cluster: &'a Cluster, now: Timestamp) -> Self {
+        Self(Index::new(cluster, now))
+    }
+
+    pub fn of(&self, write: &Write) -> Reach {
+        let (index, object) = (&self.0, &write.object);
+        let mut workloads = self.users(object);
+        workloads.retain(|it| it.resource.namespace == object.namespace);
+        workloads.truncate(MAX_WORKLOADS);
+        let services = workloads.iter().flat_map(|it| &it.services);
+        let mut services: BTreeSet<_> = services.map(|it| ResourceRef::of(*it)).collect();
+        if object.kind == "Service" && object.group.is_empty() {
+            services = [object.clone()].into();
+        }
+        let mut callers = BTreeSet::new();
+        if !services.is_empty() {
+            callers = index.all_callers(&services);
+        }
+        callers.retain(|it| it.namespace == object.namespace && workloads.iter().all(|own| own.resource != *it));
+        let earliest = write.time.checked_sub(CALLER_CHANGE_TIME).ok();
+        let has_new_pod = |caller: &&ResourceRef| {
+            let mut pods = index.workload(caller).into_iter().flat_map(|it| &it.pods);
+            pods.any(|pod| created(&pod.metadata) >= earliest)
+        };
+        let (mut new_errors, mut has_unsteady_neighbor) = (Vec::new(), false);
+        for other in index.workloads_in(&object.namespace).filter(|it| !it.is_batch()) {
+            let is_own = workloads.iter().any(|own| own.resource == other.resource);
+            let is_unsteady = |pod: &&Pod| is_active(pod) && ready_since(pod).is_none_or(|time| time >= write.time);
+            has_unsteady_neighbor |= !is_own && other.pods.iter().any(is_unsteady);
+            let is_known = is_own || callers.contains(&other.resource);
+            let errors = errors::new_errors(index, other, &services, write.time).into_iter();
+            new_errors.extend(errors.filter(|it| is_known || it.target.iter().any(|to| services.contains(to))));
+        }
+        Reach {
+            new_errors,
+            has_unsteady_neighbor,
+            workloads: workloads.into_iter().map(|it| runner(index, it, write)).collect(),
+            changed_callers: callers.iter().filter(has_new_pod).cloned().collect(),
+            services,
+            callers,
+        }
+    }
+
+    fn users(&self, object: &ResourceRef) -> Vec<&Workload<'a>> {
+        let index = &self.0;
+        if let Some(workload) = index.workload(object) {
+            return vec![workload];
+        }
+        let neighbors = index.workloads_in(&object.namespace);
+        if let Some(policy) = index.cluster.network_policies.find(object) {
+            let selector = policy.spec.as_ref().and_then(|spec| spec.pod_selector.as_ref());
+            let is_selected = |workload: &&Workload<'a>| {
+                let labels = workload.template.and_then(|it| it.metadata.as_ref()?.labels.as_ref());
+                selector.is_none_or(|pods| labels.is_some_and(|labels| selector::matches(pods, labels)))
+            };
+            return neighbors.filter(is_selected).collect();
+        }
+        if !object.group.is_empty() {
+            let owned = neighbors.filter(|it| it.controller().as_ref() == Some(object));
+            return owned.collect();
+        }
+        let users = match object.kind.as_str() {
+            "ConfigMap" | "Secret" => index.users(object, Relation::Reads).to_vec(),
+            "Service" => index.with_backends(object),
+            "Ingress" => {
+                let routes = index.needs(object, Relation::RoutesTo);
+                routes.iter().flat_map(|edge| index.with_backends(&edge.to)).collect()
+            }
+            _ => Vec::new(),
+        };
+        let users: BTreeSet<_> = users.into_iter().collect();
+        users.iter().filter_map(|user| index.workload(user)).collect()
+    }
+}
+
+impl fmt::Debug for Reaches<'_> {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        f.write_str("Reaches")
+    }
+}
+
+impl Reach {
+    pub fn workload(&self, resource: &ResourceRef) -> Option<&Runner> {
+        self.workloads.iter().find(|it| it.resource == *resource)
+    }
+
+    /// Returns whether an object is one of the workloads or Services.
+    pub fn contains(&self, object: &ResourceRef) -> bool {
+        self.workload(object).is_some() || self.services.contains(object)
+    }
+
+    pub fn is_empty(&self) -> bool {
+        self.workloads.is_empty() && self.services.is_empty()
+    }
+}
+
+fn runner<'a>(index: &Index<'a>, workload: &Workload<'a>, write: &Write) -> Runner {
+    let is_rollout = write.kind == WriteKind::Rollout;
+    let is_later = |time: Option<Timestamp>| time.is_some_and(|time| after(time, POD_TOLERANCE) >= write.time);
+    let active = workload.pods.iter().copied().filter(|pod| is_active(pod));
+    let (pods, old): (Vec<&Pod>, Vec<&Pod>) = active.partition(|pod| !is_rollout || is_later(created(&pod.metadata)));
+    let (ready, unready): (Vec<&Pod>, Vec<&Pod>) = pods.iter().copied().partition(|pod| is_ready(pod));
+    let all = || pods.iter().copied().flat_map(containers);
+    let is_config = matches!(write.object.kind.as_str(), "ConfigMap" | "Secret");
+    let has_read = |pod: &&Pod| is_later(started_at(pod).or(created(&pod.metadata)));
+    let awaits_files = is_config && is_reloadable(workload, &write.object) && !pods.iter().all(has_read);
+    let has_values = !is_config || awaits_files || pods.iter().any(has_read);
+    let crashed = || all().filter(|it| crash(*it).is_some_and(|time| time >= write.time));
+    let ends = crashed().map(|it| it.status.restart_count.saturating_add(i32::from(!it.is_running())));
+    Runner {
+        resource: workload.resource.clone(),
+        desired: workload.desired,
+        ready: i32::try_from(ready.len()).unwrap_or(i32::MAX).min(workload.desired),
+        has_all_replicas: workload.is_batch() || workload.has_all_replicas(),
+        first_ready: ready.iter().filter_map(|pod| ready_since(pod)).min(),
+        last_start: ready
+            .iter()
+            .filter_map(|pod| ready_since(pod).max(started_at(pod)))
+            .max(),
+        is_failing: all().any(is_failing),
+        is_starting: !unready.is_empty() && unready.iter().all(|pod| is_starting(pod)),
+        has_working_old_pods: old.iter().any(|pod| is_ready(pod) && !containers(pod).any(has_crashed)),
+        crashes: crashed().filter_map(crash).collect(),
+        crash_count: ends.fold(0, i32::saturating_add),
+        uses_write: workload.is_running() && has_values,
+        awaits_files,
+    }
+}
+
+fn has_crashed(container: ContainerView<'_>) -> bool {
+    // After a restart of the node, the runtime does not know how its containers have ended.
+    container.terminated().is_some_and(|ended| {
+        ended.exit_code != 0 && !matches!(ended.reason.as_deref(), Some("Unknown" | "ContainerStatusUnknown"))
+    })
+}
+
+fn is_failing(container: ContainerView<'_>) -> bool {
+    let reason = container.waiting_reason();
+    PERMANENT_ERRORS.contains(&reason)
+        || reason == "CrashLoopBackOff"
+        || (!container.status.ready && has_crashed(container))
+}
+
+fn crash(container: ContainerView<'_>) -> Option<Timestamp> {
+    let ended = container.terminated()?;
+    if container.is_init || !has_crashed(container) || run_time(ended) < Some(MIN_WORKING_RUN) {
+        return None;
+    }
+    finished_at(ended)
+}
