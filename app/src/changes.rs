@@ -103,6 +103,7 @@ pub(crate) fn change_list(changes: Vec<ChangeItem>) -> AnyView {
                     {change.manager.map(|manager| tr_format!(", by {}", manager))}
                 </p>
                 {change.verdict.map(|verdict| view! { <p>{verdict_badge(&verdict)} " " {verdict_incident(&verdict)}</p> })}
+                {change.failed_before.map(|failure| view! { <p class="warn">{failure.text.to_string()}</p> })}
                 {change.reason.map(|reason| view! { <p class="dim">{tr_format!("Stated reason: {}", reason)}</p> })}
                 {diff_view(&change.diff)}
             </li>

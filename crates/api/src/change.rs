@@ -3,6 +3,7 @@
 use crate::{
     ListMeta, Phrase, ResourceRef,
     approval::DiffLine,
+    failed_value::EarlierFailure,
     verdict::{ChangeVerdict, VerdictIncident},
 };
 use serde::{Deserialize, Serialize};
@@ -52,6 +53,9 @@ pub struct ChangeItem {
     /// The incident that the change has caused, by its evidence. Only in `GET /changes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incident: Option<VerdictIncident>,
+    /// Present if the change has brought back a value that has caused an incident.
+    #[serde(rename = "failedBefore", default, skip_serializing_if = "Option::is_none")]
+    pub failed_before: Option<EarlierFailure>,
 }
 
 /// Tells which changes a list can lack.

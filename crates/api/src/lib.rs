@@ -24,6 +24,7 @@ pub mod diagnosis;
 pub mod doctor;
 pub mod drill;
 pub mod explanation;
+pub mod failed_value;
 pub mod fix;
 pub mod fix_options;
 pub mod fleet;

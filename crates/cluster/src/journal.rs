@@ -1,6 +1,7 @@
 //! Remembers the changes that the watches have seen, and the last healthy state of each object.
 
 mod budget;
+mod failures;
 mod record;
 mod segments;
 mod shards;

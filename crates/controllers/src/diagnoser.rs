@@ -160,6 +160,9 @@ impl Diagnoser {
         self.is_early = is_large && started < self.regular_at;
         cluster.log_rules = self.rules.borrow().clone();
         cluster.owner_label.clone_from(&self.owner_label);
+        if self.watches.remembers() && !self.is_early {
+            self.watches.journal().share_failed_revisions(&mut self.past);
+        }
         cluster.past = self.past.clone();
         let mut part = self.part(&cluster, now);
         self.took = started.elapsed();

@@ -1,6 +1,7 @@
 //! Diagnoses a cluster while the server runs, and keeps its incidents up to date.
 
 mod alerts;
+mod failed_values;
 mod recording;
 mod relocation;
 mod slow_writes;
@@ -61,7 +62,7 @@ pub struct Detector {
     pub adopts: bool,
     /// None for an embedded store.
     pub relocation: Option<Arc<Relocation>>,
-    /// Knows the time of the installation. [`crate::Setup`] sets it.
+    /// Knows the time of the installation, and the fixes. [`crate::Setup`] sets it.
     pub directory: Option<Arc<Directory>>,
     pub status: watch::Sender<DiagnosisStatus>,
     /// Shares each diagnosis with the controller `remediation`.
@@ -133,6 +134,10 @@ impl Detector {
         let unread_kinds = self.diagnoser.watches.unread_kinds();
         let diagnosed = self.diagnose(context, snapshot, now).await;
         let (cluster, diagnosis, alerts) = diagnosed.inspect_err(|_| self.set_notice(DIAGNOSIS_FAILED))?;
+        if let Some(directory) = &self.directory {
+            let (journal, snapshot) = (self.diagnoser.watches.journal(), context.catalog.snapshot());
+            failed_values::remember(&journal, &directory.fixes, &snapshot, &cluster, now);
+        }
         let facts = Facts::new(&context.catalog.snapshot().silences().all, &cluster, &diagnosis, now);
         context.catalog.edit_silences(now, |it| it.facts = Some(facts));
         let observation = Observation {

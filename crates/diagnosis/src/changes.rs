@@ -8,6 +8,7 @@ mod defaults;
 pub(crate) mod diff;
 pub(crate) mod differences;
 pub(crate) mod edit;
+pub(crate) mod failed;
 pub(crate) mod listing;
 pub(crate) mod objects;
 pub(crate) mod observed;

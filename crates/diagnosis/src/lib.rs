@@ -61,6 +61,7 @@ pub use crate::{
     changes::{
         declared::{LiveObjects, NamespacedKind, Release},
         edit::Edit,
+        failed::{FailureText, failed_fields, repair_of, sets_failed_value},
         listing::list_changes,
         observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes},
         recent::SuspectRollout,
@@ -105,6 +106,7 @@ pub use crate::{
         change::{
             Change,
             drift::{Drift, GoodState},
+            overlaps,
             reasons::is_meant_to_stay,
         },
         clue::{Clue, RuledOut},

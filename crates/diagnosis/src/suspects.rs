@@ -13,6 +13,7 @@ mod neighbors;
 mod period;
 mod recall;
 mod relevance;
+mod repeats;
 mod restore;
 mod restrictions;
 mod revert;

@@ -6,15 +6,18 @@ pub use culprits::Culprits;
 pub use opsdeck_diagnosis::Change;
 
 use crate::{
-    fixes::view::masked_diff,
-    incidents::{findings::mask_changes, report::resource},
-    masking::{Credentials, MASK, is_sensitive_name, is_sensitive_variable},
+    fixes::{failed_values::has_secret, view::masked_diff},
+    incidents::{
+        findings::{mask_changes, without_secrets},
+        report::resource,
+    },
+    masking::Credentials,
     text::{clean, shorten},
 };
 use jiff::SignedDuration;
-use opsdeck_api::{change::ChangeItem, overview::ChangeMark};
-use opsdeck_diagnosis::Cluster;
-use opsdeck_remediation::{DiffLine, LineChange, actions::is_own_configuration, diff};
+use opsdeck_api::{change::ChangeItem, failed_value::EarlierFailure, overview::ChangeMark};
+use opsdeck_diagnosis::{Cluster, FailureText};
+use opsdeck_remediation::{DiffLine, LineChange, diff};
 use opsdeck_resources::moment;
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
@@ -35,6 +38,11 @@ pub fn items_with_history(changes: &[Change], history: &[Change], cluster: &Clus
         let of_object = all.filter(|(_, change)| change.resource == *object);
         let (positions, mut group): (Vec<_>, Vec<_>) =
             of_object.map(|(at, change)| (at, without_secrets(change))).unzip();
+        for change in &mut group {
+            // A value can have become a password since its fix.
+            (change.failed_before)
+                .take_if(|it| has_secret(object, &it.fields, &cluster.credentials(&object.namespace)));
+        }
         let texts = group.iter().flat_map(|change| [&change.from, &change.to]).flatten();
         let in_files = Credentials::of_files(texts.map(String::as_str));
         hide_values_in_reasons(&mut group, positions.iter().filter_map(|at| changes.get(*at)));
@@ -62,26 +70,6 @@ pub fn marks<'a>(changes: impl Iterator<Item = &'a Change>, distance: SignedDura
     marks
 }
 
-/// Removes the values that are secret because of their object.
-fn without_secrets(change: &Change) -> Change {
-    let (object, mut change) = (&change.resource, change.clone());
-    // The settings of channels are secret under any name.
-    let is_secret = matches!(object.kind.as_str(), "Secret" | "NotificationPolicy")
-        || is_own_configuration(&json!({"kind": object.kind, "metadata": {"name": object.name}}));
-    // Each key of a ConfigMap, and each field of a custom resource, can become a variable.
-    let (is_custom, key) = (!object.group.is_empty(), change.field.trim_end_matches(".value"));
-    let is_secret_key = |value: &String| !value.trim().contains('\n') && is_sensitive_variable(key, value.trim());
-    let is_secret_part = |part: &str| part == "secrets" || is_sensitive_name(part);
-    let is_masked = (is_custom && key.split(['.', '[', ']']).any(is_secret_part))
-        || ((is_custom || object.kind == "ConfigMap") && change.from.iter().chain(&change.to).any(is_secret_key));
-    if is_secret || change.is_of_whole_object() {
-        (change.from, change.to) = (None, None);
-    } else if is_masked {
-        (change.from.iter_mut().chain(&mut change.to)).for_each(|value| MASK.clone_into(value));
-    }
-    change
-}
-
 /// Masks the values that [`without_secrets`] has removed, because a reason can repeat them.
 fn hide_values_in_reasons<'a>(shown: &mut [Change], originals: impl Iterator<Item = &'a Change>) {
     let hidden = originals.zip(&*shown).filter(|(original, shown)| original != shown);
@@ -96,6 +84,10 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
     (change.from.iter_mut().chain(&mut change.to)).for_each(|value| *value = credentials.mask(value));
     change.field = line(&change.field).into();
     let diff = diff_lines(&change, credentials);
+    let failed_before = change.failed_before.as_ref().map(|value| EarlierFailure {
+        text: FailureText::new(value).of_return(),
+        incident: value.incident.clone(),
+    });
     let is_long = |value: &String| value.len() > MAX_LINE_CHARS || value.contains('\n');
     if change.from.iter().chain(&change.to).any(is_long) {
         (change.from, change.to) = (None, None);
@@ -112,6 +104,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         diff,
         verdict: None,
         incident: None,
+        failed_before,
     }
 }
 
@@ -142,6 +135,7 @@ fn line(text: &str) -> String {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use crate::masking::MASK;
 
     #[test]
     fn credentials_of_custom_resources_are_masked() {

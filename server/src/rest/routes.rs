@@ -15,6 +15,7 @@ pub(super) mod doctor;
 pub(super) mod drills;
 pub(super) mod events;
 pub(super) mod explanations;
+pub(super) mod failed_values;
 pub(super) mod federation;
 pub(super) mod fix_options;
 pub(super) mod fix_settings;
@@ -97,6 +98,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, routes!(investigations::stop_investigation)),
         (VIEWER, routes!(investigations::get_incident_objects)),
         (VIEWER, routes!(changes::list_changes)),
+        (VIEWER, routes!(failed_values::list_failed_values)),
         (VIEWER, routes!(overview::get_overview)),
         (VIEWER, routes!(workloads::list_workloads)),
         (VIEWER, routes!(workloads::get_workload)),

@@ -90,6 +90,9 @@ impl ApiRequest {
         if self.wants_portuguese() {
             for change in changes {
                 change.summary = change.summary.translate(&look_up).into();
+                if let Some(failure) = &mut change.failed_before {
+                    failure.text = failure.text.translate(&look_up).into();
+                }
             }
         }
     }

@@ -50,6 +50,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/incidents/{name}/objects", Role(Viewer)),
     ("GET", "/model", Role(Viewer)),
     ("GET", "/changes", Role(Viewer)),
+    ("GET", "/failed-values", Role(Viewer)),
     ("GET", "/drills", Role(Viewer)),
     ("GET", "/overview", Role(Viewer)),
     ("GET", "/workloads", Role(Viewer)),

@@ -6,9 +6,10 @@ use crate::{
 };
 use flate2::read::GzDecoder;
 use jiff::Timestamp;
+use opsdeck_api::failed_value::FailedValue;
 use opsdeck_cluster::recording;
 use opsdeck_controllers::{Name, explanations, incidents::write_incidents};
-use opsdeck_diagnosis::{Cluster, ContainerRef, Severity};
+use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef, Severity, failed_fields};
 use opsdeck_domain::{
     fixes::Observed,
     incidents::{findings::find_problems, lifecycle::Observation},
@@ -187,6 +188,7 @@ async fn no_output_shows_a_planted_password() {
     ] {
         search(&format!("/api/v1/{list}")).await;
     }
+    assert_failed_values_have_no_password(&app).await;
     let insights = Vec::from_iter(snapshot.objects::<AIInsight>());
     let stored = json!([
         insights,
@@ -262,6 +264,43 @@ async fn no_tab_shows_a_planted_password() {
     }
     let guess = app.get("/api/v1/workloads/api/logs?search=fish").key(ADMIN);
     assert_eq!(guess.expect_ok().await.json()["spec"]["total"], 0);
+}
+
+/// A value with a password is left out as a whole, in its list and at the change that sets it.
+async fn assert_failed_values_have_no_password(app: &TestApp) {
+    let (journal, now) = (&app.state.journal, Timestamp::now());
+    let object = ResourceRef::new("ConfigMap", "shop", "tuning");
+    let manifest = |data: Value| {
+        let metadata = json!({"namespace": "shop", "name": "tuning"});
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": data})
+    };
+    let data = json!({
+        "mode": "turbo", "greeting": "swordfish", "SMTP_PASSWORD": "monkfish", "url": "redis://app:pufferfish@cache",
+        "app.yaml": "mail:\n  password: lionfish\n",
+    });
+    let repaired = manifest(json!({}));
+    journal.record_manifests(None, Some(&repaired), "helm", now);
+    for (key, value) in data.as_object().unwrap() {
+        let patch: Vec<_> = serde_json::from_value(json!([{"path": ["data", key], "from": value}])).unwrap();
+        let failed = FailedValue {
+            fields: failed_fields(&object, &patch),
+            proven_at: now.to_string(),
+            ..FailedValue::default()
+        };
+        journal.add_failed_value(&object, "", failed);
+    }
+    journal.record_manifests(Some(&repaired), Some(&manifest(data)), "helm", now);
+    let values = app.get("/api/v1/failed-values").key(ADMIN).expect_ok().await.json();
+    assert_eq!(values["metadata"]["totalCount"], 1, "{values}");
+    assert_eq!(values["items"][0]["fields"][0]["failed"], "turbo");
+    let changes = app.get("/api/v1/changes").key(ADMIN).expect_ok().await.text;
+    assert_masked("changes", &changes);
+    assert_eq!(
+        changes
+            .matches("This has failed before: the key mode set to turbo")
+            .count(),
+        1
+    );
 }
 
 #[test]

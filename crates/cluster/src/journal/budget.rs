@@ -6,12 +6,16 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 /// Shrinks the records to `budget`. Returns the namespaces that have lost something.
 ///
-/// Deleted objects go first, then the largest histories and objects, and healthy states last.
+/// Deleted objects go first, then the largest histories and objects, then healthy states, and
+/// failed values last.
 pub(super) fn fit(records: &mut Records, budget: usize) -> BTreeSet<String> {
     let mut parts = Vec::new();
     for (object, record) in records.iter() {
         let mut add = |rank, bytes, is_history| parts.push((Reverse(rank), bytes, object.clone(), is_history));
-        if record.good.is_some() {
+        if record.failures.has_values() {
+            add(1, record.history_bytes(), true);
+            add(4, record.state_bytes(), false);
+        } else if record.good.is_some() {
             add(1, record.history_bytes(), true);
             add(if record.is_deleted { 2 } else { 3 }, record.state_bytes(), false);
         } else {

@@ -1,10 +1,12 @@
 //! The memory of one object: its last version, its changes and its last healthy state.
 
+use super::failures::{Failures, proven_at, value_bytes};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::verdict::ChangeVerdict;
+use opsdeck_api::{failed_value::FailedValue, verdict::ChangeVerdict};
 use opsdeck_diagnosis::{
     Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, Write, manifest_changes,
+    overlaps,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -44,6 +46,9 @@ pub struct Entry {
     /// The entries of one write have the same verdict.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verdict: Option<Arc<ChangeVerdict>>,
+    /// The earlier failure of the new value.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_before: Option<Arc<FailedValue>>,
 }
 
 #[derive(Clone, Deserialize, Serialize)]
@@ -57,6 +62,8 @@ pub(super) struct Record {
     pub(super) entries: Vec<Arc<Entry>>,
     /// The last healthy manifest, with the start of its health.
     pub(super) good: Option<(Arc<str>, Timestamp)>,
+    #[serde(default, skip_serializing_if = "Failures::is_empty")]
+    pub(super) failures: Failures,
     /// The start of the health of the present manifest.
     #[serde(skip)]
     healthy_since: Option<Timestamp>,
@@ -93,6 +100,7 @@ impl Entry {
             earlier,
             long_texts,
             verdict: None,
+            failed_before: None,
         }
     }
 
@@ -110,6 +118,7 @@ impl Entry {
         Change {
             earlier,
             long_texts: self.long_texts.clone().map(Arc::new),
+            failed_before: self.failed_before.clone(),
             ..self.change.clone()
         }
     }
@@ -132,7 +141,8 @@ impl Entry {
         } = &self.change;
         let texts = self.long_texts.iter().flatten().chain([from, to, reason]).flatten();
         let earlier = self.earlier.as_deref().map_or(0, str::len);
-        OVERHEAD_BYTES + field.len() + earlier + texts.map(String::len).sum::<usize>()
+        let failure = self.failed_before.as_deref().map_or(0, value_bytes);
+        OVERHEAD_BYTES + field.len() + earlier + failure + texts.map(String::len).sum::<usize>()
     }
 }
 
@@ -150,6 +160,7 @@ impl Record {
             is_deleted: false,
             entries: Vec::new(),
             good: None,
+            failures: Failures::default(),
             healthy_since: None,
             seen: now,
             reason: None,
@@ -185,6 +196,7 @@ impl Record {
         if has_changes {
             self.written = version.last_write();
             self.add(changes, now);
+            self.mark_failed_values();
         } else if let Some((good, _)) = self.good.as_mut().filter(|_| was_good) {
             // A leader election changes an annotation every few seconds.
             *good = self.manifest.clone();
@@ -195,6 +207,21 @@ impl Record {
             .filter(|(_, time)| now.duration_since(*time) <= REASON_TIME);
         self.reason = stated.map(|reason| (reason, now)).or(earlier);
         self.assign_reason(now) || has_changes
+    }
+
+    /// Marks the changes that have brought back a failed value which the object has at present.
+    pub(super) fn mark_failed_values(&mut self) {
+        if !self.failures.has_values() {
+            return;
+        }
+        for value in self.failures.find_in(&parse(&self.manifest)) {
+            for field in &value.fields {
+                let last = (self.entries.iter_mut()).rfind(|entry| overlaps(&entry.change.field, &field.field));
+                if let Some(entry) = last.filter(|it| it.failed_before.is_none() && it.time() >= proven_at(&value)) {
+                    Arc::make_mut(entry).failed_before = Some(value.clone());
+                }
+            }
+        }
     }
 
     /// Returns whether the last update has got the stated reason.
@@ -281,6 +308,8 @@ impl Record {
             .partition(|entry| self.entries.first().is_none_or(|first| first.is_after(entry)));
         self.add_missed(&later);
         self.entries.splice(..0, earlier);
+        self.failures.merge(stored.failures);
+        self.mark_failed_values();
         // A healthy state from before the last change is the most recent one that has worked.
         let is_own_reliable = self.good.is_some() && (!self.is_good() || self.is_proven(now));
         if stored.good.is_some() && stored.good != self.good && !is_own_reliable {
@@ -306,6 +335,15 @@ impl Record {
                 }
             }
         }
+    }
+
+    /// Returns whether a failed value has begun or ceased to work, or is forgotten.
+    pub(super) fn follow_failures(&mut self, resource: &ResourceRef, standings: &Standings, now: Timestamp) -> bool {
+        if !self.failures.has_values() {
+            return false;
+        }
+        let standing = standings.of(resource, self.changed().or(self.written));
+        self.failures.follow(standing, now)
     }
 
     /// Returns whether the present state has become the healthy one.
@@ -368,7 +406,7 @@ impl Record {
     pub(super) fn state_bytes(&self) -> usize {
         let good = self.good.as_ref().filter(|_| !self.is_good()).map(|(good, _)| good);
         let texts = [Some(&self.manifest), good, self.first_metadata.as_ref()];
-        OVERHEAD_BYTES + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()
+        OVERHEAD_BYTES + self.failures.bytes() + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()
     }
 
     pub(super) fn history_bytes(&self) -> usize {

@@ -35,6 +35,8 @@ pub(super) struct State {
     pub(super) unsaved: Unsaved,
     /// True once the stored records have been added.
     is_restored: bool,
+    /// True until the diagnosis has got the failed revisions of the stored records.
+    pub(super) has_restored_revisions: bool,
     pub(super) is_stored: bool,
     pub(super) has_new_entries: bool,
     /// Cache of [`State::inputs`].
@@ -134,13 +136,16 @@ impl State {
                 self.note_change(&object, is_gone);
             }
         }
-        self.is_restored = true;
+        (self.is_restored, self.has_restored_revisions) = (true, true);
         self.records.values_mut().for_each(Record::shrink);
         self.clean_up(now);
     }
 
     pub(super) fn follow(&mut self, standings: &Standings, now: Timestamp) {
         for (object, record) in &mut self.records {
+            if record.follow_failures(object, standings, now) {
+                self.unsaved.add(object);
+            }
             if is_listed(&self.lists, object) && record.follow(object, standings, now) {
                 self.unsaved.add(object);
                 self.inputs = None;
@@ -188,7 +193,7 @@ impl State {
         drifted.iter().rev().filter_map(|(_, record)| record.drift()).collect()
     }
 
-    fn note_change(&mut self, object: &ResourceRef, was_deleted: bool) {
+    pub(super) fn note_change(&mut self, object: &ResourceRef, was_deleted: bool) {
         self.unsaved.add(object);
         (self.inputs, self.has_new_entries) = (None, true);
         if was_deleted && is_namespace(object) {
@@ -203,7 +208,7 @@ impl State {
                 return true;
             }
             self.unsaved.add(object);
-            (record.entries, record.good) = (Vec::new(), None);
+            (record.entries, record.good, record.failures) = Default::default();
             !record.is_deleted && is_listed(&self.lists, object)
         });
     }
@@ -226,7 +231,9 @@ impl State {
                 record.good = None;
             }
             let is_known = is_listed(&self.lists, object) || now.duration_since(record.seen) <= MAX_UNLISTED_TIME;
-            !record.entries.is_empty() || (!record.is_deleted && is_known)
+            // The next installation of a chart can bring a failed value back.
+            record.failures.expire(now);
+            !record.entries.is_empty() || record.failures.has_values() || (!record.is_deleted && is_known)
         });
         for namespace in fit(&mut self.records, MAX_BYTES) {
             if self.over_budget.insert(namespace.clone()) {

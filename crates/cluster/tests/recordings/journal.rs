@@ -7,7 +7,7 @@ use opsdeck_diagnosis::{Change, Cluster, Standings, diagnose};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
-fn at(minute: i64) -> Timestamp {
+pub(crate) fn at(minute: i64) -> Timestamp {
     "2026-01-01T12:00:00Z".parse::<Timestamp>().unwrap() + SignedDuration::from_mins(minute)
 }
 
@@ -29,7 +29,7 @@ fn service(port: u16) -> Value {
     object("v1", "Service", "spec", spec)
 }
 
-fn deployment(image: &str, ready: u8) -> Value {
+pub(crate) fn deployment(image: &str, ready: u8) -> Value {
     let container = json!({"name": "app", "image": image, "envFrom": [{"configMapRef": {"name": "web"}}]});
     let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": {"containers": [container]}});
     let mut deployment = object(
@@ -42,7 +42,7 @@ fn deployment(image: &str, ready: u8) -> Value {
     deployment
 }
 
-fn pod(created: i64) -> Value {
+pub(crate) fn pod(created: i64) -> Value {
     let status = json!({"phase": "Running", "conditions": [{"type": "Ready", "status": "True"}]});
     let mut pod = object("v1", "Pod", "status", status);
     let owner = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "web", "uid": "a", "controller": true});
@@ -52,12 +52,12 @@ fn pod(created: i64) -> Value {
     pod
 }
 
-fn write(journal: &Journal, object: &Value, minute: i64) {
+pub(crate) fn write(journal: &Journal, object: &Value, minute: i64) {
     journal.record_manifests(Some(object), Some(object), "kubectl", at(minute));
 }
 
 /// Writes and diagnoses the objects. Returns the healthy values that differ from the present ones.
-fn observe(journal: &Journal, objects: &[Value], minute: i64) -> Vec<Value> {
+pub(crate) fn observe(journal: &Journal, objects: &[Value], minute: i64) -> Vec<Value> {
     let mut cluster = Cluster::default();
     for object in objects {
         write(journal, object, minute);
@@ -69,7 +69,7 @@ fn observe(journal: &Journal, objects: &[Value], minute: i64) -> Vec<Value> {
     changes.filter_map(|change| change.earlier).collect()
 }
 
-fn recent(journal: &Journal, minute: i64) -> Vec<Change> {
+pub(crate) fn recent(journal: &Journal, minute: i64) -> Vec<Change> {
     let mut cluster = Cluster::default();
     journal.add_to(&mut cluster, at(minute));
     cluster.observed_changes
@@ -80,7 +80,7 @@ fn fields(journal: &Journal) -> Vec<String> {
     entries.iter().map(|entry| entry.change.field.to_string()).collect()
 }
 
-fn stored(journal: &Journal) -> Vec<Shard> {
+pub(crate) fn stored(journal: &Journal) -> Vec<Shard> {
     let encoded = (0..SHARDS).map(|number| journal.shard(number).encode().unwrap());
     let checked = encoded.inspect(|bytes| assert!(bytes.len() <= MAX_SHARD_BYTES));
     checked.map(|bytes| Shard::decode(&bytes).unwrap()).collect()

@@ -5,6 +5,7 @@
 mod archives;
 mod coverage;
 mod damage;
+mod failed_values;
 mod journal;
 mod kinds;
 mod pasted;

@@ -46,7 +46,7 @@ impl Change {
 ///
 /// Credentials are masked by the name of the field or by the words before them. JSON would hide
 /// both in containers, variables and commands.
-fn text(name: &str, value: &Value) -> Option<String> {
+pub(super) fn text(name: &str, value: &Value) -> Option<String> {
     match (name, value) {
         (_, Value::Null) => None,
         (_, Value::String(text)) => Some(text.clone()),

@@ -119,7 +119,7 @@ impl Change {
     }
 }
 
-fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {
+pub(super) fn fields_of(resource: &ResourceRef) -> Option<&'static [&'static str]> {
     if resource.group.is_empty() {
         return tracked_fields(&resource.kind);
     }

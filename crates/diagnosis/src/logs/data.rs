@@ -33,9 +33,9 @@ const DATA: &str = "changeset|changesets|data|database|db|migrate|migrated|migra
 const REWRITING: &str = "converted|converting|migrated|migrating|upgraded|upgrading";
 const MIGRATIONS: &str = "changeset|changesets|migrate|migration|migrations|sql";
 /// Phrases that tell of one certain step, without a number.
-const STEPS: &str = "added column|alter table|applied migration|applying migration|drop column|dropped column|\
-                     executing migration|new format|new layout|new schema|rename column|renamed column|\
-                     running upgrade";
+const STEPS: &str = "added column|alter table|applied migration|applying migration|column dropped|column renamed|\
+                     drop column|dropped column|executing migration|new format|new layout|new schema|rename column|\
+                     renamed column|running upgrade";
 const NOTHING: &str = "already|cannot|could not|current version|disabled|dry run|failed|no change|no changes|\
                        no migration|no migrations|no new|no pending|not|nothing|skip|skipping|unapplied|up to date|\
                        waiting|would";

@@ -7,7 +7,7 @@ pub(crate) mod reasons;
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::Blame;
+use opsdeck_api::{diagnosis::Blame, failed_value::FailedValue};
 use opsdeck_fields::FieldPath;
 use serde::{Deserialize, Serialize};
 
@@ -74,6 +74,15 @@ pub struct Change {
     /// Null if the field was not set, and the whole manifest if the object was deleted.
     #[serde(skip)]
     pub earlier: Option<serde_json::Value>,
+    /// The earlier failure of the new value. Findings lack it, too.
+    #[serde(skip)]
+    pub failed_before: Option<Arc<FailedValue>>,
+}
+
+/// Returns whether one field is the other, or lies in it.
+pub fn overlaps(one: &str, other: &str) -> bool {
+    let rest = one.strip_prefix(other).or(other.strip_prefix(one));
+    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }
 
 impl Change {
@@ -137,6 +146,7 @@ impl Change {
         Self {
             earlier: None,
             long_texts: None,
+            failed_before: None,
             ..self
         }
     }

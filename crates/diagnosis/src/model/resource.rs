@@ -38,7 +38,8 @@ impl ResourceRef {
     }
 
     /// Sets the API group from an `apiVersion`, unless the group is part of Kubernetes.
-    pub(crate) fn in_api(mut self, api_version: &str) -> Self {
+    #[must_use]
+    pub fn in_api(mut self, api_version: &str) -> Self {
         const BUILT_IN: [&str; 4] = [
             "admissionregistration.k8s.io",
             "networking.k8s.io",

@@ -233,7 +233,12 @@ impl<'a> Search<'_, 'a> {
     }
 
     /// Returns the workloads that can run with the changed values of a ConfigMap.
-    fn readers(&self, config_map: &ResourceRef, suspect: &Workload<'_>, time: Option<Timestamp>) -> Vec<ResourceRef> {
+    pub(super) fn readers(
+        &self,
+        config_map: &ResourceRef,
+        suspect: &Workload<'_>,
+        time: Option<Timestamp>,
+    ) -> Vec<ResourceRef> {
         let has_new_pod = |workload: &Workload<'_>| workload.pods.iter().any(|pod| created(&pod.metadata) >= time);
         let workloads = self.index.workloads_in(&config_map.namespace);
         let readers = workloads.filter(|workload| config_maps(workload).any(|used| used == *config_map));

@@ -127,6 +127,7 @@ impl<'s, 'a> Search<'s, 'a> {
             suspects.extend(self.stale_callers());
         }
 
+        self.blame_failed_value(suspects);
         for suspect in suspects {
             self.keep_protections(suspect);
             if !self.keep_needed_memory(suspect) {

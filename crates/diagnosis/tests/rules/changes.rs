@@ -1,8 +1,10 @@
 //! Tests of the changes before a problem, and of the rollback as its fix.
 
+mod failed_values;
 mod inspection;
 mod log_samples;
 mod logged;
+mod objections;
 mod objects;
 mod restraint;
 mod revisions;

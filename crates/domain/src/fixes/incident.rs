@@ -356,12 +356,13 @@ impl<'a> Incident<'a> {
     /// Returns whether the fix can undo an innocent change: one that is suspected by its time
     /// alone, or one of several edits.
     pub(super) fn may_undo_innocent_change(&self, record: &FixRecord) -> bool {
-        let found = self
-            .observed
-            .into_iter()
-            .flat_map(|it| it.about(record.incident.clone()));
-        let mut proposals = found.flat_map(|(_, proposals)| proposals);
-        proposals.any(|it| (it.is_by_time_alone || it.undoes_several_edits) && from_rules(it).is_same(&record.proposal))
+        (self.proposal_of_rules(record)).is_some_and(|it| it.is_by_time_alone || it.undoes_several_edits)
+    }
+
+    /// Returns the proposal of the latest diagnosis that has the actions of a fix.
+    pub(super) fn proposal_of_rules(&self, record: &FixRecord) -> Option<&'a Proposal> {
+        let mut proposals = self.observed?.about(record.incident.clone()).flat_map(|(_, it)| it);
+        proposals.find(|it| from_rules(it).is_same(&record.proposal))
     }
 
     /// Returns a later proposal of a change that has passed its dry run. One that cannot run does

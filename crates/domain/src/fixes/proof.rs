@@ -11,6 +11,7 @@ impl Incident<'_> {
         if let Some(issue) = self.issue_of(record).filter(|_| can_lack_cause) {
             record.incident.cause = IncidentRef::of(issue).cause;
         }
+        record.experiment = self.experiment(record);
         let before = record.fix().zip(self.observed);
         let problem = &record.incident.problem;
         record.proof = before.map(|(fix, observed)| Proof::start(problem, fix, observed.diagnosed(), self.now));

@@ -4,7 +4,7 @@ mod proposed;
 
 pub use proposed::{IncidentRef, Origin, Proposed};
 
-use super::{FixState, Overwrite, pull_request::PullRequest};
+use super::{FixState, Overwrite, failed_values::Experiment, pull_request::PullRequest};
 use crate::{approvals::terms::Terms, principal::Principal, visibility::Visibility};
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, Phrases};
@@ -63,6 +63,9 @@ pub struct FixRecord {
     /// The fix was withdrawn because its dry run is outdated, so it is proposed again.
     pub is_outdated: bool,
     pub proof: Option<Proof>,
+    /// Present if a recovery shows that the replaced values were at fault.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub experiment: Option<Experiment>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub overwrite: Option<Overwrite>,
     /// The fix offers the change of a reverted one as a pull request, and never runs directly.
@@ -198,6 +201,7 @@ impl FixRecord {
             unsupported_since: None,
             is_outdated: false,
             proof: None,
+            experiment: None,
             overwrite: None,
             repeats_reverted: false,
             has_contained: false,

@@ -9,6 +9,7 @@ use opsdeck_api::{
     diagnosis::{Basis, DiagnosisStatus, NamespaceCounts},
 };
 use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, ResourceRef, diagnose};
+use opsdeck_remediation::actions::is_own_configuration;
 use opsdeck_resources::moment;
 
 use std::{collections::BTreeMap, sync::Arc};
@@ -70,6 +71,27 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
             !command.is_plausible() || credentials.mask(&text) != text
         });
     }
+}
+
+/// Removes the values that are secret because of their object.
+pub(crate) fn without_secrets(change: &Change) -> Change {
+    let (object, mut change) = (&change.resource, change.clone());
+    // The settings of channels are secret under any name.
+    let is_secret = matches!(object.kind.as_str(), "Secret" | "NotificationPolicy")
+        || is_own_configuration(&serde_json::json!({"kind": object.kind, "metadata": {"name": object.name}}));
+    // Each key of a ConfigMap, and each field of a custom resource, can become a variable.
+    let (is_custom, key) = (!object.group.is_empty(), change.field.trim_end_matches(".value"));
+    let is_secret_key =
+        |value: &String| !value.trim().contains('\n') && masking::is_sensitive_variable(key, value.trim());
+    let is_secret_part = |part: &str| part == "secrets" || masking::is_sensitive_name(part);
+    let is_masked = (is_custom && key.split(['.', '[', ']']).any(is_secret_part))
+        || ((is_custom || object.kind == "ConfigMap") && change.from.iter().chain(&change.to).any(is_secret_key));
+    if is_secret || change.is_of_whole_object() {
+        (change.from, change.to) = (None, None);
+    } else if is_masked {
+        (change.from.iter_mut().chain(&mut change.to)).for_each(|value| masking::MASK.clone_into(value));
+    }
+    change
 }
 
 /// Masks changes. Returns the credentials of their namespace with theirs, such as an old password.

@@ -121,6 +121,7 @@ impl ApiRequest {
             Change {
                 from,
                 to,
+                failed_before: entry.failed_before.clone(),
                 ..entry.change.clone()
             }
         };

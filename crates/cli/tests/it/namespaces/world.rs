@@ -102,6 +102,13 @@ impl World {
         for (kind, namespace, name) in changed.into_iter().filter(|it| has_foreign_objects || it.1 == OWN) {
             let object = json!({"apiVersion": "v1", "kind": kind, "metadata": {"namespace": namespace, "name": name}});
             app.journal.record_manifests(Some(&object), None, "kubectl", now);
+            let failed = opsdeck_api::failed_value::FailedValue {
+                resource: opsdeck_api::ResourceRef::new(kind, namespace, name),
+                proven_at: now.to_string(),
+                ..Default::default()
+            };
+            let object = opsdeck_diagnosis::ResourceRef::new(kind, namespace, name);
+            app.journal.add_failed_value(&object, "", failed);
         }
         for (id, namespace) in [("foreign", Some(FOREIGN)), ("cluster", None)]
             .into_iter()

@@ -12,4 +12,4 @@ expect:
   incidents:
     - {object: shop/orders, resolved: 4m30s..5m, text: " deleted at"}
   pages: []
-  proposals: [{text: New pods only treat the symptom}]
+  proposals: []

@@ -11,4 +11,4 @@ expect:
     - {object: shop/orders, cause: RequestsFail, at: 5m..6m30s, resolved: 12m..14m}
   pages:
     - {object: shop/orders, at: 5m..6m30s, resolved: 15m..17m}
-  proposals: [{text: New pods only treat the symptom}]
+  proposals: []

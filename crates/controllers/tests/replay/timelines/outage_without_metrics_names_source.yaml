@@ -11,4 +11,4 @@ expect:
   incidents:
     - {object: shop/orders, resolved: never, text: Prometheus has no new data}
   pages: []
-  proposals: [{text: New pods only treat the symptom}]
+  proposals: []

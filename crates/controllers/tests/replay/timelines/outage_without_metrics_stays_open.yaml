@@ -15,7 +15,6 @@ expect:
     - {object: shop/orders, cause: RequestsFail, resolved: 12m30s..14m30s, text: "recovered: healthy"}
   messages:
     - {event: opened}
-    - {event: approval_waiting}
     - {event: resolved, at: 12m30s..14m30s}
   pages: []
-  proposals: [{text: New pods only treat the symptom}]
+  proposals: []

@@ -17,4 +17,4 @@ expect:
     - {object: shop/payment, at: 3m..6m}
   pages:
     - {object: shop/payment, at: 3m..6m}
-  proposals: [{text: New pods only treat the symptom}]
+  proposals: []

@@ -8,7 +8,7 @@ use crate::{
     facts::{Workload, revisions},
     model::{
         Change, Remedy, ResourceRef,
-        change::{CREATED, DELETED},
+        change::{CREATED, DELETED, overlaps},
     },
 };
 
@@ -117,10 +117,4 @@ fn rolled_back_fields(review: &Review<'_, '_>, workload: &ResourceRef, number: i
     let mut changes = diff(workload, "spec.template", &earlier, &all.first()?.template()?);
     changes.retain(|change| !change.is_restart());
     Some(changes.into_iter().map(|change| change.field).collect())
-}
-
-/// Returns whether one field is the other, or lies in it.
-fn overlaps(one: &str, other: &str) -> bool {
-    let rest = one.strip_prefix(other).or(other.strip_prefix(one));
-    rest.is_some_and(|rest| rest.is_empty() || rest.starts_with(['.', '[']))
 }

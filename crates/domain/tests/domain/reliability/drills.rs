@@ -330,6 +330,18 @@ fn approval_is_bound_to_spec() {
 }
 
 #[test]
+fn vote_ends_with_its_revoked_key() {
+    for (revoked, state) in [("fingerprint", "Pending"), ("another key", "Running")] {
+        let mut drill = Drill::new(json!({"safetyChecks": {"requireApproval": true}}));
+        drill.expect(0, "Pending", "approval");
+        drill.vote(&drill.request(), VoteChoice::Approved).unwrap();
+        let run = drill.record.current_mut().unwrap();
+        run.drop_revoked_votes(|key| key == revoked);
+        drill.expect(6, state, "");
+    }
+}
+
+#[test]
 fn policy_of_admin_demands_timely_approval() {
     for (choice, state, words) in [
         (None, "Failed", "Nobody has approved"),

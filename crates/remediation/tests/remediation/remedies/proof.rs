@@ -119,6 +119,31 @@ fn first_result(trial: &mut Trial, workload: &Workload, from: i64) -> (&'static 
 }
 
 #[test]
+fn pod_in_back_off_gets_its_next_start() {
+    let crashed_at = |second: i64| {
+        let mut objects = deployment().pod(5, State::Crashing).objects();
+        for pod in objects.iter_mut().filter(|it| it["kind"] == "Pod") {
+            let run = &mut pod["status"]["containerStatuses"][0]["lastState"]["terminated"];
+            (run["startedAt"], run["finishedAt"]) = (json!(at(second)), json!(at(second + 1)));
+        }
+        cluster(objects)
+    };
+    // A revert in Git names the workload, and is pending until its pods are ready.
+    let pending = Progress::Pending("0 of 1 replicas are ready.".into());
+    let verdict_after_timeout = |cluster: &Cluster| {
+        let mut trial = Trial::of_crash();
+        let verdicts = (10..=300)
+            .step_by(10)
+            .map(|second| trial.after_gap(&pending, cluster, second, second));
+        (verdicts.last().unwrap(), trial)
+    };
+    let (verdict, mut trial) = verdict_after_timeout(&crashed_at(-10));
+    assert_eq!(verdict, "waiting");
+    assert_eq!(first_result(&mut trial, &new_pod(State::Ready), 310).0, "fixed");
+    assert_eq!(verdict_after_timeout(&crashed_at(100)).0, "failed");
+}
+
+#[test]
 fn outage_does_not_count() {
     for (workload, verdict, remaining) in [
         (new_pod(State::Ready), "fixed", 50),

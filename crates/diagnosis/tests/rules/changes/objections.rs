@@ -1,0 +1,167 @@
+//! Each sign against a fix, beside twins in which the fix is still proposed.
+
+use opsdeck_diagnosis::{Cluster, ContainerRef, Finding, ObjectVersion, Remedy};
+use serde_json::{Value, json};
+
+use super::{
+    ago, cluster, first_finding, manager,
+    workload::{DAY, State, deployment, owner},
+};
+
+fn add_log(cluster: &mut Cluster, pod: &str, lines: &[&str]) {
+    let lines = lines.iter().map(|line| (*line).to_owned());
+    cluster.logs.add(ContainerRef::new("shop", pod, "app"), lines, true);
+}
+
+#[track_caller]
+fn assert_objects(finding: &Finding, sign: &str) {
+    assert_eq!(finding.remedies, [], "{sign}");
+    let fix = finding.fix.clone().unwrap();
+    assert!(fix.text.contains(sign), "{sign:?} is not in {:?}", fix.text);
+    assert!(fix.command.is_none() || fix.is_read_only(), "{fix:?}");
+}
+
+#[track_caller]
+fn assert_proposes(finding: &Finding, case: &str) {
+    assert_eq!(finding.objections, [], "{case}");
+    assert!(!finding.remedies.is_empty(), "{case}: {finding:#?}");
+}
+
+fn broken_release(first_line: &str) -> Finding {
+    let released = deployment().pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
+    let mut cluster = cluster(&released.pod(6, State::Crashing).objects());
+    add_log(&mut cluster, "web-1", &[first_line, "panic: index out of range"]);
+    first_finding(&cluster)
+}
+
+#[test]
+fn migration_speaks_against_earlier_image() {
+    for line in [
+        "Applying orders.0012_drop_total... OK",
+        "INFO  [alembic.runtime.migration] Running upgrade 1975ea83b712 -> ae1027a6acf, split name",
+        "Migrating schema \"public\" to version \"7 - add total\"",
+        "Successfully applied 2 migrations to schema \"public\", now at version v7",
+        "== 20260101120000 RenameTotal: migrated (0.0213s) ==",
+        "3/u add_total (12.4ms)",
+        "OK   00004_split_name.sql (8.1ms)",
+        r#"{"level":"info","msg":"database migrated","version":12}"#,
+        "converted 5120 records to the new format",
+        "upgrading data directory from v3 to v4",
+        "schema migration complete: column name was split, old column dropped",
+        "migrated the store to layout v2",
+    ] {
+        assert_objects(&broken_release(line), line);
+    }
+}
+
+#[test]
+fn start_without_migration_keeps_rollback() {
+    for line in [
+        "listening on :8080",
+        "Running migrations:",
+        "No migrations to apply.",
+        "Schema \"public\" is up to date. No migration necessary.",
+        "applied 0 migrations in 12 ms",
+        "migrations complete",
+        "applied 14 settings from the environment",
+        "upgrading connection 7 to websocket",
+    ] {
+        let finding = broken_release(line);
+        assert_eq!(finding.objections, [], "{line}");
+        assert!(matches!(finding.remedies[0], Remedy::Rollback { .. }), "{line}");
+        assert!(finding.checked[0].1.contains("the logs, for a migration"), "{line}");
+    }
+}
+
+/// Returns the finding after a person has scaled `web` to zero.
+fn stopped(annotations: Value, others: &[Value]) -> Finding {
+    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "files"}}]);
+    let workload = deployment().revise(DAY, |it| it["spec"]["volumes"] = volumes.clone());
+    let mut objects = workload.objects();
+    let web = objects.last_mut().unwrap();
+    web["apiVersion"] = "apps/v1".into();
+    web["spec"]["replicas"] = 2.into();
+    let before = ObjectVersion::new(web.clone()).unwrap();
+    web["spec"]["replicas"] = 0.into();
+    web["metadata"]["annotations"] = annotations;
+    web["metadata"]["managedFields"] = json!([manager("kubectl", 3, json!({"f:spec": {"f:replicas": {}}}))]);
+    let after = ObjectVersion::new(web.clone()).unwrap();
+    let service = |kind: &str, spec: Value| {
+        let metadata = json!({"namespace": "shop", "name": "web", "creationTimestamp": ago(DAY)});
+        json!({"kind": kind, "metadata": metadata, "spec": spec})
+    };
+    let backend = json!({"service": {"name": "web", "port": {"number": 80}}});
+    objects.push(service(
+        "Service",
+        json!({"selector": {"app": "web"}, "ports": [{"port": 80}]}),
+    ));
+    objects.push(service("Ingress", json!({ "defaultBackend": backend })));
+    let mut cluster = cluster(&[&objects, others].concat());
+    cluster.observed_changes = after.changes_since(&before.manifest, None, ago(3).parse().unwrap());
+    first_finding(&cluster)
+}
+
+fn job_on(claim: &str, phase: &str) -> [Value; 2] {
+    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": claim}}]);
+    let spec = json!({"nodeName": "one", "containers": [{"name": "app", "image": "tools:1"}], "volumes": volumes});
+    let metadata = json!({"namespace": "shop", "name": "compact", "uid": "a", "creationTimestamp": ago(2)});
+    let (job_status, ready) = match phase {
+        "Running" => (json!({"active": 1}), "True"),
+        _ => (
+            json!({"succeeded": 1, "conditions": [{"type": "Complete", "status": "True"}]}),
+            "False",
+        ),
+    };
+    let job = json!({"kind": "Job", "metadata": metadata, "spec": {"template": {"spec": spec}}, "status": job_status});
+    let status = json!({"phase": phase, "conditions": [{"type": "Ready", "status": ready}]});
+    let mut pod = json!({"kind": "Pod", "metadata": metadata, "spec": spec, "status": status});
+    pod["metadata"]["ownerReferences"] = owner("Job", "compact");
+    pod["metadata"]["ownerReferences"][0]["apiVersion"] = "batch/v1".into();
+    [job, pod]
+}
+
+#[test]
+fn job_on_same_claim_speaks_against_start() {
+    let finding = stopped(json!({}), &job_on("files", "Running"));
+    assert_objects(&finding, "Job shop/compact is at work on the same data");
+    assert_proposes(&stopped(json!({}), &job_on("files", "Succeeded")), "ended");
+    assert_proposes(&stopped(json!({}), &job_on("other", "Running")), "other claim");
+}
+
+#[test]
+fn note_speaks_against_start() {
+    for (key, text) in [
+        ("kubernetes.io/change-cause", "stopped for the storage move, OPS-311"),
+        ("example.com/note", "Do not scale up before Monday"),
+        ("maintenance", "Offline until the audit has ended"),
+    ] {
+        assert_objects(&stopped(json!({ key: text }), &[]), text);
+    }
+    for (key, text) in [
+        ("kubernetes.io/change-cause", "Release 2.4, SHOP-204"),
+        ("description", "The storefront of the shop"),
+    ] {
+        assert_proposes(&stopped(json!({ key: text }), &[]), text);
+    }
+}
+
+/// Returns the finding for a store with one pod that runs, and one that has run out of memory.
+fn store_that_logs(line: &str) -> Finding {
+    let store = deployment().set(DAY, "image", "redis:7".into());
+    let mut cluster = cluster(&store.pod(DAY, State::Ready).pod(6, State::OutOfMemory).objects());
+    let reference = ContainerRef::new("shop", "web-0", "app");
+    cluster.logs.add(reference, [line.to_owned()], false);
+    first_finding(&cluster)
+}
+
+#[test]
+fn unsaved_data_speaks_against_new_pods() {
+    for line in [
+        "Failed opening the temp RDB file temp-7.rdb for saving: Permission denied",
+        "error: cannot write snapshot: no space left on device",
+        "WARN 412 entries are only in memory",
+    ] {
+        assert_objects(&store_that_logs(line), line);
+    }
+    assert_proposes(&store_that_logs("DB saved on disk"), "saved");
+}

@@ -1,0 +1,45 @@
+//! The values that have caused an incident.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::response::Response;
+use opsdeck_api::{API_VERSION, List, failed_value::FailedValue};
+use opsdeck_domain::fixes::failed_values::has_secret;
+
+/// List failed values
+///
+/// Returns the values that have broken a workload, as a proven fix has shown, newest first. The
+/// server keeps each for 90 days, or until it has run well for a day. None is a credential.
+#[utoipa::path(
+    get,
+    path = "/failed-values",
+    params(
+        ("namespace" = Option<String>, Query, description = "Selects a namespace. Can be repeated."),
+        ("kind" = Option<String>, Query, description = "Selects a kind, such as `Deployment`. Can be repeated."),
+        ("name" = Option<String>, Query, description = "Selects the objects with this name. Can be repeated."),
+        ("page" = Option<u64>, Query, description = "The number of the page, from 1."),
+        ("pageSize" = Option<u64>, Query, description = "The number of items on a page."),
+    ),
+    responses((status = 200, body = List<FailedValue>)),
+)]
+pub(crate) async fn list_failed_values(request: ApiRequest) -> Result<Response, Error> {
+    let respond = |request: &ApiRequest| {
+        let (matches, scope) = (request.params.object_filter(), request.scope());
+        let mut values = request.app.journal.failed_values(
+            |it| scope.contains(&it.namespace) && matches(&it.kind, &it.namespace, &it.name),
+            request.now,
+        );
+        // A value can have become a password since its fix.
+        if let Some(observed) = request.app.observed() {
+            let cluster = &observed.cluster;
+            values.retain(|(object, it)| !has_secret(object, &it.fields, &cluster.credentials(&object.namespace)));
+        }
+        let (metadata, page) = request.params.page_of(values)?;
+        json(&List {
+            api_version: API_VERSION.into(),
+            kind: "FailedValueList".into(),
+            metadata,
+            items: page.iter().map(|(_, value)| FailedValue::clone(value)).collect(),
+        })
+    };
+    request.run_blocking(respond).await
+}
