@@ -134,6 +134,7 @@ function settings() {
     ["doctor", tr("Check the installation"), "doctor"],
     ["metrics", tr("Metrics"), "Prometheus"],
     ["on-call", tr("On call")],
+    ["log-rules", tr("Log rules")],
     ["approval-rules", tr("Approval rules")],
     ["model", tr("Model"), "LLM"],
     ["agents", tr("Agents"), "MCP"],

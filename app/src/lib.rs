@@ -17,6 +17,7 @@ pub(crate) use erased_view as view;
 pub(crate) use language::{tr, tr_format};
 
 mod access;
+mod cause;
 mod changes;
 mod client;
 mod clusters;

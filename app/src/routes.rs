@@ -2,6 +2,7 @@
 
 use crate::{
     Session, Theme,
+    cause::cause,
     changes::changes,
     clusters::clusters,
     components::{frame::Frame, refresh::Refresh, time::Clock},
@@ -77,6 +78,7 @@ fn pages() -> AnyView {
             <Route path=path!("/remediations/:namespace/:name") view=fix />
             <Route path=path!("/incidents/:namespace/:name") view=Incident />
             <Route path=path!("/incidents/:namespace/:name/investigations") view=investigations />
+            <Route path=path!("/incidents/:namespace/:name/cause") view=cause />
             <Route path=path!("/incidents/:namespace/:name/logs") view=logs />
             <Route path=path!("/analytics") view=analytics />
             <Route path=path!("/analytics/reports") view=reports />

@@ -10,6 +10,7 @@ mod fixes;
 mod installation;
 mod instances;
 mod keys;
+mod log_rules;
 mod metrics;
 mod model;
 mod notifications;
@@ -48,6 +49,7 @@ const SECTIONS: &[Section] = &[
     ("alerts", "Alerts", alerts::section),
     ("metrics", "Metrics", metrics::section),
     ("approval-rules", "Approval rules", rules::section),
+    (log_rules::SECTION, "Log rules", log_rules::section),
     ("model", "Model", model::section),
     ("agents", "Agents", agents::section),
     (runner::CONTROLLER, "Instances", instances::section),

@@ -26,6 +26,7 @@ use opsdeck_store::{
     catalog::Catalog,
     fixes::FixStore,
     fleet::Fleet,
+    log_rules::RuleStore,
     silences::SilenceStore,
     source::{Source, WriteError},
     writer::Writer,
@@ -86,6 +87,7 @@ pub struct App {
     /// The changes that the watches have seen, in all namespaces and not masked.
     pub journal: Journal,
     pub silences: SilenceStore,
+    pub log_rules: RuleStore,
     /// The other clusters. Only for callers with a cluster-wide role.
     pub fleet: Arc<Fleet>,
     /// Text on the sign-in form.
@@ -208,6 +210,7 @@ impl App {
             log_simulator: None,
             journal: Journal::default(),
             silences: SilenceStore::default(),
+            log_rules: RuleStore::default(),
             fleet: Arc::new(Fleet::new("local")),
             sign_in_hint: None,
             openapi: OnceLock::new(),

@@ -16,6 +16,7 @@ use opsdeck_api::{
     explanation::ModelSettings,
     fix::FixSettings,
     key::{KEYS_PATH, KeyList},
+    log_rule::{LOG_RULES_PATH, LogRule},
     notification::NotificationSettings,
     on_call::OnCall,
     policy::{APPROVAL_POLICIES, PolicyItem},
@@ -34,6 +35,7 @@ pub(super) struct Data {
     pub(super) fixes: ApiResource<Single<FixSettings>>,
     /// None unless the user is an admin.
     pub(super) keys: Option<ApiResource<KeyList>>,
+    pub(super) log_rules: ApiResource<List<LogRule>>,
     pub(super) model: ApiResource<Single<ModelSettings>>,
     pub(super) policies: ApiResource<List<PolicyItem>>,
     pub(super) retention: ApiResource<Single<RetentionSettings>>,
@@ -50,6 +52,7 @@ impl Data {
             diagnosis: use_api(|| "/diagnosis".into()),
             fixes: use_api(|| "/fix-settings".into()),
             keys: has_role_anywhere(Role::Admin).then(|| use_api(|| KEYS_PATH.into())),
+            log_rules: use_api(|| LOG_RULES_PATH.into()),
             model: use_api(|| "/model".into()),
             policies: use_api(|| format!("{}?pageSize=20", APPROVAL_POLICIES.list)),
             retention: use_api(|| "/retention".into()),

@@ -119,6 +119,10 @@ async fn own_status(id: &'static str, data: Data) -> Result<Status, ApiError> {
             0 => (Level::Ready, tr("One operator approves a fix.").into()),
             count => (Level::Ready, plural(count, "approval policy.", "approval policies.")),
         },
+        "log-rules" => match data.log_rules.get().await?.items.len() {
+            0 => (Level::Ready, tr("Nobody has saved a rule yet.").into()),
+            count => (Level::Ready, plural(count as u64, "saved rule.", "saved rules.")),
+        },
         "model" => model(&data.model.get().await?.spec),
         "agents" => agents(),
         runner::CONTROLLER => instances(&data.controllers.get().await?.spec),

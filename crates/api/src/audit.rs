@@ -31,6 +31,8 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("issue_dismissed", "Incident dismissed"),
             ("issue_corrected", "Incident corrected"),
             ("issue_declared", "Incident declared"),
+            ("log_rule_saved", "Log rule saved"),
+            ("log_rule_deleted", "Log rule deleted"),
             ("silence_created", "Silence created"),
             ("silence_extended", "Silence extended"),
             ("silence_ended", "Silence ended"),

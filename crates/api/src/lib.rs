@@ -37,6 +37,7 @@ pub mod key;
 pub mod kinds;
 pub mod link;
 pub mod log;
+pub mod log_rule;
 pub mod notification;
 pub mod on_call;
 pub mod operation;

@@ -26,7 +26,7 @@ pub fn form_body(fields: impl IntoIterator<Item = (String, String)>) -> Value {
         body[&name] = match name.as_str() {
             "lessonsLearned" | "preventionActions" => text.lines().collect(),
             "summary" | "rootCause" | "impact" | "owner" | "due" => text.into(),
-            "done" | "sendMessages" => (text == "true").into(),
+            "done" | "recognize" | "sendMessages" => (text == "true").into(),
             _ if text.is_empty() => continue,
             "labels" => crate::silence::parse_labels(&text).fold(json!({}), |mut labels, (key, value)| {
                 labels[&key] = value.into();

@@ -25,6 +25,7 @@ use opsdeck_server::{
 };
 use opsdeck_store::{
     catalog::Catalog,
+    log_rules::{self, RuleStore},
     silences::{self, SilenceStore},
     source::kubernetes::WRITE_TIMEOUT,
 };
@@ -79,6 +80,8 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     }
     let silences = SilenceStore::new(location, config.notifications.silences.clone());
     silences.load(&catalog, started).await;
+    let location = opened.location(&config, log_rules::FILE, &config.fixes.secret).await?;
+    let log_rules = RuleStore::load(location, &catalog).await;
     let logs = source::log_reader(&config).await?;
     let notifications = Arc::new(notifications::open(&config, &opened, &fixes, started).await?);
     let explainer = explanations::open(&config, &opened).await?;
@@ -128,6 +131,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         },
         cluster_name: config.notifications.cluster_name.clone(),
         silences,
+        log_rules,
         logs,
         workload_logs: config.workload_logs,
         links: config.links.clone(),
@@ -147,6 +151,8 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     api.get_or_init(|| app.clone());
     let (state, followed) = (app.clone(), catalog.clone());
     tokio::spawn(async move { state.silences.follow(&followed, &state.writer).await });
+    let (state, followed) = (app.clone(), catalog.clone());
+    tokio::spawn(async move { state.log_rules.follow(&followed, &state.writer).await });
     tokio::spawn(update_catalog_by_time(catalog, Timestamp::now));
     tokio::spawn(clean_up_rate_limits(app.clone()));
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {

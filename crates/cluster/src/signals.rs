@@ -214,8 +214,12 @@ impl Sampler {
         let containers: usize = targets.iter().map(|target| target.containers.len()).sum();
         let is_large = self.pace != Pace::Terminal && containers > budget * MAX_FULL_ROUNDS;
         // No metric shows the lines that the rules of a team look for.
-        if is_large && cluster.log_rules.count() == 0 {
-            targets.retain(|target| target.is_urgent() || !self.signals.measure_requests(&target.workload, now));
+        if is_large {
+            targets.retain(|target| {
+                target.is_urgent()
+                    || cluster.log_rules.apply_to(&target.workload)
+                    || !self.signals.measure_requests(&target.workload, now)
+            });
         }
         self.logs.forget_others(&targets);
         if self.pace == Pace::Adaptive {

@@ -65,6 +65,8 @@ pub struct Diagnoser {
     pub(crate) is_complete: bool,
     pub(crate) prometheus: Option<SignalReader>,
     rules: watch::Receiver<LogRules>,
+    /// The rules that people have saved. They follow those of the file.
+    pub(crate) saved_rules: LogRules,
     /// None in a server, which has its journal instead and never reads the values of Secrets.
     manifests: Option<Manifests>,
     log: DecisionLog,
@@ -106,6 +108,7 @@ impl Diagnoser {
             is_complete: true,
             prometheus: None,
             rules: watch::channel(LogRules::default()).1,
+            saved_rules: LogRules::default(),
             log: DecisionLog::default(),
         }
     }
@@ -158,7 +161,7 @@ impl Diagnoser {
         let is_large = !self.shows_expected && cluster.pods.len() > MAX_UNSCREENED_PODS;
         self.changes = is_large.then(|| self.changes.take().unwrap_or_else(Changes::new));
         self.is_early = is_large && started < self.regular_at;
-        cluster.log_rules = self.rules.borrow().clone();
+        cluster.log_rules = self.rules.borrow().and(&self.saved_rules);
         cluster.owner_label.clone_from(&self.owner_label);
         if self.watches.remembers() && !self.is_early {
             self.watches.journal().share_failed_revisions(&mut self.past);

@@ -209,6 +209,7 @@ impl Detector {
         snapshot: Arc<Snapshot>,
         now: Timestamp,
     ) -> Result<(Cluster, Diagnosis, AlertEvidence), BoxError> {
+        self.diagnoser.saved_rules = snapshot.log_rules().matcher.clone();
         let (cluster, diagnosis) = self.diagnoser.diagnose(now).await?;
         let (isolation, started) = (context.isolation.clone(), Instant::now());
         let inspected = spawn_blocking(move || {

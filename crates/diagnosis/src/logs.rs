@@ -30,4 +30,4 @@ pub(crate) mod team;
 mod times;
 mod words;
 
-pub(crate) use self::team::LogRules;
+pub(crate) use self::team::{LogRules, WorkloadRules};

@@ -21,6 +21,7 @@ pub mod incidents;
 pub mod instances;
 pub mod investigations;
 pub mod kind_names;
+pub mod log_rules;
 pub mod metrics;
 pub mod notifications;
 pub mod object;

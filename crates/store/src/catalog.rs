@@ -34,7 +34,9 @@ use arc_swap::ArcSwap;
 use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
-use opsdeck_domain::{incidents::numbers::IncidentNumbers, instances::active::InstanceChoice, silences::Silences};
+use opsdeck_domain::{
+    incidents::numbers::IncidentNumbers, instances::active::InstanceChoice, log_rules::SavedRules, silences::Silences,
+};
 use opsdeck_resources::{Address, Issue, Kind, Object, Typed as _};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -91,6 +93,13 @@ impl Catalog {
     pub fn set_own_namespace(&self, name: &str) {
         self.edit(Timestamp::now(), |tables| {
             tables.own_namespace = Some(name.into());
+            Edit::default()
+        });
+    }
+
+    pub fn set_log_rules(&self, rules: SavedRules) {
+        self.edit(Timestamp::now(), |tables| {
+            tables.log_rules = Arc::new(rules);
             Edit::default()
         });
     }

@@ -8,6 +8,7 @@ pub mod explanations;
 pub mod fixes;
 pub mod fleet;
 pub mod json;
+pub mod log_rules;
 pub mod memory;
 pub mod notifications;
 pub mod relocation;

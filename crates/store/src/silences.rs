@@ -17,9 +17,9 @@ use tokio::time::sleep;
 
 /// The name of the file beside the embedded store, and of the entry of the Secret.
 pub const FILE: &str = "silences.json";
-const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
+pub(crate) const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 /// Limits the reads that forged audit events can cause.
-const MIN_REFRESH_INTERVAL: Duration = Duration::from_millis(250);
+pub(crate) const MIN_REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Default)]
 pub struct SilenceStore {
@@ -148,8 +148,8 @@ async fn update(
     Ok(stored)
 }
 
-/// The namespace of a silence can be missing or full. Its event then goes to Opsdeck's namespace.
-async fn write_event(event: &Value, catalog: &Catalog, writer: &Writer) -> Result<(), WriteError> {
+/// The namespace of an event can be missing or full. The event then goes to Opsdeck's namespace.
+pub(crate) async fn write_event(event: &Value, catalog: &Catalog, writer: &Writer) -> Result<(), WriteError> {
     let create = |address: &Address| {
         let mut event = event.clone();
         address.apply_to(&mut event);

@@ -81,7 +81,7 @@ fn targets(path: &str, objects: &[Address]) -> BTreeSet<String> {
         let kinds = KINDS.iter().filter_map(|info| info.list.strip_prefix("/policies/"));
         return (kinds.flat_map(|kind| targets(&path.replace("{kind}", kind), objects))).collect();
     }
-    if path.starts_with("/silences/{id}") {
+    if path.starts_with("/silences/{id}") || path == "/log-rules/{id}" {
         return ["foreign", "cluster"].map(|id| path.replace("{id}", id)).into();
     }
     if path == "/keys/{name}" {
@@ -160,6 +160,11 @@ fn bodies(document: &Value, method: &Method, operation: &Value, objects: &[Addre
             let named = items.map(|item| json!({"action": "unsnooze", "items": [item]}));
             let all = json!({"action": "snooze", "duration": "1h", "filter": {"snoozed": "false"}});
             [all].into_iter().chain(named).collect()
+        }
+        "CauseBody" => {
+            let mut everywhere = schema["example"].clone();
+            everywhere["scope"] = "cluster".into();
+            vec![schema["example"].clone(), everywhere]
         }
         "DeclareBody" => namespaces.map(|it| json!({"namespace": it, "title": "Down"})).collect(),
         "SilenceBody" => namespaces

@@ -135,7 +135,7 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
         request::form_body(body.clone())
     };
     let ends_silence = path.strip_prefix("/silences/").is_some_and(|id| !id.contains('/'));
-    let method = if ends_silence || path.starts_with("/keys/") {
+    let method = if ends_silence || path.starts_with("/keys/") || path.starts_with("/log-rules/") {
         Method::DELETE
     } else {
         Method::POST

@@ -28,6 +28,7 @@ pub(super) mod instances;
 pub(super) mod investigations;
 pub(super) mod judgements;
 pub(super) mod keys;
+pub(super) mod log_rules;
 pub(super) mod logs;
 pub(super) mod namespaces;
 pub(super) mod notifications;
@@ -84,6 +85,10 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, routes!(judgements::dismiss_incident)),
         (OPERATOR, routes!(judgements::correct_incident)),
         (OPERATOR, routes!(judgements::declare_incident)),
+        (VIEWER, routes!(log_rules::get_incident_patterns)),
+        (OPERATOR, routes!(log_rules::name_incident_cause)),
+        (VIEWER, routes!(log_rules::list_log_rules)),
+        (OPERATOR, routes!(log_rules::delete_log_rule)),
         (VIEWER, routes!(silences::list_silences)),
         (VIEWER, routes!(silences::get_silence_matches)),
         (OPERATOR, routes!(silences::create_silence)),

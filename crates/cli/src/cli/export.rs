@@ -5,10 +5,10 @@ use crate::config::{self, ConfigError};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_domain::silences::stored::StoredSilences;
+use opsdeck_domain::{log_rules::stored::StoredRules, silences::stored::StoredSilences};
 use opsdeck_store::{
     document::Location,
-    silences,
+    log_rules, silences,
     source::{embedded::Store, export, kubernetes::backup},
 };
 use std::{collections::BTreeSet, io};
@@ -21,7 +21,7 @@ pub struct ExportArgs {
     /// Namespaces of the cluster to export [default: all].
     #[arg(short, long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub namespace: Vec<String>,
-    /// Secret in the cluster with the silences.
+    /// Secret in the cluster with the silences and the saved log rules.
     #[arg(long, value_name = "NAMESPACE/NAME", default_value = "opsdeck/opsdeck-fixes")]
     pub fixes_secret: String,
     #[command(flatten)]
@@ -46,12 +46,11 @@ pub fn run(args: &ExportArgs) -> Result<(), BoxError> {
         return Err(needs_cluster("--namespace").into());
     }
     let file = config::store_file(&args.storage.embedded)?;
-    let (store, location) = (
-        Store::open_existing(&file)?,
-        Location::file(file.with_file_name(silences::FILE)),
-    );
-    let silences = tokio::runtime::Runtime::new()?.block_on(read_silences(&location, &[]));
-    match export::export(&store, silences, format, io::BufWriter::new(io::stdout().lock())) {
+    let store = Store::open_existing(&file)?;
+    let silences = Location::file(file.with_file_name(silences::FILE));
+    let rules = Location::file(file.with_file_name(log_rules::FILE));
+    let documents = tokio::runtime::Runtime::new()?.block_on(read_documents(&silences, &rules, &[]));
+    match export::export(&store, documents, format, io::BufWriter::new(io::stdout().lock())) {
         // The reader, such as `head`, has exited.
         Err(export::ExportError::Output(error)) if error.kind() == io::ErrorKind::BrokenPipe => Ok(()),
         result => Ok(result?),
@@ -71,11 +70,13 @@ async fn export_cluster(
     let namespaces = Vec::from_iter(namespaces.collect::<Result<BTreeSet<_>, _>>()?);
     let cluster = access.config().await.map_err(ConfigError::from)?;
     let client = cluster.client().await.map_err(ConfigError::from)?;
-    let silences = read_silences(&Location::secret(client.clone(), &home, &secret), &namespaces).await;
+    let silences = Location::secret(client.clone(), &home, &secret);
+    let rules = Location::secret(client.clone(), &home, &secret);
+    let documents = read_documents(&silences, &rules, &namespaces).await;
     let exported = backup::export(
         &client,
         &namespaces,
-        silences,
+        documents,
         format,
         io::BufWriter::new(io::stdout().lock()),
     )
@@ -92,7 +93,19 @@ async fn export_cluster(
 }
 
 /// A user who may read only the custom resources can still export these.
-async fn read_silences(location: &Location<StoredSilences>, namespaces: &[String]) -> Option<serde_json::Value> {
-    let warn = |error: &BoxError| eprintln!("warning: the export lacks the silences in {location}: {error}");
-    silences::export(location, namespaces).await.inspect_err(warn).ok()?
+async fn read_documents(
+    silences: &Location<StoredSilences>,
+    rules: &Location<StoredRules>,
+    namespaces: &[String],
+) -> Vec<serde_json::Value> {
+    let mut items = Vec::new();
+    match silences::export(silences, namespaces).await {
+        Ok(item) => items.extend(item),
+        Err(error) => eprintln!("warning: the export lacks the silences in {silences}: {error}"),
+    }
+    match log_rules::export(rules, namespaces).await {
+        Ok(item) => items.extend(item),
+        Err(error) => eprintln!("warning: the export lacks the log rules in {rules}: {error}"),
+    }
+    items
 }

@@ -13,7 +13,7 @@ use opsdeck_resources::Issue;
 use opsdeck_store::{
     catalog::Catalog,
     document::Location,
-    silences,
+    log_rules, silences,
     source::{
         embedded::{Embedded, Store},
         import,
@@ -107,6 +107,10 @@ fn import_manifest(manifest: &[u8], options: import::Options, store_file: &Path)
         let location = Location::file(store_file.with_file_name(silences::FILE));
         tokio::runtime::Runtime::new()?.block_on(silences::import(&location, &report.silences))?;
     }
+    if !report.log_rules.is_empty() {
+        let location = Location::file(store_file.with_file_name(log_rules::FILE));
+        tokio::runtime::Runtime::new()?.block_on(log_rules::import(&location, &report.log_rules))?;
+    }
     if report.notification_policies > 0 {
         eprintln!("{POLICIES_ARE_OFF}");
     }
@@ -116,6 +120,9 @@ fn import_manifest(manifest: &[u8], options: import::Options, store_file: &Path)
 fn print_problems(report: &import::ImportReport) {
     for silence in &report.silences {
         eprintln!("silence: {:?}", silence.selectors());
+    }
+    for rule in &report.log_rules {
+        eprintln!("log rule: {:?}", rule.title);
     }
     for (warning, count) in &report.warnings {
         eprintln!("{}", printable(&format!("warning: {warning} ({count})")));

@@ -57,6 +57,7 @@ const STATE_ROUTES: &[&str] = &[
     "/notifications/channels",
     "/remediations/{name}/fix",
     "/remediations/{name}/patch",
+    "/log-rules",
     "/silences",
     "/silences/matches",
 ];

@@ -71,6 +71,7 @@ mod remote_commands;
 mod replies;
 mod retention;
 mod runbook_writes;
+mod saved_rules;
 mod search;
 mod sessions;
 mod shutdown;

@@ -117,6 +117,9 @@ async fn assert_foreign_objects_do_not_exist(key: &str) {
     let mut silences = world.app.catalog().snapshot().silences().all.clone();
     silences.retain(|it| it.namespace.as_deref() != Some(OWN));
     assert_eq!(silences.len(), 2);
+    let mut rules = world.app.catalog().snapshot().log_rules().all.clone();
+    rules.retain(|it| it.namespace() != OWN);
+    assert_eq!(rules.len(), 2);
     assert!(world.foreign_receiver.requests().is_empty());
 }
 

@@ -167,6 +167,13 @@ async fn no_output_shows_a_planted_password() {
     search(&format!("/api/v1/postmortems/pm-{name}/markdown?namespace=shop")).await;
     search(&format!("/api/v1/incidents/{name}/logs?lines=200")).await;
     search(&format!("/incidents/shop/{name}")).await;
+    search(&format!("/api/v1/incidents/{name}/patterns")).await;
+    search(&format!("/incidents/shop/{name}/cause")).await;
+    post(
+        format!("/incidents/{name}/cause"),
+        json!({"cause": BARE, "advice": BARE, "recognize": true, "text": "login failed"}),
+    )
+    .await;
     let silence = json!({"namespace": "shop", "duration": "1h", "reason": BARE});
     assert_masked(
         "silence",
@@ -178,6 +185,7 @@ async fn no_output_shows_a_planted_password() {
     )
     .await;
     for list in [
+        "log-rules",
         "silences",
         "fix-settings",
         "incidents",

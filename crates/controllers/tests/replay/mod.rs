@@ -162,6 +162,7 @@ replays! {
     routine_work_in_busy_cluster_is_quiet,
     running_job_holding_locks_is_named,
     same_error_fails_proof_early,
+    saved_rule_names_the_next_incident,
     scaling_withdraws_nothing,
     second_fault_during_storm_pages_at_once,
     selector_without_pods_pages,

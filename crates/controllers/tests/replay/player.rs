@@ -171,6 +171,21 @@ impl Player {
                     let silence = requested(&body, "on-call", now + delay).map_err(|error| error.message)?;
                     self.harness.catalog.edit_silences(now, |it| it.all.push(silence));
                 }
+                Action::Rule { title, text } if !is_setup => {
+                    let mut rules = self.harness.catalog.snapshot().log_rules().all.clone();
+                    rules.push(opsdeck_api::log_rule::LogRule {
+                        id: format!("rule-{}", rules.len()),
+                        title: title.clone(),
+                        advice: "Ask the team.".into(),
+                        text: text.clone(),
+                        namespace: Some(target.clone()),
+                        author: "on-call".into(),
+                        ..Default::default()
+                    });
+                    self.harness
+                        .catalog
+                        .set_log_rules(opsdeck_domain::log_rules::SavedRules::new(rules));
+                }
                 Action::Approve {} if !is_setup => self.approve(target, now).await?,
                 action => lock(&self.cluster).apply(action, target, is_setup, now)?,
             }

@@ -10,7 +10,8 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 12] = [
+const ACTIONS: [&str; 13] = [
+    "rule",
     "node",
     "deployment",
     "silence",
@@ -76,6 +77,10 @@ pub(super) enum Action {
     Silence {
         with: Value,
         after: Option<String>,
+    },
+    Rule {
+        title: String,
+        text: String,
     },
     Delete {},
     Approve {},

@@ -41,7 +41,10 @@ pub fn is_log(lines: &[String], rules: &LogRules) -> bool {
         entries += usize::from(has_time(&lines[record.position]) || record.level().is_some());
         count += 1;
     }
-    entries * 4 > count || lines.iter().any(|line| rules.cause(line, &[]).is_some())
+    entries * 4 > count
+        || lines
+            .iter()
+            .any(|line| rules.match_line(line) || crate::logs::built_in::cause(line).is_some())
 }
 
 /// Returns the most telling error or warning of a log. The finding says nothing about the state of

@@ -31,6 +31,10 @@ pub(crate) struct PodContext<'i, 'a> {
 }
 
 impl<'a> PodContext<'_, 'a> {
+    pub(crate) fn log_rules(&self) -> crate::logs::WorkloadRules<'_> {
+        self.index.cluster.log_rules.on(&self.workload.resource)
+    }
+
     /// Creates a symptom about the workload of the pod. A problem of a pod that serves is never
     /// severe, even if the workload misses other replicas.
     pub(crate) fn symptom(&self, cause: Cause, detail: impl Into<Phrase>) -> Symptom {

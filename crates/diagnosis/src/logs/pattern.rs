@@ -6,7 +6,7 @@ use super::{
     conditions::{self, is_api_request},
     engines::names_port,
 };
-use crate::model::Cause;
+use crate::model::{Cause, ResourceRef};
 
 #[derive(Debug, Default, Deserialize)]
 #[serde(default, deny_unknown_fields, rename_all = "camelCase")]
@@ -36,6 +36,11 @@ pub(crate) struct Pattern {
     pub reason: String,
     pub advice: String,
     pub link: Option<String>,
+    /// Limits the rule of a team to a namespace.
+    pub namespace: Option<String>,
+    /// Limits the rule of a team to the workloads with this name.
+    pub workload: Option<String>,
+    pub author: Option<String>,
     pub adviser: Option<Adviser>,
     pub command: Tool,
     /// The reason why an earlier pod template does not help.
@@ -176,6 +181,13 @@ pub(crate) enum Adviser {
 impl Pattern {
     pub(crate) fn is_of_team(&self) -> bool {
         self.cause == Some(Cause::TeamRuleMatched)
+    }
+
+    /// A pasted log has no namespace, and gets all rules.
+    pub(crate) fn applies_to(&self, workload: &ResourceRef) -> bool {
+        let fits = |limit: &Option<String>, name: &str| limit.as_deref().is_none_or(|it| it == name);
+        workload.namespace.is_empty()
+            || (fits(&self.namespace, &workload.namespace) && fits(&self.workload, &workload.name))
     }
 
     /// Returns whether the connection pool of a client is empty, and not that of its database.

@@ -2,7 +2,7 @@
 
 use super::{
     built_in::cause, grouping::signature, judge, lines::Level, quotes, records::Record, stacks::is_frame,
-    team::LogRules,
+    team::WorkloadRules,
 };
 use crate::model::{Basis, Cause, clue::Weight};
 
@@ -60,7 +60,7 @@ pub(crate) fn error_text(text: &str) -> Option<String> {
 }
 
 /// Returns the id of the team's rule that a line without time matches, and the message of the line.
-pub(crate) fn team_error<'r>(rules: &'r LogRules, text: &str) -> Option<(&'r str, String)> {
+pub(crate) fn team_error<'r>(rules: WorkloadRules<'r>, text: &str) -> Option<(&'r str, String)> {
     let id = rules.of_team(text)?.id.as_str();
     let line = Record::of(text).line;
     if is_frame(&line) {

@@ -1,6 +1,8 @@
-//! The log patterns that a team adds with `--rules`.
+//! The log patterns that a team adds with `--rules`, or saves from an incident.
 
 use std::{collections::HashSet, sync::Arc};
+
+use opsdeck_api::log_rule::LogRule;
 
 use super::{
     built_in::BUILT_IN,
@@ -8,10 +10,21 @@ use super::{
     pattern::Pattern,
     pattern_file::{self, Entry},
 };
-use crate::model::Cause;
+use crate::model::{Cause, ResourceRef};
 
-const KEYS: [&str; 9] = [
-    "id", "any", "with", "unless", "title", "advice", "link", "matches", "misses",
+const KEYS: [&str; 12] = [
+    "id",
+    "any",
+    "with",
+    "unless",
+    "title",
+    "advice",
+    "link",
+    "matches",
+    "misses",
+    "namespace",
+    "workload",
+    "author",
 ];
 const MAX_RULES: usize = 200;
 const MAX_PHRASES: usize = 20;
@@ -22,7 +35,14 @@ const MAX_TEXT_CHARS: usize = 500;
 
 /// The log patterns of a team, followed by the built-in ones. The default has only the latter.
 #[derive(Clone, Debug, Default)]
-pub struct LogRules(Option<Arc<Matcher>>);
+pub struct LogRules(Vec<Arc<Matcher>>);
+
+/// The rules that apply to one workload.
+#[derive(Clone, Copy)]
+pub(crate) struct WorkloadRules<'a> {
+    rules: &'a LogRules,
+    workload: &'a ResourceRef,
+}
 
 impl LogRules {
     /// The size limit of a file.
@@ -61,30 +81,101 @@ impl LogRules {
         for (entry, pattern) in entries.iter().zip(&matcher.patterns) {
             check_samples(&matcher, pattern, entry)?;
         }
-        Ok(Self((!entries.is_empty()).then(|| Arc::new(matcher))))
+        Ok(Self(Vec::from_iter((!entries.is_empty()).then(|| Arc::new(matcher)))))
+    }
+
+    /// Returns the valid ones of the rules that people have saved.
+    pub fn saved(rules: &[LogRule]) -> Self {
+        Self::of_patterns(rules.iter().map(pattern_of).filter(|it| check(it).is_ok()).collect())
+    }
+
+    /// Returns the key of the file that has a mistake, and the rest of the message.
+    pub fn check_saved(rule: &LogRule) -> Result<(), (&'static str, String)> {
+        check(&pattern_of(rule))
+    }
+
+    /// Returns a rule with one phrase, to try it with [`Self::match_line`].
+    pub fn of_text(text: &str) -> Self {
+        let pattern = Pattern {
+            any: vec![text.to_owned()],
+            ..Pattern::default()
+        };
+        Self::of_patterns(Vec::from_iter((!words_of(text).is_empty()).then_some(pattern)))
+    }
+
+    fn of_patterns(patterns: Vec<Pattern>) -> Self {
+        if patterns.is_empty() {
+            return Self::default();
+        }
+        Self(Matcher::new(patterns, None).map(Arc::new).into_iter().collect())
+    }
+
+    /// Returns these rules, followed by others.
+    #[must_use]
+    pub fn and(&self, later: &Self) -> Self {
+        Self([self.0.as_slice(), later.0.as_slice()].concat())
     }
 
     /// Returns the number of the rules of the team.
     pub fn count(&self) -> usize {
-        self.0.as_ref().map_or(0, |matcher| matcher.patterns.len())
+        self.0.iter().map(|matcher| matcher.patterns.len()).sum()
+    }
+
+    /// Returns whether a workload has any rule of a team.
+    pub fn apply_to(&self, workload: &ResourceRef) -> bool {
+        let mut patterns = self.0.iter().flat_map(|matcher| &matcher.patterns);
+        patterns.any(|pattern| pattern.applies_to(workload))
+    }
+
+    /// Returns whether a rule of a team matches a line, whichever workload has logged it.
+    pub fn match_line(&self, line: &str) -> bool {
+        self.find(line, |_| true).is_some()
     }
 
     /// Returns the ids of the patterns that a line matches, the deciding one first. `volume_paths`
     /// are the paths at which the container has volumes.
     pub fn matching_ids(&self, line: &str, volume_paths: &[&str]) -> Vec<&str> {
-        let matching = self.of_team(line).into_iter().chain(BUILT_IN.find(line, volume_paths));
+        let matching = self
+            .find(line, |_| true)
+            .into_iter()
+            .chain(BUILT_IN.find(line, volume_paths));
         matching.map(|pattern| pattern.id.as_str()).collect()
     }
 
-    pub(crate) fn of_team(&self, line: &str) -> Option<&Pattern> {
-        self.0.as_ref()?.find(line, &[]).first().copied()
+    pub(crate) fn on<'a>(&'a self, workload: &'a ResourceRef) -> WorkloadRules<'a> {
+        WorkloadRules { rules: self, workload }
+    }
+
+    fn find(&self, line: &str, applies: impl Fn(&Pattern) -> bool) -> Option<&Pattern> {
+        let mut matching = self.0.iter().flat_map(|matcher| matcher.find(line, &[]));
+        matching.find(|pattern| applies(pattern))
+    }
+}
+
+impl<'a> WorkloadRules<'a> {
+    pub(crate) fn of_team(self, line: &str) -> Option<&'a Pattern> {
+        self.rules.find(line, |pattern| pattern.applies_to(self.workload))
     }
 
     /// Returns the cause that a line names, and its pattern.
-    pub(crate) fn cause(&self, line: &str, volume_paths: &[&str]) -> Option<(Cause, &Pattern)> {
+    pub(crate) fn cause(self, line: &str, volume_paths: &[&str]) -> Option<(Cause, &'a Pattern)> {
         let built_in = || BUILT_IN.find(line, volume_paths).first().copied();
         let pattern = self.of_team(line).or_else(built_in)?;
         Some((pattern.cause?, pattern))
+    }
+}
+
+fn pattern_of(rule: &LogRule) -> Pattern {
+    Pattern {
+        id: rule.id.clone(),
+        any: vec![rule.text.clone()],
+        cause: Some(Cause::TeamRuleMatched),
+        title: Some(rule.title.clone()),
+        advice: rule.advice.clone(),
+        namespace: rule.namespace.clone(),
+        workload: rule.workload.clone(),
+        author: Some(rule.author.clone()),
+        ..Pattern::default()
     }
 }
 
@@ -115,6 +206,18 @@ fn check(pattern: &Pattern) -> Result<(), (&'static str, String)> {
     ] {
         if !fits(text, limit) || text.contains(is_hidden) {
             return Err((key, format!("must be set, and have 1 to {limit} printable characters")));
+        }
+    }
+    for (key, text, limit) in [
+        ("namespace", &pattern.namespace, MAX_ID_CHARS),
+        ("workload", &pattern.workload, MAX_TEXT_CHARS),
+        ("author", &pattern.author, MAX_TITLE_CHARS),
+    ] {
+        if text
+            .as_ref()
+            .is_some_and(|it| !fits(it, limit) || it.contains(is_hidden))
+        {
+            return Err((key, format!("must have 1 to {limit} printable characters")));
         }
     }
     if !pattern

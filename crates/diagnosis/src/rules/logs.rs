@@ -206,7 +206,7 @@ pub(crate) fn explain_run(
 ) -> Option<Symptom> {
     let paths = volume_paths(pod.workload, container);
     let explain = |lines: &[String], summary: &Summary| {
-        let (named, position) = known_error(&pod.index.cluster.log_rules, lines, summary, run, &paths)?;
+        let (named, position) = known_error(pod.log_rules(), lines, summary, run, &paths)?;
         Some(explain_cause(
             pod,
             container,
@@ -230,11 +230,7 @@ pub(crate) fn explain_line(
     line: &str,
     problem: &Phrase,
 ) -> Option<Symptom> {
-    let named = pod
-        .index
-        .cluster
-        .log_rules
-        .cause(line, &volume_paths(pod.workload, container))?;
+    let named = pod.log_rules().cause(line, &volume_paths(pod.workload, container))?;
     Some(explain_cause(pod, container, named, line, "", problem))
 }
 
@@ -273,7 +269,7 @@ fn explain_cause(
     symptom.link.clone_from(&pattern.link);
     // The error can be in any field of a JSON object.
     let parsed = Line::parse(line);
-    let named = pod.index.cluster.log_rules.cause(parsed.readable(), &paths);
+    let named = pod.log_rules().cause(parsed.readable(), &paths);
     let has_error = named.is_some_and(|(named, _)| named == cause);
     let text = if has_error {
         parsed.readable()

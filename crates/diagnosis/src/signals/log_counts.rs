@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
-        LogRules,
+        LogRules, WorkloadRules,
         data::is_migration,
         lines::split_time,
         records::{Record, records},
@@ -125,7 +125,7 @@ impl LogCounts {
         }
         let containers = Arc::make_mut(self.0.entry(workload.clone()).or_default());
         let counts = containers.entry(container.container.clone()).or_default();
-        counts.add(&container.pod, start..covered.end, log, log_rules, mask);
+        counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
     }
 
     pub fn read_until(&self, workload: &ResourceRef, container: &ContainerRef) -> Option<Timestamp> {
@@ -307,7 +307,7 @@ impl ContainerCounts {
         pod: &str,
         covered: Range<Timestamp>,
         log: &str,
-        log_rules: &LogRules,
+        log_rules: WorkloadRules<'_>,
         mask: impl Fn(&str) -> String,
     ) {
         self.read_until.insert(pod.into(), covered.end);

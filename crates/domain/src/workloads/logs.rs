@@ -41,6 +41,8 @@ pub struct SourceLog {
 pub struct LogFilter {
     /// Text to find in any case.
     pub search: String,
+    /// Text to find as a log rule does.
+    pub phrase: Option<String>,
     /// The lowest level.
     pub level: Option<LogEntryLevel>,
     pub pattern: Option<String>,
@@ -158,6 +160,9 @@ impl Logs {
         candidates.retain(|it| it.is_within(from, until) && it.level >= filter.level);
         if !search.is_empty() {
             candidates.retain(|it| is_found(it));
+        }
+        if let Some(rule) = filter.phrase.as_deref().map(opsdeck_diagnosis::LogRules::of_text) {
+            candidates.retain(|it| it.lines.iter().any(|line| rule.match_line(line)));
         }
         let mut matching = candidates.clone();
         if let Some(wanted) = &filter.pattern {

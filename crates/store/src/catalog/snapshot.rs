@@ -44,6 +44,11 @@ impl Snapshot {
         self.tables.own_namespace()
     }
 
+    /// Returns the saved log rules of all namespaces, whatever the scope.
+    pub fn log_rules(&self) -> &opsdeck_domain::log_rules::SavedRules {
+        &self.tables.log_rules
+    }
+
     /// Returns the silences of all namespaces, whatever the scope.
     pub fn silences(&self) -> &opsdeck_domain::silences::Silences {
         &self.tables.silences

@@ -10,7 +10,9 @@ use super::{
 use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
-use opsdeck_domain::{instances::active::InstanceChoice, silences::Silences, visibility::Visibility};
+use opsdeck_domain::{
+    instances::active::InstanceChoice, log_rules::SavedRules, silences::Silences, visibility::Visibility,
+};
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration, ConfigMap,
     Deployment, EscalationPolicy, IncidentSLA, Instance, Issue, Kind, NotificationPolicy, Object, ObjectMeta,
@@ -57,6 +59,7 @@ macro_rules! kinds {
             /// None for an embedded store.
             pub(super) own_namespace: Option<Arc<str>>,
             pub(super) silences: Arc<Silences>,
+            pub(super) log_rules: Arc<SavedRules>,
             pub(super) hidden: Arc<super::hidden::Hidden>,
             $($table: LazyTable<$kind>,)*
         }
@@ -68,6 +71,7 @@ macro_rules! kinds {
                     instance_choice: Arc::default(),
                     own_namespace: None,
                     silences: Arc::default(),
+                    log_rules: Arc::default(),
                     hidden: Arc::default(),
                     $($table: LazyTable::default(),)*
                 }
@@ -82,6 +86,7 @@ macro_rules! kinds {
                     instance_choice: self.instance_choice.clone(),
                     own_namespace: self.own_namespace.clone(),
                     silences: self.silences.clone(),
+                    log_rules: self.log_rules.clone(),
                     hidden: self.hidden.clone(),
                     $($table: self.$table.reset(),)*
                 }

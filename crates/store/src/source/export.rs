@@ -30,16 +30,16 @@ pub(super) struct ListWriter<W> {
     is_empty: bool,
 }
 
-/// `silences` is the result of [`crate::silences::export`].
+/// `documents` are the results of [`crate::silences::export`] and [`crate::log_rules::export`].
 pub fn export(
     store: &Store,
-    silences: Option<Value>,
+    documents: impl IntoIterator<Item = Value>,
     format: ExportFormat,
     output: impl Write,
 ) -> Result<(), ExportError> {
     let mut list = ListWriter::start(format, output)?;
     store.each(|object| list.push(object).map_err(ExportError::from))?;
-    silences.into_iter().try_for_each(|item| list.push(item))?;
+    documents.into_iter().try_for_each(|item| list.push(item))?;
     Ok(list.finish()?)
 }
 

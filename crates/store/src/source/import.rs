@@ -5,7 +5,7 @@ use super::{
     embedded::{Store, StoreError, Upserted},
     export::{LAST_LINE, is_truncated},
 };
-use crate::silences;
+use crate::{log_rules, silences};
 use jiff::Timestamp;
 use opsdeck_domain::imported;
 use opsdeck_resources::{
@@ -44,6 +44,8 @@ pub struct ImportReport {
     pub skipped_kinds: BTreeMap<String, usize>,
     /// The caller stores these with [`silences::import`].
     pub silences: Vec<opsdeck_api::Silence>,
+    /// The caller stores these with [`log_rules::import`].
+    pub log_rules: Vec<opsdeck_api::log_rule::LogRule>,
     pub invalid: InvalidObjects,
     /// Number of objects by warning. These objects are imported.
     pub warnings: BTreeMap<String, usize>,
@@ -97,6 +99,10 @@ pub fn read(input: impl Read, options: Options) -> Result<(Vec<(Address, Value)>
     let mut valid = Vec::new();
     for (position, object) in manifest::read(&bytes)? {
         match check(&object, &mut report.warnings) {
+            _ if log_rules::is_export(&object) => match log_rules::from_export(&object) {
+                Ok(found) => report.log_rules.extend(found),
+                Err(reason) => report.invalid.add(position, &object, reason),
+            },
             _ if silences::is_export(&object) => match silences::from_export(&object) {
                 Ok(found) => report.silences.extend(found),
                 Err(reason) => report.invalid.add(position, &object, reason),

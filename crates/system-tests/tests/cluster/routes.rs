@@ -32,6 +32,11 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
         r#"{"namespace":"shop","reason":"Tests","duration":"1h"}"#,
     ),
     ("POST", "/incidents/declare", r#"{"namespace":"shop","title":"Down"}"#),
+    (
+        "POST",
+        "/incidents/{name}/cause",
+        r#"{"cause":"Expired","advice":"Renew it.","recognize":true,"text":"has expired"}"#,
+    ),
     ("POST", "/incidents/{name}/correct", r#"{"severity":"low"}"#),
     ("POST", "/runbooks", RUNBOOK),
     ("PUT", "/runbooks/{name}", RUNBOOK),
@@ -126,6 +131,8 @@ async fn every_route_has_cluster_permissions() {
         .filter(|(path, _)| !FIX_ROUTES.iter().chain(&CHANNEL_ROUTES).any(|end| path.ends_with(end)))
         // `records.rs` ends a silence.
         .filter(|(path, _)| !path.starts_with("/silences/"))
+        // The id of a rule is known only after it is saved.
+        .filter(|(path, _)| !path.starts_with("/log-rules/"))
         // `recommended.rs` creates and revokes a key.
         .filter(|(path, _)| !path.starts_with("/keys"))
         .flat_map(|(path, methods)| {

@@ -117,7 +117,7 @@ fn severity(text: &str) -> Result<Severity, Error> {
 }
 
 /// Returns a required text as one line.
-fn line(field: &str, text: &str, max_chars: usize) -> Result<String, Error> {
+pub(super) fn line(field: &str, text: &str, max_chars: usize) -> Result<String, Error> {
     let text = Vec::from_iter(printable(text).split_whitespace()).join(" ");
     if text.chars().count() > max_chars {
         let message = format!("{field} is too long: use up to {max_chars} characters");

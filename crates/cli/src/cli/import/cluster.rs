@@ -9,7 +9,7 @@ use opsdeck_store::source::{
     import,
     kubernetes::restore::{RestoreOptions, RestoreReport, restore},
 };
-use opsdeck_store::{document::Location, silences};
+use opsdeck_store::{document::Location, log_rules, silences};
 
 /// Further objects are only counted.
 const MAX_LISTED_OBJECTS: usize = 20;
@@ -36,6 +36,10 @@ pub(super) async fn run(args: &ImportArgs, access: &ClusterAccess, manifest: &[u
         report.skipped + input.skipped(),
         if args.dry_run { " (dry run)" } else { "" }
     );
+    if !args.dry_run && !input.log_rules.is_empty() {
+        let (namespace, name) = &options.fixes_secret;
+        log_rules::import(&Location::secret(client.clone(), namespace, name), &input.log_rules).await?;
+    }
     if !args.dry_run && !input.silences.is_empty() {
         let (namespace, name) = &options.fixes_secret;
         silences::import(&Location::secret(client, namespace, name), &input.silences).await?;

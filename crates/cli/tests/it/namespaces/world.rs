@@ -118,6 +118,15 @@ impl World {
             let silence = serde_json::from_value(silence).unwrap();
             let add = |stored: &mut StoredSilences| stored.add(&silence, None, now);
             app.silences.update(&app.catalog, add).await.unwrap();
+            let rule = json!({
+                "id": id, "namespace": namespace, "title": MARKER, "advice": MARKER, "text": MARKER,
+                "author": MARKER, "createdAt": "2026-09-23T12:00:00Z",
+            });
+            let rule = serde_json::from_value(rule).unwrap();
+            app.log_rules
+                .update(&app.catalog, |stored| stored.add(&rule))
+                .await
+                .unwrap();
         }
         let world = Self {
             app: TestApp::from_app(app, None),

@@ -142,7 +142,7 @@ fn origins<'c>(
     let mut edits = release.changes.iter().filter(|it| !it.is_of_image());
     let is_of_chart = |change: &&Change| {
         let label = change.field.key_after("labels");
-        label.is_some_and(|key| CHART_LABELS.iter().any(|chart| key == *chart))
+        label.is_some_and(|key| CHART_LABELS.contains(&key))
     };
     let of_template = workload.template.and_then(|it| it.metadata.as_ref()).and_then(chart);
     if let Some((name, change)) = of_template.zip(release.changes.iter().find(is_of_chart)) {

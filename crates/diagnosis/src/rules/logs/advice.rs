@@ -50,7 +50,10 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
         Tool::Edit => edit_workload(pod, text),
     };
     if pattern.is_of_team() {
-        let reason = phrase!("Its log matches the rule {}.", pattern.id);
+        let reason = match &pattern.author {
+            Some(author) => phrase!("Its log matches a rule that {author} has written."),
+            None => phrase!("Its log matches the rule {}.", pattern.id),
+        };
         let mut fix = fix(Phrase::verbatim(&pattern.advice));
         // Other words for a failed migration do not make its rollback safe.
         if built_in::known(line).is_some_and(|known| known.no_rollback.is_some()) {

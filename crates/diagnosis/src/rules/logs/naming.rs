@@ -6,7 +6,7 @@ use super::MAX_LATER_LINES;
 use crate::{
     clues::runs::Run,
     logs::{
-        LogRules,
+        WorkloadRules,
         built_in::is_known,
         lines::Level,
         pattern::Pattern,
@@ -22,7 +22,7 @@ use crate::{
 
 /// Returns the cause, the pattern and the position of the last known error that does not yield.
 pub(super) fn known_error<'r>(
-    rules: &'r LogRules,
+    rules: WorkloadRules<'r>,
     lines: &[String],
     log: &Summary,
     run: Run,

@@ -21,7 +21,7 @@ pub(crate) const UNKNOWN_ERROR_ADVICE: &str = "Look up the quoted error in the d
 /// Returns the fix for an error of a container, as far as the objects support it.
 pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: &str) -> Option<Fix> {
     let fix = |pattern: &Pattern| advise(pod, container, pattern, error).1;
-    if let Some(pattern) = pod.index.cluster.log_rules.of_team(error) {
+    if let Some(pattern) = pod.log_rules().of_team(error) {
         return Some(fix(pattern));
     }
     if is_usage(error) {

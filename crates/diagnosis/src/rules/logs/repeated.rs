@@ -47,7 +47,11 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
         })
     });
     let mut symptoms: Vec<_> = in_logs.collect();
-    for workload in index.workloads.iter().filter(|_| index.cluster.log_rules.count() > 0) {
+    for workload in index
+        .workloads
+        .iter()
+        .filter(|it| index.cluster.log_rules.apply_to(&it.resource))
+    {
         if symptoms.iter().all(|symptom| symptom.resource != workload.resource) {
             let mut ready = workload.pods.iter().filter(|pod| is_ready(pod));
             symptoms.extend(ready.find_map(|&pod| check_counts(&PodContext { index, workload, pod })));
@@ -71,7 +75,7 @@ fn check_counts(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         let since = container.started_at()?.max(pod.index.now.checked_sub(MAX_AGE).ok()?);
         let mut errors = counts.patterns.values();
         let error = errors.find(|error| {
-            error.goes_on(since..read_until, MIN_REPETITIONS) && cluster.log_rules.of_team(&error.example).is_some()
+            error.goes_on(since..read_until, MIN_REPETITIONS) && pod.log_rules().of_team(&error.example).is_some()
         })?;
         explain_line(pod, &container, &error.example, &problem(&container))
     })
@@ -181,7 +185,7 @@ fn is_recent(index: &Index<'_>, line: &str) -> bool {
 fn repeats_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
     let reference = container.reference();
     let lines = || pod.index.cluster.logs.lines(&reference).rev();
-    let rules = &pod.index.cluster.log_rules;
+    let rules = pod.log_rules();
     let last = lines()
         .filter(|line| !is_stack_frame(line))
         .take(MAX_LATER_LINES)

@@ -148,7 +148,11 @@ impl<'i, 'a> Trace<'i, 'a> {
             let works = || {
                 matches!(error.other_lines, OtherLines::Continue)
                     && self.serves_callers(workload)
-                    && team_error(&self.index.cluster.log_rules, &error.pattern.example).is_none()
+                    && team_error(
+                        self.index.cluster.log_rules.on(&workload.resource),
+                        &error.pattern.example,
+                    )
+                    .is_none()
             };
             (error.is_new
                 && !works()

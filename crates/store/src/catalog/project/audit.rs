@@ -18,6 +18,7 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         "issue_resolved" | "issue_dismissed" => details.get("resolution"),
         "issue_corrected" => details.get("cause"),
         "issue_reopened" | "silence_created" => details.get("reason"),
+        "log_rule_saved" | "log_rule_deleted" => details.get("title"),
         "issue_assigned" => details.get("assignee"),
         _ => None,
     };

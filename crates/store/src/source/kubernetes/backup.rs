@@ -48,12 +48,12 @@ pub struct Exported {
 pub async fn export(
     client: &Client,
     namespaces: &[String],
-    silences: Option<serde_json::Value>,
+    documents: impl IntoIterator<Item = serde_json::Value>,
     format: ExportFormat,
     output: impl Write,
 ) -> Result<Exported, BackupError> {
     let mut list = ListWriter::start(format, output)?;
-    silences.into_iter().try_for_each(|item| list.push(item))?;
+    documents.into_iter().try_for_each(|item| list.push(item))?;
     let exported = write_objects(client, namespaces, &mut list).await;
     match exported {
         Ok(_) => list.finish()?,

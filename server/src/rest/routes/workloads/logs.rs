@@ -50,6 +50,7 @@ struct Choice {
         ("container" = Option<String>, Query, description = "The default is the one that fails, or else that of the application."),
         ("previous" = Option<bool>, Query, description = "Selects the run before the last restart."),
         ("search" = Option<String>, Query, description = "Text to find in the masked lines, in any case."),
+        ("phrase" = Option<String>, Query, description = "Selects the records that a log rule with this text matches."),
         ("level" = Option<String>, Query, description = "`warning` selects warnings and errors, and `error` only errors."),
         ("pattern" = Option<String>, Query, description = "The id of a pattern."),
         ("since" = Option<String>, Query, description = "A duration such as `1h`, or a time in RFC 3339. The default is 15 minutes, or everything if these have fewer than 100 records."),
@@ -144,7 +145,8 @@ fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
         Some(_) => return Err(Error::invalid("level", "level must be warning or error")),
     };
     let search = params.get("search").unwrap_or_default();
-    if search.len() > MAX_SEARCH_BYTES {
+    let phrase = params.get("phrase");
+    if search.len().max(phrase.map_or(0, str::len)) > MAX_SEARCH_BYTES {
         return Err(Error::invalid(
             "search",
             "the search is too long: use at most 200 bytes",
@@ -152,6 +154,7 @@ fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
     }
     Ok(LogFilter {
         search: search.into(),
+        phrase: phrase.map(Into::into),
         level,
         pattern: params.get("pattern").map(Into::into),
         since,

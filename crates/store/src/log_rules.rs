@@ -1,0 +1,146 @@
+//! Stores the saved log rules where only Opsdeck can write, and copies them into the catalog.
+
+use crate::{
+    catalog::{Catalog, Selection, Snapshot},
+    document::{Document, Location},
+    lock,
+    silences::{MIN_REFRESH_INTERVAL, REFRESH_INTERVAL, write_event},
+    source::BoxError,
+    writer::Writer,
+};
+use opsdeck_api::{access::Scope, log_rule::LogRule};
+use opsdeck_domain::log_rules::{
+    SavedRules, check,
+    stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
+};
+use opsdeck_resources::{Address, AuditEvent, Invalid, Kind};
+use serde_json::{Value, json};
+use std::sync::Mutex;
+use tokio::time::sleep;
+
+/// The name of the file beside the embedded store, and of the entry of the Secret.
+pub const FILE: &str = "log-rules.json";
+
+#[derive(Debug, Default)]
+pub struct RuleStore {
+    location: Location<StoredRules>,
+    /// The rules in the catalog. The lock keeps an earlier read from replacing a later write.
+    copied: tokio::sync::Mutex<Vec<LogRule>>,
+}
+
+impl Document for StoredRules {
+    const ENTRY: &str = FILE;
+}
+
+impl RuleStore {
+    /// Reads the rules for the first time, so that the first diagnosis has them.
+    pub async fn load(location: Location<StoredRules>, catalog: &Catalog) -> Self {
+        let store = Self {
+            location,
+            copied: tokio::sync::Mutex::default(),
+        };
+        if let Err(error) = store.update(catalog, |_| Ok(())).await {
+            tracing::warn!(location = %store.location, %error, "cannot read the saved log rules");
+        }
+        store
+    }
+
+    /// Stores a change, and updates the catalog. The error can be a [`Refusal`].
+    pub async fn update(
+        &self,
+        catalog: &Catalog,
+        change: impl Fn(&mut StoredRules) -> Result<(), Refusal> + Sync,
+    ) -> Result<StoredRules, BoxError> {
+        let mut copied = self.copied.lock().await;
+        let stored = update(&self.location, change).await?;
+        if *copied != stored.rules {
+            copied.clone_from(&stored.rules);
+            catalog.set_log_rules(SavedRules::new(stored.rules.clone()));
+        }
+        Ok(stored)
+    }
+
+    /// Reads the rules, and writes the audit events that wait.
+    pub async fn refresh(&self, catalog: &Catalog, writer: &Writer) -> Result<(), BoxError> {
+        for event in self.update(catalog, |_| Ok(())).await?.pending_events {
+            write_event(&event, catalog, writer).await?;
+            let remove = |stored: &mut StoredRules| {
+                stored.pending_events.retain(|other| *other != event);
+                Ok(())
+            };
+            self.update(catalog, remove).await?;
+        }
+        Ok(())
+    }
+
+    /// Follows the changes of other replicas, which their audit events announce.
+    pub async fn follow(&self, catalog: &Catalog, writer: &Writer) {
+        let events = Selection::default().filter("type", [SAVED_EVENT, DELETED_EVENT]);
+        let count = |snapshot: &Snapshot| snapshot.table::<AuditEvent>().matching(&events).count();
+        loop {
+            let seen = count(&catalog.snapshot());
+            if let Err(error) = self.refresh(catalog, writer).await {
+                tracing::debug!(location = %self.location, %error, "cannot refresh the saved log rules");
+            }
+            sleep(MIN_REFRESH_INTERVAL).await;
+            let has_news = |snapshot: &Snapshot| (count(snapshot) != seen).then_some(());
+            catalog.wait_for(Scope::Cluster, REFRESH_INTERVAL, has_news).await;
+        }
+    }
+}
+
+/// Returns the item of an export with the rules of these namespaces, or of all.
+pub async fn export(location: &Location<StoredRules>, namespaces: &[String]) -> Result<Option<Value>, BoxError> {
+    let mut stored = update(location, |_| Ok(())).await?;
+    stored.pending_events.clear();
+    let is_wanted = |it: &LogRule| namespaces.is_empty() || namespaces.iter().any(|name| name == it.namespace());
+    stored.rules.retain(is_wanted);
+    let mut item = json!({"metadata": {}, "data": {FILE: json!(stored).to_string()}});
+    export_address().apply_to(&mut item);
+    Ok((!stored.rules.is_empty()).then_some(item))
+}
+
+/// Adds the rules of an export. A stored one with the same id stays.
+pub async fn import(location: &Location<StoredRules>, rules: &[LogRule]) -> Result<(), BoxError> {
+    let add = |stored: &mut StoredRules| {
+        let mut next = stored.clone();
+        for new in rules.iter().filter(|new| stored.rules.iter().all(|it| it.id != new.id)) {
+            next.add(new)?;
+        }
+        *stored = next;
+        Ok(())
+    };
+    let added = update(location, add).await.map(drop);
+    added.map_err(|error| format!("cannot import the log rules into {location}: {error}").into())
+}
+
+/// No tenant can create this object, so no dump of a cluster has a forged one.
+fn export_address() -> Address {
+    Address::new(Kind::ConfigMap, "kube-system", "opsdeck-log-rules")
+}
+
+pub(crate) fn is_export(item: &Value) -> bool {
+    let (Address { kind, namespace, name }, metadata) = (export_address(), &item["metadata"]);
+    item["kind"] == kind.as_str() && metadata["namespace"] == namespace && metadata["name"] == name
+}
+
+pub(crate) fn from_export(item: &Value) -> Result<Vec<LogRule>, Invalid> {
+    let stored = serde_json::from_str::<StoredRules>(item["data"][FILE].as_str().unwrap_or_default()).ok();
+    let rules = stored.filter(|it| it.check_version().is_ok()).map(|it| it.rules);
+    let rules = rules.ok_or_else(|| Invalid::new("data", "is damaged or from a later release"))?;
+    rules.iter().try_for_each(check)?;
+    Ok(rules)
+}
+
+async fn update(
+    location: &Location<StoredRules>,
+    change: impl Fn(&mut StoredRules) -> Result<(), Refusal> + Sync,
+) -> Result<StoredRules, BoxError> {
+    // `opsdeck import` can change the file while a server runs.
+    location.forget_file();
+    let outcome = Mutex::new(Ok(()));
+    let checked = |stored: &mut StoredRules| *lock(&outcome) = stored.check_version().and_then(|()| change(stored));
+    let stored = location.update(checked).await?;
+    (*lock(&outcome))?;
+    Ok(stored)
+}
