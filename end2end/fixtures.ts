@@ -134,6 +134,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "changes", address: "/changes?since=24h", texts: ["memory limit 512Mi → 64Mi", "cache_seconds: 300", "helm"] },
     { name: "silences", address: "/silences", texts: ["Silenced problems stay visible"] },
     { name: "new-silence", address: "/silences/new?namespace=shop", texts: ["Namespace shop"] },
+    { name: "cause", address: `${address("incidents", incident)}/cause`, texts: ["Recognize this next time"] },
     { name: "declare", address: "/declare", texts: ["Declare an incident"] },
     { name: "drills", address: "/drills", texts: names(await api.list("drills")) },
     { name: "workloads", address: "/workloads", texts: names(await api.list("workloads")) },
