@@ -163,6 +163,7 @@ impl Cluster {
             Action::Prometheus {} => return Err("use up or down".into()),
             Action::Behave(behavior, limits) => self.behave(target, behavior, *limits, is_setup, now)?,
             Action::Rule { .. } => return Err("save a rule after the start".into()),
+            Action::Restart {} => return Err("restart Opsdeck after the start".into()),
             Action::Silence { .. } => return Err("create a silence after the start".into()),
             Action::Approve {} => return Err("nothing waits for an approval before the start".into()),
         }

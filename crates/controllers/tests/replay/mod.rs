@@ -44,6 +44,7 @@ macro_rules! replays {
 replays! {
     affected_teams_get_one_message,
     agent_release_cutting_off_nodes_pages_once,
+    alert_of_first_client_names_the_host,
     apiservice_without_ready_pods_is_one_incident,
     approval_pauses_escalation,
     approved_rollback_repairs,
@@ -116,6 +117,7 @@ replays! {
     new_application_after_four_restarts_pages,
     new_applications_missing_image_or_secret_page,
     new_error_of_caller_fails_proof,
+    new_leader_continues_shared_incident,
     new_path_of_ingress_is_quiet,
     node_pool_dying_across_zones_pages_once,
     note_reaches_chat_without_page,
@@ -123,6 +125,7 @@ replays! {
     old_fault_pages_when_worse,
     one_tenants_dns_errors_never_blame_coredns,
     only_replica_awaiting_joining_node_is_quiet,
+    outage_beside_new_leader_pages,
     outage_during_restart_pages,
     outage_stays_open_without_prometheus,
     outage_without_metrics_names_source,

@@ -87,9 +87,14 @@ impl Player {
             lock(&self.cluster).tick(created + SignedDuration::from_secs(second));
         }
         self.add_captured(start)?;
+        self.start_server();
+        Ok(())
+    }
+
+    /// Replaces the running controllers, so only the stored objects remain.
+    fn start_server(&mut self) {
         let api = api::client(self.cluster.clone(), self.harness.clock.clone());
         self.fixes = server::start(&mut self.harness, &self.timeline, api, &self.services.url);
-        Ok(())
     }
 
     async fn run(&mut self) -> Result<(), String> {
@@ -148,7 +153,7 @@ impl Player {
         Ok(())
     }
 
-    async fn apply(&self, step: &Step, now: Timestamp) -> Result<(), String> {
+    async fn apply(&mut self, step: &Step, now: Timestamp) -> Result<(), String> {
         let is_setup = now < self.timeline.start;
         for target in &step.targets {
             match &step.action {
@@ -186,6 +191,7 @@ impl Player {
                         .catalog
                         .set_log_rules(opsdeck_domain::log_rules::SavedRules::new(rules));
                 }
+                Action::Restart {} if !is_setup => self.start_server(),
                 Action::Approve {} if !is_setup => self.approve(target, now).await?,
                 action => lock(&self.cluster).apply(action, target, is_setup, now)?,
             }

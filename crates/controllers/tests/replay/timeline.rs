@@ -10,8 +10,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 13] = [
-    "rule",
+const ACTIONS: [&str; 14] = [
     "node",
     "deployment",
     "silence",
@@ -24,6 +23,8 @@ const ACTIONS: [&str; 13] = [
     "delete",
     "approve",
     "prometheus",
+    "rule",
+    "restart",
 ];
 
 pub(super) type Texts = BTreeMap<String, String>;
@@ -82,6 +83,7 @@ pub(super) enum Action {
         title: String,
         text: String,
     },
+    Restart {},
     Delete {},
     Approve {},
     Prometheus {},
