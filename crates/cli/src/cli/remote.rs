@@ -2,6 +2,7 @@
 
 mod client;
 mod doctor;
+mod failed_values;
 mod incidents;
 mod keys;
 mod login;
@@ -14,7 +15,7 @@ mod silences;
 mod team;
 mod vote;
 
-pub use self::keys::ServerKeysCommand;
+pub use self::{failed_values::ManifestCheck, keys::ServerKeysCommand};
 use self::{
     client::ServerUrl,
     incidents::{IncidentArgs, IncidentsArgs},
@@ -114,7 +115,7 @@ pub enum RemoteCommand {
     Logout(ServerArgs),
 }
 
-#[derive(Debug, Args)]
+#[derive(Clone, Debug, Args)]
 pub struct ServerArgs {
     /// URL of the dashboard. Required with $OPSDECK_API_KEY [default: that of the last login].
     #[arg(long, env = "OPSDECK_SERVER", value_name = "URL")]

@@ -11,6 +11,7 @@ use super::{
     diagnose::{check_namespace, exit_code, read_cluster},
     print,
     prometheus::SignalArgs,
+    remote::{ManifestCheck, ServerArgs},
     rules::RuleArgs,
     scope::{NamedObject, Scope},
     terminal::{Text, printable},
@@ -28,6 +29,7 @@ use opsdeck_controllers::{
 use std::{
     ffi::OsString,
     io::{self, Write as _},
+    path::PathBuf,
     process::ExitCode,
 };
 use tokio::sync::watch;
@@ -54,6 +56,14 @@ pub struct VerifyArgs {
     /// Exit with 0 instead of 2 if nothing has changed.
     #[arg(long)]
     allow_unchanged: bool,
+    /// Read no cluster, but warn of values in these manifests that a server has seen fail. - is standard input.
+    #[arg(short, long, conflicts_with_all = ["object", "command", "since", "soak_time", "timeout", "allow_unchanged"])]
+    file: Vec<PathBuf>,
+    /// Exit with 1 if the manifests have such a value.
+    #[arg(long, requires = "file")]
+    strict: bool,
+    #[command(flatten)]
+    server: ServerArgs,
     /// Output format.
     #[arg(short, long, value_enum, default_value_t = VerifyFormat::Text)]
     output: VerifyFormat,
@@ -74,6 +84,16 @@ pub enum VerifyFormat {
 }
 
 pub fn run(args: &VerifyArgs) -> ExitCode {
+    if !args.file.is_empty() {
+        let check = ManifestCheck {
+            files: &args.file,
+            namespace: args.namespace.as_deref(),
+            server: &args.server,
+            is_strict: args.strict,
+            format: args.output,
+        };
+        return check.run();
+    }
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
     let result = runtime
         .map_err(BoxError::from)

@@ -2,11 +2,11 @@
 
 use super::{
     World, action, assert_contains, context,
-    objects::{deployment, object, pod, stateful_set, template},
+    objects::{deployment, object, stateful_set, template},
     titles,
 };
-use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef};
-use opsdeck_remediation::{Caution, FixContext, PreparedFix, Progress, Refusal, Risk, actions, proof::Diagnosed};
+use opsdeck_diagnosis::ResourceRef;
+use opsdeck_remediation::{Caution, FixContext, PreparedFix, Refusal, Risk, actions};
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
 
