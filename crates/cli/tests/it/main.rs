@@ -31,6 +31,7 @@ mod doctor;
 mod doctor_results;
 mod events;
 mod explanations;
+mod failed_values;
 mod fault_injection;
 mod full_disk;
 mod generated_docs;
