@@ -51,6 +51,7 @@ mod shell;
 mod silences;
 mod submission;
 mod theme;
+mod tracker;
 #[cfg(feature = "ssr")]
 mod wallboard;
 mod workloads;

@@ -20,6 +20,7 @@ use crate::{
     settings::{settings, share_installation},
     shell::PageContext,
     silences::{new_silence, silences},
+    tracker::{follow_up_issue, incident_issue},
     view,
     workloads::{workload, workloads},
 };
@@ -80,6 +81,8 @@ fn pages() -> AnyView {
             <Route path=path!("/incidents/:namespace/:name/investigations") view=investigations />
             <Route path=path!("/incidents/:namespace/:name/cause") view=cause />
             <Route path=path!("/incidents/:namespace/:name/logs") view=logs />
+            <Route path=path!("/incidents/:namespace/:name/issue") view=incident_issue />
+            <Route path=path!("/postmortems/:namespace/:name/issue") view=follow_up_issue />
             <Route path=path!("/analytics") view=analytics />
             <Route path=path!("/analytics/reports") view=reports />
             <Route path=path!("/changes") view=changes />

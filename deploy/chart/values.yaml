@@ -138,6 +138,8 @@ gitops:
   secrets: []
   # Ports of the Git servers, or of their proxy. With `secrets`, the NetworkPolicy opens them.
   ports: [443]
+  # Repositories in which people may open issues. Each entry has `namespaces`, the `url` of a repository or an owner, and optionally `labels` and `assignees`. Needs `secrets`.
+  issues: []
 
 fleet:
   # Secrets with the `kubeconfig` of other clusters, in the namespace of the release. Opsdeck may read only these. Needs clusterName.

@@ -53,6 +53,8 @@ pub struct App {
     pub executor: Option<Executor>,
     /// None if no model is configured.
     pub explainer: Option<Arc<Explainer>>,
+    /// None if no repository is allowed for issues.
+    pub tracker: Option<Arc<opsdeck_controllers::tracker::Tracker>>,
     pub notifications: Arc<Directory>,
     pub retention: retention::Settings,
     pub access: AccessControl,
@@ -190,6 +192,7 @@ impl App {
             key_store: KeyStore::default(),
             executor: None,
             explainer: None,
+            tracker: None,
             notifications: Arc::default(),
             retention: retention::Settings::default(),
             events: EventRelay::default(),

@@ -1,8 +1,11 @@
 //! A follow-up of a post-mortem, with its operations.
 
 use crate::{
-    components::form::{Form, FormField, ObjectRef, Operation, operation_forms},
-    tr, tr_format, view,
+    components::{
+        form::{Form, FormField, ObjectRef, Operation, operation_forms},
+        link::object_href,
+    },
+    tr, tr_format, tracker, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::postmortem::{FollowUp, PostMortemItem};
@@ -43,9 +46,12 @@ pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, not
         Some(due) => tr_format!("due {}", due),
         None => tr("no date").to_owned(),
     };
+    let page = object_href("/postmortems", namespace, post_mortem);
+    let issue_form = (!item.done).then(|| format!("{page}/issue?followUp={}", item.id));
     view! {
         <li>
             <div><p>{item.text.clone()}</p> <p class="dim">{format!("{owner} · {state}")} {note}</p></div>
+            {tracker::link(item.tracker_issue.as_ref(), namespace, issue_form)}
             {forms("done", Operation::with_values(VERB, label, "", values))}
             {forms("plan", Operation::with_form(VERB, "Owner and date", "", plan).filter(|_| !item.done))}
         </li>

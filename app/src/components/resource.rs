@@ -161,6 +161,22 @@ pub(crate) fn use_spec<T: DeserializeOwned>(path: impl Fn() -> String + Send + S
     }
 }
 
+/// Like [`use_spec`], but loads only when the path changes. For a draft that the user edits.
+pub(crate) fn use_spec_once<T: DeserializeOwned>(path: impl Fn() -> String + Send + Sync + 'static) -> ApiResource<T> {
+    let (api, clock) = (Api::current(), Clock::current());
+    let resource = Resource::new(path, move |key: String| {
+        let data = fetch_spec(api.fork(false), key.clone(), clock.now_untracked());
+        async move {
+            let (paths, data) = (Vec::new(), data.await.map(Arc::new));
+            Loaded { key, paths, data }
+        }
+    });
+    ApiResource {
+        resource,
+        _data: PhantomData,
+    }
+}
+
 fn fetch_spec(api: Api, path: String, now: i64) -> BoxFuture<Result<Value, ApiError>> {
     Box::pin(async move { api.spec(&resolve_range(&path, now)).await })
 }

@@ -221,6 +221,9 @@ pub struct IncidentItem {
     pub uncapped_severity: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub correction: Option<Correction>,
+    /// The issue in GitHub, GitLab or Gitea.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub tracker_issue: Option<crate::tracker::TrackerIssue>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub assigned: Option<Assigned>,
     /// The latest comments, oldest first. The audit log has all of them.

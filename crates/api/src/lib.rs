@@ -54,6 +54,7 @@ pub mod runbook;
 pub mod search;
 pub mod silence;
 pub mod slo;
+pub mod tracker;
 pub mod verdict;
 pub mod warning;
 pub mod whoami;

@@ -170,6 +170,9 @@ pub struct FollowUp {
     #[schema(format = Date)]
     pub due: Option<String>,
     pub done: bool,
+    /// The issue in GitHub, GitLab or Gitea.
+    #[serde(default, rename = "trackerIssue", skip_serializing_if = "Option::is_none")]
+    pub tracker_issue: Option<crate::tracker::TrackerIssue>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

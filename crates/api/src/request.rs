@@ -23,7 +23,15 @@ pub fn form_body(fields: impl IntoIterator<Item = (String, String)>) -> Value {
             }
             continue;
         }
+        // An empty field makes the list exist while no checkbox is checked.
+        if name.starts_with(crate::tracker::LABEL_FIELD) {
+            let mut labels = body["labels"].as_array().cloned().unwrap_or_default();
+            labels.extend((!text.is_empty()).then(|| Value::from(text)));
+            body["labels"] = labels.into();
+            continue;
+        }
         body[&name] = match name.as_str() {
+            "assignees" => text.split_whitespace().collect(),
             "lessonsLearned" | "preventionActions" => text.lines().collect(),
             "summary" | "rootCause" | "impact" | "owner" | "due" => text.into(),
             "done" | "recognize" | "sendMessages" => (text == "true").into(),

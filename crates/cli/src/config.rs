@@ -106,6 +106,7 @@ pub struct Config {
 #[derive(Debug, Default)]
 pub struct FixConfig {
     pub settings: Settings,
+    pub issue_repositories: Vec<opsdeck_domain::tracker::Rule>,
     /// Name of the Secret with the signing key and the freezes.
     pub secret: String,
 }
@@ -377,7 +378,19 @@ fn fix_config(args: RemediationArgs) -> Result<FixConfig, ConfigError> {
         max_automatic_per_hour: args.max_automatic_fixes,
         git_secrets: args.git_secrets.into_iter().filter(|name| !name.is_empty()).collect(),
     };
+    let rules = args
+        .issue_repositories
+        .as_deref()
+        .filter(|text| !text.trim().is_empty());
+    let issue_repositories = opsdeck_controllers::tracker::parse_rules(rules.unwrap_or("[]"))
+        .map_err(|error| ConfigError(format!("--issue-repositories: {error}")))?;
+    if !issue_repositories.is_empty() && settings.git_secrets.is_empty() {
+        return Err(ConfigError(
+            "--issue-repositories needs a token: name its Secret in --git-secrets, or in the chart value gitops.secrets".into(),
+        ));
+    }
     Ok(FixConfig {
+        issue_repositories,
         settings,
         secret: args.fixes_secret,
     })

@@ -92,6 +92,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         alerts,
         journal,
         fleet,
+        tracker,
         api,
     } = controllers::start(
         &config,
@@ -116,6 +117,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         controllers: controllers.statuses(),
         fixes: fixes.store,
         executor: fixes.executor,
+        tracker,
         explainer,
         retention: config.retention,
         notifications,

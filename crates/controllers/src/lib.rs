@@ -26,6 +26,7 @@ mod simulator;
 pub mod slos;
 pub mod sources;
 pub mod takeover;
+pub mod tracker;
 mod verdicts;
 pub mod verification;
 
@@ -65,6 +66,7 @@ opsdeck_api::words! {
         Retention = "retention",
         Fleet = "fleet",
         Takeover = "takeover",
+        Tracker = "issue-tracker",
         Simulator = "simulator",
     }
 }
@@ -107,6 +109,8 @@ pub struct Setup {
     pub takeover: Option<takeover::Takeover>,
     /// None for an embedded store.
     pub events: Option<opsdeck_cluster::events::Events>,
+    /// None if no repository is allowed for issues.
+    pub tracker: Option<Arc<tracker::Tracker>>,
     pub clock: Clock,
 }
 
@@ -135,6 +139,7 @@ impl Name {
             Self::Retention => Some("Deletes old objects. Needs --keep-incidents or --keep-audit-events"),
             Self::Fleet => Some("Watches the clusters that are registered in the namespace of the server"),
             Self::Takeover => Some("Takes Anomalies, hand-made Issues, and what the ChatCLI operator has left"),
+            Self::Tracker => Some("Follows the issues that people have opened. Needs --issue-repositories"),
             Self::Simulator => None,
         }
     }
@@ -182,6 +187,10 @@ impl Setup {
             Name::Retention => Box::new(self.retention.take()?),
             Name::Fleet => Box::new(self.hub.take()?),
             Name::Takeover => Box::new(self.takeover.take()?),
+            Name::Tracker => Box::new(tracker::Follower::new(
+                self.tracker.take()?,
+                self.directory.dashboard_url.clone(),
+            )),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

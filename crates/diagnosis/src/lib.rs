@@ -79,7 +79,7 @@ pub use crate::{
         cluster::{BuiltInKind, Cluster, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
         credentials::{ConfigCredentials, CredentialCache},
         dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
-        metadata::{IGNORE_ANNOTATION, REVISION_ANNOTATION},
+        metadata::{IGNORE_ANNOTATION, REPOSITORY_ANNOTATION, REVISION_ANNOTATION},
         old_revision::OldRevision,
         past::Past,
         pod::{PERMANENT_ERRORS, has_restarted, ready_since},

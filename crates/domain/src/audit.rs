@@ -53,6 +53,10 @@ pub enum AuditAction {
     InvestigationStarted,
     InvestigationStopped,
     InvestigationEnded,
+    TrackerIssueRequested,
+    TrackerIssueOpened,
+    TrackerIssueFailed,
+    TrackerIssueUpdated,
 }
 
 /// The author of a change.
@@ -123,6 +127,10 @@ impl AuditAction {
             Self::InvestigationStarted => ("investigation_started", "start the investigation"),
             Self::InvestigationStopped => ("investigation_stopped", "stop the investigation"),
             Self::InvestigationEnded => ("investigation_ended", "end the investigation"),
+            Self::TrackerIssueRequested => ("tracker_issue_requested", "open the issue"),
+            Self::TrackerIssueOpened => ("tracker_issue_opened", "store the link to the issue"),
+            Self::TrackerIssueFailed => ("tracker_issue_failed", "open the issue"),
+            Self::TrackerIssueUpdated => ("tracker_issue_updated", "store the state of the issue"),
         }
     }
 

@@ -48,6 +48,7 @@ pub mod stored;
 pub mod takeover;
 pub mod tenancy;
 pub mod text;
+pub mod tracker;
 pub mod visibility;
 pub mod wire;
 pub mod workloads;

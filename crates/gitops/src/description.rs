@@ -29,18 +29,7 @@ pub struct Description {
 impl Description {
     /// Returns the title of the pull request and of its commit.
     pub fn title(&self) -> String {
-        // Other characters can mention people, close issues or skip CI.
-        let is_plain = |character: char| character.is_alphanumeric() || ".,:/-_=".contains(character);
-        let words = self
-            .title
-            .split(|character| !is_plain(character))
-            .filter(|word| !word.is_empty());
-        words
-            .collect::<Vec<_>>()
-            .join(" ")
-            .chars()
-            .take(MAX_TITLE_CHARS)
-            .collect()
+        plain_title(&self.title)
     }
 
     pub fn markdown(&self) -> String {
@@ -63,7 +52,23 @@ impl Description {
     }
 }
 
-fn code_block(language: &str, text: &str) -> String {
+/// Returns a text that is safe as the title of a pull request, a commit or an issue.
+pub fn plain_title(text: &str) -> String {
+    // Other characters can mention people, close issues or skip CI.
+    let is_plain = |character: char| character.is_alphanumeric() || ".,:/-_=".contains(character);
+    let words = text
+        .split(|character| !is_plain(character))
+        .filter(|word| !word.is_empty());
+    words
+        .collect::<Vec<_>>()
+        .join(" ")
+        .chars()
+        .take(MAX_TITLE_CHARS)
+        .collect()
+}
+
+/// Quotes a text, so that it mentions nobody and runs no quick action.
+pub fn code_block(language: &str, text: &str) -> String {
     let mut shown: String = text.chars().take(MAX_BLOCK_CHARS).collect();
     if shown.len() < text.len() {
         shown.push('…');

@@ -1,4 +1,4 @@
-//! Opens pull requests through the REST APIs of GitHub, GitLab and Gitea.
+//! Opens pull requests and issues through the REST APIs of GitHub, GitLab and Gitea.
 
 mod api;
 mod app;
@@ -7,9 +7,11 @@ mod gitea;
 mod github;
 mod gitlab;
 mod history;
+mod issues;
 mod trees;
 
 pub use app::App;
+pub use issues::{Issues, NewIssue, RemoteIssue};
 
 use crate::{
     Error,
@@ -19,7 +21,7 @@ use crate::{
     sources::{Checkout, Revision},
     url::RepositoryUrl,
 };
-use api::{Api, Failure, encode};
+use api::{Access, Api, Failure, encode};
 use http::Method;
 use opsdeck_outgoing::Client;
 use secrecy::SecretString;
@@ -138,41 +140,15 @@ impl Kind {
 // === impl Repository ===
 
 impl Repository {
-    /// Checks that the token can read the repository. Tries each API if the server is not known.
+    /// Checks that the token can read the repository.
     pub async fn connect(client: Client, registration: Registration, login: Login) -> Result<Self, Error> {
-        let (token, known) = match login.clone() {
-            Login::Token(token) => (token, registration.forge.or(Kind::of(&registration.url))),
-            Login::App(app) => (
-                app.token(client.clone(), &registration, "read").await?,
-                Some(Kind::GitHub),
-            ),
-        };
-        let mut failures = Vec::new();
-        for kind in known.map_or(Kind::ALL.to_vec(), |kind| vec![kind]) {
-            let api = Api::new(client.clone(), kind, &registration, token.clone());
-            match api.get("").await {
-                Ok(repository) if repository["id"].is_number() => {
-                    let default_branch = repository["default_branch"].as_str().unwrap_or_default().to_owned();
-                    return Ok(Self {
-                        registration,
-                        default_branch,
-                        api,
-                        login,
-                    });
-                }
-                Ok(_) => failures.push(api.unexpected_response()),
-                Err(failure) if failure.status.is_none() => return Err(failure.into()),
-                Err(failure) => failures.push(failure),
-            }
-        }
-        // The other APIs do not exist, or redirect to a sign-in page.
-        let is_from_api = |failure: &Failure| {
-            failure
-                .status
-                .is_some_and(|status| status.as_u16() > 400 && ![404, 406, 410].contains(&status.as_u16()))
-        };
-        let index = failures.iter().position(is_from_api).unwrap_or_default();
-        Err(failures.swap_remove(index).into())
+        let (api, repository) = Api::connect(client, &registration, &login, Access::Read).await?;
+        Ok(Self {
+            registration,
+            default_branch: repository["default_branch"].as_str().unwrap_or_default().to_owned(),
+            api,
+            login,
+        })
     }
 
     pub fn registration(&self) -> &Registration {

@@ -11,7 +11,7 @@ pub struct RepositoryUrl {
 }
 
 impl RepositoryUrl {
-    pub(crate) fn parse(text: &str) -> Option<Self> {
+    pub fn parse(text: &str) -> Option<Self> {
         let url: Uri = text.trim().parse().ok()?;
         let scheme = url.scheme_str().filter(|scheme| ["http", "https"].contains(scheme))?;
         let authority = url.authority().filter(|authority| !authority.as_str().contains('@'))?;
@@ -37,7 +37,7 @@ impl RepositoryUrl {
 
     /// Returns the address of a remote of Git, if this URL covers it. The origin is always that of
     /// `self`, so no remote can direct a token elsewhere.
-    pub(crate) fn resolve(&self, remote: &str) -> Option<Self> {
+    pub fn resolve(&self, remote: &str) -> Option<Self> {
         let url = Self::parse(remote).or_else(|| {
             let (host, path) = split_ssh(remote)?;
             let own: Uri = self.origin.parse().ok()?;

@@ -110,6 +110,7 @@ spec:
               "OPSDECK_MEMORY_SECRETS" (printf "%s-memory" (include "opsdeck.name" .))
               "OPSDECK_AUDIT_SECRET" (printf "%s-audit" (include "opsdeck.name" .))
               "OPSDECK_GIT_SECRETS" (join "," ((.Values.gitops).secrets | default list))
+              "OPSDECK_ISSUE_REPOSITORIES" (empty (.Values.gitops).issues | ternary "" (toJson (.Values.gitops).issues))
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
               "OPSDECK_CHANNEL_SECRETS" (join "," $notifications.secrets)

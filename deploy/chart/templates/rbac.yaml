@@ -67,7 +67,7 @@ rules:
     verbs: [get]
   {{- end }}
   {{- with (.Values.gitops).secrets }}
-  # Tokens for pull requests.
+  # Tokens for pull requests and issues.
   - apiGroups: [""]
     resources: [secrets]
     resourceNames: {{ toJson . }}

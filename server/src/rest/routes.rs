@@ -45,6 +45,7 @@ pub(super) mod search;
 pub(super) mod session;
 pub(super) mod silences;
 pub(super) mod slos;
+pub(super) mod tracker;
 pub(super) mod warnings;
 pub(super) mod whoami;
 pub(super) mod workloads;
@@ -85,6 +86,8 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, routes!(judgements::dismiss_incident)),
         (OPERATOR, routes!(judgements::correct_incident)),
         (OPERATOR, routes!(judgements::declare_incident)),
+        (OPERATOR, routes!(tracker::get_incident_draft)),
+        (OPERATOR, routes!(tracker::open_incident_issue)),
         (VIEWER, routes!(log_rules::get_incident_patterns)),
         (OPERATOR, routes!(log_rules::name_incident_cause)),
         (VIEWER, routes!(log_rules::list_log_rules)),
@@ -154,6 +157,8 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, routes!(postmortems::edit_postmortem)),
         (OPERATOR, routes!(postmortems::add_follow_up)),
         (OPERATOR, routes!(postmortems::update_follow_up)),
+        (OPERATOR, routes!(tracker::get_follow_up_draft)),
+        (OPERATOR, routes!(tracker::open_follow_up_issue)),
         (OPERATOR, routes!(postmortems::acknowledge_human_action)),
         (VIEWER, routes!(analytics::get_summary)),
         (VIEWER, routes!(analytics::get_mttd)),

@@ -149,6 +149,7 @@ fn success_message(verb: &str) -> &'static str {
         "approve" => tr("Your approval is recorded."),
         "reject" => tr("Your rejection is recorded."),
         "undo" => tr("The undo waits for approval."),
+        "issue" => tr("The issue is open."),
         "pull-request" => tr("The pull request is open."),
         // The panel shows the state of the request.
         "explanations" => "",

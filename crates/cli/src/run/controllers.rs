@@ -7,7 +7,7 @@ use crate::{
 };
 use axum::BoxError;
 use opsdeck_api::diagnosis::DiagnosisStatus;
-use opsdeck_cluster::executor::FixCluster;
+use opsdeck_cluster::executor::{Executor, FixCluster};
 use opsdeck_cluster::{
     ObjectWatches, ReadMode,
     events::Events,
@@ -32,6 +32,7 @@ use opsdeck_controllers::{
     retention::Retention,
     runtime::{Clock, Environment, Runtime},
     takeover::Takeover,
+    tracker::Tracker,
 };
 use opsdeck_domain::{fixes::Observed, incidents::findings::find_problems};
 use opsdeck_server::telemetry::metrics::Metrics;
@@ -52,6 +53,7 @@ pub(super) struct Started {
     pub alerts: Arc<Intake>,
     pub journal: Journal,
     pub fleet: Arc<Fleet>,
+    pub tracker: Option<Arc<Tracker>>,
     /// Takes the server, whose API the tools of investigations call.
     pub api: Arc<OnceLock<Arc<dyn Api>>>,
 }
@@ -93,7 +95,7 @@ pub(super) async fn start(
         api: api.clone(),
     });
     let hub = hub(config, opened, fleet.clone()).await?;
-    let setup = Setup {
+    let mut setup = Setup {
         selected: config.controllers.clone(),
         catalog: catalog.clone(),
         detector: detector(config, opened, relocation.clone(), status, latest).await?,
@@ -116,6 +118,7 @@ pub(super) async fn start(
             intake: alerts.clone(),
             instance_namespaces: config.instances.namespaces.iter().cloned().collect(),
         }),
+        tracker: None,
         clock: Clock::system(),
     };
     let journal = match (&setup.detector, &opened.sample) {
@@ -123,6 +126,8 @@ pub(super) async fn start(
         (None, Some(sample)) => sample.journal.clone(),
         (None, _) => Journal::default(),
     };
+    let tracker = tracker(config, journal.clone()).await?;
+    setup.tracker.clone_from(&tracker);
     let latest = match &config.source {
         SourceConfig::Diagnosed(DiagnosisInput::Recording(recording)) => recorded(recording),
         _ => opened.sample.as_ref().map_or(diagnoses, |it| it.latest.subscribe()),
@@ -151,6 +156,7 @@ pub(super) async fn start(
         alerts,
         journal,
         fleet,
+        tracker,
         api,
     })
 }
@@ -239,6 +245,20 @@ fn drills(config: &Config, opened: &Opened, fixes: &Fixes) -> Result<Option<Dril
         ));
     }
     Ok(executor.map(|executor| Drills { store, executor }))
+}
+
+/// Returns None if no repository is allowed for issues, or if there is no cluster with the tokens.
+async fn tracker(config: &Config, journal: Journal) -> Result<Option<Arc<Tracker>>, ConfigError> {
+    let rules = config.fixes.issue_repositories.clone();
+    let (SourceConfig::Cluster { access, .. }, false) = (&config.source, rules.is_empty()) else {
+        return Ok(None);
+    };
+    Ok(Some(Arc::new(Tracker {
+        rules,
+        secrets: config.fixes.settings.git_secrets.clone(),
+        cluster: Arc::new(Executor::connect(access).await?),
+        journal,
+    })))
 }
 
 /// Returns None if no namespace is managed.

@@ -153,6 +153,7 @@ impl TestApp {
             hub: None,
             events: None,
             takeover: None,
+            tracker: None,
             clock: Clock::system(),
         };
         let metrics = Metrics::default();

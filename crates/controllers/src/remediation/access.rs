@@ -92,16 +92,7 @@ impl Access<'_> {
             return Ok((read(&registration.secret, cluster).await?, registration));
         }
         self.check()?;
-        let (mut credentials, mut unreadable) = (Vec::new(), None);
-        for name in self.general_secrets() {
-            match read(&name, cluster).await {
-                Err(error @ Error::Refused(_)) => unreadable = Some(error),
-                result => credentials.push(result?),
-            }
-        }
-        let found = credential::for_repository(&credentials, url);
-        let (credential, registration) = found.map_err(|error| unreadable.unwrap_or(error))?;
-        Ok((credential.clone(), registration))
+        general_credential(&self.general_secrets(), url, cluster).await
     }
 
     fn registrations(self) -> Result<Vec<Registration>, Error> {
@@ -124,6 +115,24 @@ impl Access<'_> {
         let is_general = |name: &&String| own_repositories(self.snapshot).all(|it| it.spec.secret_ref != **name);
         self.secrets.iter().filter(is_general).cloned().collect()
     }
+}
+
+/// Returns the one of the Secrets that is meant for a repository.
+pub(crate) async fn general_credential(
+    secrets: &[String],
+    url: &str,
+    cluster: &dyn FixCluster,
+) -> Result<(Credential, Registration), Error> {
+    let (mut credentials, mut unreadable) = (Vec::new(), None);
+    for name in secrets {
+        match read(name, cluster).await {
+            Err(error @ Error::Refused(_)) => unreadable = Some(error),
+            result => credentials.push(result?),
+        }
+    }
+    let found = credential::for_repository(&credentials, url);
+    let (credential, registration) = found.map_err(|error| unreadable.unwrap_or(error))?;
+    Ok((credential.clone(), registration))
 }
 
 fn own_repositories(snapshot: &Snapshot) -> impl Iterator<Item = &SourceRepository> {

@@ -109,6 +109,7 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
         retention: None,
         hub: None,
         takeover: None,
+        tracker: None,
         events: None,
     };
     harness.start_all(setup.controllers());

@@ -12,6 +12,8 @@ use crate::model::ResourceRef;
 /// Annotation that excludes an object, or all objects of a namespace, from the diagnosis. The value
 /// is `true` or a list of causes.
 pub const IGNORE_ANNOTATION: &str = "opsdeck.io/ignore";
+/// Annotation of a workload or a namespace with the URL of the repository for its issues.
+pub const REPOSITORY_ANNOTATION: &str = "opsdeck.io/repository";
 /// Annotation of a ReplicaSet with the revision of its Deployment.
 pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
 pub(crate) const CHANGE_CAUSE_ANNOTATION: &str = "kubernetes.io/change-cause";

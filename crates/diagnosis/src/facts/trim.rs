@@ -15,8 +15,8 @@ use super::{
     config::writes_data,
     identity::IDENTITY_ANNOTATIONS,
     metadata::{
-        CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REVISION_ANNOTATION,
-        TUNNEL_ANNOTATION, controller, label,
+        CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REPOSITORY_ANNOTATION,
+        REVISION_ANNOTATION, TUNNEL_ANNOTATION, controller, label,
     },
     pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
@@ -64,6 +64,7 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
         let used = [
             CHANGE_CAUSE_ANNOTATION,
             IGNORE_ANNOTATION,
+            REPOSITORY_ANNOTATION,
             ROLLOUT_REVISION_ANNOTATION,
             TEMPLATE_ANNOTATION,
             REVISION_ANNOTATION,

@@ -4,13 +4,15 @@
 use super::{MAX_NAME_CHARS, PostMortemError, at_most, editing};
 use crate::{
     planned_write::{PlannedWrite, annotations_patch},
-    stored::{RecordKind, keys},
+    stored::{RecordKind, WriteError, keys},
     text::clean,
+    tracker::{Subject, Tracked},
 };
 use jiff::civil::Date;
 use opsdeck_api::{
     postmortem::FollowUp,
     request::{FollowUpBody, FollowUpChange},
+    tracker::TrackerState,
 };
 use opsdeck_resources::{PostMortem, Typed as _, Verb};
 use serde::{Deserialize, Serialize};
@@ -32,6 +34,35 @@ pub(crate) struct Progress {
     owner: Option<String>,
     due: Option<Date>,
     done: bool,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    issue: Option<Tracked>,
+}
+
+impl Subject for PostMortem {
+    fn slots(&self) -> Vec<(String, Option<Tracked>)> {
+        let mut record = RECORD.read_or_default(self);
+        let slot = |FollowUp { id, .. }| {
+            let tracked = record.remove(&id).and_then(|progress| progress.issue);
+            (id, tracked)
+        };
+        list(self).into_iter().map(slot).collect()
+    }
+
+    /// Closing the issue completes the follow-up, and reopening it undoes that. In between, a person
+    /// can decide otherwise.
+    fn store(&self, follow_up: &str, tracked: Option<&Tracked>) -> Result<PlannedWrite, WriteError> {
+        let mut record = RECORD.read_or_default(self);
+        let progress = record.entry(follow_up.to_owned()).or_default();
+        let state = |tracked: Option<&Tracked>| Some(tracked?.issue.as_ref()?.state);
+        match (state(progress.issue.as_ref()), state(tracked)) {
+            (Some(TrackerState::Closed), Some(TrackerState::Open)) => progress.done = false,
+            (None | Some(TrackerState::Open), Some(TrackerState::Closed)) => progress.done = true,
+            _ => {}
+        }
+        progress.issue = tracked.cloned();
+        let patch = annotations_patch(json!({ RECORD.key: RECORD.write(self, &record)? }));
+        Ok(PlannedWrite::new(Verb::Patch(patch)))
+    }
 }
 
 pub fn list(postmortem: &PostMortem) -> Vec<FollowUp> {
@@ -46,6 +77,7 @@ pub fn list(postmortem: &PostMortem) -> Vec<FollowUp> {
             owner: progress.owner,
             due: progress.due.map(|due| due.to_string()),
             done: progress.done,
+            tracker_issue: progress.issue.and_then(|it| it.issue),
         }
     });
     items.collect()
@@ -88,6 +120,7 @@ pub(super) fn carry_over(postmortem: &PostMortem, texts: &str) -> Option<Verb> {
         if let Some(mut progress) = record.get(old).filter(|_| is_similar || is_one_line).cloned() {
             // Other words can be another task, which must not start as done.
             progress.done &= is_similar;
+            progress.issue.take_if(|_| !is_similar);
             record.insert(id, progress);
         }
     }

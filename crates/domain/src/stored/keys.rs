@@ -28,6 +28,8 @@ pub const MEASURE: &str = "opsdeck.io/measure";
 pub const DRILLED: &str = "opsdeck.io/drilled";
 /// Annotation of an Issue about a crash: `true` if a rule has explained it, or else `false`.
 pub const CRASH_EXPLAINED: &str = "opsdeck.io/crash-explained";
+/// Annotation of an Issue with its issue in GitHub, GitLab or Gitea.
+pub const TRACKER_ISSUE: &str = "opsdeck.io/tracker-issue";
 /// Annotation of a PostMortem with the owners and dates of its follow-ups.
 pub const FOLLOW_UPS: &str = "opsdeck.io/follow-ups";
 /// Annotation of a PostMortem with the path and the graph of its incident.
@@ -73,6 +75,6 @@ pub(crate) fn is_internal(key: &str) -> bool {
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
         || [RUN, CORRECTION, DRILLED, CRASH_EXPLAINED, FIRST_CAUSE, IMPACT, MEASURE].contains(&key)
-        || [FOLLOW_UPS, PICTURE].contains(&key)
+        || [FOLLOW_UPS, TRACKER_ISSUE, PICTURE].contains(&key)
         || key.starts_with(FIX)
 }

@@ -27,6 +27,15 @@ pub(super) struct Api {
     base: String,
     registration: Registration,
     token: SecretString,
+    access: Access,
+}
+
+/// The purpose of a token. A GitHub App gets no permission beyond it.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Access {
+    Read,
+    PullRequests,
+    Issues,
 }
 
 #[derive(Debug)]
@@ -55,6 +64,49 @@ impl Api {
             base: kind.api_url(&registration.url),
             registration: registration.clone(),
             token,
+            access: Access::Read,
+        }
+    }
+
+    /// Returns the API and the JSON of the repository. Tries each API if the server is not known.
+    pub(super) async fn connect(
+        client: Client,
+        registration: &Registration,
+        login: &Login,
+        access: Access,
+    ) -> Result<(Self, Value), Error> {
+        let (token, known) = match login {
+            Login::Token(token) => (token.clone(), registration.forge.or(Kind::of(&registration.url))),
+            Login::App(app) => (
+                app.token(client.clone(), registration, access).await?,
+                Some(Kind::GitHub),
+            ),
+        };
+        let mut failures = Vec::new();
+        for kind in known.map_or(Kind::ALL.to_vec(), |kind| vec![kind]) {
+            let mut api = Self::new(client.clone(), kind, registration, token.clone());
+            api.access = access;
+            match api.get("").await {
+                Ok(repository) if repository["id"].is_number() => return Ok((api, repository)),
+                Ok(_) => failures.push(api.unexpected_response()),
+                Err(failure) if failure.status.is_none() => return Err(failure.into()),
+                Err(failure) => failures.push(failure),
+            }
+        }
+        // The other APIs do not exist, or redirect to a sign-in page.
+        let is_from_api = |failure: &Failure| {
+            failure
+                .status
+                .is_some_and(|status| status.as_u16() > 400 && ![404, 406, 410].contains(&status.as_u16()))
+        };
+        let index = failures.iter().position(is_from_api).unwrap_or_default();
+        Err(failures.swap_remove(index).into())
+    }
+
+    fn url_setting(&self) -> String {
+        match self.access {
+            Access::Issues => format!("the annotation {}", opsdeck_diagnosis::REPOSITORY_ANNOTATION),
+            _ => self.registration.setting("url"),
         }
     }
 
@@ -62,7 +114,9 @@ impl Api {
     pub(super) async fn for_writing(&self, login: &Login) -> Result<Self, Error> {
         let mut api = self.clone();
         if let Login::App(app) = login {
-            api.token = app.token(self.client.clone(), &self.registration, "write").await?;
+            api.token = app
+                .token(self.client.clone(), &self.registration, Access::PullRequests)
+                .await?;
         }
         Ok(api)
     }
@@ -117,7 +171,7 @@ impl Api {
     }
 
     pub(super) fn unexpected_response(&self) -> Failure {
-        let (url, setting) = (&self.registration.url, self.registration.setting("url"));
+        let (url, setting) = (&self.registration.url, self.url_setting());
         Failure {
             status: Some(StatusCode::OK),
             error: Error::Refused(format!(
@@ -147,19 +201,27 @@ impl Api {
 
     fn explain(&self, status: StatusCode, headers: &HeaderMap, body: &Value, is_write: bool) -> Error {
         let Registration { url, secret, .. } = &self.registration;
-        let setting = self.registration.setting("url");
+        let setting = self.url_setting();
         let (server, message) = (&url.origin, self.message(status, body));
         if let Some(wait) = rate_limit(status, headers, &message) {
             return Error::Unavailable(format!(
                 "The token has reached the rate limit of {server}. Try again {wait}."
             ));
         }
+        let is_for_issues = self.access == Access::Issues;
         let rights = match self.kind {
+            Kind::GitHub if is_for_issues => "write access to Issues, or the scope repo",
+            Kind::GitLab if is_for_issues => "the scope api and the role Reporter",
+            Kind::Gitea if is_for_issues => "the scopes read:repository and write:issue",
             Kind::GitHub => "write access to Contents and Pull requests, or the scope repo",
             Kind::GitLab => "the scope api and the role Developer",
             Kind::Gitea => "the scope write:repository and write access",
         };
-        let branch_rules = "No rule may protect the branches opsdeck/*";
+        let advice = if is_for_issues {
+            "The assignees need access to the repository"
+        } else {
+            "No rule may protect the branches opsdeck/*"
+        };
         Error::Refused(match status.as_u16() {
             500.. => return Error::Unavailable(format!("{server} has failed ({message}). Try again later.")),
             300..=399 => format!(
@@ -169,14 +231,14 @@ impl Api {
             401 => format!("{server} does not accept the token ({message}). Renew it in the Secret {secret}."),
             // GitHub hides missing rights as 404.
             403 | 404 if is_write => {
-                format!("The token may not write to {url} ({message}). It needs {rights}. {branch_rules}.")
+                format!("The token may not write to {url} ({message}). It needs {rights}. {advice}.")
             }
             403 => format!("The token may not read {url} ({message}). It needs {rights}."),
             404 => format!(
                 "{url} does not exist, or the token cannot see it. Check {setting}, \
                  and the token in the Secret {secret}."
             ),
-            _ if is_write => format!("{url} has refused the change ({message}). {branch_rules}."),
+            _ if is_write => format!("{url} has refused the change ({message}). {advice}."),
             _ => format!("{url} has refused a request ({message})."),
         })
     }

@@ -3,7 +3,7 @@
 
 use super::{
     Kind,
-    api::{Api, Failure},
+    api::{Access, Api, Failure},
 };
 use crate::{Error, registration::Registration};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
@@ -50,15 +50,15 @@ impl App {
         })
     }
 
-    /// Returns a token for this one repository. `access` is `read` or `write`.
+    /// Returns a token for this one repository.
     pub(super) async fn token(
         &self,
         client: Client,
         registration: &Registration,
-        access: &str,
+        access: Access,
     ) -> Result<SecretString, Error> {
         let key = format!(
-            "{} {:?} {} {access}",
+            "{} {:?} {} {access:?}",
             self.issuer,
             self.key.public().as_ref(),
             registration.url
@@ -77,7 +77,7 @@ impl App {
         &self,
         client: Client,
         registration: &Registration,
-        access: &str,
+        access: Access,
     ) -> Result<SecretString, Error> {
         let Registration { url, secret, .. } = registration;
         let unusable = || Error::Refused(format!("The key in the Secret {secret} cannot sign."));
@@ -88,6 +88,9 @@ impl App {
                  and the clock of the node.",
                 url.origin
             )),
+            Some(404 | 422) if access == Access::Issues => {
+                Error::Refused(format!("Install the GitHub App on {url}, with write access to Issues."))
+            }
             Some(404 | 422) => Error::Refused(format!(
                 "Install the GitHub App on {url}, with write access to Contents and Pull requests."
             )),
@@ -95,11 +98,14 @@ impl App {
         };
         let installation = api.get("/installation").await.map_err(explain)?;
         let id = installation["id"].as_u64().ok_or_else(|| api.unexpected_response())?;
-        let mut request = json!({"repositories": [url.segments.last()], "permissions": {"contents": access}});
-        // GitHub refuses a token with a permission that the installation lacks.
-        if access == "write" || installation["permissions"]["pull_requests"].is_string() {
-            request["permissions"]["pull_requests"] = access.into();
-        }
+        let permissions = match access {
+            // GitHub refuses a token with a permission that the installation lacks.
+            Access::Read if !installation["permissions"]["pull_requests"].is_string() => json!({"contents": "read"}),
+            Access::Read => json!({"contents": "read", "pull_requests": "read"}),
+            Access::PullRequests => json!({"contents": "write", "pull_requests": "write"}),
+            Access::Issues => json!({"issues": "write"}),
+        };
+        let request = json!({"repositories": [url.segments.last()], "permissions": permissions});
         let api = api.at_github_root();
         let created = api
             .post(&format!("/app/installations/{id}/access_tokens"), request)

@@ -72,6 +72,7 @@ fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: 
         silenced: None,
         uncapped_severity: None,
         correction: correction::of(issue),
+        tracker_issue: opsdeck_domain::tracker::of_incident(issue),
         assigned: assigned(issue),
         comments: comments(issue),
     }

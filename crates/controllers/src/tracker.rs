@@ -1,0 +1,200 @@
+//! Issues in GitHub, GitLab and Gitea. People open them through any replica, and the controller
+//! `issue-tracker` follows them.
+
+mod controller;
+pub mod text;
+
+pub(crate) use controller::Follower;
+
+use crate::remediation::access::general_credential;
+use jiff::Timestamp;
+use opsdeck_api::{
+    WorkloadKind,
+    tracker::{IssueRepository, TrackerIssue, TrackerState},
+};
+use opsdeck_cluster::{executor::FixCluster, journal::Journal};
+use opsdeck_diagnosis::{Cluster, REPOSITORY_ANNOTATION, ResourceRef};
+use opsdeck_domain::tracker::{Rule, Tracked};
+use opsdeck_gitops::{
+    Error,
+    forge::{Issues, NewIssue, RemoteIssue},
+    url::RepositoryUrl,
+};
+use opsdeck_outgoing::Client;
+use opsdeck_resources::moment;
+use std::{sync::Arc, time::Duration};
+use tokio::time::timeout;
+
+/// A page waits for this check.
+const DESCRIBE_TIMEOUT: Duration = Duration::from_secs(10);
+/// Shorter than the time after which another request may continue.
+const OPEN_TIMEOUT: Duration = Duration::from_secs(90);
+
+/// The access to the repositories of `--issue-repositories`.
+#[derive(Debug)]
+pub struct Tracker {
+    pub rules: Vec<Rule>,
+    /// Names of the Secrets with the tokens.
+    pub secrets: Vec<String>,
+    pub cluster: Arc<dyn FixCluster>,
+    pub journal: Journal,
+}
+
+/// The workload of an incident, with the repository that it or its namespace names.
+#[derive(Clone, Debug)]
+pub struct Target {
+    pub workload: ResourceRef,
+    repository: Option<String>,
+}
+
+/// Parses the JSON of `--issue-repositories`.
+pub fn parse_rules(text: &str) -> Result<Vec<Rule>, String> {
+    const EXAMPLE: &str = r#"Example: [{"namespaces": ["shop"], "url": "https://github.com/acme"}]"#;
+    let rules: Vec<Rule> = serde_json::from_str(text).map_err(|error| format!("{error}. {EXAMPLE}"))?;
+    for (rule, number) in rules.iter().zip(1_usize..) {
+        let mut names = rule.namespaces.iter().chain(&rule.labels).chain(&rule.assignees);
+        let problem = if RepositoryUrl::parse(&rule.url).is_none() {
+            "url must be that of a repository, an owner or a server, without credentials"
+        } else if rule.namespaces.is_empty() {
+            "namespaces is empty. Use * for all"
+        } else if names.any(|name| name.trim().is_empty() || name.contains(',')) {
+            "a namespace, label or assignee is empty, or has a comma"
+        } else {
+            continue;
+        };
+        return Err(format!("entry {number}: {problem}. {EXAMPLE}"));
+    }
+    Ok(rules)
+}
+
+// === impl Target ===
+
+impl Target {
+    /// `objects` are the root of an incident and those that it affects. Only those in the namespace
+    /// of the incident count, because anybody can name any object in an Issue.
+    pub fn new(cluster: Option<&Cluster>, namespace: &str, objects: &[opsdeck_api::ResourceRef]) -> Self {
+        let own = objects.iter().filter(|it| it.namespace == namespace);
+        let first = own.min_by_key(|it| !WorkloadKind::is_top_level(&it.kind) && it.kind != "Rollout");
+        let of_namespace = ResourceRef::new("Namespace", "", namespace);
+        let workload = first.map_or_else(
+            || of_namespace.clone(),
+            |it| ResourceRef::new(&it.kind, namespace, &it.name),
+        );
+        let repository = cluster.and_then(|it| annotation(it, &workload).or_else(|| annotation(it, &of_namespace)));
+        Self { workload, repository }
+    }
+}
+
+fn annotation(cluster: &Cluster, object: &ResourceRef) -> Option<String> {
+    let mut custom = cluster.dynamic_objects.iter().map(|it| (&it.kind, &it.metadata));
+    let metadata = cluster.find_metadata(object).or_else(|| {
+        let (_, metadata) = custom.find(|(kind, it)| {
+            **kind == object.kind
+                && it.namespace.as_ref() == Some(&object.namespace)
+                && it.name.as_ref() == Some(&object.name)
+        })?;
+        Some(metadata)
+    })?;
+    metadata.annotations.as_ref()?.get(REPOSITORY_ANNOTATION).cloned()
+}
+
+// === impl Tracker ===
+
+impl Tracker {
+    /// Returns the address of the target's repository, and the rule that allows it.
+    pub fn repository_of(&self, target: &Target, namespace: &str) -> Result<(String, &Rule), Error> {
+        let Some(named) = &target.repository else {
+            return Err(Error::Refused(format!(
+                "The workload names no repository. Give it or its namespace the annotation {REPOSITORY_ANNOTATION}."
+            )));
+        };
+        self.allowed(named, namespace)
+    }
+
+    /// The most specific URL wins. The message leaves out `remote`, which can contain a password.
+    fn allowed(&self, remote: &str, namespace: &str) -> Result<(String, &Rule), Error> {
+        let rules = self.rules.iter().rev().filter(|rule| rule.applies_to(namespace));
+        let covering = rules.filter_map(|rule| {
+            let allowed = RepositoryUrl::parse(&rule.url)?;
+            Some((allowed.segments.len(), allowed.resolve(remote.trim())?, rule))
+        });
+        let (_, url, rule) = covering.max_by_key(|(length, ..)| *length).ok_or_else(|| {
+            Error::Refused(format!(
+                "The namespace {namespace} may not use the repository in the annotation {REPOSITORY_ANNOTATION}. \
+                 Check its URL, or ask an admin to add it to the chart value gitops.issues."
+            ))
+        })?;
+        Ok((url.to_string(), rule))
+    }
+
+    /// Checks the access to the target's repository.
+    pub async fn describe(&self, target: &Target, namespace: &str) -> Result<IssueRepository, Error> {
+        let (url, rule) = self.repository_of(target, namespace)?;
+        let issues = timeout(DESCRIBE_TIMEOUT, self.connect(&url))
+            .await
+            .map_err(|_| too_slow())??;
+        Ok(IssueRepository {
+            url,
+            public: issues.is_public(),
+            labels: rule.labels.clone(),
+            assignees: rule.assignees.clone(),
+        })
+    }
+
+    /// Opens the issue of a request, or finds that of an earlier one from after `since`. `url` is a
+    /// result of [`Self::repository_of`].
+    pub async fn open(
+        &self,
+        url: &str,
+        new: NewIssue<'_>,
+        request: &Tracked,
+        namespace: &str,
+        since: Timestamp,
+    ) -> Result<TrackerIssue, Error> {
+        let open = async {
+            self.connect(url)
+                .await?
+                .open(new, &request.marker(namespace), since)
+                .await
+        };
+        let remote = timeout(OPEN_TIMEOUT, open).await.map_err(|_| too_slow())??;
+        // GitHub drops these without an error if the token lacks the right.
+        let lacks = |set: &[String], name: &str| !set.iter().any(|it| it.eq_ignore_ascii_case(name));
+        let labels = new.labels.iter().filter(|name| lacks(&remote.labels, name));
+        // An app is requested by the name of its bot, and listed under another.
+        let has_all = remote.assignees.len() >= new.assignees.len();
+        let assignees = new
+            .assignees
+            .iter()
+            .filter(|name| !has_all && lacks(&remote.assignees, name));
+        let mut issue = TrackerIssue {
+            repository: url.to_owned(),
+            number: remote.number,
+            url: remote.url.clone(),
+            opened_at: moment::format(request.requested_at),
+            ignored: labels.chain(assignees).cloned().collect(),
+            ..TrackerIssue::default()
+        };
+        set_state(&mut issue, Some(&remote));
+        Ok(issue)
+    }
+
+    async fn connect(&self, url: &str) -> Result<Issues, Error> {
+        let (credential, registration) = general_credential(&self.secrets, url, &*self.cluster).await?;
+        let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string()))?;
+        Issues::connect(client, &registration, &credential.login(&registration.url)?).await
+    }
+}
+
+fn set_state(issue: &mut TrackerIssue, remote: Option<&RemoteIssue>) {
+    issue.closed_at = remote.and_then(|it| it.closed_at).map(moment::format);
+    issue.state = match remote {
+        None => TrackerState::Deleted,
+        Some(_) if issue.closed_at.is_some() => TrackerState::Closed,
+        Some(_) => TrackerState::Open,
+    };
+}
+
+fn too_slow() -> Error {
+    Error::Unavailable("The Git server has not responded in time. Try again.".into())
+}
