@@ -5,6 +5,7 @@ use crate::{
     components::{
         diff::diff_view,
         figures::collapsed,
+        icon::Icon,
         notice::{EmptyNotice, ErrorNotice},
         proposal_link::proposal_href,
         resource::{POLL_INTERVAL, transition, use_spec},
@@ -104,6 +105,7 @@ fn row(
                 {is_current.then(|| view! { <span class="tag">{tr("Current")}</span> })}
                 {rollback_button(revision, workload)}
             </div>
+            {revision.failed_before.as_ref().map(|it| view! { <p class="failed-before">{Icon::Alert.view()} {it.text.to_string()}</p> })}
             {earlier.map(|earlier| differences(revision, earlier, is_current))}
         </li>
     }

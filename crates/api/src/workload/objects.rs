@@ -1,6 +1,6 @@
 //! The events, revisions and objects of a workload. Credentials are masked.
 
-use crate::{ResourceRef, change::ChangeItem, verdict::ChangeVerdict};
+use crate::{ResourceRef, change::ChangeItem, failed_value::EarlierFailure, verdict::ChangeVerdict};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -55,6 +55,9 @@ pub struct WorkloadRevision {
     pub failing_pods: usize,
     /// Null if no server has watched its rollout.
     pub verdict: Option<ChangeVerdict>,
+    /// Present if its rollout has brought back a value that has caused an incident.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub failed_before: Option<EarlierFailure>,
     /// False for the current revision, for one that has failed, and where a rollback cannot last.
     pub can_roll_back: bool,
     /// The differences to the next item. At most 20.

@@ -42,6 +42,9 @@ pub fn revisions(
         let write = (version.time).and_then(|time| write_near(recorded, &workload.kind, time));
         let verdict = write.and_then(|it| it.verdict.clone());
         let has_failed = verdict.as_ref().is_some_and(|it| it.state == VerdictState::Failed);
+        let mut of_write = recorded
+            .iter()
+            .filter(|it| write.is_some_and(|write| write.time == it.time));
         let sources = || write.into_iter().chain(&changes);
         revisions.push(WorkloadRevision {
             number: version.number,
@@ -53,6 +56,7 @@ pub fn revisions(
             reason: sources().find_map(|it| it.reason.clone()),
             failing_pods: version.failing_pods,
             verdict,
+            failed_before: of_write.find_map(|it| it.failed_before.clone()),
             can_roll_back: version.can_roll_back && !has_failed,
             change_count: version.changes.len(),
             changes,
