@@ -18,6 +18,7 @@ GITEA=1.25.5
 GRPCURL=1.9.3
 HELM=3.19.0
 HELM_4=4.2.0
+HELMFILE=1.5.2
 KUBERNETES=1.34.3
 KUSTOMIZE=5.8.1
 LIBFUZZER_SYS=0.4.13
@@ -52,7 +53,7 @@ UNAVAILABLE=69
 
 PATH=$TOOLS/bindgen-$WASM_BINDGEN/bin:$TOOLS/cargo-deny-$CARGO_DENY/bin:$TOOLS/binaryen-$BINARYEN/node_modules/.bin:$TOOLS/esbuild-$ESBUILD/node_modules/.bin:$PATH
 PATH=$TOOLS/actionlint-$ACTIONLINT:$TOOLS/cluster-$KUBERNETES:$TOOLS/gitea-$GITEA:$TOOLS/helm-$HELM:$PATH
-PATH=$TOOLS/grpcurl-$GRPCURL:$TOOLS/oxlint-$OXLINT/node_modules/.bin:$TOOLS/shellcheck-$SHELLCHECK:$PATH
+PATH=$TOOLS/grpcurl-$GRPCURL:$TOOLS/helmfile-$HELMFILE:$TOOLS/oxlint-$OXLINT/node_modules/.bin:$TOOLS/shellcheck-$SHELLCHECK:$PATH
 export PATH
 
 say() { printf '%s\n' "== $*"; }

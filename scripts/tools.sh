@@ -286,6 +286,7 @@ install_ticket_programs() {
 
 for_node() {
   for_cluster
+  program_from_conda helmfile "$HELMFILE"
   cached "shop-$SHOP_PROGRAMS" install_shop_programs
   [ "${OPSDECK_FAULT_SET:-}" != tickets ] || cached "tickets-$TICKET_PROGRAMS" install_ticket_programs
   apt_install busybox containerd openssl runc ip:iproute2 nft:nftables strip:binutils \

@@ -83,6 +83,7 @@ mod status;
 mod test_app;
 mod unknown_cause;
 mod unread_responses;
+mod verify;
 mod week;
 mod wording;
 mod workload_kinds;

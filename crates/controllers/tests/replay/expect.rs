@@ -15,6 +15,7 @@ pub(super) struct Expected {
     pages: Vec<Entry>,
     proposals: Vec<Entry>,
     messages: Option<Vec<Entry>>,
+    verdicts: Option<Vec<Entry>>,
 }
 
 #[derive(Deserialize)]
@@ -34,6 +35,9 @@ impl Expected {
             &self.proposals,
             outcome.proposals.values().collect(),
         )?);
+        if let Some(verdicts) = &self.verdicts {
+            lines.extend(compare("verdict", verdicts, outcome.verdicts.values().collect())?);
+        }
         if let Some(messages) = &self.messages {
             lines.extend(compare("message", messages, outcome.messages.iter().collect())?);
         }

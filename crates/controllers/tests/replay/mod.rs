@@ -177,6 +177,7 @@ replays! {
     silenced_root_pages_for_other_namespace,
     slow_hotfix_withdraws_proposal,
     slow_hotfix_withdraws_waiting_rollback,
+    slow_noisy_release_is_healthy,
     slow_start_from_zero_is_quiet,
     slow_starts_earn_no_longer_outage,
     spot_node_dead_but_never_deleted_pages,

@@ -6,6 +6,7 @@ use super::{
     timeline::{Texts, show},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::{
     fixes::Plan,
     incidents::{report, status},
@@ -17,7 +18,7 @@ use std::{collections::BTreeMap, fmt::Write as _};
 
 pub(super) const STEP: &str = "step";
 /// The order of the lines within a second.
-const KINDS: [&str; 6] = [STEP, "pods", "incident", "proposal", "page", "message"];
+const KINDS: [&str; 7] = [STEP, "pods", "incident", "verdict", "proposal", "page", "message"];
 /// The story sums up further lines of one kind in one second.
 const MAX_SIMILAR_LINES: usize = 5;
 const MAX_LINE_CHARS: usize = 200;
@@ -30,6 +31,8 @@ pub(super) struct Outcome {
     pub pages: Vec<Texts>,
     /// The messages that webhooks have got.
     pub messages: Vec<Texts>,
+    /// The verdicts on the writes, by time and object.
+    pub verdicts: BTreeMap<String, Texts>,
     start: Timestamp,
     /// The revision of the catalog that was last observed.
     revision: Option<u64>,
@@ -44,6 +47,7 @@ impl Outcome {
             proposals: BTreeMap::new(),
             pages: Vec::new(),
             messages: Vec::new(),
+            verdicts: BTreeMap::new(),
             start,
             revision: None,
             story: BTreeMap::new(),
@@ -55,6 +59,36 @@ impl Outcome {
         match groups.iter_mut().find(|(other, _)| *other == kind) {
             Some((_, lines)) => lines.push(line),
             None => groups.push((kind, vec![line])),
+        }
+    }
+
+    pub(super) fn observe_verdicts(&mut self, journal: &Journal, now: Timestamp) {
+        for entry in journal.entries(|_| true) {
+            let (Some(verdict), object) = (&entry.verdict, &entry.change.resource) else {
+                continue;
+            };
+            let since: Timestamp = verdict.since.parse().unwrap();
+            let fields = [
+                ("object", object_name(&object.namespace, &object.name)),
+                ("kind", object.kind.clone()),
+                ("state", verdict.state.as_str().into()),
+                ("at", show(since.duration_since(self.start))),
+                ("text", verdict.cause.clone().unwrap_or_default()),
+                (
+                    "incident",
+                    if verdict.incident.is_some() { "linked" } else { "none" }.into(),
+                ),
+            ];
+            let fields = Texts::from(fields.map(|(name, value)| (name.to_owned(), value)));
+            let key = format!("{:?} {object}", entry.change.time);
+            if self.verdicts.get(&key) != Some(&fields) {
+                self.note(
+                    now,
+                    "verdict",
+                    format!("{object}: {} {}", fields["state"], fields["text"]),
+                );
+                self.verdicts.insert(key, fields);
+            }
         }
     }
 

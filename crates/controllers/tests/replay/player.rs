@@ -13,6 +13,7 @@ use super::{
 use crate::testing::Harness;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::controller::ControllerState;
+use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::{
     approvals::vote::NewVote,
     fixes::{FixState, Plan, approval},
@@ -43,6 +44,7 @@ struct Player {
     cluster: Shared,
     services: Services,
     fixes: Arc<FixStore>,
+    journal: Journal,
     outcome: Outcome,
 }
 
@@ -60,6 +62,7 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 services: Services::start(cluster.clone(), harness.clock.clone()).await,
                 outcome: Outcome::new(timeline.start),
                 fixes: Arc::default(),
+                journal: Journal::default(),
                 timeline,
                 harness,
                 cluster,
@@ -94,7 +97,7 @@ impl Player {
     /// Replaces the running controllers, so only the stored objects remain.
     fn start_server(&mut self) {
         let api = api::client(self.cluster.clone(), self.harness.clock.clone());
-        self.fixes = server::start(&mut self.harness, &self.timeline, api, &self.services.url);
+        (self.fixes, self.journal) = server::start(&mut self.harness, &self.timeline, api, &self.services.url);
     }
 
     async fn run(&mut self) -> Result<(), String> {
@@ -119,6 +122,7 @@ impl Player {
             sleep(OFFSET).await;
             let snapshot = self.harness.catalog.snapshot();
             self.outcome.observe(&snapshot, &self.fixes.plans(&snapshot), now);
+            self.outcome.observe_verdicts(&self.journal, now);
             truth.observe(&snapshot, lock(&self.cluster).stopped(), now);
             for notification in self.services.take() {
                 let checked = truth.check(&notification.body, notification.time);

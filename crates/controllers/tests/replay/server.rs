@@ -11,7 +11,7 @@ use crate::{
     testing::Harness,
 };
 use opsdeck_api::access::Scope;
-use opsdeck_cluster::{ObjectWatches, ReadMode, executor::Executor, signals::Pace};
+use opsdeck_cluster::{ObjectWatches, ReadMode, executor::Executor, journal::Journal, signals::Pace};
 use opsdeck_diagnosis::Signal;
 use opsdeck_domain::{fixes::Settings, notifications::channels::Installation, prometheus::queries::Source};
 use opsdeck_outgoing::Client;
@@ -46,7 +46,12 @@ pub(super) fn policy() -> Value {
 }
 
 /// Prometheus at `url` is asked only if the timeline has metrics.
-pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Client, url: &str) -> Arc<FixStore> {
+pub(super) fn start(
+    harness: &mut Harness,
+    timeline: &Timeline,
+    api: kube::Client,
+    url: &str,
+) -> (Arc<FixStore>, Journal) {
     let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
     let settings = Settings {
         rights: Rights::All,
@@ -56,6 +61,7 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
     };
     let fixes = Arc::new(FixStore::new(settings, Location::default()));
     let watches = ObjectWatches::start(api.clone(), Vec::new(), ReadMode::Remember, harness.clock.clone());
+    let journal = watches.journal();
     let (latest, diagnoses) = watch::channel(None);
     let setup = Setup {
         selected: [
@@ -113,7 +119,7 @@ pub(super) fn start(harness: &mut Harness, timeline: &Timeline, api: kube::Clien
         events: None,
     };
     harness.start_all(setup.controllers());
-    fixes
+    (fixes, journal)
 }
 
 /// Changes the newest incident of the object in `Issue/NAMESPACE/NAME`, as a tenant can. Deletes it

@@ -12,6 +12,8 @@ expect:
   proposals:
     - {object: shop/checkout, actions: RollbackDeployment, state: WaitingForApproval}
   pages: []
+  verdicts:
+    - {object: shop/checkout, state: Failed, text: image not found, at: 2m..2m45s, incident: linked}
   messages:
     - {event: opened, object: shop/checkout, at: 2m..2m10s, text: "checkout:2.0"}
     - {event: approval_waiting, object: shop/checkout, at: 2m..2m10s}

@@ -8,4 +8,4 @@ at 2m:
   - {rollout: shop/orders, image: registry.example.com/orders:2.0}
   - {log: shop/orders, revision: 2, every: 3s, lines: ["OSError: the report cannot be written"]}
 end: 4m
-expect: {incidents: [], proposals: [], pages: []}
+expect: {incidents: [], proposals: [], pages: [], verdicts: [{object: shop/orders, state: Watching}]}

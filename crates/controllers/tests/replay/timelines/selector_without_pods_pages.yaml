@@ -12,3 +12,5 @@ expect:
     - {object: shop/blue, at: 30s..2m30s}
   proposals:
     - {object: shop/blue}
+  verdicts:
+    - {object: shop/blue, kind: Service, state: Failed}
