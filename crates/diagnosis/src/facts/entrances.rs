@@ -22,12 +22,14 @@ use super::{
     selection::selector,
     service::offered_ports,
 };
-use crate::model::ResourceRef;
+use crate::model::{ResourceRef, time::after};
 
 /// An entrance that is deleted or scaled to zero for longer starts without a past.
 const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The errors of clients can outlast a loss by this time.
 const LOSS_RETENTION: SignedDuration = SignedDuration::from_mins(10);
+/// A switch is seen within this time, unless the cluster could not be read.
+const MAX_SWITCH_DELAY: SignedDuration = SignedDuration::from_secs(10);
 /// Labels by which a Service picks one revision or one replica. The other pods stand in for it.
 const PART_LABELS: &[&str] = &[
     "apps.kubernetes.io/pod-index",
@@ -223,11 +225,22 @@ impl<'i, 'a> Entrance<'i, 'a> {
         pods.filter(|pod| is_active(pod))
     }
 
-    /// Returns the start of a new loss. The pods can tell a time between two diagnoses.
+    /// Returns the start of a new loss. It lies between two diagnoses, and a later time would delay
+    /// the page.
     fn lost_at(&self, index: &Index<'_>, record: &Record) -> Timestamp {
-        let times = self.pods().filter(|pod| !is_ready(pod)).filter_map(not_ready_since);
-        let first = times.filter(|time| *time >= record.wanted_at).min();
-        first.map_or(index.now, |time| time.min(index.now))
+        let unready = self.pods().filter(|pod| !is_ready(pod)).filter_map(not_ready_since);
+        let deleted = self
+            .workloads
+            .iter()
+            .flat_map(|it| &it.pods)
+            .filter_map(|pod| deleted_at(pod));
+        // The times of objects are whole seconds.
+        let earliest = after(record.wanted_at, SignedDuration::from_secs(-1));
+        let first = unready.chain(deleted).filter(|time| *time > earliest).min();
+        // A switch leaves no time in the objects.
+        let is_switch = self.selectors() != record.selectors;
+        let of_switch = is_switch.then(|| record.wanted_at.max(after(index.now, -MAX_SWITCH_DELAY)));
+        first.or(of_switch).map_or(index.now, |time| time.min(index.now))
     }
 
     /// Returns false if a release has replaced the last replica, whatever its node does.
@@ -280,6 +293,12 @@ impl<'i, 'a> Entrance<'i, 'a> {
 
 fn ready_pods<'a>(workload: &Workload<'a>) -> impl Iterator<Item = &'a Pod> {
     (workload.pods.iter().copied()).filter(|pod| is_active(pod) && is_ready(pod))
+}
+
+/// Returns the time of the request, because `deletionTimestamp` is the end of the grace period.
+fn deleted_at(pod: &Pod) -> Option<Timestamp> {
+    let grace = SignedDuration::from_secs(pod.metadata.deletion_grace_period_seconds.unwrap_or_default());
+    pod.metadata.deletion_timestamp.as_ref()?.0.checked_sub(grace).ok()
 }
 
 fn has_lost_its_node(index: &Index<'_>, record: &Record) -> bool {
