@@ -135,6 +135,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "silences", address: "/silences", texts: ["Silenced problems stay visible"] },
     { name: "new-silence", address: "/silences/new?namespace=shop", texts: ["Namespace shop"] },
     { name: "cause", address: `${address("incidents", incident)}/cause`, texts: ["Recognize this next time"] },
+    { name: "issue", address: `${address("incidents", incident)}/issue`, texts: ["You can copy the text instead."] },
     { name: "declare", address: "/declare", texts: ["Declare an incident"] },
     { name: "drills", address: "/drills", texts: names(await api.list("drills")) },
     { name: "workloads", address: "/workloads", texts: names(await api.list("workloads")) },

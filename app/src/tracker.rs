@@ -47,16 +47,21 @@ impl Topic {
 }
 
 /// Renders the issue of an incident, or the link that opens one.
-pub(crate) fn incident_link(incident: &IncidentItem) -> AnyView {
+pub(crate) fn incident_link(incident: &IncidentItem, class: &'static str) -> AnyView {
     let page = object_href("/incidents", &incident.namespace, &incident.name) + "/issue";
-    link(incident.tracker_issue.as_ref(), &incident.namespace, Some(page))
+    link(incident.tracker_issue.as_ref(), &incident.namespace, Some(page), class)
 }
 
 /// `form` is the URL of the form, or None if no issue is needed any more.
-pub(crate) fn link(issue: Option<&TrackerIssue>, namespace: &str, form: Option<String>) -> AnyView {
+pub(crate) fn link(
+    issue: Option<&TrackerIssue>,
+    namespace: &str,
+    form: Option<String>,
+    class: &'static str,
+) -> AnyView {
     let may_open = has_role(Role::Operator, namespace) && issue.is_none_or(|it| it.state == TrackerState::Deleted);
     // `external`, so that the form does not show the result of an earlier one.
-    let open = form.map(|form| view! { <a class="go" href=form rel="external">{tr("Open issue")}</a> });
+    let open = form.map(|form| view! { <a class=class href=form rel="external">{tr("Open issue")}</a> });
     view! { {issue.map(summary)} {if may_open { open } else { None }} }
 }
 

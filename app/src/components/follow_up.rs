@@ -51,7 +51,7 @@ pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, not
     view! {
         <li>
             <div><p>{item.text.clone()}</p> <p class="dim">{format!("{owner} · {state}")} {note}</p></div>
-            {tracker::link(item.tracker_issue.as_ref(), namespace, issue_form)}
+            {tracker::link(item.tracker_issue.as_ref(), namespace, issue_form, "btn")}
             {forms("done", Operation::with_values(VERB, label, "", values))}
             {forms("plan", Operation::with_form(VERB, "Owner and date", "", plan).filter(|_| !item.done))}
         </li>

@@ -322,7 +322,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
         <div class="folds">
             {details.post_mortems.first().map(|it| link(object_href("/postmortems", &it.namespace, &it.name), tr("Post-mortem")))}
             {(!report.pods.is_empty() && !details.lacks_cause()).then(|| link(logs, tr("Logs")))}
-            {crate::tracker::incident_link(incident)}
+            {(!details.lacks_cause()).then(|| crate::tracker::incident_link(incident, "go"))}
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
             {folded_clues}

@@ -84,6 +84,7 @@ fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
             {clues.workload.map(|_| proposal_buttons(workload, &query))}
             <span class="hand-over">
                 {teach.map(|href| view! { <a class="btn teach" href=href rel="external">{Icon::Check.view()} {tr("I know the cause")}</a> })}
+                {crate::tracker::incident_link(incident, "btn")}
             </span>
         </footer>
     }

@@ -81,6 +81,7 @@ mod single_sign_on;
 mod soak;
 mod status;
 mod test_app;
+mod tracker;
 mod unknown_cause;
 mod unread_responses;
 mod verify;

@@ -7,6 +7,7 @@ mod credentials;
 mod description;
 mod forges;
 mod github_app;
+mod issues;
 mod manifests;
 mod namespaces;
 mod patch;

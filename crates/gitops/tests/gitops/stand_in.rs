@@ -41,15 +41,16 @@ pub(crate) struct Forge {
     /// The permissions of each token that the App has created.
     pub tokens: Vec<Value>,
     pub pull_requests: Vec<Value>,
+    pub issues: Vec<Value>,
     /// Replaces the responses to requests whose method and path contain the text.
     pub failure: Option<(&'static str, Reply)>,
 }
 
-struct Call<'a> {
-    method: &'a str,
-    segments: Vec<String>,
-    query: BTreeMap<String, String>,
-    body: Value,
+pub(crate) struct Call<'a> {
+    pub method: &'a str,
+    pub segments: Vec<String>,
+    pub query: BTreeMap<String, String>,
+    pub body: Value,
 }
 
 pub(crate) fn reply(status: u16, body: Value) -> Reply {
@@ -201,7 +202,9 @@ impl Forge {
                 let (base, head) = range.split_once("...")?;
                 reply(200, json!({"ahead_by": u8::from(head > base)}))
             }
-            ("POST", ["issues", number, "comments"]) => self.set(number, "comment", body["body"].as_str()?)?,
+            ("POST", ["issues", number, "comments"]) if self.issues.is_empty() => {
+                self.set(number, "comment", body["body"].as_str()?)?
+            }
             ("PATCH", ["pulls", number]) => self.set(number, "state", body["state"].as_str()?)?,
             ("GET", ["pulls"]) => {
                 let branch = call.query.get("head")?.strip_prefix("acme:")?;
@@ -226,7 +229,7 @@ impl Forge {
                     "html_url": format!("https://git.test/{number}"), "title": body["title"], "text": body["body"],
                 }))
             }
-            _ => return None,
+            _ => crate::issues::respond(self, Kind::GitHub, call)?,
         })
     }
 
@@ -303,7 +306,7 @@ impl Forge {
                     "web_url": format!("https://git.test/{number}"), "title": body["title"], "text": body["description"],
                 }))
             }
-            _ => return None,
+            _ => crate::issues::respond(self, Kind::GitLab, call)?,
         })
     }
 

@@ -1,6 +1,7 @@
 //! Fixes through Git, with a real Gitea and rights on one workload only. The test takes the
 //! parts of Argo CD and of the controllers of Kubernetes.
 
+mod issues;
 mod owners;
 
 use crate::{
@@ -66,7 +67,7 @@ spec:\r
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 #[ignore = "needs kube-apiserver, helm and Gitea"]
 async fn fixes_go_through_gitea() {
-    let setup = Setup::start().await;
+    let setup = Setup::start_with(&WORKLOADS, |_| Vec::new()).await;
     owners::install(&setup);
     registration_is_checked(&setup).await;
     freeze_prevents_pull_request(&setup).await;
@@ -206,7 +207,8 @@ fn route(fix: &Value, operation: &str) -> String {
 }
 
 impl Setup {
-    async fn start() -> Self {
+    /// Deploys the bad image into `namespaces`. `flags` returns further flags of the server.
+    async fn start_with(namespaces: &[&str], flags: impl FnOnce(&Gitea) -> Vec<String>) -> Self {
         let mut files = WORKLOADS
             .map(|name| (format!("apps/{name}/web.yaml"), manifest(name, "2")))
             .to_vec();
@@ -221,16 +223,19 @@ impl Setup {
         rights.retain(|object| object["kind"].as_str().is_some_and(is_right));
         let rights: Vec<_> = rights.iter().map(Value::to_string).collect();
         let kubeconfig = cluster.kubeconfig(&apply_manifests(&cluster, &rights.join("\n---\n")).await);
+        let gitea = Gitea::start(&files).await;
+        let flags = flags(&gitea);
+        let arguments = Vec::from_iter(ARGUMENTS.into_iter().chain(flags.iter().map(String::as_str)));
         let setup = Self {
-            gitea: Gitea::start(&files).await,
-            server: TestServer::start_replica_with(&kubeconfig, "one", &ARGUMENTS).await,
+            gitea,
+            server: TestServer::start_replica_with(&kubeconfig, "one", &arguments).await,
             admin: cluster.client(ADMIN).await,
             cluster,
         };
         let node =
             json!({"metadata": {"name": "one"}, "status": {"conditions": [{"type": "Ready", "status": "True"}]}});
         create(&setup.admin, "Node", "v1", node).await;
-        for name in WORKLOADS {
+        for name in namespaces {
             setup.add_workload(name).await;
         }
         setup
@@ -240,21 +245,24 @@ impl Setup {
         let created = self.kubectl("apply --server-side -o json -f FILE", &manifest(namespace, "2"));
         let deployment: Value = serde_json::from_str(&created).unwrap();
         for revision in [1, 2] {
-            let mut spec =
-                json!({"selector": deployment["spec"]["selector"], "template": deployment["spec"]["template"]});
-            spec["template"]["spec"]["containers"][0]["image"] = format!("shop:{revision}").into();
-            spec["replicas"] = (revision - 1).into();
-            let mut metadata = owned_by(&deployment, revision);
-            metadata["annotations"] = json!({"deployment.kubernetes.io/revision": revision.to_string()});
-            create(
-                &self.admin,
-                "ReplicaSet",
-                "apps/v1",
-                json!({"metadata": metadata, "spec": spec}),
-            )
-            .await;
+            self.add_replica_set(&deployment, revision, revision - 1).await;
         }
         self.add_pod(namespace, 2, false).await;
+    }
+
+    async fn add_replica_set(&self, deployment: &Value, revision: u32, replicas: u32) {
+        let mut spec = json!({"selector": deployment["spec"]["selector"], "template": deployment["spec"]["template"]});
+        spec["template"]["spec"]["containers"][0]["image"] = format!("shop:{revision}").into();
+        spec["replicas"] = replicas.into();
+        let mut metadata = owned_by(deployment, revision);
+        metadata["annotations"] = json!({"deployment.kubernetes.io/revision": revision.to_string()});
+        create(
+            &self.admin,
+            "ReplicaSet",
+            "apps/v1",
+            json!({"metadata": metadata, "spec": spec}),
+        )
+        .await;
     }
 
     async fn add_pod(&self, namespace: &str, revision: u32, is_ready: bool) {

@@ -1,0 +1,187 @@
+//! Issues on the stand-ins, with their part of those. The cluster tests use a real Gitea.
+
+use crate::{
+    forges::assert_error,
+    registration::registration,
+    stand_in::{self, Call, Forge, Reply, TIME, TOKEN, reply},
+};
+use opsdeck_gitops::forge::{Issues, Kind, Login, NewIssue};
+use opsdeck_outgoing::Client;
+use serde_json::{Value, json};
+use std::sync::{Arc, Mutex};
+
+const KINDS: [Kind; 2] = [Kind::GitHub, Kind::GitLab];
+const MARKER: &str = "<!-- opsdeck shop 1f -->";
+
+/// Responds to the requests about issues. The stored ones have the members of their server.
+pub(crate) fn respond(forge: &mut Forge, kind: Kind, call: &Call<'_>) -> Option<Reply> {
+    let (body, is_gitlab) = (&call.body, kind == Kind::GitLab);
+    let segments: Vec<_> = call.segments.iter().map(String::as_str).collect();
+    let index = segments.get(1).and_then(|it| it.parse::<usize>().ok()?.checked_sub(1));
+    let page = |items: Vec<&Value>| {
+        let number = |name: &str, default: usize| call.query.get(name).map_or(default, |it| it.parse().unwrap());
+        let size = number("per_page", 20).min(100);
+        reply(
+            200,
+            items
+                .into_iter()
+                .skip((number("page", 1) - 1) * size)
+                .take(size)
+                .cloned()
+                .collect(),
+        )
+    };
+    let comments = if is_gitlab { "notes" } else { "comments" };
+    Some(match (call.method, segments.as_slice()) {
+        ("GET", ["users"]) if is_gitlab => reply(
+            200,
+            json!([{"id": 8, "username": "anabel"}, {"id": 9, "username": "ana"}]),
+        ),
+        ("GET", ["issues"]) => {
+            let has_all = is_gitlab || call.query.get("state").is_some_and(|it| it == "all");
+            page(
+                forge
+                    .issues
+                    .iter()
+                    .rev()
+                    .filter(|it| has_all || it["state"] == "open")
+                    .collect(),
+            )
+        }
+        ("POST", ["issues"]) => {
+            let number = forge.issues.len() + 1;
+            let url = format!("https://git.test/issues/{number}");
+            let mut issue = if is_gitlab {
+                let labels = Vec::from_iter(body["labels"].as_str()?.split_terminator(','));
+                let is_known = body["assignee_ids"] == json!([9]);
+                let assignees = Vec::from_iter(is_known.then(|| json!({"username": "ana"})));
+                json!({
+                    "id": number + 1000, "iid": number, "web_url": url, "state": "opened",
+                    "description": body["description"], "labels": labels, "assignees": assignees,
+                })
+            } else {
+                let named = |list: &str, member: &str| {
+                    Some(Vec::from_iter(
+                        body[list].as_array()?.iter().map(|it| json!({member: it})),
+                    ))
+                };
+                json!({
+                    "id": number + 1000, "number": number, "html_url": url, "state": "open", "body": body["body"],
+                    "labels": named("labels", "name")?, "assignees": named("assignees", "login")?,
+                })
+            };
+            issue["title"] = body["title"].as_str()?.into();
+            issue["created_at"] = TIME.into();
+            issue["thread"] = json!([]);
+            forge.issues.push(issue.clone());
+            reply(201, issue)
+        }
+        ("GET", ["issues", _]) => reply(200, forge.issues.get(index?)?.clone()),
+        ("GET", ["issues", _, list]) if *list == comments => {
+            page(forge.issues.get(index?)?["thread"].as_array()?.iter().collect())
+        }
+        ("POST", ["issues", _, list]) if *list == comments => {
+            let comment = json!({"body": body["body"].as_str()?});
+            forge.issues.get_mut(index?)?["thread"]
+                .as_array_mut()?
+                .push(comment.clone());
+            reply(201, comment)
+        }
+        _ => return None,
+    })
+}
+
+async fn start(kind: Kind) -> (Issues, Arc<Mutex<Forge>>) {
+    let (url, forge) = stand_in::start(kind, Default::default()).await;
+    let (client, access) = (
+        Client::new(Vec::new(), |_| Ok(None)).unwrap(),
+        registration(json!({"url": url})).unwrap(),
+    );
+    (
+        Issues::connect(client, &access, &Login::Token(TOKEN.into()))
+            .await
+            .unwrap(),
+        forge,
+    )
+}
+
+fn plain() -> NewIssue<'static> {
+    NewIssue {
+        title: "web: out of memory",
+        text: "The cache has no bound.",
+        labels: &[],
+        assignees: &[],
+    }
+}
+
+#[tokio::test]
+async fn issue_gets_labels_and_assignee() {
+    for kind in KINDS {
+        let (issues, _) = start(kind).await;
+        let (labels, assignees) = (["incident".to_owned(), "needs triage".into()], ["ana".to_owned()]);
+        let new = NewIssue {
+            labels: &labels,
+            assignees: &assignees,
+            ..plain()
+        };
+        let opened = issues.open(new, MARKER, TIME.parse().unwrap()).await.unwrap();
+        assert_eq!((opened.number, opened.closed_at), (1, None));
+        assert_eq!(opened.text, format!("The cache has no bound.\n\n{MARKER}"));
+        assert_eq!((opened.labels, opened.assignees), (labels.to_vec(), assignees.to_vec()));
+    }
+}
+
+#[tokio::test]
+async fn repeated_request_finds_closed_issue() {
+    for kind in KINDS {
+        let ((issues, forge), since) = (start(kind).await, TIME.parse().unwrap());
+        issues.open(plain(), MARKER, since).await.unwrap();
+        for number in 0..60 {
+            issues
+                .open(plain(), &format!("<!-- {number} -->"), since)
+                .await
+                .unwrap();
+        }
+        forge.lock().unwrap().issues[0]["state"] = "closed".into();
+        forge.lock().unwrap().issues[0]["closed_at"] = TIME.into();
+        let found = issues.open(plain(), MARKER, since).await.unwrap();
+        assert_eq!((found.number, found.closed_at), (1, Some(since)));
+        assert_eq!(forge.lock().unwrap().issues.len(), 61);
+    }
+}
+
+#[tokio::test]
+async fn repeated_comment_is_added_once() {
+    for kind in KINDS {
+        let (issues, forge) = start(kind).await;
+        issues.open(plain(), MARKER, TIME.parse().unwrap()).await.unwrap();
+        forge.lock().unwrap().issues[0]["thread"] = vec![json!({"body": "+1"}); 70].into();
+        for _ in 0..2 {
+            issues.comment_once(1, "Healthy.", MARKER).await.unwrap();
+        }
+        assert_eq!(forge.lock().unwrap().issues[0]["thread"].as_array().unwrap().len(), 71);
+    }
+}
+
+#[tokio::test]
+async fn deleted_issue_is_none() {
+    let (issues, forge) = start(Kind::GitHub).await;
+    assert_eq!(issues.get(4).await, Ok(None));
+    forge.lock().unwrap().failure = Some((
+        "GET /issues/5",
+        reply(410, json!({"message": "This issue was deleted"})),
+    ));
+    assert_eq!(issues.get(5).await, Ok(None));
+}
+
+#[tokio::test]
+async fn refusal_names_right_for_issues() {
+    for (kind, right) in [
+        (Kind::GitHub, "write access to Issues"),
+        (Kind::GitLab, "the role Reporter"),
+    ] {
+        let (issues, forge) = start(kind).await;
+        forge.lock().unwrap().failure = Some(("POST /issues", reply(403, json!({"message": "Forbidden"}))));
+        assert_error(issues.open(plain(), MARKER, TIME.parse().unwrap()).await, right);
+    }
+}
