@@ -151,7 +151,7 @@ fn not_found(name: &str) -> Error {
 }
 
 fn find<'a>(request: &ApiRequest, view: &View<'a>, name: &str) -> Result<Row<'a>, Error> {
-    let mut found = matching(request, view);
+    let mut found = matching(request, Some(view));
     found.retain(|row| row.member.resource.name == name);
     match found.as_slice() {
         [] => Err(not_found(name)),

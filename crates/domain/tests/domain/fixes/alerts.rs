@@ -313,3 +313,13 @@ fn recovered_signals_prove_despite_silence() {
         assert_eq!(record.state, expected, "{before} -> {after}: {}", record.message);
     }
 }
+
+#[test]
+fn declared_incident_gets_evidence_without_proposal() {
+    let declared = alerted(None).labelled(CAUSE_LABEL, opsdeck_domain::origin::DECLARED_CAUSE);
+    let observed = observed(&declared, noon());
+    let write = observed.alerts.of(&declared).unwrap().next_write(&declared, None);
+    let write = format!("{write:?}");
+    assert!(write.contains("shop:2") && !write.contains("hunter"), "{write}");
+    assert!(with(&declared, 0, |incident| incident.next_proposals().is_err()));
+}
