@@ -31,7 +31,7 @@ use crate::{
         incident_summary::{IncidentSummary, NextStep, headline, summarize},
         insight::insight_panel,
         judgement,
-        link::{encode_segment, href, is_workload, object_href, object_path, use_object_name},
+        link::{cause_href, encode_segment, href, is_workload, object_href, object_path, use_object_name},
         notice::{ErrorNotice, settings_notice},
         object_actions::incident_actions,
         plan::plan_panel,
@@ -315,6 +315,8 @@ fn folds(details: &IncidentDetails) -> AnyView {
         {deadlines::deadlines_panel(&details.notifications)} {facts::facts(incident)}
         {may_snooze_all.then(|| bulk::workload_actions(incident))} {state_history(details.history.clone())}
     };
+    let is_doubtful = matches!(report.certainty, Some(Certainty::Likely | Certainty::Unknown));
+    let may_teach = is_doubtful && !details.lacks_cause() && has_role(Role::Operator, &incident.namespace);
     let folded_clues = (!needs_clues(details)).then(|| fold(tr("Clues"), false, details.clues().panels()));
     let link = |href: String, label: &'static str| view! { <a class="go" href=href>{label}</a> };
     let logs = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
@@ -322,6 +324,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
         <div class="folds">
             {details.post_mortems.first().map(|it| link(object_href("/postmortems", &it.namespace, &it.name), tr("Post-mortem")))}
             {(!report.pods.is_empty() && !details.lacks_cause()).then(|| link(logs, tr("Logs")))}
+            {may_teach.then(|| view! { <a class="go" href=cause_href(&incident.namespace, &incident.name) rel="external">{tr("I know the cause")}</a> })}
             {(!details.lacks_cause()).then(|| crate::tracker::incident_link(incident, "go"))}
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
