@@ -3,6 +3,7 @@
 use crate::{
     components::{
         diff::diff_view,
+        health::shape,
         link::{is_workload, workload_href},
         time::{Clock, parse_time, time_view},
         verdict::{incident_number, verdict_badge, verdict_incident},
@@ -10,7 +11,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{change::ChangeItem, verdict::VerdictState};
+use opsdeck_api::{change::ChangeItem, verdict::VerdictState, workload::WorkloadHealth};
 
 pub(super) fn table(changes: &[ChangeItem]) -> AnyView {
     let writes = changes.chunk_by(|a, b| a.resource == b.resource && a.time == b.time);
@@ -49,6 +50,9 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
     } else {
         view! { <b>{object.name.clone()}</b> }
     };
+    let has_failed = fields.iter().any(|it| it.failed_before.is_some());
+    let warning = has_failed
+        .then(|| view! { <p class="health">{shape(WorkloadHealth::Affected)} {tr("Value failed before")}</p> });
     let kind = (object.kind != "Deployment").then(|| object.kind.clone());
     Some(view! {
         <tr class:harmful=is_harmful>
@@ -57,7 +61,7 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
             <td class="c-wide dim">{object.namespace.clone()}</td>
             <td class="what">{what(first, fields)}</td>
             <td class="c-wide dim">{first.manager.clone()}</td>
-            <td class="judged">{verdict.map(verdict_badge)}</td>
+            <td class="judged">{verdict.map(verdict_badge)} {warning}</td>
             <td class="caused">{caused.map(incident_number).or_else(|| verdict_incident(verdict?))}</td>
         </tr>
     })
@@ -67,6 +71,8 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
 fn what(first: &ChangeItem, fields: &[ChangeItem]) -> AnyView {
     let more = (fields.len() > 1).then(|| tr_format!("and {} more", fields.len() - 1));
     let reason = fields.iter().find_map(|it| it.reason.as_ref());
+    let failures = fields.iter().filter_map(|it| it.failed_before.as_ref());
+    let failures = failures.map(|it| view! { <p class="warn">{it.text.to_string()}</p> });
     let parts = fields.iter().map(|it| match diff_view(&it.diff) {
         Some(diff) => diff,
         None => view! { <p class="mono">{it.summary.to_string()}</p> },
@@ -75,7 +81,7 @@ fn what(first: &ChangeItem, fields: &[ChangeItem]) -> AnyView {
         <details>
             <summary><span class="mono">{summary(first)}</span> " " <small>{more}</small></summary>
             {reason.map(|reason| view! { <p class="dim">{tr_format!("Stated reason: {}", reason)}</p> })}
-            {parts.collect_view()}
+            {failures.collect_view()} {parts.collect_view()}
         </details>
     }
 }
