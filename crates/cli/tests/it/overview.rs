@@ -59,8 +59,8 @@ async fn sample_cluster_is_listed_worst_first() {
     assert_eq!(names(&overview["activity"]["incidents"]).len(), 9);
     assert_eq!(overview["lastEnded"]["resource"]["name"], "thumbnails");
     assert_eq!(
-        names(&list["items"])[..4],
-        ["booking-api", "itinerary", "fare-search", "loyalty"]
+        names(&list["items"])[..5],
+        ["booking-api", "itinerary", "tickets", "fare-search", "loyalty"]
     );
 
     let caller = api("workloads?health=Affected&owner=storefront")["items"][0].take();
