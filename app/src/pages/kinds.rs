@@ -66,6 +66,8 @@ pub(crate) struct KindView {
     pub(crate) above: Option<fn() -> AnyView>,
     /// Rows can be selected, and changed together.
     pub(crate) has_bulk_actions: bool,
+    /// Replaces "There are no …", which is false while the list hides objects.
+    pub(crate) empty_text: Option<&'static str>,
     /// Advice for an empty list.
     pub(crate) empty_hint: &'static str,
     /// Path of the API that exports the whole list as JSON. Without it, the page links to one page.
@@ -118,6 +120,7 @@ impl KindView {
             main_filters: &[],
             above: None,
             has_bulk_actions: false,
+            empty_text: None,
             empty_hint: "",
             json_export: None,
             page: |_, _| Ok(ObjectView::default()),

@@ -359,7 +359,11 @@ fn empty_list(kind: &'static KindView, total: u64, query: &Query) -> AnyView {
         let clear = clear_filters_link(kind, query);
         return view! { <EmptyNotice why=why>{clear}</EmptyNotice> };
     }
-    view! { <EmptyNotice why=tr_format!("There are no {}.", tr(kind.plural))>{tr(kind.empty_hint)}</EmptyNotice> }
+    let why = kind.empty_text.map_or_else(
+        || tr_format!("There are no {}.", tr(kind.plural)),
+        |text| tr(text).to_owned(),
+    );
+    view! { <EmptyNotice why=why>{tr(kind.empty_hint)}</EmptyNotice> }
 }
 
 fn list_error(kind: &KindView, error: ApiError, query: &Query) -> AnyView {

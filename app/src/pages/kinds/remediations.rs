@@ -20,6 +20,7 @@ pub(super) static VIEW: KindView = KindView {
         singular: "waiting for approval",
         plural: "waiting for approval",
     }],
+    empty_text: Some("No fix has run yet."),
     empty_hint: "Opsdeck proposes a fix if it knows one for an incident. You can also propose one on the page of the incident.",
     ..KindView::new(&REMEDIATIONS, "fix", "fixes")
 };
