@@ -140,7 +140,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "drills", address: "/drills", texts: names(await api.list("drills")) },
     { name: "workloads", address: "/workloads", texts: names(await api.list("workloads")) },
     { name: "workload", address: "/workloads/travel/booking-api?kind=Deployment", texts: ["booking-api-7c9d6f5b48-x2m4q", "512Mi → 64Mi"] },
-    { name: "workload-logs", address: "/workloads/travel/loyalty?kind=Deployment&tab=logs&previous=true", texts: ["password authentication failed", "Patterns"] },
+    { name: "workload-logs", address: "/workloads/travel/loyalty?kind=Deployment&tab=logs", texts: ["password authentication failed", "Patterns"] },
     { name: "workload-events", address: "/workloads/travel/booking-api?kind=Deployment&tab=events", texts: ["BackOff"] },
     { name: "workload-revisions", address: "/workloads/travel/booking-api?kind=Deployment&tab=revisions", texts: ["512Mi → 64Mi"] },
     { name: "workload-yaml", address: "/workloads/travel/booking-api?kind=Deployment&tab=yaml", texts: ["memory: 64Mi"] },

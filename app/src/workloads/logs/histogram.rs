@@ -55,7 +55,10 @@ pub(super) fn histogram(page: Page, logs: &WorkloadLogs, changes: &[ChangeItem])
         let title = format!("{}: {}", label(step.start), format_count(step.counts.iter().sum()));
         view! { <a href=filtered(page, &[("since", &since), ("until", &until)]) tabindex="-1" title=title></a> }
     });
-    let ticks = (0..=TICKS).map(|tick| view! { <span>{label(from + length * tick / TICKS)}</span> });
+    let ticks = (0..=TICKS).map(|tick| {
+        let local = clock.to_zone(from + length * tick / TICKS).0;
+        view! { <span>{time_label(local, length / (2 * TICKS), length)}</span> }
+    });
     let [errors, warnings, others] = paths;
     Some(view! {
         <section class="panel log-chart" aria-label=tr("Lines over time")>

@@ -167,7 +167,7 @@ async fn recording_has_logs_of_open_incident() {
         ..server(sample::recording(*NOW).cluster).await
     };
     let app = TestApp::from_app(app, None);
-    let request = app.get("/api/v1/workloads/loyalty/logs?previous=true").key(OPERATOR);
+    let request = app.get("/api/v1/workloads/loyalty/logs").key(OPERATOR);
     let logs = request.expect_ok().await;
     assert!(logs.text.contains("password authentication failed"), "{}", logs.text);
     assert_eq!(logs.json()["spec"]["live"], false);

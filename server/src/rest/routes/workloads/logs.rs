@@ -24,6 +24,7 @@ const SWITCHED_OFF: &str = "this workload has no open incident, and the logs of 
 const BUSY: &str = "too many logs are being read at the same time; try again";
 const INVALID_TIME: &str = "expected a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
 const NOT_RECORDED: &str = "The recording lacks this log.";
+const ONLY_PREVIOUS: &str = "Only the log of the previous container has lines.";
 const NOT_STARTED: &str = "The container has not started.";
 const NO_PREVIOUS: &str = "There is no log of an earlier run.";
 const CUT: &str = "The newest lines are missing, because the log has reached a limit.";
@@ -224,15 +225,14 @@ async fn read_current(
 fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, container: &str, previous: bool) -> SourceLog {
     let (observed, workload) = (&target.observed, &target.resource);
     let container = ContainerRef::new(&workload.namespace, &pod.name, container);
-    let text = match (
-        observed.cluster.logs.timed_text(&container, previous),
-        request.app.log_simulator,
-    ) {
-        (Some(text), _) if !previous || !text.is_empty() => text,
+    let stored = |previous| (observed.cluster.logs.timed_text(&container, previous)).filter(|text| !text.is_empty());
+    let text = match (stored(previous), request.app.log_simulator) {
+        (Some(text), _) => text,
+        _ if !previous && stored(true).is_some() => return missing(ONLY_PREVIOUS),
+        (_, None) => return missing(NOT_RECORDED),
         _ if previous => return missing(NO_PREVIOUS),
         (_, Some(simulate)) if pod.is_ready => simulate(&observed.cluster, workload, pod, observed.time),
         (_, Some(_)) => return missing(NOT_STARTED),
-        (_, None) => return missing(NOT_RECORDED),
     };
     SourceLog {
         text,
