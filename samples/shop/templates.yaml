@@ -5,6 +5,7 @@ kind: Deployment
 metadata:
   name: $name
   namespace: $namespace
+  uid: $namespace-$name
   creationTimestamp: now-90d
   generation: 1
   annotations: {deployment.kubernetes.io/revision: "18"}

@@ -119,6 +119,8 @@ async fn fix_without_incident_is_proven_and_undone() {
     let name = proposed.body["spec"]["name"].as_str().unwrap();
     let undo = preview.post(&format!("remediations/{name}/undo?namespace=travel"), &json!({}));
     preview.approve(&undo, "Undone").await;
+    let rollback = json!({"actions": [{"type": "RollbackDeployment", "params": {"toRevision": "17"}}]});
+    preview.approve(&preview.post(path, &rollback), "Fixed").await;
     assert_eq!(incidents(), before);
 }
 

@@ -71,7 +71,10 @@ fn replica_sets(deployment: &Value, released: Timestamp) -> Vec<Value> {
                 "name": format!("{name}-{hash}"), "namespace": deployment["metadata"]["namespace"],
                 "creationTimestamp": released - SignedDuration::from_hours(hours),
                 "annotations": {"deployment.kubernetes.io/revision": (CURRENT_REVISION - position).to_string()},
-                "ownerReferences": [{"apiVersion": "apps/v1", "kind": "Deployment", "name": name, "controller": true}],
+                "ownerReferences": [{
+                    "apiVersion": "apps/v1", "kind": "Deployment", "name": name, "uid": deployment["metadata"]["uid"],
+                    "controller": true,
+                }],
             },
             "spec": {"replicas": replicas, "selector": {"matchLabels": labels}, "template": template},
             "status": {"replicas": replicas, "readyReplicas": replicas, "availableReplicas": replicas},
