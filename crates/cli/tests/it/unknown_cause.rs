@@ -102,9 +102,9 @@ async fn restart_of_dependency_ends_unknown_cause() {
 async fn fix_without_incident_is_proven_and_undone() {
     let preview = Preview::start().await;
     let incidents = || preview.read("incidents")["items"].as_array().unwrap().len();
-    let (before, path) = (incidents(), "workloads/seat-maps/fixes?namespace=travel");
+    let (before, path) = (incidents(), "workloads/timetables/fixes?namespace=travel");
     let scale = json!([{"type": "ScaleDeployment", "params": {"replicas": "5"}}]);
-    let other = preview.post(path, &json!({"actions": scale, "target": deployment("timetables")}));
+    let other = preview.post(path, &json!({"actions": scale, "target": deployment("seat-maps")}));
     assert_eq!(other.status, 400, "{}", other.text);
 
     let proposed = preview.post(path, &json!({"actions": scale}));
