@@ -1,7 +1,7 @@
 //! An API server whose objects never change. It refuses all writes.
 
 use axum::{
-    Json, Router,
+    Router,
     body::Body,
     http::{Method, StatusCode, Uri},
     response::{IntoResponse as _, Response},
@@ -55,15 +55,13 @@ impl Contents {
             Vec::from_iter(self.objects.iter().filter(|object| kind(object) == plural))
         };
         match Vec::from_iter(path.rsplit('/'))[..] {
-            ["apis", ..] => Json(json!({"groups": []})).into_response(),
+            ["apis", ..] => json_body(&json!({"groups": []})),
             ["log", ..] => self.log.clone().into_response(),
             [name, "pods", ..] => match of_kind("pods").iter().find(|pod| pod["metadata"]["name"] == name) {
-                Some(pod) => Json(pod).into_response(),
+                Some(pod) => json_body(pod),
                 None => failure(StatusCode::NOT_FOUND),
             },
-            [plural, ..] => {
-                Json(json!({"metadata": {"resourceVersion": "1"}, "items": of_kind(plural)})).into_response()
-            }
+            [plural, ..] => json_body(&json!({"metadata": {"resourceVersion": "1"}, "items": of_kind(plural)})),
             [] => failure(StatusCode::NOT_FOUND),
         }
     }
@@ -72,5 +70,9 @@ impl Contents {
 fn failure(code: StatusCode) -> Response {
     let reason = code.canonical_reason().unwrap().replace(' ', "");
     let status = json!({"kind": "Status", "status": "Failure", "code": code.as_u16(), "reason": reason, "message": ""});
-    (code, Json(status)).into_response()
+    (code, json_body(&status)).into_response()
+}
+
+fn json_body(value: &Value) -> Response {
+    ([("content-type", "application/json")], value.to_string()).into_response()
 }
