@@ -49,6 +49,8 @@ mod path;
 mod people;
 #[path = "pages/summary.rs"]
 mod summary;
+#[path = "pages/tracker.rs"]
+mod tracker;
 #[path = "pages/wallboard.rs"]
 mod wallboard;
 #[path = "pages/warnings.rs"]

@@ -8,10 +8,7 @@ pub(crate) use controller::Follower;
 
 use crate::remediation::access::general_credential;
 use jiff::Timestamp;
-use opsdeck_api::{
-    WorkloadKind,
-    tracker::{IssueRepository, TrackerIssue, TrackerState},
-};
+use opsdeck_api::tracker::{IssueRepository, TrackerIssue, TrackerState};
 use opsdeck_cluster::{executor::FixCluster, journal::Journal};
 use opsdeck_diagnosis::{Cluster, REPOSITORY_ANNOTATION, ResourceRef};
 use opsdeck_domain::tracker::{Rule, Tracked};
@@ -40,7 +37,7 @@ pub struct Tracker {
     pub journal: Journal,
 }
 
-/// The workload of an incident, with the repository that it or its namespace names.
+/// The object of an incident, with the repository that it or its namespace names.
 #[derive(Clone, Debug)]
 pub struct Target {
     pub workload: ResourceRef,
@@ -70,16 +67,15 @@ pub fn parse_rules(text: &str) -> Result<Vec<Rule>, String> {
 // === impl Target ===
 
 impl Target {
-    /// `objects` are the root of an incident and those that it affects. Only those in the namespace
-    /// of the incident count, because anybody can name any object in an Issue.
-    pub fn new(cluster: Option<&Cluster>, namespace: &str, objects: &[opsdeck_api::ResourceRef]) -> Self {
-        let own = objects.iter().filter(|it| it.namespace == namespace);
-        let first = own.min_by_key(|it| !WorkloadKind::is_top_level(&it.kind) && it.kind != "Rollout");
+    /// The root of an incident counts only in the incident's namespace, because anybody can name any
+    /// object in an Issue.
+    pub fn new(cluster: Option<&Cluster>, namespace: &str, root: &opsdeck_resources::ResourceRef) -> Self {
         let of_namespace = ResourceRef::new("Namespace", "", namespace);
-        let workload = first.map_or_else(
-            || of_namespace.clone(),
-            |it| ResourceRef::new(&it.kind, namespace, &it.name),
-        );
+        let workload = if root.namespace == namespace {
+            ResourceRef::new(&root.kind, namespace, &root.name)
+        } else {
+            of_namespace.clone()
+        };
         let repository = cluster.and_then(|it| annotation(it, &workload).or_else(|| annotation(it, &of_namespace)));
         Self { workload, repository }
     }

@@ -7,6 +7,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
+    WorkloadKind,
     tracker::TrackerIssue,
     verdict::{ChangeVerdict, UnclearReason},
 };
@@ -74,6 +75,14 @@ fn has_record<K: Subject>(subject: &K) -> bool {
     subject.slots().iter().any(|(_, tracked)| tracked.is_some())
 }
 
+/// A workload needs a new pod template. For another object, such as a Service, each change counts.
+fn is_deploy(change: &Change) -> bool {
+    let kind = change.resource.kind.as_str();
+    let is_of_template = change.field.starts_with("spec.template") || change.field.starts_with("spec.jobTemplate");
+    let is_workload = WorkloadKind::is_top_level(kind) || kind == "Rollout";
+    !is_workload || (is_of_template && !change.is_restart())
+}
+
 impl Follower {
     pub(crate) fn new(tracker: Arc<Tracker>, dashboard_url: Option<String>) -> Self {
         Self {
@@ -139,9 +148,7 @@ impl Follower {
         if issue.verdict.is_none()
             && let Some((verdict, deploy)) = closed_at.and_then(|at| self.judged_deploy(namespace, tracked, at))
         {
-            let (kind, name) = &tracked.workload;
-            let link =
-                (self.dashboard_url.as_ref()).map(|url| format!("{url}/workloads/{namespace}/{name}?kind={kind}"));
+            let link = (self.dashboard_url.as_ref()).map(|url| format!("{url}/changes?namespace={namespace}"));
             issues
                 .comment_once(issue.number, &text::comment(&verdict, deploy, link), &marker)
                 .await?;
@@ -150,7 +157,7 @@ impl Follower {
         Ok(())
     }
 
-    /// Returns the first final verdict on a new pod template since `closed_at`, with the lines that
+    /// Returns the first final verdict on a deploy since `closed_at`, with the lines that
     /// describe that deploy.
     fn judged_deploy(
         &self,
@@ -163,10 +170,7 @@ impl Follower {
             let object = &change.resource;
             (&object.kind, object.namespace.as_str(), &object.name) == (kind, namespace, name)
                 && change.time >= Some(closed_at)
-                && ["spec.template", "spec.jobTemplate"]
-                    .iter()
-                    .any(|it| change.field.starts_with(*it))
-                && !change.is_restart()
+                && is_deploy(change)
         });
         let is_final = |it: &ChangeVerdict| it.state.is_decided() && it.reason != Some(UnclearReason::Replaced);
         let first = entries.iter().find(|it| it.verdict.as_deref().is_some_and(is_final))?;

@@ -24,10 +24,9 @@ use opsdeck_domain::{
     redaction,
     stored::WriteError,
     tracker::{self, Content, Subject, Tracked},
-    wire,
 };
 use opsdeck_gitops::forge::NewIssue;
-use opsdeck_resources::{AIInsight, Invalid, Issue, PostMortem, Typed as _, moment};
+use opsdeck_resources::{AIInsight, Invalid, Issue, PostMortem, ResourceRef, Typed as _, moment};
 use opsdeck_store::writer::Writable;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
@@ -126,19 +125,16 @@ pub(crate) async fn open_follow_up_issue(
 
 fn of_incident(request: &ApiRequest, name: &str) -> Result<Topic<Issue>, Error> {
     let issue = request.find_for_write::<Issue>(name)?;
-    let (name, resource) = (issue.name().to_owned(), wire::resource(&issue.spec.resource));
-    Ok(topic(request, issue, String::new(), &name, resource))
+    let (name, resource) = (issue.name().to_owned(), issue.spec.resource.clone());
+    Ok(topic(request, issue, String::new(), &name, &resource))
 }
 
 fn of_follow_up(request: &ApiRequest, name: &str) -> Result<Topic<PostMortem>, Error> {
     let postmortem = request.find_for_write::<PostMortem>(name)?;
     let id = request.params.get("followUp").unwrap_or_default().to_owned();
     tracker::find(&*postmortem, &id).map_err(invalid)?;
-    let (incident, resource) = (
-        postmortem.spec.issue_ref.name.clone(),
-        wire::resource(&postmortem.spec.resource),
-    );
-    Ok(topic(request, postmortem, id, &incident, resource))
+    let (incident, resource) = (postmortem.spec.issue_ref.name.clone(), postmortem.spec.resource.clone());
+    Ok(topic(request, postmortem, id, &incident, &resource))
 }
 
 fn topic<K: Subject>(
@@ -146,7 +142,7 @@ fn topic<K: Subject>(
     object: Arc<K>,
     follow_up: String,
     incident: &str,
-    root: opsdeck_api::ResourceRef,
+    root: &ResourceRef,
 ) -> Topic<K> {
     let (snapshot, namespace) = (request.snapshot(), object.namespace());
     let row = snapshot.table::<Issue>().get(namespace, incident);
@@ -156,8 +152,7 @@ fn topic<K: Subject>(
         redaction::report(row.stored(), insight.map(|it| &**it.stored()), &request.scope())
     });
     let (report, observed) = (report.unwrap_or_default(), request.app.observed());
-    let objects = Vec::from_iter([root].into_iter().chain(report.affected.iter().cloned()));
-    let target = Target::new(observed.as_ref().map(|it| &it.cluster), namespace, &objects);
+    let target = Target::new(observed.as_ref().map(|it| &it.cluster), namespace, root);
     let incident = row.map(|row| Issue::clone(&row.object));
     Topic {
         object,
@@ -174,7 +169,7 @@ async fn respond_with_draft<K: Subject>(
     [title, task, stated_cause]: [&str; 3],
 ) -> Result<Response, Error> {
     let (namespace, workload) = (topic.object.namespace(), topic.target.workload.clone());
-    let mut summary = vec![format!("Workload: {workload}")];
+    let mut summary = vec![format!("Object:   {workload}")];
     summary.extend(request.app.cluster_name.iter().map(|name| format!("Cluster:  {name}")));
     summary.extend(topic.incident.iter().flat_map(describe));
     let observed = request.app.observed();
