@@ -41,6 +41,7 @@ pub(crate) mod waiting;
 
 pub use self::jobs::next_run;
 pub(crate) use self::{
+    autoscaling::higher_maximum,
     effects::names_error,
     logs::is_store,
     named_servers::silent_host,

@@ -4,6 +4,7 @@ use super::Root;
 use crate::{
     facts::Index,
     model::{Cause, ResourceRef, text::join},
+    rules::higher_maximum,
 };
 
 /// Returns the target of an autoscaler at its maximum, or the autoscalers of an overloaded workload.
@@ -39,13 +40,20 @@ pub(super) fn explains(index: &Index<'_>, other: &Root, problem: &Root) -> bool 
 }
 
 /// Lets the root of an overload tell that its autoscaler is at its maximum, and raise that.
-pub(super) fn add_maximum(root: &mut Root, effect: &Root) {
+pub(super) fn add_maximum(index: &Index<'_>, root: &mut Root, effect: &Root) {
     if effect.cause != Cause::AutoscalerAtMaximum || root.resource.namespace != effect.resource.namespace {
         return;
     }
     let has_remedy = |it: &Root| it.fix.as_ref().is_some_and(|fix| !fix.remedies.is_empty());
-    if has_remedy(effect) && !has_remedy(root) {
-        root.symptom.fix.clone_from(&effect.fix);
+    if !has_remedy(root) {
+        // Pods that are too busy for their probes are not ready, and still need further replicas.
+        let is_overloaded = matches!(root.cause, Cause::CPUOverload | Cause::TrafficOverload);
+        let autoscaler = index.cluster.autoscalers.find(&effect.resource);
+        if has_remedy(effect) {
+            root.symptom.fix.clone_from(&effect.fix);
+        } else if is_overloaded && let Some(remedy) = autoscaler.and_then(higher_maximum) {
+            root.symptom.fix = effect.fix.clone().map(|fix| fix.remedies([remedy]));
+        }
     }
     if root.cause != Cause::TrafficOverload {
         root.symptom.detail = join([root.detail.trim_end(), effect.detail.clone()]);

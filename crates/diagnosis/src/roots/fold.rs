@@ -52,7 +52,7 @@ pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
             blocks_webhook[root_position] = true;
             root.symptom.detail = phrase!("{}{BLOCKING_WEBHOOK:tr}", root.detail);
         }
-        autoscalers::add_maximum(root, &effect);
+        autoscalers::add_maximum(index, root, &effect);
         absorb(index, root, effect, link);
     }
     kept.into_iter().flatten().collect()

@@ -86,17 +86,25 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
     Some(symptom.consequence_of(consequence_of))
 }
 
-/// Raises the maximum by half, unless an operator would set it back.
+/// Raises the maximum of a target whose replicas are all ready.
 fn raise_maximum(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> Option<Remedy> {
     let spec = autoscaler.spec.as_ref()?;
     let (target, present) = (&spec.scale_target_ref, spec.max_replicas);
     let target = ResourceRef::new(&target.kind, namespace(&autoscaler.metadata), &target.name);
     // More replicas do not help while the present ones find no room or fail.
     let is_ready = target.has_rollouts() && index.workload(&target)?.ready >= present;
-    (is_ready && controller(&autoscaler.metadata).is_none()).then(|| Remedy::RaiseMaximum {
-        autoscaler: ResourceRef::of(autoscaler),
-        maximum: present.saturating_add((present / 2).max(1)),
-    })
+    higher_maximum(autoscaler).filter(|_| is_ready)
+}
+
+/// Raises the maximum by half, unless an operator would set it back.
+pub(crate) fn higher_maximum(autoscaler: &HorizontalPodAutoscaler) -> Option<Remedy> {
+    let present = autoscaler.spec.as_ref()?.max_replicas;
+    controller(&autoscaler.metadata)
+        .is_none()
+        .then(|| Remedy::RaiseMaximum {
+            autoscaler: ResourceRef::of(autoscaler),
+            maximum: present.saturating_add((present / 2).max(1)),
+        })
 }
 
 /// Returns the reason of a condition as the end of a sentence, and a fix.

@@ -7,7 +7,7 @@ start:
 at 1m:
   - patch: "Deployment/team-{1..4}/web"
     with: {spec: {template: {metadata: {labels: {helm.sh/chart: service-1.5.0}}}}}
-  - {crash: "team-{1..4}/web", revision: 3, lines: ["FATAL unknown option --shutdown-delay"]}
+  - {crash: "team-{1..4}/web", revision: 2, lines: ["FATAL unknown option --shutdown-delay"]}
 end: 3m
 expect:
   incidents:

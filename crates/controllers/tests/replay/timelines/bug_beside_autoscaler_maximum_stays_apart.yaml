@@ -1,3 +1,4 @@
+# The load has nothing to do with the missing image, and further replicas would not start.
 start:
   - {node: "node-{1..3}"}
   - {deployment: shop/search, replicas: 4}
@@ -27,7 +28,7 @@ at 1m:
             lastTransitionTime: "2026-09-23T12:01:00Z"
   - {rollout: shop/search, image: "registry.example.com/search:2.0"}
   - {fail-pull: shop/search, revision: 2}
-end: 17m
+end: 7m
 expect:
   incidents:
     - {object: shop/search, cause: ImageNotFound}
@@ -35,4 +36,3 @@ expect:
   pages: []
   proposals:
     - {actions: RollbackDeployment}
-    - {actions: AdjustHPA}

@@ -1,3 +1,4 @@
+# The pods are too busy for their probes. They get more replicas, and none of them is deleted.
 start:
   - {node: "node-{1..3}"}
   - {deployment: shop/search, replicas: 4}
@@ -27,7 +28,7 @@ at 1m:
             lastTransitionTime: "2026-09-23T12:01:00Z"
   - unready: shop/search
     message: 'Get "http://10.244.1.7:8080/ready": context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
-end: 17m
+end: 8m
 expect:
   incidents:
     - {object: shop/search}
