@@ -12,4 +12,5 @@ expect:
     - {object: erp/billing, severity: critical}
   pages:
     - {object: erp/billing, at: 2m..2m30s}
-  proposals: []
+  proposals:
+    - {object: erp/billing, actions: RollbackDeployment}

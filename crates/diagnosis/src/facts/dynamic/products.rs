@@ -174,7 +174,9 @@ pub(super) fn backends(object: &DynamicObject) -> Vec<ResourceRef> {
     let backends = items(&spec["rules"])
         .iter()
         .flat_map(|rule| items(&rule["backendRefs"]));
-    references(object, backends.chain([&spec["service"], &spec["to"]]), "Service")
+    // The former side of a blue-green switch stays in the route, and gets no requests.
+    let all = backends.chain([&spec["service"], &spec["to"]]);
+    references(object, all.filter(|it| it["weight"] != 0), "Service")
 }
 
 /// Returns the addresses of a route of Gateway API or OpenShift. Leaves out those that have a

@@ -20,7 +20,7 @@ use std::{
 };
 
 /// The file of each `RecordKind`, and a fixture that has such a record.
-const KINDS: [(&str, &str); 21] = [
+const KINDS: [(&str, &str); 22] = [
     ("alerts/stored.rs", "alerts.json"),
     ("correction.rs", "correction.json"),
     ("drills/record.rs", "objects/drill.json"),
@@ -42,6 +42,7 @@ const KINDS: [(&str, &str); 21] = [
     ("postmortem/picture.rs", "objects/picture.json"),
     ("reminder.rs", "reminders.json"),
     ("requests/operator/approved_diff.rs", "approved-diff.json"),
+    ("tracker.rs", "tracker-issue.json"),
 ];
 const KEY: &[u8] = b"key";
 
@@ -88,6 +89,13 @@ fn every_record_kind_has_fixture() {
     for (_, fixture) in KINDS {
         assert!(source("records/released").join(fixture).is_file(), "{fixture}");
     }
+}
+
+#[test]
+fn tracker_issue_opens_whole() {
+    let text = fs::read_to_string(source("records/released/tracker-issue.json")).unwrap();
+    let record: opsdeck_domain::tracker::Tracked = serde_json::from_str(&text).unwrap();
+    assert_whole(&serde_json::from_str(&text).unwrap(), &record);
 }
 
 #[test]
