@@ -356,3 +356,32 @@ fn executed_actions((plan, status): (&RemediationPlan, &RemediationPlanStatus)) 
     });
     actions.collect()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use opsdeck_testkit::fixtures::incident;
+
+    #[test]
+    fn impact_names_the_worst_figures() {
+        let series = [
+            ("shop", "checkout", "ready_replicas", 3.0, 0.0),
+            ("shop", "checkout", "memory_bytes", 1.0, 9.0),
+            ("shop", "web", "success_ratio", 1.0, 0.09),
+            ("shop", "cart", "success_ratio", 1.0, 1.0),
+            ("bank", "teller", "success_ratio", 1.0, 0.0),
+        ]
+        .map(|(namespace, name, signal, before, worst)| {
+            let resource = json!({"kind": "Deployment", "namespace": namespace, "name": name});
+            json!({"resource": resource, "signal": signal, "before": before, "worst": worst})
+        });
+        let report = IncidentDiagnosis {
+            graph: serde_json::from_value(json!({ "series": series })).unwrap(),
+            ..IncidentDiagnosis::default()
+        };
+        assert_eq!(
+            worst_figures(&incident(), &report).collect::<String>(),
+            " The ready replicas of checkout fell from 3 to 0. Up to 91 % of the requests to web failed."
+        );
+    }
+}

@@ -497,7 +497,11 @@ fn old_insight_loses_foreign_facts() {
 
 #[test]
 fn written_postmortem_keeps_own_objects() {
-    let (issue, insight) = (issue(), old_insight("Deployment bank/teller\nDeployment shop/cart"));
+    let (mut issue, insight) = (issue(), old_insight("Deployment bank/teller\nDeployment shop/cart"));
+    // Only suspects are a part of the root cause.
+    let annotations = issue.metadata.annotations.as_mut().unwrap();
+    let changes = annotations.get_mut(keys::CHANGES).unwrap();
+    *changes = changes.replace(r#""field""#, r#""blame":"time","field""#);
     let facts = Facts {
         events: Vec::new(),
         cluster: "prod",
