@@ -17,7 +17,7 @@ const MAX_NAME_BYTES: usize = 120;
 const MAX_TEXT_BYTES: usize = 1200;
 const MAX_DETAIL_BYTES: usize = 800;
 /// If the details of an incident are larger together, the long ones get equal shares of this.
-const MAX_ALL_DETAILS_BYTES: usize = 4700;
+const MAX_ALL_DETAILS_BYTES: usize = 4200;
 const MAX_LINK_BYTES: usize = 1000;
 const MAX_SUMMARY_BYTES: usize = 6000;
 const MAX_SUMMARY_LINE_BYTES: usize = 500;
@@ -97,11 +97,12 @@ impl Content {
         }
         clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
         clean(&mut content.details, |value| paragraph(value, MAX_DETAIL_BYTES));
-        let characters = content.details.iter().flat_map(|(_, value)| value.chars());
-        let is_crowded = characters.map(json_width).sum::<usize>() > MAX_ALL_DETAILS_BYTES;
+        let width = |(_, value): &Field| value.chars().map(json_width).sum::<usize>();
+        let is_crowded = content.details.iter().map(width).sum::<usize>() > MAX_ALL_DETAILS_BYTES;
         if is_crowded && matches!(message.subject, Subject::Incident(..)) {
-            let long = content.details.iter().filter(|(_, value)| value.len() > MAX_NAME_BYTES);
-            let share = MAX_ALL_DETAILS_BYTES / long.count().max(1);
+            let (short, long): (Vec<_>, Vec<_>) =
+                content.details.iter().map(width).partition(|it| *it <= MAX_NAME_BYTES);
+            let share = MAX_ALL_DETAILS_BYTES.saturating_sub(short.iter().sum()) / long.len().max(1);
             clean(&mut content.details, |value| cut(value, share, json_width));
         }
         content

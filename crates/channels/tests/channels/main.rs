@@ -183,7 +183,7 @@ async fn unsuspected_change_has_its_own_label() {
 
 #[tokio::test]
 async fn every_channel_gets_the_correction() {
-    let message = incident_with(EventKind::MoreSevere, |facts| {
+    let message = incident_with(EventKind::Reopened, |facts| {
         (facts.correction, facts.is_cause_corrected) = ("Licence expired. Corrected by mira.".into(), true);
     });
     for vendor in VENDORS {
