@@ -28,7 +28,7 @@ fn release(age: i64, container: &Value) -> Contents {
             "annotations": {"deployment.kubernetes.io/revision": revision.to_string()},
         })
     };
-    let pod_spec = |version: u32| json!({"containers": [{"name": "app", "image": format!("shop/web:{version}")}]});
+    let pod_spec = |version: u32| json!({"nodeName": "one", "containers": [{"name": "app", "image": format!("shop/web:{version}")}]});
     let spec = |version: u32, replicas: u32| {
         let template = json!({"metadata": {"labels": {"app": "web"}}, "spec": pod_spec(version)});
         json!({"replicas": replicas, "selector": {"matchLabels": {"app": "web"}}, "template": template})
@@ -124,6 +124,12 @@ async fn unfinished_rollout_exits_with_2() {
     assert_eq!(code, 2, "{text}{errors}");
     assert!(errors.contains("Rolling out. 0 of 1 replicas are ready"), "{errors}");
     insta::assert_snapshot!("verify_unclear", text);
+}
+
+#[tokio::test]
+async fn named_workload_without_recent_change_is_verified() {
+    let (code, text, errors) = verify(running(900, true), &["deploy/web", "--soak-time", "1s"]).await;
+    assert!(code == 0 && text.contains("shop/web:1 → shop/web:2"), "{text}{errors}");
 }
 
 #[tokio::test]

@@ -50,6 +50,8 @@ pub struct Reach {
     pub changed_callers: BTreeSet<ResourceRef>,
     /// Those of the workloads and the callers, and those of others that name one of the Services.
     pub new_errors: Vec<NewError>,
+    /// A caller has logged other lines than errors since the write, and none has a new error.
+    pub has_working_caller: bool,
     /// Another workload of the namespace is not ready, or has become so since the write.
     pub has_unsteady_neighbor: bool,
 }
@@ -104,7 +106,7 @@ impl<'a> Reaches<'a> {
             let mut pods = index.workload(caller).into_iter().flat_map(|it| &it.pods);
             pods.any(|pod| created(&pod.metadata) >= earliest)
         };
-        let (mut new_errors, mut has_unsteady_neighbor) = (Vec::new(), false);
+        let (mut new_errors, mut has_unsteady_neighbor) = (Vec::<NewError>::new(), false);
         for other in index.workloads_in(&object.namespace).filter(|it| !it.is_batch()) {
             let is_own = workloads.iter().any(|own| own.resource == other.resource);
             let is_unsteady = |pod: &&Pod| is_active(pod) && ready_since(pod).is_none_or(|time| time >= write.time);
@@ -113,7 +115,13 @@ impl<'a> Reaches<'a> {
             let errors = errors::new_errors(index, other, &services, write.time).into_iter();
             new_errors.extend(errors.filter(|it| is_known || it.target.iter().any(|to| services.contains(to))));
         }
+        let is_working = |caller: &ResourceRef| {
+            let mut logs = index.cluster.log_counts.containers(caller);
+            logs.any(|(_, counts)| counts.activity().within(write.time..).quantile(0.5) > Some(0.0))
+        };
+        let has_failing_caller = new_errors.iter().any(|it| callers.contains(&it.workload));
         Reach {
+            has_working_caller: !has_failing_caller && callers.iter().any(is_working),
             new_errors,
             has_unsteady_neighbor,
             workloads: workloads.into_iter().map(|it| runner(index, it, write)).collect(),

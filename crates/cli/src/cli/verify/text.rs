@@ -30,7 +30,7 @@ impl Progress {
             let judgement = &it.trial.judgement;
             let detail = match (&judgement.problem, judgement.until, judgement.rollout) {
                 (Some((object, title)), ..) => format!("{object}: {title}"),
-                (_, Some(until), _) => format!("until {}", until.strftime("%H:%M:%S UTC")),
+                (_, Some(until), _) => format!("The soak time ends at {}", until.strftime("%H:%M:%S UTC")),
                 (.., Some(rollout)) => format!("{} of {} replicas are ready", rollout.done, rollout.wanted),
                 _ => judgement.text.clone(),
             };

@@ -216,7 +216,7 @@ impl<'a> Case<'a> {
         let (is_own, is_victim) = (self.is_own(finding), self.is_victim(finding));
         let is_caller = !is_foreign && (self.reach.callers.contains(&finding.resource) || self.names_service(finding));
         let has_evidence = is_blamed && suspect.is_some_and(|change| change.blame == Some(Blame::Evidence));
-        if !(is_own || is_victim || is_caller || has_evidence) {
+        if !(is_own || is_victim || is_caller || has_evidence) || self.may_be_noise(finding) {
             return Bearing::Unrelated;
         }
         if self.is_old(finding, known, is_blamed) {
@@ -266,6 +266,20 @@ impl<'a> Case<'a> {
             && before
                 .zip(errors.within(time..).mean())
                 .is_some_and(|(before, now)| now < 3.0 * before)
+    }
+
+    /// Returns whether a finding rests only on an unknown error whose earlier level is lost with
+    /// the old pods, while the callers go on with their work.
+    fn may_be_noise(&self, finding: &Finding) -> bool {
+        let [(workload, Signal::LogErrors)] = finding.signals.as_slice() else {
+            return false;
+        };
+        let errors = self.diagnosed.cluster.series(workload, Signal::LogErrors);
+        finding.cause == Cause::RequestsFail
+            && finding.affected.is_empty()
+            && self.reach.has_working_caller
+            && self.reach.workload(workload).is_some()
+            && errors.within(..after(self.write.time, -WARM_UP_TIME)).is_empty()
     }
 
     /// Returns whether the write explains a new problem whose first suspect is another one, or none.
