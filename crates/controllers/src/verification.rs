@@ -240,7 +240,13 @@ impl Verification {
     }
 
     fn keep_evidence(&mut self, diagnosis: &Diagnosis) {
-        for finding in diagnosis.findings.iter().chain(&diagnosis.unsettled) {
+        // Other young problems are usual steps of a deploy, such as a pending Helm release.
+        let is_of_deployed = |finding: &&Finding| self.writes.iter().any(|it| it.reach.contains(&finding.resource));
+        for finding in diagnosis
+            .findings
+            .iter()
+            .chain(diagnosis.unsettled.iter().filter(is_of_deployed))
+        {
             // The logs and events of a deleted pod are gone before its finding.
             let known = self.seen.get(&finding.resource);
             let tells_more = known.is_none_or(|it| it.evidence.len() <= finding.evidence.len());

@@ -108,7 +108,8 @@ class Catalog:
             return f"{self.helm(values)} {WAIT}"
         pairs = [dict(zip(["name", "value"], it.split("="), strict=True)) for it in values.split(",")]
         release = {"name": "catalog", "namespace": self.namespace, "chart": str(CHART), "wait": True, "set": pairs}
-        (self.folder / "helmfile.yaml").write_text(json.dumps({"releases": [release]}))
+        # helmfile looks for its keys at the start of a line.
+        (self.folder / "helmfile.yaml").write_text(f"releases:\n  - {json.dumps(release)}\n")
         return f"helmfile --file {self.folder}/helmfile.yaml sync --skip-deps"
 
     def start(self, command: str, log: str) -> subprocess.Popen[str]:
@@ -122,7 +123,8 @@ class Catalog:
         else:
             helm = self.start(self.deploy_command(), "helm")
         release = "get deployment/api --output jsonpath={.metadata.annotations.release}"
-        wait_for(lambda: self.kubectl(release) != "1", True, interval=2)
+        deploy = verify if self.case.wraps_helm else helm
+        wait_for(lambda: deploy.poll() is not None or self.kubectl(release) != "1", True, interval=2)
         written = time.monotonic()
         if self.name == "failing-neighbor":
             self.kubectl("exec deployment/reports -- touch /dev/shm/full")
@@ -176,6 +178,7 @@ def test_verify_passes_good_changes(results):
 def test_verify_keeps_evidence_of_rolled_back_release(results):
     result = results["atomic"]
     assert (result.helm, result.verify, result.report["undo"]) == (1, 1, [])
+    assert [it["resource"]["name"] for it in result.report["findings"]] == ["api"]
     assert "the index of the cache is corrupt" in json.dumps(result.report["findings"])
 
 

@@ -124,7 +124,7 @@ impl<'a> Reaches<'a> {
             has_working_caller: !has_failing_caller && callers.iter().any(is_working),
             new_errors,
             has_unsteady_neighbor,
-            workloads: workloads.into_iter().map(|it| runner(index, it, write)).collect(),
+            workloads: workloads.into_iter().map(|it| runner(it, write)).collect(),
             changed_callers: callers.iter().filter(has_new_pod).cloned().collect(),
             services,
             callers,
@@ -184,7 +184,7 @@ impl Reach {
     }
 }
 
-fn runner<'a>(index: &Index<'a>, workload: &Workload<'a>, write: &Write) -> Runner {
+fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
     let is_rollout = write.kind == WriteKind::Rollout;
     let is_later = |time: Option<Timestamp>| time.is_some_and(|time| after(time, POD_TOLERANCE) >= write.time);
     let active = workload.pods.iter().copied().filter(|pod| is_active(pod));

@@ -128,7 +128,10 @@ impl Trial {
         let mut judgement = match (case.failure(), ready_at) {
             (Some(failure), _) => failure,
             (None, Some(ready_at)) => self.watch(&case, ready_at, soak),
-            (None, None) => self.await_rollout(&case, unfinished.unwrap_or_default(), soak),
+            (None, None) => {
+                let step = unfinished.unwrap_or_else(|| "It has only just been written.".into());
+                self.await_rollout(&case, step, soak)
+            }
         };
         judgement.remarks.extend(case.remarks());
         judgement.watched = signals::watched(reach, ready_at.unwrap_or(self.write.time), diagnosed.cluster);
