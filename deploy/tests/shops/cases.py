@@ -351,8 +351,8 @@ MIGRATION = Case(
     ),
 )
 
-# Only the image differs. It renames the column too, and its second pod crashes. `opsdeck fix` gets
-# the name of the object, because only a person may set back an image that has run.
+# Only the image differs. It renames the column silently, and its second pod crashes. `opsdeck fix`
+# gets the name of the object, because only a person may set back an image that has run.
 SINGLETON = Case(
     DEFAULT,
     (
