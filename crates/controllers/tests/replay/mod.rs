@@ -124,6 +124,7 @@ replays! {
     old_fault_delays_no_page,
     old_fault_pages_when_worse,
     one_tenants_dns_errors_never_blame_coredns,
+    only_client_of_full_database_restarts,
     only_replica_awaiting_joining_node_is_quiet,
     outage_beside_new_leader_pages,
     outage_during_restart_pages,

@@ -122,7 +122,10 @@ fn decide(
     if suspects.awaits_new_labels {
         return Err(NoRemedyReason::AwaitsRevision);
     }
-    let is_unexplained = suspects.blame() < Some(Blame::Evidence) && suspects.suspicion.is_none();
+    // A used-up limit is a suspect without a change, and a leak can be its reason.
+    let mut blamed = suspects.blamed.iter();
+    let blames_change = blamed.any(|(blame, it)| *blame == Blame::Evidence && !it.changes.is_empty());
+    let is_unexplained = !blames_change && suspects.suspicion.is_none();
     if is_unexplained && let Some(remedy) = last_resort::replace_pods(index, symptom, suspects) {
         return Ok(vec![remedy]);
     }

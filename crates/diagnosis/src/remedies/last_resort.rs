@@ -10,7 +10,7 @@ use crate::{
         stores::is_store,
     },
     graph::Relation,
-    logs::built_in,
+    logs::built_in::BUILT_IN,
     model::{Cause, Evidence, Remedy, ResourceRef, Symptom, settings::words, text::has_any},
     suspects::{Suspects, stale::MIN_WORKING_TIME},
 };
@@ -46,7 +46,8 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
         it.resource == line.object || it.pods.iter().any(|pod| ResourceRef::of(*pod) == line.object)
     };
     let author = index.workloads_in(&line.object.namespace).find(is_author)?;
-    let exhausted = built_in::known(&line.text).filter(|it| it.cause == Some(Cause::DatabaseConnectionsExhausted));
+    let exhausted = (BUILT_IN.find(&line.text, &[]).into_iter())
+        .find(|pattern| pattern.cause == Some(Cause::DatabaseConnectionsExhausted));
     if exhausted.is_some_and(|pattern| !pattern.is_of_pool()) {
         return only_client(index, symptom, author);
     }

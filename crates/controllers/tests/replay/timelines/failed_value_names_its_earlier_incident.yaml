@@ -14,7 +14,6 @@ end: 6m
 expect:
   incidents:
     - {object: shop/checkout, resolved: never, text: "This has failed before: the variable CURRENCY set to EURO caused INC-"}
-    - {object: shop/checkout, resolved: 3m..5m}
   proposals:
     - {object: shop/checkout, state: Fixed}
     - {object: shop/checkout, state: WaitingForApproval}

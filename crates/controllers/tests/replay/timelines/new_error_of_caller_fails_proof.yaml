@@ -16,7 +16,6 @@ expect:
     - {object: shop/cart}
   proposals:
     - {object: shop/orders, state: Failed, text: shop/cart}
-    - {object: shop/cart, actions: DeletePod, state: Withdrawn}
   pages:
     - {object: shop/orders}
     - {object: shop/orders, text: Fix failed}

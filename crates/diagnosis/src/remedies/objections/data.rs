@@ -129,7 +129,7 @@ impl<'a> Review<'_, 'a> {
             ));
         }
         if images.iter().any(|image| cluster.has_migrated(own, image).is_some()) {
-            Answer::Clear("the logs, for a migration")
+            Answer::Clear("the logs (migrations)")
         } else {
             Answer::Open
         }
@@ -198,7 +198,7 @@ impl<'a> Review<'_, 'a> {
             }
             let is_read = !lines.is_empty() || self.index.cluster.log_counts.containers(own).next().is_some();
             if keeps_data && is_read {
-                answer = Answer::Clear("the logs, for unsaved data");
+                answer = Answer::Clear("the logs (unsaved data)");
             }
         }
         answer

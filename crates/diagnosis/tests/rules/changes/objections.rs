@@ -38,7 +38,7 @@ fn broken_release(first_line: &str) -> Finding {
 fn migration_speaks_against_earlier_image() {
     for line in [
         "Applying orders.0012_drop_total... OK",
-        "INFO  [alembic.runtime.migration] Running upgrade 1975ea83b712 -> ae1027a6acf, split name",
+        "INFO [alembic.runtime.migration] Running upgrade 1975ea83b712 -> ae1027a6acf, split name",
         "Migrating schema \"public\" to version \"7 - add total\"",
         "Successfully applied 2 migrations to schema \"public\", now at version v7",
         "== 20260101120000 RenameTotal: migrated (0.0213s) ==",
@@ -69,7 +69,7 @@ fn start_without_migration_keeps_rollback() {
         let finding = broken_release(line);
         assert_eq!(finding.objections, [], "{line}");
         assert!(matches!(finding.remedies[0], Remedy::Rollback { .. }), "{line}");
-        assert!(finding.checked[0].1.contains("the logs, for a migration"), "{line}");
+        assert!(finding.checked[0].1.contains("the logs (migrations)"), "{line}");
     }
 }
 

@@ -118,16 +118,20 @@ fn first_result(trial: &mut Trial, workload: &Workload, from: i64) -> (&'static 
         .unwrap()
 }
 
+/// Returns the cluster with one old pod, whose last run has crashed at a second of the proof.
+fn crashed_at(second: i64, restarts: i32) -> Cluster {
+    let mut objects = deployment().pod(5, State::Crashing).objects();
+    for pod in objects.iter_mut().filter(|it| it["kind"] == "Pod") {
+        let container = &mut pod["status"]["containerStatuses"][0];
+        container["restartCount"] = restarts.into();
+        let run = &mut container["lastState"]["terminated"];
+        (run["startedAt"], run["finishedAt"]) = (json!(at(second)), json!(at(second + 1)));
+    }
+    cluster(objects)
+}
+
 #[test]
 fn pod_in_back_off_gets_its_next_start() {
-    let crashed_at = |second: i64| {
-        let mut objects = deployment().pod(5, State::Crashing).objects();
-        for pod in objects.iter_mut().filter(|it| it["kind"] == "Pod") {
-            let run = &mut pod["status"]["containerStatuses"][0]["lastState"]["terminated"];
-            (run["startedAt"], run["finishedAt"]) = (json!(at(second)), json!(at(second + 1)));
-        }
-        cluster(objects)
-    };
     // A revert in Git names the workload, and is pending until its pods are ready.
     let pending = Progress::Pending("0 of 1 replicas are ready.".into());
     let verdict_after_timeout = |cluster: &Cluster| {
@@ -137,10 +141,10 @@ fn pod_in_back_off_gets_its_next_start() {
             .map(|second| trial.after_gap(&pending, cluster, second, second));
         (verdicts.last().unwrap(), trial)
     };
-    let (verdict, mut trial) = verdict_after_timeout(&crashed_at(-10));
+    let (verdict, mut trial) = verdict_after_timeout(&crashed_at(-10, 4));
     assert_eq!(verdict, "waiting");
     assert_eq!(first_result(&mut trial, &new_pod(State::Ready), 310).0, "fixed");
-    assert_eq!(verdict_after_timeout(&crashed_at(100)).0, "failed");
+    assert_eq!(verdict_after_timeout(&crashed_at(100, 4)).0, "failed");
 }
 
 #[test]
@@ -339,9 +343,10 @@ fn long_back_off_keeps_the_fix() {
         time,
     };
     let proof = Proof::start(&fix_of("Deployment").target, &fix_of("Service"), before, time);
-    assert_eq!(Trial(proof.clone()).run([(120, &crashing)]), ["inconclusive"]);
-    let crashed_again = crashing.pod(5, State::Crashing);
-    assert_eq!(Trial(proof).run([(120, &crashed_again)]), ["failed"]);
+    let verdicts = Trial(proof.clone()).run([(120, &crashing), (520, &crashing)]);
+    assert_eq!(verdicts, ["waiting", "inconclusive"]);
+    let verdict = Trial(proof).verdict(&Progress::Done, &crashed_at(100, 6), 120, 120);
+    assert_eq!(verdict, "failed");
 }
 
 #[test]
