@@ -25,6 +25,8 @@ test("tour leads from overview to resolved incident", async ({ page }) => {
 });
 
 test("tour solves the unknown cause", async ({ page }) => {
+  // The proof waits for logs from after the change.
+  test.slow();
   await using preview = await startPreview();
   await page.goto(preview.url);
   await signIn(page, KEY.admin);
@@ -45,5 +47,5 @@ test("tour solves the unknown cause", async ({ page }) => {
   await hydrated(page);
   await expect(page.locator("#fix ins").first()).toBeVisible();
   await page.getByRole("button", { name: "Approve", exact: true }).click();
-  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 30_000 });
+  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 90_000 });
 });
