@@ -195,8 +195,15 @@ async fn load_workload(api: Api, incident_path: String) -> Result<Option<Workloa
     let query = Query::default()
         .with("namespace", &object.namespace)
         .with("kind", &object.kind);
+    // The workload can be deleted, or outside the caller's namespaces. Browsers log each 404.
+    if api
+        .count(&query.clone().with("name", &object.name).on("/workloads"))
+        .await?
+        == 0
+    {
+        return Ok(None);
+    }
     let path = query.on(&format!("/workloads/{}", encode_segment(&object.name)));
-    // The workload can be deleted, or outside the caller's namespaces.
     let detail = api.spec::<WorkloadDetail>(&path).await.ok();
     // The page embeds the data, and shows the changes and pods of the diagnosis instead.
     Ok(detail.map(|detail| WorkloadDetail {
@@ -389,10 +396,12 @@ fn head(details: &IncidentDetails) -> AnyView {
                 <h1>{headline(incident)}</h1>
                 <Severity severity=incident.severity.clone() />
                 <State label=StateLabel::incident(incident.status.stage, &incident.state) />
-                {is_unknown.then(|| view! { <span class="cause-unknown">{Icon::Question.view()} {tr("Cause unknown")}</span> })}
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
-            <p class="lead" class:impact=!incident.cause.is_empty()>{lead}</p>
+            <p class="lead" class:impact=!incident.cause.is_empty()>
+                {lead}
+                {is_unknown.then(|| view! { <span class="cause-unknown">{Icon::Question.view()} {tr("Cause unknown")}</span> })}
+            </p>
             {incident_actions(incident)}
         </div>
         {newest_note(incident).filter(|_| !incident.cause.is_empty())}
