@@ -9,7 +9,11 @@ const SOURCES = {
   namespace: () => getList("namespaces"),
   workload: (namespace) => getList(`workloads?${new URLSearchParams({ namespace, sort: "health", pageSize: "100" })}`),
   node: async () => (await (await fetch(`${BASE}api/v1/overview`)).json()).spec.nodes,
-  cause: async (namespace) => (await getList(`incidents?${new URLSearchParams({ namespace, pageSize: "100" })}`)).map(({ cause }) => ({ name: cause })),
+  cause: async (namespace) => {
+    /** @type {{ cause: string }[]} */
+    const incidents = await getList(`incidents?${new URLSearchParams({ namespace, pageSize: "100" })}`);
+    return incidents.map(({ cause }) => ({ name: cause }));
+  },
 };
 
 addEventListener("focusin", async ({ target }) => {

@@ -15,13 +15,13 @@ mod silences;
 mod team;
 mod vote;
 
-pub use self::{failed_values::ManifestCheck, keys::ServerKeysCommand};
 use self::{
     client::ServerUrl,
     incidents::{IncidentArgs, IncidentsArgs},
     login::LoginArgs,
     vote::{Choice, ConfirmArgs, VoteArgs},
 };
+pub use self::{failed_values::ManifestCheck, keys::ServerKeysCommand};
 use super::{
     diagnose::exit_code,
     fix::FixFormat,
