@@ -5,7 +5,7 @@ mod histogram;
 mod lines;
 mod patterns;
 
-use super::Page;
+use super::{Loaded, Page};
 use crate::{
     access::has_role,
     client::ApiError,
@@ -48,9 +48,11 @@ pub(super) fn logs(page: Page) -> AnyView {
     let namespace = page.object.get_untracked().0;
     if !has_role(Role::Agent, &namespace) {
         let reason = tr_format!("Logs need the role operator in the namespace {}.", namespace);
-        return page
-            .data
-            .view_or_empty(move |(_, incidents)| refusal(&reason, &incidents.items));
+        let content = move |(detail, incidents): Loaded| match detail {
+            Some(_) => refusal(&reason, &incidents.items),
+            None => view! { <ErrorNotice what=tr("this workload") error=ApiError::new(404, "") /> },
+        };
+        return page.data.view_or_error(tr("this workload"), content);
     }
     let logs = use_spec::<WorkloadLogs>(move || api_path(page));
     let can_grow = StoredValue::new(false);

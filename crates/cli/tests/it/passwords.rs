@@ -266,10 +266,14 @@ async fn no_tab_shows_a_planted_password() {
     for path in routes.iter().chain(&tabs) {
         assert_masked(path, &app.get(path).key(ADMIN).expect_ok().await.text);
     }
-    for tool in ["search_logs", "list_events", "list_revisions", "get_manifest"] {
-        let answer = call(&app, ADMIN, tool, &json!({"name": "api", "namespace": "shop"})).await;
-        assert_masked(tool, &answer.unwrap().to_string());
+    let workload = json!({"name": "api", "namespace": "shop"});
+    let answer = async |tool| call(&app, ADMIN, tool, &workload).await.unwrap().to_string();
+    for tool in ["search_logs", "list_events", "get_manifest"] {
+        assert_masked(tool, &answer(tool).await);
     }
+    // This tool names the changed variables without their values.
+    let text = answer("list_revisions").await;
+    assert!(text.contains("API_TOKEN changed") && !text.contains(MARK), "{text}");
     let guess = app.get("/api/v1/workloads/api/logs?search=fish").key(ADMIN);
     assert_eq!(guess.expect_ok().await.json()["spec"]["total"], 0);
 }
