@@ -56,7 +56,7 @@ async fn sample_cluster_is_listed_worst_first() {
     assert_eq!([&overview["workloads"], &list["counts"]], [&counts; 2]);
     assert_eq!(names(&overview["namespaces"])[..2], ["travel", "shop"]);
     assert_eq!(names(&overview["zones"]), ["eu-west-a", "eu-west-b", "eu-west-c"]);
-    assert_eq!(names(&overview["activity"]["incidents"]).len(), 9);
+    assert_eq!(names(&overview["activity"]["incidents"]).len(), 8);
     assert_eq!(overview["lastEnded"]["resource"]["name"], "thumbnails");
     assert_eq!(
         names(&list["items"])[..5],

@@ -40,7 +40,9 @@ impl Preview {
     }
 
     fn page(&self, path: &str) -> String {
-        client::send(self.0.address, "GET", path, &ADMIN, "").unwrap().text
+        let response = client::send(self.0.address, "GET", path, &ADMIN, "").unwrap();
+        // Leptos marks the places of hydration.
+        response.text.replace("<!>", "")
     }
 
     fn incident(&self) -> String {
