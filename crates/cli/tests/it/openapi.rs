@@ -145,8 +145,8 @@ async fn csv_has_a_column_per_member() {
             let repeated = ["action", "decisions", "reason", "requiredApprovers", "resource"];
             members.retain(|member| !repeated.contains(member));
         }
-        // The derived columns have the parts of the status, and the ending.
-        members.retain(|member| !matches!((*kind, *member), ("Issue", "status" | "ending")));
+        // The derived columns have the number, the parts of the status, and the ending.
+        members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));
         // Exports are English.
         members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture")));
         members.sort_unstable();

@@ -99,10 +99,12 @@ impl Site {
         assert_eq!(output.status.code(), Some(status), "{line}: {output:?}");
         let texts = [output.stdout, output.stderr].map(|bytes| String::from_utf8(bytes).unwrap());
         assert!(
-            texts
-                .concat()
-                .chars()
-                .all(|c| c == '\n' || (!c.is_control() && c != '\u{202e}')),
+            texts.concat().chars().all(|c| c == '\n' || !c.is_control()),
+            "{texts:?}"
+        );
+        // A backup keeps every character.
+        assert!(
+            line.starts_with("export") || !texts.concat().contains('\u{202e}'),
             "{texts:?}"
         );
         texts
