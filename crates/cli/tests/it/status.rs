@@ -172,7 +172,7 @@ impl Test {
         let rows = states(&self.page("/incidents?sort=-creationTimestamp").await);
         assert_eq!(rows, incidents.iter().map(label).collect::<Vec<_>>());
         let expected = fixes.iter().map(|fix| fix.fix_state.unwrap().label());
-        let rows = states(&self.page("/remediations?sort=-creationTimestamp").await);
+        let rows = states(&self.page("/remediations?sort=-creationTimestamp&waiting=all").await);
         assert_eq!(rows, expected.collect::<Vec<_>>());
 
         let open: Vec<_> = incidents.iter().filter(|incident| incident.is_open()).collect();
