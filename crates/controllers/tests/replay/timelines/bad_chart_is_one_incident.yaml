@@ -7,7 +7,8 @@ start:
 at 1m:
   - patch: "Deployment/team-{1..4}/web"
     with: {spec: {template: {metadata: {labels: {helm.sh/chart: service-1.5.0}}}}}
-  - {crash: "team-{1..4}/web", revision: 2, lines: ["FATAL unknown option --shutdown-delay"]}
+  - {rollout: "team-{1..4}/web", env: {SHUTDOWN_DELAY: 5x}}
+  - {crash: "team-{1..4}/web", revision: 2, lines: ["FATAL invalid SHUTDOWN_DELAY: 5x"]}
 end: 3m
 expect:
   incidents:
