@@ -18,6 +18,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Query, ResourceRef,
+    approval::DiffLine,
     operation::WorkloadOperation,
     workload::{
         WorkloadDetail,
@@ -126,12 +127,21 @@ fn result(revision: &WorkloadRevision, is_current: bool) -> AnyView {
     view! { {verdict} {failing} {duration} }
 }
 
+/// Leaves out the start of the path that the fields of all pods share.
+fn within_pod(lines: &[DiffLine]) -> Vec<DiffLine> {
+    let mut lines = lines.to_vec();
+    for line in &mut lines {
+        line.text = line.text.trim_start_matches("spec.template.spec.").to_owned();
+    }
+    lines
+}
+
 fn differences(revision: &WorkloadRevision, earlier: &WorkloadRevision, is_current: bool) -> AnyView {
     if revision.changes.is_empty() {
         return view! { <p class="differences dim">{tr("No difference in the fields that Opsdeck compares.")}</p> };
     }
     let changes = revision.changes.iter().map(|change| {
-        view! { <li><p>{change.summary.to_string()}</p> {diff_view(&change.diff)}</li> }
+        view! { <li><p>{change.summary.to_string()}</p> {diff_view(&within_pod(&change.diff))}</li> }
     });
     let hidden = revision.change_count.saturating_sub(revision.changes.len());
     let hidden = (hidden > 0).then(|| view! { <li><p>{tr_format!("{} more", hidden)}</p></li> });

@@ -2,7 +2,7 @@
 
 use super::{Page, filtered, shows_end};
 use crate::{
-    components::{filter::hidden_fields, icon::Icon},
+    components::{filter::hidden_fields, icon::Icon, time::parse_time},
     logs::follows,
     tr, tr_format, view,
 };
@@ -11,6 +11,7 @@ use opsdeck_api::workload::logs::WorkloadLogs;
 
 const LEVELS: [(&str, &str); 3] = [("", "all"), ("warning", "warnings and errors"), ("error", "errors")];
 const PERIODS: [(&str, &str); 3] = [("15m", "15 min"), ("1h", "1 h"), ("24h", "24 h")];
+const DEFAULT_PERIOD_SECONDS: i64 = 15 * 60;
 
 /// The label, the URL and the state of a choice.
 type Item = (String, String, bool);
@@ -46,7 +47,7 @@ pub(super) fn menus(page: Page, logs: &WorkloadLogs) -> AnyView {
         toggle("toggle scripted", (tr("Follow").into(), target, follows(&query)))
     });
     view! {
-        {level_menu(page)} {pod_menu(page, logs)} {container_menu(page, logs)} {periods(page)}
+        {level_menu(page)} {pod_menu(page, logs)} {container_menu(page, logs)} {periods(page, logs)}
         {toggle("toggle", (tr("Previous container").into(), previous, is_previous))} {follow}
     }
 }
@@ -118,9 +119,14 @@ fn container_menu(page: Page, logs: &WorkloadLogs) -> Option<AnyView> {
     ))
 }
 
-fn periods(page: Page) -> AnyView {
+fn periods(page: Page, logs: &WorkloadLogs) -> AnyView {
     let (since, until) = (page.parameter("since"), page.parameter("until"));
-    let is_current = |value: &str| until.is_empty() && since == value;
+    // Without a choice, a quiet log is shown whole.
+    let length = parse_time(&logs.until)
+        .zip(parse_time(&logs.from))
+        .map(|(end, start)| end - start);
+    let is_default = since.is_empty() && length == Some(DEFAULT_PERIOD_SECONDS);
+    let is_current = |value: &str| until.is_empty() && (since == value || is_default && value == PERIODS[0].0);
     let links = PERIODS.map(|(value, label)| {
         let target = filtered(page, &[("since", value), ("until", "")]);
         view! { <a href=target aria-current=is_current(value).then_some("true") data-noscroll="">{label}</a> }

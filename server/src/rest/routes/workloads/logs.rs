@@ -230,6 +230,7 @@ fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, contain
         (Some(text), _) => text,
         _ if !previous && stored(true).is_some() => return missing(ONLY_PREVIOUS),
         (_, None) => return missing(NOT_RECORDED),
+        _ if previous && stored(false).is_some() => return missing(NOT_RECORDED),
         _ if previous => return missing(NO_PREVIOUS),
         (_, Some(simulate)) if pod.is_ready => simulate(&observed.cluster, workload, pod, observed.time),
         (_, Some(_)) => return missing(NOT_STARTED),
