@@ -86,7 +86,7 @@ pub fn check(rule: &LogRule) -> Result<(), Invalid> {
         "title" => Invalid::new("cause", "the cause is too long for a rule: use up to 80 characters"),
         "advice" => Invalid::new("advice", "a rule needs advice of up to 500 characters"),
         "any" => Invalid::new("text", "the text is too long: use up to 200 characters"),
-        _ => Invalid::new(key, &format!("{key} {message}")),
+        _ => Invalid::new(key, format!("{key} {message}")),
     })
 }
 
