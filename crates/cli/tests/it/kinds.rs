@@ -82,6 +82,8 @@ impl Source for RecordingSource {
 /// Returns a path for each route that returns objects, and for each kind of policy.
 fn object_paths() -> Vec<String> {
     let reads = readable_paths().into_iter();
+    // A draft is loaded once, so that no event replaces the text that a person edits.
+    let reads = reads.filter(|path| !path.ends_with("/issue"));
     // Namespaces are only suggestions, so they do not have to be current.
     let reads =
         reads.filter(|path| !SERVER_ROUTES.contains(path) && !STATE_ROUTES.contains(path) && *path != "/namespaces");

@@ -70,7 +70,8 @@ async fn responses_match_document() {
             "/workloads/{name}/revisions",
             "/workloads/{name}/manifest",
         ];
-        if path == "/events" || of_cluster.contains(&path) {
+        // `tracker.rs` gets the draft of a follow-up, which needs its id.
+        if ["/events", "/postmortems/{name}/issue"].contains(&path) || of_cluster.contains(&path) {
             continue;
         }
         let mut successes = 0;
@@ -147,6 +148,8 @@ async fn csv_has_a_column_per_member() {
         }
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));
+        // The columns of a release stay in their places, so the link to an issue has none.
+        members.retain(|member| (*kind, *member) != ("Issue", "trackerIssue"));
         // Exports are English.
         members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture")));
         members.sort_unstable();

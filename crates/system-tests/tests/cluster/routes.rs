@@ -44,7 +44,7 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 16] = [
+const FIX_ROUTES: [&str; 17] = [
     "/workloads/{name}",
     "/workloads/{name}/events",
     "/workloads/{name}/revisions",
@@ -58,6 +58,7 @@ const FIX_ROUTES: [&str; 16] = [
     "/undo",
     "/runbook",
     "/pull-request",
+    "/issue",
     "/patch",
     "/freeze",
     "/unfreeze",
