@@ -47,6 +47,7 @@ const STATE_ROUTES: &[&str] = &[
     "/analytics/review",
     "/analytics/week",
     "/drills",
+    "/failed-values",
     "/fix-settings",
     "/incidents/{name}/explanations",
     "/incidents/{name}/fix-options",

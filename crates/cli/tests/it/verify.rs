@@ -37,6 +37,7 @@ fn release(age: i64, container: &Value) -> Contents {
     let status = json!({"replicas": 1, "updatedReplicas": 1, "readyReplicas": ready, "availableReplicas": ready});
     let condition =
         json!({"type": "Ready", "status": if is_ready { "True" } else { "False" }, "lastTransitionTime": ago(age - 1)});
+    let scheduled = json!({"type": "PodScheduled", "status": "True"});
     let deployment = Some(("Deployment", "web"));
     let objects = vec![
         json!({"apiVersion": "v1", "kind": "Namespace", "metadata": {"name": "shop"}}),
@@ -55,7 +56,7 @@ fn release(age: i64, container: &Value) -> Contents {
         json!({
             "apiVersion": "v1", "kind": "Pod", "spec": pod_spec(2),
             "metadata": metadata("web-v2-a", age, 2, Some(("ReplicaSet", "web-v2"))),
-            "status": {"phase": "Running", "conditions": [condition], "containerStatuses": [container]},
+            "status": {"phase": "Running", "conditions": [scheduled, condition], "containerStatuses": [container]},
         }),
     ];
     Contents {

@@ -99,7 +99,8 @@ fn fix_is_translated(server: SocketAddr, incident: &str, approval: &str) {
     let (english, portuguese) = (fix(""), fix("?lang=pt-BR"));
     assert_eq!(
         portuguese["reason"],
-        "O problema começou após a alteração de limite de memória."
+        "O problema começou após a alteração de limite de memória. \
+         Nada contra foi encontrado ao verificar: as notas sobre a alteração."
     );
     for text in [
         "/message",
