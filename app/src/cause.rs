@@ -159,7 +159,7 @@ fn scopes(incident: &IncidentItem, values: &Query) -> AnyView {
     let chosen = values.first("scope").or(scopes.first().map(|(value, _)| *value));
     let choices = scopes.into_iter().map(|(value, label)| {
         let is_checked = chosen == Some(value);
-        view! { <label><input type="radio" name="scope" value=value checked=is_checked /> {label}</label> }
+        view! { <label><input type="radio" name="scope" value=value checked=is_checked /> <span>{label}</span></label> }
     });
     view! { <fieldset><legend>{tr("In")}</legend> <div class="durations">{choices.collect_view()}</div></fieldset> }
 }
