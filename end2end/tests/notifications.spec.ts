@@ -63,9 +63,10 @@ test("a new approval is announced with a link and a sound", async ({ page }) => 
   await using server = await startServer({ keys: KEYS, objects: OBJECTS });
   await turnOn(page, server.url);
 
-  server.importObjects([other]);
-  // A change of this setting must not drop the new approval.
   await page.getByLabel("With a sound").check();
+  server.importObjects([other]);
+  // A change of this setting must not drop the new approval. It stays on, because the approval can come first.
+  await page.getByLabel("With a sound").dispatchEvent("change");
   await expectShown(page, ["Approval needed: Restart Deployment, Scale Deployment for api-latency in shop"]);
   expect(await page.evaluate(() => "played" in window)).toBe(true);
   await clickLast(page);
