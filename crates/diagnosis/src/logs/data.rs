@@ -79,12 +79,22 @@ pub(crate) fn is_migration(line: &str) -> bool {
     }
     let tokens: Vec<&str> = text.split_whitespace().collect();
     let names_file = tokens.iter().any(|token| is_step_name(token));
-    // golang-migrate prints only "3/u add_total (12ms)".
-    let is_bare_step = (tokens.iter()).any(|token| token.strip_suffix("/u").is_some_and(is_positive));
     let is_of_data = has_any(&all, MIGRATIONS) || (has_any(&all, REWRITING) && has_any(&all, DATA));
-    is_bare_step
+    is_bare_step(line)
         || has_any(&all, STEPS)
         || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_step_number(&tokens))))
+}
+
+/// Recognizes the steps of golang-migrate, goose and Rails, which are no sentences. Their first
+/// words can look like the header of a line, so this reads all of it.
+fn is_bare_step(line: &str) -> bool {
+    let tokens: Vec<&str> = line.split_whitespace().collect();
+    (0..tokens.len()).any(|start| match tokens[start..] {
+        ["OK", file, ..] => is_step_name(file),
+        [version, name, "migrated" | "migrating", ..] if name.ends_with(':') && is_positive(version) => true,
+        [step, ..] => step.strip_suffix("/u").is_some_and(is_positive),
+        [] => false,
+    })
 }
 
 /// Recognizes `shop.0007_split_name` and `V7__total.sql`.
