@@ -3,7 +3,7 @@ import type { Page } from "@playwright/test";
 import { expect, findViolations, hydrated, KEY, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startPreview } from "../server.ts";
 
-test.use({ storageState: SIGNED_OUT });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
 
 async function openTab(page: Page, url: string, tab: string) {
   await page.goto(`${url}/workloads/shop/checkout?kind=Deployment`);

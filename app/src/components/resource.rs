@@ -111,7 +111,13 @@ impl<T: DeserializeOwned + 'static> ApiResource<T> {
 // These functions are not generic, so that their code exists only once in the bundle.
 
 fn data(resource: Resource<Loaded>) -> BoxFuture<Result<Arc<Value>, ApiError>> {
-    Box::pin(async move { resource.await.data })
+    Box::pin(async move {
+        // A new URL can remove a view, and in the same moment ask that view to render again.
+        if cfg!(not(feature = "ssr")) && resource.is_disposed() {
+            std::future::pending::<()>().await;
+        }
+        resource.await.data
+    })
 }
 
 fn data_view(resource: Resource<Loaded>, what: Option<&'static str>, view: Arc<ViewFn>) -> AnyView {
