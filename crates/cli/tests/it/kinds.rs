@@ -85,9 +85,9 @@ fn object_paths() -> Vec<String> {
     let reads = readable_paths().into_iter();
     // A draft is loaded once, so that no event replaces the text that a person edits.
     let reads = reads.filter(|path| !path.ends_with("/issue"));
-    // Namespaces are only suggestions, so they do not have to be current.
-    let reads =
-        reads.filter(|path| !SERVER_ROUTES.contains(path) && !STATE_ROUTES.contains(path) && *path != "/namespaces");
+    // These are only suggestions in a form, so they do not have to be current.
+    let reads = reads.filter(|path| !["/namespaces", "/incidents/{name}/patterns"].contains(path));
+    let reads = reads.filter(|path| !SERVER_ROUTES.contains(path) && !STATE_ROUTES.contains(path));
     let paths = reads.flat_map(|path| match path.strip_prefix("/policies/{kind}") {
         Some(rest) => {
             let policies = Kind::POLICIES.into_iter().filter_map(Kind::info);

@@ -153,7 +153,10 @@ fn lists_are_translated(server: SocketAddr, incident: &str, approval: &str) {
         (&format!("/approvals/travel/{approval}"), ">O problema começou após"),
         (&format!("/incidents/travel/{incident}"), &format!(": {title}")),
     ] {
-        assert!(get(server, &format!("{path}?lang=pt-BR")).text.contains(text), "{path}");
+        // Without `waiting`, the list of fixes leaves out those that wait for approval.
+        let filter = if path == "/remediations" { "&waiting=all" } else { "" };
+        let page = get(server, &format!("{path}?lang=pt-BR{filter}"));
+        assert!(page.text.contains(text), "{path}");
     }
     let instance = get(server, "/api/v1/instances").body["items"][0].take();
     let [namespace, name] = ["namespace", "name"].map(|member| instance[member].as_str().unwrap());

@@ -50,7 +50,9 @@ fn migration_speaks_against_earlier_image() {
         "schema migration complete: column name was split, old column dropped",
         "migrated the store to layout v2",
     ] {
-        assert_objects(&broken_release(line), line);
+        // A quote has single spaces.
+        let quote = Vec::from_iter(line.split_whitespace()).join(" ");
+        assert_objects(&broken_release(line), &quote);
     }
 }
 
