@@ -1,4 +1,4 @@
-"""The fault set `tickets`. Its families are listed in docs/developers/testing.md."""
+"""The fault set `tickets`. Its families are listed in docs/developers/figures.md."""
 
 import json
 from dataclasses import dataclass
