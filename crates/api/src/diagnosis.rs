@@ -424,15 +424,6 @@ impl IncidentChange {
     pub fn is_suspect(&self) -> bool {
         self.blame.is_some()
     }
-
-    /// Returns the changed object, with its namespace unless that is `home`.
-    pub fn object_label(&self, home: &str) -> String {
-        let ResourceRef { kind, name, namespace } = &self.resource;
-        if namespace.is_empty() || namespace == home {
-            return format!("{kind} {name}");
-        }
-        format!("{kind} {namespace}/{name}")
-    }
 }
 
 /// Returns the text that follows the summary of a change. The words of its author come last.

@@ -384,7 +384,7 @@ impl IncidentItem {
         !matches!(self.status.stage, Stage::Resolved | Stage::Closed)
     }
 
-    /// Returns whether an alert, an SLO, a hub or a person has opened the incident, without a cause.
+    /// Returns whether an alert, an SLO, a hub or a person has opened the incident without a cause.
     pub fn is_symptom(&self) -> bool {
         matches!(
             self.cause.as_str(),

@@ -70,7 +70,7 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
         "/notifications/channels",
         &["Issue", "NotificationPolicy", "AuditEvent"],
     ),
-    // Requests contain values of the workload, so a change of the workload also changes the request.
+    // Requests contain values of the workload, so they change with it.
     ("/approvals/{name}/diff", &["ApprovalRequest", "RemediationPlan"]),
     (
         "/analytics/summary",

@@ -92,6 +92,15 @@ impl ResourceRef {
             name: name.into(),
         }
     }
+
+    /// Returns the kind and the name, with the namespace unless that is `home`.
+    pub fn label(&self, home: &str) -> String {
+        let Self { kind, name, namespace } = self;
+        if namespace.is_empty() || namespace == home {
+            return format!("{kind} {name}");
+        }
+        format!("{kind} {namespace}/{name}")
+    }
 }
 
 /// An action in the cluster.

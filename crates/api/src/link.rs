@@ -57,11 +57,16 @@ impl TryFrom<ToolLink> for LinkTemplate {
         if host.is_empty() || host.contains(['$', '@']) {
             return refuse("needs a host without placeholders and credentials");
         }
+        // Without the dollar sign, the link would silently keep the name in place of its value.
+        let lacks_dollar = |name: &&str| url.replace("${", "").contains(&format!("{{{name}}}"));
+        if let Some(name) = PLACEHOLDERS.into_iter().find(lacks_dollar) {
+            return refuse(&format!("has {{{name}}}: write ${{{name}}}"));
+        }
         for part in url.split("${").skip(1) {
-            if part
+            let is_known = part
                 .split_once('}')
-                .is_none_or(|(name, _)| !PLACEHOLDERS.contains(&name))
-            {
+                .is_some_and(|(name, _)| PLACEHOLDERS.contains(&name));
+            if !is_known {
                 let known = PLACEHOLDERS.map(|name| format!("${{{name}}}")).join(", ");
                 return refuse(&format!("has an unknown placeholder: use {known}"));
             }

@@ -83,13 +83,13 @@ pub struct HealthCounts(pub BTreeMap<WorkloadHealth, usize>);
 /// The state of a workload in the latest diagnosis, worst first.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 pub enum WorkloadHealth {
-    /// The cause of a problem is in this workload or its selector, or an alert has opened an incident.
+    /// This workload or its selector causes a problem, or an alert has opened an incident.
     Failing,
     /// The problem of another object affects it. That object can be in another namespace.
     Affected,
     /// It is failing or affected, and a silence covers each of its problems.
     Silenced,
-    /// A problem is too new to judge, replicas are missing without a reason, or the diagnosis is old.
+    /// A problem is too new to judge, replicas are missing for no reason, or the diagnosis is old.
     #[default]
     Unknown,
     /// Pods are starting or being replaced, and still have time.

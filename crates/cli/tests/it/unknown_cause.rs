@@ -161,6 +161,7 @@ fn invalid_link_template_names_its_fault() {
         ("https://me:secret@g.example/", "needs a host"),
         ("https://g.example/${node}", "unknown placeholder: use ${namespace}"),
         ("https://g.example/${pod", "unknown placeholder"),
+        ("https://g.example/${kind}/{{pod}}", "has {pod}: write ${pod}"),
     ] {
         let error = template(url).unwrap_err().to_string();
         assert!(error.contains(fault) && !error.contains("secret"), "{error}");

@@ -44,7 +44,7 @@ pub fn draft(facts: Facts<'_>, mask: impl Fn(&str) -> String) -> (String, String
     let evidence = report.evidence.iter().filter(|it| is_new(&it.text));
     let evidence = evidence.map(|it| format!("{}: {}", it.source, it.text));
     let suspects = report.changes.iter().filter(|it| it.is_suspect());
-    let changes = suspects.map(|it| format!("{}: {}", it.object_label(""), it.line()));
+    let changes = suspects.map(|it| format!("{}: {}", it.resource.label(""), it.line()));
     let checks = report
         .ruled_out
         .iter()

@@ -305,7 +305,7 @@ fn facts(
 
 /// Masks the parts on their own, because the name of an object can look like that of a credential.
 fn change_line(change: &IncidentChange, home: &str) -> String {
-    let line = format!("{}: {}", text(&change.object_label(home)), text(&change.line()));
+    let line = format!("{}: {}", text(&change.resource.label(home)), text(&change.line()));
     line.replace('\n', " ")
 }
 

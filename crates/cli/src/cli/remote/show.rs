@@ -11,7 +11,6 @@ use crate::cli::{
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::{
-    ResourceRef,
     diagnosis::{Certainty, IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
     fix::{Fix, IncidentFixes},
 };
@@ -54,11 +53,8 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
 }
 
 fn affected(diagnosis: &IncidentDiagnosis) -> String {
-    let describe = |ResourceRef { kind, name, namespace }: &ResourceRef| match namespace.as_str() {
-        "" => format!("{kind} {name}"),
-        _ => format!("{kind} {namespace}/{name}"),
-    };
-    let names = Vec::from_iter(diagnosis.affected.iter().take(MAX_AFFECTED).map(describe));
+    let shown = diagnosis.affected.iter().take(MAX_AFFECTED);
+    let names: Vec<_> = shown.map(|object| object.label("")).collect();
     match diagnosis.affected_count.saturating_sub(names.len()) {
         0 => names.join(", "),
         count if names.is_empty() => format!("{count} other objects"),
@@ -68,7 +64,7 @@ fn affected(diagnosis: &IncidentDiagnosis) -> String {
 
 fn write_changes(text: &mut Text, diagnosis: &IncidentDiagnosis, home: &str) {
     let describe = |change: &IncidentChange| {
-        let (object, age) = (change.object_label(home), age(change.time.as_deref()));
+        let (object, age) = (change.resource.label(home), age(change.time.as_deref()));
         format!("{object}{age}: {}", change.line()).replace('\n', " ")
     };
     let (suspects, others): (Vec<_>, Vec<_>) = diagnosis.changes.iter().partition(|it| it.is_suspect());
