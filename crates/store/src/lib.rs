@@ -2,6 +2,7 @@
 //! write that handlers and controllers share.
 
 pub mod audit_log;
+mod audited;
 pub mod catalog;
 pub mod document;
 pub mod explanations;

@@ -1,22 +1,19 @@
 //! Stores the saved log rules where only Opsdeck can write, and copies them into the catalog.
 
 use crate::{
-    catalog::{Catalog, Selection, Snapshot},
+    audited::{self, Audited, update, write_event},
+    catalog::Catalog,
     document::{Document, Location},
-    lock,
-    silences::{MIN_REFRESH_INTERVAL, REFRESH_INTERVAL, write_event},
     source::BoxError,
     writer::Writer,
 };
-use opsdeck_api::{access::Scope, log_rule::LogRule};
+use opsdeck_api::log_rule::LogRule;
 use opsdeck_domain::log_rules::{
     SavedRules, check,
     stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
 };
-use opsdeck_resources::{Address, AuditEvent, Invalid, Kind};
-use serde_json::{Value, json};
-use std::sync::Mutex;
-use tokio::time::sleep;
+use opsdeck_resources::Invalid;
+use serde_json::Value;
 
 /// The name of the file beside the embedded store, and of the entry of the Secret.
 pub const FILE: &str = "log-rules.json";
@@ -30,6 +27,16 @@ pub struct RuleStore {
 
 impl Document for StoredRules {
     const ENTRY: &str = FILE;
+}
+
+impl Audited for StoredRules {
+    type Refusal = Refusal;
+    const EVENTS: &[&str] = &[SAVED_EVENT, DELETED_EVENT];
+    const EXPORT_NAME: &str = "opsdeck-log-rules";
+
+    fn check_release(&self) -> Result<(), Refusal> {
+        self.check_version()
+    }
 }
 
 impl RuleStore {
@@ -75,16 +82,12 @@ impl RuleStore {
 
     /// Follows the changes of other replicas, which their audit events announce.
     pub async fn follow(&self, catalog: &Catalog, writer: &Writer) {
-        let events = Selection::default().filter("type", [SAVED_EVENT, DELETED_EVENT]);
-        let count = |snapshot: &Snapshot| snapshot.table::<AuditEvent>().matching(&events).count();
         loop {
-            let seen = count(&catalog.snapshot());
+            let seen = audited::count_events::<StoredRules>(&catalog.snapshot());
             if let Err(error) = self.refresh(catalog, writer).await {
                 tracing::debug!(location = %self.location, %error, "cannot refresh the saved log rules");
             }
-            sleep(MIN_REFRESH_INTERVAL).await;
-            let has_news = |snapshot: &Snapshot| (count(snapshot) != seen).then_some(());
-            catalog.wait_for(Scope::Cluster, REFRESH_INTERVAL, has_news).await;
+            audited::wait_for_event::<StoredRules>(catalog, seen).await;
         }
     }
 }
@@ -95,9 +98,7 @@ pub async fn export(location: &Location<StoredRules>, namespaces: &[String]) -> 
     stored.pending_events.clear();
     let is_wanted = |it: &LogRule| namespaces.is_empty() || namespaces.iter().any(|name| name == it.namespace());
     stored.rules.retain(is_wanted);
-    let mut item = json!({"metadata": {}, "data": {FILE: json!(stored).to_string()}});
-    export_address().apply_to(&mut item);
-    Ok((!stored.rules.is_empty()).then_some(item))
+    Ok((!stored.rules.is_empty()).then(|| audited::to_export(&stored)))
 }
 
 /// Adds the rules of an export. A stored one with the same id stays.
@@ -114,33 +115,12 @@ pub async fn import(location: &Location<StoredRules>, rules: &[LogRule]) -> Resu
     added.map_err(|error| format!("cannot import the log rules into {location}: {error}").into())
 }
 
-/// No tenant can create this object, so no dump of a cluster has a forged one.
-fn export_address() -> Address {
-    Address::new(Kind::ConfigMap, "kube-system", "opsdeck-log-rules")
-}
-
 pub(crate) fn is_export(item: &Value) -> bool {
-    let (Address { kind, namespace, name }, metadata) = (export_address(), &item["metadata"]);
-    item["kind"] == kind.as_str() && metadata["namespace"] == namespace && metadata["name"] == name
+    audited::is_export::<StoredRules>(item)
 }
 
 pub(crate) fn from_export(item: &Value) -> Result<Vec<LogRule>, Invalid> {
-    let stored = serde_json::from_str::<StoredRules>(item["data"][FILE].as_str().unwrap_or_default()).ok();
-    let rules = stored.filter(|it| it.check_version().is_ok()).map(|it| it.rules);
-    let rules = rules.ok_or_else(|| Invalid::new("data", "is damaged or from a later release"))?;
+    let rules = audited::from_export::<StoredRules>(item)?.rules;
     rules.iter().try_for_each(check)?;
     Ok(rules)
-}
-
-async fn update(
-    location: &Location<StoredRules>,
-    change: impl Fn(&mut StoredRules) -> Result<(), Refusal> + Sync,
-) -> Result<StoredRules, BoxError> {
-    // `opsdeck import` can change the file while a server runs.
-    location.forget_file();
-    let outcome = Mutex::new(Ok(()));
-    let checked = |stored: &mut StoredRules| *lock(&outcome) = stored.check_version().and_then(|()| change(stored));
-    let stored = location.update(checked).await?;
-    (*lock(&outcome))?;
-    Ok(stored)
 }

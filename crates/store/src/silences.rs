@@ -1,25 +1,20 @@
 //! Stores the silences where only Opsdeck can write, and copies them into the catalog.
 
 use crate::{
-    catalog::{Catalog, Selection, Snapshot},
+    audited::{self, Audited, update, write_event},
+    catalog::Catalog,
     document::{Document, Location},
-    lock,
-    source::{BoxError, WriteError},
+    source::BoxError,
     writer::Writer,
 };
 use jiff::Timestamp;
-use opsdeck_api::{Silence, access::Scope};
-use opsdeck_domain::silences::stored::{CREATED_EVENT, ENDED_EVENT, Refusal, StoredSilences};
-use opsdeck_resources::{Address, AuditEvent, Change, Invalid, Kind, Verb, manifest};
-use serde_json::{Value, json};
-use std::{sync::Mutex, time::Duration};
-use tokio::time::sleep;
+use opsdeck_api::Silence;
+use opsdeck_domain::silences::stored::{CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences};
+use opsdeck_resources::Invalid;
+use serde_json::Value;
 
 /// The name of the file beside the embedded store, and of the entry of the Secret.
 pub const FILE: &str = "silences.json";
-pub(crate) const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
-/// Limits the reads that forged audit events can cause.
-pub(crate) const MIN_REFRESH_INTERVAL: Duration = Duration::from_millis(250);
 
 #[derive(Debug, Default)]
 pub struct SilenceStore {
@@ -31,6 +26,16 @@ pub struct SilenceStore {
 
 impl Document for StoredSilences {
     const ENTRY: &str = FILE;
+}
+
+impl Audited for StoredSilences {
+    type Refusal = Refusal;
+    const EVENTS: &[&str] = &[CREATED_EVENT, EXTENDED_EVENT, ENDED_EVENT];
+    const EXPORT_NAME: &str = "opsdeck-silences";
+
+    fn check_release(&self) -> Result<(), Refusal> {
+        self.check_version()
+    }
 }
 
 impl SilenceStore {
@@ -79,16 +84,12 @@ impl SilenceStore {
 
     /// Follows the changes of other replicas, which their audit events announce.
     pub async fn follow(&self, catalog: &Catalog, writer: &Writer) {
-        let events = Selection::default().filter("type", [CREATED_EVENT, ENDED_EVENT]);
-        let count = |snapshot: &Snapshot| snapshot.table::<AuditEvent>().matching(&events).count();
         loop {
-            let seen = count(&catalog.snapshot());
+            let seen = audited::count_events::<StoredSilences>(&catalog.snapshot());
             if let Err(error) = self.refresh(catalog, writer).await {
                 tracing::debug!(location = %self.location, %error, "cannot refresh the silences");
             }
-            sleep(MIN_REFRESH_INTERVAL).await;
-            let has_news = |snapshot: &Snapshot| (count(snapshot) != seen).then_some(());
-            catalog.wait_for(Scope::Cluster, REFRESH_INTERVAL, has_news).await;
+            audited::wait_for_event::<StoredSilences>(catalog, seen).await;
         }
     }
 }
@@ -99,9 +100,7 @@ pub async fn export(location: &Location<StoredSilences>, namespaces: &[String]) 
     stored.pending_events.clear();
     let is_wanted = |it: &Silence| namespaces.is_empty() || it.namespace.iter().any(|name| namespaces.contains(name));
     stored.silences.retain(is_wanted);
-    let mut item = json!({"metadata": {}, "data": {FILE: json!(stored).to_string()}});
-    export_address().apply_to(&mut item);
-    Ok((!stored.silences.is_empty()).then_some(item))
+    Ok((!stored.silences.is_empty()).then(|| audited::to_export(&stored)))
 }
 
 /// Adds the silences of an export that have not ended. A stored one with the same id stays.
@@ -119,50 +118,10 @@ pub async fn import(location: &Location<StoredSilences>, silences: &[Silence]) -
     added.map_err(|error| format!("cannot import the silences into {location}: {error}").into())
 }
 
-/// No tenant can create this object, so no dump of a cluster has a forged one.
-fn export_address() -> Address {
-    Address::new(Kind::ConfigMap, "kube-system", "opsdeck-silences")
-}
-
 pub(crate) fn is_export(item: &Value) -> bool {
-    let (Address { kind, namespace, name }, metadata) = (export_address(), &item["metadata"]);
-    item["kind"] == kind.as_str() && metadata["namespace"] == namespace && metadata["name"] == name
+    audited::is_export::<StoredSilences>(item)
 }
 
 pub(crate) fn from_export(item: &Value) -> Result<Vec<Silence>, Invalid> {
-    let stored = serde_json::from_str::<StoredSilences>(item["data"][FILE].as_str().unwrap_or_default()).ok();
-    let silences = stored.filter(|it| it.check_version().is_ok()).map(|it| it.silences);
-    silences.ok_or_else(|| Invalid::new("data", "is damaged or from a later release"))
-}
-
-async fn update(
-    location: &Location<StoredSilences>,
-    change: impl Fn(&mut StoredSilences) -> Result<(), Refusal> + Sync,
-) -> Result<StoredSilences, BoxError> {
-    // `opsdeck import` can change the file while a server runs.
-    location.forget_file();
-    let outcome = Mutex::new(Ok(()));
-    let checked = |stored: &mut StoredSilences| *lock(&outcome) = stored.check_version().and_then(|()| change(stored));
-    let stored = location.update(checked).await?;
-    (*lock(&outcome))?;
-    Ok(stored)
-}
-
-/// The namespace of an event can be missing or full. The event then goes to Opsdeck's namespace.
-pub(crate) async fn write_event(event: &Value, catalog: &Catalog, writer: &Writer) -> Result<(), WriteError> {
-    let create = |address: &Address| {
-        let mut event = event.clone();
-        address.apply_to(&mut event);
-        writer.write(Change::unconditional(address.clone(), Verb::Create(event)))
-    };
-    let mut address = manifest::address(event)?;
-    let mut written = create(&address).await;
-    if matches!(&written, Err(error) if !error.is_outage() && !matches!(error, WriteError::Exists(_))) {
-        catalog.snapshot().own_namespace().clone_into(&mut address.namespace);
-        written = create(&address).await;
-    }
-    match written {
-        Ok(_) | Err(WriteError::Exists(_)) => Ok(()),
-        Err(error) => Err(error),
-    }
+    Ok(audited::from_export::<StoredSilences>(item)?.silences)
 }
