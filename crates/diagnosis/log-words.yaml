@@ -21,6 +21,20 @@ phrases:
      is invalid, does not match, "must have ", "requires ", "you must ", you need to, please set, please specify,
      please provide]
 
+  # The message of an object says why something has failed.
+  cause:
+    [already exists, already in use, denied, does not exist, doesn't exist, expired, forbidden,
+     immutable, insufficient, invalid, is required, mismatch, missing, must be, must not, no space,
+     no such, not allowed, not authorized, not enough, not found, not permitted, not supported,
+     notfound, quota, resourcequota, refused, too large, too many, unauthorized, unsupported]
+  # In the status of an object, these tell of an error, too. Logs also have them in routine lines.
+  status:
+    [err, failing, fails, cannot, unable, rejected, exceed, conflict, "must ", unreachable, timeout,
+     is red]
+  # A controller gives up an object until it changes.
+  rejection:
+    [does not contain, does not exist, ignoring, invalid, location denied, malformed, not allowed,
+     not found, reject, skipping]
   # Worth a look if the log has nothing worse.
   trouble:
     [exceed, "too many", "too large", "too long", "too far", "too low", "too old", "too slow", out of memory,

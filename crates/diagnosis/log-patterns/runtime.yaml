@@ -223,7 +223,7 @@
     - " must be provided"
     - ": unbound variable"
     - ": parameter not set"
-  unless: ["warn*", "default*"]
+  unless: ["warn*", "default*", "NameError", "ReferenceError"]
   when: variableName
   cause: ConfigKeyMissing
   adviser: variable
@@ -246,6 +246,9 @@
     - WARN TRACING_URL is not set, tracing is off
     - LOG_LEVEL is not set, using the default
     - "Error: the id is required"
+    - "KeyError: 'EURO'"
+    - "FATAL: SSL is required"
+    - "NameError: name 'TAX_RATE' is not defined"
 
 - id: variable-not-found
   any: ["env var*", "environment variable*"]

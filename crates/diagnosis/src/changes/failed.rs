@@ -21,6 +21,9 @@ use crate::model::{Change, ResourceRef, change::overlaps, text::join};
 const MAX_FIELDS: usize = 8;
 const MAX_BYTES: usize = 4000;
 const MAX_SHOWN_CHARS: usize = 120;
+/// Each line of a file repeats its headings, so long ones would multiply the size of the file.
+const MAX_HEADINGS: usize = 8;
+const MAX_HEADING_BYTES: usize = 60;
 const REPLICAS: &str = "spec.replicas";
 
 /// Returns the values that a patch has replaced. Empty if they are too many to remember.
@@ -82,8 +85,10 @@ fn lines(file: &str) -> BTreeSet<String> {
         // The heading of an INI file is not indented less than its lines.
         let depth = usize::from(!line.starts_with('[')) + line.len() - line.trim_start().len();
         open.retain(|(other, _)| *other < depth);
-        open.push((depth, content));
-        lines.insert(open.iter().map(|(_, text)| *text).collect::<Vec<_>>().join(" "));
+        let headings = open[open.len().saturating_sub(MAX_HEADINGS)..].iter();
+        let parts: Vec<&str> = headings.map(|(_, text)| *text).chain([content]).collect();
+        lines.insert(parts.join(" "));
+        open.push((depth, &content[..content.floor_char_boundary(MAX_HEADING_BYTES)]));
     }
     lines
 }
@@ -204,5 +209,17 @@ fn shown(value: &str) -> Phrase {
         Some((end, _)) => Phrase::verbatim(format!("{}…", &line[..end])),
         None if line.is_empty() => Phrase::verbatim("\"\""),
         None => Phrase::verbatim(line),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn long_heading_is_not_repeated_whole() {
+        let lines = lines(&format!("{}:\n  a: 1\n  b: 2\n", "é".repeat(10_000)));
+        let long = lines.iter().filter(|line| line.len() > 2 * MAX_HEADING_BYTES);
+        assert_eq!((lines.len(), long.count()), (3, 1));
     }
 }

@@ -9,7 +9,7 @@ use std::cmp::Reverse;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 
-pub(crate) use self::wording::{Detail, detail};
+pub(crate) use self::wording::{Detail, detail, detail_of};
 use crate::{
     facts::Index,
     model::{

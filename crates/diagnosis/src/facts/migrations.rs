@@ -1,6 +1,6 @@
 //! The migrations of which logs have told.
 
-use std::cmp::Reverse;
+use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
@@ -145,7 +145,7 @@ pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<Conta
     let is_new = |pod: &&Pod| created(&pod.metadata).is_some_and(|time| now.duration_since(time) <= READ_TIME);
     let mut pods: Vec<&Pod> = cluster.pods.iter().map(|pod| &**pod).filter(is_new).collect();
     pods.sort_by_key(|pod| created(&pod.metadata));
-    let mut wanted: Vec<(ContainerRef, &str)> = Vec::new();
+    let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
     for pod in pods {
         let is_hook = job_of(pod).is_some_and(|name| {
             let job = cluster
@@ -163,15 +163,12 @@ pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<Conta
         let owner = controller(&pod.metadata).map_or("", |owner| owner.name.as_str());
         for container in containers(pod).filter(can_migrate).map(|it| it.reference()) {
             // The first pod of a revision finds the steps, and leaves none to the others.
-            let is_repeated = |(other, of): &(ContainerRef, &str)| {
-                (*of, &other.namespace, &other.container) == (owner, &container.namespace, &container.container)
-            };
-            if !wanted.iter().any(is_repeated) {
-                wanted.push((container, owner));
+            if seen.insert((owner, container.namespace.clone(), container.container.clone())) {
+                wanted.push(container);
             }
         }
     }
-    let newest_first = wanted.into_iter().rev().map(|(container, _)| container).collect();
+    let newest_first = wanted.into_iter().rev().collect();
     let mut wanted = shares::take_turns(newest_first, |it: &ContainerRef| &it.namespace);
     wanted.truncate(MAX_READS);
     wanted

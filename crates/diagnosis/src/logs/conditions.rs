@@ -3,7 +3,15 @@
 use std::net::IpAddr;
 
 use super::{built_in::BUILT_IN, pattern::Condition};
-use crate::model::text::between;
+use crate::model::text::{between, contains_any};
+
+/// Variables whose name is one word. Other such words are often data, as in `KeyError: 'EURO'`.
+const COMMON_VARIABLES: &str = "BUCKET DATABASE DOMAIN DSN ENV ENVIRONMENT HOME HOST HOSTNAME NAMESPACE PASSWORD \
+                                PORT REGION SECRET STAGE TOKEN USER USERNAME";
+/// The place, the source code, and the marks below that.
+const MAX_LINES_OF_FRAME: usize = 3;
+/// Words of a line that is certainly about a setting.
+const OF_SETTINGS: &[&str] = &["env", "variable", "placeholder", " set", " unset"];
 
 /// Recognizes `https://10.96.0.1:443/api/v1/pods`. Clients in pods use the IP address of the
 /// Service `kubernetes`.
@@ -25,13 +33,13 @@ pub(crate) fn missing(line: &str) -> Option<&str> {
         .filter(|it| it.when == Some(Condition::VariableName));
     let names = patterns.flat_map(|pattern| &pattern.any).filter_map(|phrase| {
         let (before, after) = line.split_once(phrase.as_str())?;
-        match phrase.ends_with('\'') {
-            true => after.split(is_separator).next(),
-            false => before
-                .trim_end_matches(['"', '\'', '`', '\\'])
-                .rsplit(is_separator)
-                .next(),
+        if phrase.ends_with('\'') {
+            return after.split(is_separator).next();
         }
+        before
+            .trim_end_matches(['"', '\'', '`', '\\'])
+            .rsplit(is_separator)
+            .next()
     });
     let lower = line.to_ascii_lowercase();
     let mention = ["env var", "environment variable"]
@@ -40,7 +48,21 @@ pub(crate) fn missing(line: &str) -> Option<&str> {
     let following = line[mention.unwrap_or(line.len())..]
         .split(is_separator)
         .filter(|word| word.contains('_'));
+    let is_of_settings = contains_any(&lower, OF_SETTINGS);
     names.chain(following).find(|name| {
-        name.len() > 2 && name.starts_with(|c: char| c.is_ascii_uppercase()) && !name.contains(char::is_lowercase)
+        let is_upper_case = name.starts_with(|c: char| c.is_ascii_uppercase()) && !name.contains(char::is_lowercase);
+        let has_usual_form = name.contains('_') || COMMON_VARIABLES.split(' ').any(|common| common == *name);
+        name.len() > 2 && is_upper_case && (has_usual_form || is_of_settings)
     })
+}
+
+/// Returns whether the traceback above a `KeyError` of Python shows that the key is not one of the
+/// environment. `os.environ` raises the error in its own module, so the last frame tells that.
+pub(crate) fn is_key_of_data(earlier: &[String], line: &str) -> bool {
+    if !line.contains("KeyError: '") {
+        return false;
+    }
+    let mut above = earlier.iter().rev().take(MAX_LINES_OF_FRAME);
+    let frame = above.find(|line| line.contains("File \""));
+    frame.is_some_and(|frame| !contains_any(frame, &["<frozen os>", "/os.py"]))
 }

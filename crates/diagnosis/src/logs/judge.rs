@@ -75,6 +75,23 @@ pub(crate) fn is_incidental(line: &str) -> bool {
     Words::of(line).has(Class::Incidental)
 }
 
+/// Returns whether the message of an object has words that say why something has failed.
+pub(crate) fn has_cause_words(message: &str) -> bool {
+    Words::of(message).has(Class::Cause)
+}
+
+/// Returns whether the status of an object has the words of an error.
+pub(crate) fn has_error_words(status: &str) -> bool {
+    // "Unknown" is one of the three values of a condition.
+    let words = Words::of(&status.replace(" is Unknown", ""));
+    words.has(Class::Failure) || words.has(Class::Cause) || words.has(Class::Status)
+}
+
+/// Returns whether a controller says in a line that it gives up an object until that changes.
+pub(crate) fn is_rejection(line: &str) -> bool {
+    Words::of(line).has(Class::Rejection) && !is_connection_error(line)
+}
+
 fn weight(record: &Record<'_>, words: Words) -> Weight {
     let line = &record.line;
     if is_echo_of_options(&line.text) || stacks::is_frame(line) {

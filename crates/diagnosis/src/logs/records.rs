@@ -179,7 +179,9 @@ impl<'a> Record<'a> {
 
     /// Returns whether the record is an error that was logged together with an exception.
     fn announces(&self, next: &Self) -> bool {
-        let is_raw_exception = next.is_exception && !next.line.has_header && !next.line.text.starts_with("panic");
+        // The message of an exception can have a time, which is then no header.
+        let is_raw = !next.line.has_header || (next.ends_traceback && next.line.level.is_none());
+        let is_raw_exception = next.is_exception && is_raw && !next.line.text.starts_with("panic");
         is_raw_exception && !self.is_exception && self.line.level >= Some(Level::Error)
     }
 

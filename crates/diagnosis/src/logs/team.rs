@@ -81,7 +81,10 @@ impl LogRules {
         for (entry, pattern) in entries.iter().zip(&matcher.patterns) {
             check_samples(&matcher, pattern, entry)?;
         }
-        Ok(Self(Vec::from_iter((!entries.is_empty()).then(|| Arc::new(matcher)))))
+        if entries.is_empty() {
+            return Ok(Self::default());
+        }
+        Ok(Self(vec![Arc::new(matcher)]))
     }
 
     /// Returns the valid ones of the rules that people have saved.
@@ -100,7 +103,10 @@ impl LogRules {
             any: vec![text.to_owned()],
             ..Pattern::default()
         };
-        Self::of_patterns(Vec::from_iter((!words_of(text).is_empty()).then_some(pattern)))
+        if words_of(text).is_empty() {
+            return Self::default();
+        }
+        Self::of_patterns(vec![pattern])
     }
 
     fn of_patterns(patterns: Vec<Pattern>) -> Self {

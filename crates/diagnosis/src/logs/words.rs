@@ -30,6 +30,9 @@ pub(super) enum Class {
     Crash,
     Failure,
     Reason,
+    Cause,
+    Status,
+    Rejection,
     Trouble,
     Farewell,
     Signal,
@@ -58,7 +61,7 @@ struct Vocabulary {
 
 /// The classes of the phrases that a message has.
 #[derive(Clone, Copy, Debug, Default)]
-pub(super) struct Words(u16);
+pub(super) struct Words(u32);
 
 impl Words {
     pub(super) fn of(message: &str) -> Self {
@@ -74,14 +77,14 @@ impl Words {
                 _ => starts_word(before, phrase),
             };
             if counts {
-                classes |= 1 << class as u16;
+                classes |= 1 << class as u32;
             }
         }
         Self(classes)
     }
 
     pub(super) fn has(self, class: Class) -> bool {
-        self.0 & (1 << class as u16) != 0
+        self.0 & (1 << class as u32) != 0
     }
 
     /// Returns whether the message tells of a success, or of the end of the start.

@@ -9,7 +9,7 @@ use opsdeck_api::{Phrase, phrase};
 use self::{lines::Error, subjects::Subjects};
 use super::{effects::names_error, reasons::advice};
 use crate::{
-    clues::objects::{Detail, detail},
+    clues::objects::{Detail, detail_of},
     facts::{Index, Workload, dynamic::Health, selection::DNS_NAMESPACE},
     graph::claims::has_say,
     model::{Cause, Fix, ResourceRef, Severity, Symptom},
@@ -43,7 +43,7 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
             let mut known = symptoms.iter_mut().filter(|it| it.is_relevant());
             match known.find(|it| it.resource == error.subject || it.affected.contains(&error.subject)) {
                 Some(symptom) => join(index, symptom, error, is_trusted),
-                None if lasts(index, &subjects, &error) => {
+                None if (is_trusted || may_learn_of_others(index, controller)) && lasts(index, &subjects, &error) => {
                     symptoms.push(report(&subjects, controller, error, is_trusted));
                 }
                 None => {}
@@ -68,6 +68,13 @@ fn is_trusted(index: &Index<'_>, controller: &Workload<'_>, subject: &ResourceRe
     })
 }
 
+/// Returns whether a finding about a workload may show that an object of another namespace exists.
+/// A tenant could otherwise test names by logging them. Only an admin can register a webhook.
+fn may_learn_of_others(index: &Index<'_>, controller: &Workload<'_>) -> bool {
+    let mut services = index.cluster.webhooks.iter().flat_map(|it| &it.services);
+    index.cluster.is_recording || services.any(|it| it.namespace == controller.resource.namespace)
+}
+
 fn lasts(index: &Index<'_>, subjects: &Subjects<'_, '_>, error: &Error) -> bool {
     // The status is the later word of the controller.
     let health = index.dynamic(&error.subject).map(|it| it.summary().health.clone());
@@ -89,9 +96,7 @@ fn lasts(index: &Index<'_>, subjects: &Subjects<'_, '_>, error: &Error) -> bool 
 }
 
 fn join(index: &Index<'_>, symptom: &mut Symptom, error: Error, is_trusted: bool) {
-    let quoted = symptom.evidence.first().map_or("", |quote| quote.text.as_str());
-    let message = quoted.split_once(": ").map_or(quoted, |(_, message)| message);
-    let has_reason = !symptom.evidence.is_empty() && detail(message, &error.subject.name) > Detail::Plain;
+    let has_reason = symptom.evidence.first().is_some_and(|it| detail_of(it) > Detail::Plain);
     let is_current = error
         .quote
         .time

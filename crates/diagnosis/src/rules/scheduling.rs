@@ -44,7 +44,9 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         return refusal::check_node_name(pod, node);
     }
     let scheduled = condition(pod.pod, "PodScheduled");
-    if scheduled.is_some_and(|condition| condition.status == "True") {
+    // A pasted pod can lack both its node and its conditions.
+    let has_run = pod.containers().any(|it| it.is_running() || it.terminated().is_some());
+    if has_run || scheduled.is_some_and(|condition| condition.status == "True") {
         return None;
     }
     let since = scheduled.and_then(|condition| condition.last_transition_time.as_ref());
@@ -90,7 +92,9 @@ fn explain_message(pod: &PodContext<'_, '_>, message: Evidence) -> Symptom {
     }
     // The decision of an autoscaler tells more than the plugin.
     let device = blocking.and_then(|reason| capacity::missing_device(pod, &reason));
-    if let Some(resource) = device.filter(|_| symptom.evidence.len() == 1) {
+    if symptom.evidence.len() == 1
+        && let Some(resource) = device
+    {
         device_plugin::explain(pod, resource, &mut symptom);
     }
     // A reason without nodes concerns the pod, and stays when a failed node comes back.

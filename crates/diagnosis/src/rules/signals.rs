@@ -6,6 +6,7 @@
 mod callees;
 mod deviations;
 mod origins;
+mod rare;
 mod report;
 mod shift;
 mod steady;

@@ -339,6 +339,38 @@ fn missing_variable_explains_crash() {
 }
 
 #[test]
+fn traceback_tells_variable_from_key() {
+    for (file, key, cause) in [
+        ("<frozen os>", "API_URL", Cause::ConfigKeyMissing),
+        ("/usr/lib/python3.9/os.py", "PORT", Cause::ConfigKeyMissing),
+        ("/app/rates.py", "EURO", Cause::ApplicationCrash),
+        ("/app/plans.py", "PREMIUM_PLUS", Cause::ApplicationCrash),
+    ] {
+        let frame = format!("  File \"{file}\", line 9, in get");
+        let error = format!("KeyError: '{key}'");
+        let log = ["Traceback (most recent call last):", frame.as_str(), error.as_str()];
+        let findings = findings(&checkout("{name: app}", &crashing("exitCode: 1")), &log);
+        assert_eq!(findings[0].cause, cause, "{key}");
+    }
+}
+
+#[test]
+fn exception_with_time_belongs_to_its_error() {
+    let log = [
+        "2026-01-01 11:40:00 ERROR The catalog has two prices for one article",
+        "2026-01-01 11:50:00 ERROR The query of the report has a syntax error",
+        "2026-01-01 11:58:39 ERROR The license check has refused the start",
+        "Traceback (most recent call last):",
+        "  File \"/app/license.py\", line 9, in check",
+        "LicenseError: seats were counted last on 2025-08-03 17:00:08",
+    ];
+    let findings = findings(&checkout("{name: app}", &crashing("exitCode: 1")), &log);
+    let clues = &findings[0].clues;
+    assert!(clues[0].text.contains("seats were counted"), "{clues:#?}");
+    assert!(clues.iter().any(|it| it.text.contains("two prices")), "{clues:#?}");
+}
+
+#[test]
 fn silent_dns_server_explains_crashes() {
     let yaml = |name: &str| {
         checkout(

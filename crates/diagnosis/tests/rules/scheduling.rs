@@ -1,7 +1,10 @@
 mod messages;
 mod neighbors;
 
-use crate::{assert_cause, assert_healthy, assert_not_cause, assert_says, findings, fixtures::event};
+use crate::{
+    assert_cause, assert_healthy, assert_not_cause, assert_says, findings,
+    fixtures::{checkout, crashing, event},
+};
 use opsdeck_diagnosis::{Cause, Severity};
 
 /// A Deployment whose only pod has waited for ten minutes. `message` is the answer of the
@@ -395,4 +398,15 @@ fn missing_resource_claim_blames_no_scheduler() {
     let pod = pending_with("resourceClaims: [{name: gpu, resourceClaimName: shared-gpu}]", "");
     let finding = assert_cause(&(pod + &nodes()), "checkout", Cause::DeviceUnavailable);
     assert_says(&finding, &["ResourceClaim shared-gpu"]);
+}
+
+#[test]
+fn pod_that_has_run_is_scheduled() {
+    let whole = checkout("{name: app}", &crashing("exitCode: 1"));
+    let without_condition = whole.replace("  - {type: PodScheduled, status: 'True'}\n", "");
+    let without_node = without_condition.replace("nodeName: one, ", "");
+    assert!(!without_node.contains("PodScheduled") && !without_node.contains("nodeName"));
+    for yaml in [without_condition, without_node] {
+        assert_eq!(findings(&yaml)[0].cause, Cause::ApplicationCrash);
+    }
 }

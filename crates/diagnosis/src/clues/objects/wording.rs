@@ -3,10 +3,11 @@
 use std::sync::LazyLock;
 
 use foldhash::HashSet;
+use opsdeck_api::diagnosis::EvidenceOrigin;
 
 use crate::{
     logs::{built_in, judge},
-    model::{clue::Specificity, text::contains_any},
+    model::{Evidence, clue::Specificity},
 };
 
 /// The words in which any controller can say that an object does not work.
@@ -23,40 +24,6 @@ const SUMMARY_WORDS: &str = "a active after again all an and any application app
     rpc run running see service some specified stalled start starting state statefulset status still succeeded \
     successfully sync synced syncing that the there this time timed timeout to unable unavailable unhealthy unknown \
     unready unsynced up update updating upgrade volume volumes wait waiting was were while will with workload yet";
-
-/// Parts of the texts in which any program says why something has failed.
-const CAUSE_TEXTS: &[&str] = &[
-    "already exists",
-    "already in use",
-    "denied",
-    "does not exist",
-    "doesn't exist",
-    "expired",
-    "forbidden",
-    "immutable",
-    "insufficient",
-    "invalid",
-    "is required",
-    "mismatch",
-    "missing",
-    "must be",
-    "must not",
-    "no space",
-    "no such",
-    "not allowed",
-    "not authorized",
-    "not enough",
-    "not found",
-    "not permitted",
-    "not supported",
-    "notfound",
-    "quota",
-    "refused",
-    "too large",
-    "too many",
-    "unauthorized",
-    "unsupported",
-];
 
 /// A shorter sentence only names the part that fails.
 const MIN_REASON_WORDS: usize = 4;
@@ -90,7 +57,7 @@ pub(crate) fn detail(message: &str, subject: &str) -> Detail {
     if own_words == 0 {
         return Detail::Vague;
     }
-    if contains_any(&message.to_lowercase(), CAUSE_TEXTS) {
+    if judge::has_cause_words(message) {
         return Detail::Cause;
     }
     match judge::message(message).specificity {
@@ -101,6 +68,14 @@ pub(crate) fn detail(message: &str, subject: &str) -> Detail {
         Specificity::Reason if own_words > 1 && message.contains(": ") => Detail::Reason,
         Specificity::Reason => Detail::Plain,
     }
+}
+
+/// Judges the message of a fact. That of a status follows the state, as in "Ready is False: …".
+pub(crate) fn detail_of(fact: &Evidence) -> Detail {
+    let text = fact.text.as_str();
+    let (state, message) = text.split_once(": ").unwrap_or((text, ""));
+    let has_state = fact.origin == EvidenceOrigin::Status && state.split(' ').nth(1) == Some("is");
+    detail(if has_state { message } else { text }, &fact.object.name)
 }
 
 /// Counts the words that are neither names nor numbers nor those of a summary.

@@ -12,8 +12,9 @@ use crate::{
         pod::{ContainerView, containers, is_ready},
     },
     logs::{
-        built_in, judge,
+        judge,
         lines::{Line, split_time},
+        records::Record,
     },
     model::{Evidence, ResourceRef, clue::Weight, text::contains_any, time::after},
 };
@@ -22,8 +23,6 @@ use crate::{
 const MAX_LINES: usize = 300;
 /// A controller that has just started does not know all objects yet.
 const START_TIME: SignedDuration = SignedDuration::from_mins(1);
-/// Parts of the words that mark an error. Searching for names in all lines would be slow.
-const ERROR_MARKS: &[&str] = &["rror", "ERR", "ail", "warn", "WARN", "WRN", "nvalid", "not ", "nable"];
 /// Errors that a retry ends, and those about endpoints, which other rules judge by the pods.
 const PASSING: &[&str] = &[
     "has been modified",
@@ -32,19 +31,8 @@ const PASSING: &[&str] = &[
     "endpoint",
     "subset",
 ];
-/// Words with which a controller gives up an object until it changes.
-const REJECTIONS: &[&str] = &[
-    "does not contain",
-    "does not exist",
-    "ignoring",
-    "invalid",
-    "location denied",
-    "malformed",
-    "not allowed",
-    "not found",
-    "reject",
-    "skipping",
-];
+/// Words with which a controller reports that it has handled an object.
+const HANDLED: &[&str] = &["success", "reconciled", "synced", "added", "updated"];
 /// Parts of the messages and fields with which controllers and proxies log their work.
 const CONTROLLER_MARKS: &[&str] = &[
     "reconcil",
@@ -70,6 +58,13 @@ pub(super) struct Error {
     pub has_controller_form: bool,
     /// True if the controller will not try again by itself.
     pub is_rejection: bool,
+}
+
+/// The way in which a controller goes on after an error.
+#[derive(Clone, Copy, Debug, PartialEq, Eq)]
+enum Fault {
+    Retried,
+    Rejected,
 }
 
 /// Returns the workloads with a ready pod whose log was read, or is sampled.
@@ -104,17 +99,24 @@ pub(super) fn errors(index: &Index<'_>, controller: &Workload<'_>, subjects: &Su
     errors.into_values().collect()
 }
 
-/// Returns whether a line is an error that can last, and whether it is a rejection.
-fn judge_line(line: &str) -> Option<bool> {
+/// Returns None unless a line is an error that can last.
+fn judge_line(line: &str) -> Option<Fault> {
+    let weight = judge::weight_of(&Record::of(line));
+    if weight < Weight::Notice {
+        return None;
+    }
     let lower = line.to_lowercase();
-    let is_rejection = contains_any(&lower, REJECTIONS) && !built_in::is_connection_error(line);
-    let is_error = match judge::message(line).weight {
-        Weight::Error | Weight::Fatal => true,
-        Weight::Hint | Weight::Notice => is_rejection && lower.contains("warn"),
-        Weight::None | Weight::Remark => false,
-    };
+    let is_rejection = judge::is_rejection(line);
+    let is_error = weight >= Weight::Error || (is_rejection && lower.contains("warn"));
+    if !is_error || contains_any(&lower, PASSING) {
+        return None;
+    }
     // controller-runtime tries again after each error that it logs.
-    (is_error && !contains_any(&lower, PASSING)).then(|| is_rejection && !lower.contains("reconciler error"))
+    if is_rejection && !lower.contains("reconciler error") {
+        Some(Fault::Rejected)
+    } else {
+        Some(Fault::Retried)
+    }
 }
 
 fn has_controller_form(line: &str) -> bool {
@@ -131,18 +133,17 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
     let mut errors: BTreeMap<ResourceRef, Error> = BTreeMap::new();
     for (position, line) in lines.iter().enumerate().skip(lines.len().saturating_sub(MAX_LINES)) {
         let (time, text) = split_time(line);
-        if errors.is_empty() && !contains_any(text, ERROR_MARKS) {
+        let fault = judge_line(text);
+        // Searching for names in all lines would be slow.
+        if errors.is_empty() && fault.is_none() {
             continue;
         }
         let Some(subject) = subjects.named_in(text) else {
             continue;
         };
-        let Some(is_rejection) = judge_line(text) else {
+        let Some(fault) = fault else {
             // Controllers also log the start of each attempt, which ends nothing.
-            if contains_any(
-                &text.to_lowercase(),
-                &["success", "reconciled", "synced", "added", "updated"],
-            ) {
+            if contains_any(&text.to_lowercase(), HANDLED) {
                 errors.remove(&subject);
             }
             continue;
@@ -158,7 +159,7 @@ fn of_log(index: &Index<'_>, container: &ContainerView<'_>, subjects: &Subjects<
             first: earlier.map_or(time, |it| it.first),
             last: time,
             has_controller_form: has_controller_form(text),
-            is_rejection: is_rejection && time > has_started,
+            is_rejection: fault == Fault::Rejected && time > has_started,
         };
         errors.insert(subject, error);
     }

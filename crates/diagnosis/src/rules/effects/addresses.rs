@@ -15,7 +15,7 @@ use crate::{
     model::{Cause, ResourceRef, Severity, Symptom, settings::words, text::has_any},
 };
 
-/// Whoever has done without an address for this long uses the node ports.
+/// A Service that has lacked an address for this long is reached through its node ports.
 const ACCEPTED_TIME: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// Another team's tunnel is only a claim, so it does not hide a problem that is newer than this.
 const FOREIGN_TUNNEL_TIME: SignedDuration = SignedDuration::from_hours(24);

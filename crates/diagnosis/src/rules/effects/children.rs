@@ -2,11 +2,10 @@
 
 use foldhash::{HashMap, HashSet};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::diagnosis::EvidenceOrigin;
 
 use super::{QUEUED, mark_harmless};
 use crate::{
-    clues::objects::{Detail, detail},
+    clues::objects::{Detail, detail_of},
     facts::{
         Index, PodContext, Workload,
         dynamic::{DynamicObject, Product},
@@ -14,7 +13,7 @@ use crate::{
         metadata::{ObjectKey, any_owner, namespace},
         pod::{is_active, is_ready, is_starting, is_working, phase},
     },
-    logs::built_in,
+    logs::{built_in, judge::has_error_words},
     model::{Cause, Evidence, ResourceRef, Symptom, settings::words, text::has_any},
     rules::{
         fallback::Shortfall,
@@ -25,11 +24,6 @@ use crate::{
 
 /// Operators nest their objects a few levels deep. Owners can also form a cycle.
 const MAX_DEPTH: usize = 4;
-/// Words that give a reason, which ready pods do not disprove.
-const ERRORS: &str = "error|errors|err|failed|failure|failing|fails|cannot|can t|could not|couldn t|unable|denied|\
-                      forbidden|unauthorized|refused|rejected|invalid|unsupported|not found|not exist|missing|no such|\
-                      expired|exceeded|exceeds|conflict|not allowed|not permitted|must|mismatch|unreachable|timeout|\
-                      timed out|red|unknown field|already exists";
 /// Phrases that only say that pods were not ready.
 const UNREADY: &str = "replicas are ready|replicas ready|replicas not ready|replicas are not ready|ready replicas|\
                        pods are ready|pods ready|pods not ready|pods are not ready|pod not ready|pod is not ready|\
@@ -44,18 +38,6 @@ pub(crate) fn names_error(fact: &Evidence) -> bool {
         Detail::Plain => has_error_words(&fact.text),
         Detail::Reason | Detail::Cause => true,
     }
-}
-
-/// Judges the message of a fact. That of a status follows the state.
-fn detail_of(fact: &Evidence) -> Detail {
-    let text = fact.text.as_str();
-    let (state, message) = text.split_once(": ").unwrap_or((text, ""));
-    let has_state = fact.origin == EvidenceOrigin::Status && state.split(' ').nth(1) == Some("is");
-    detail(if has_state { message } else { text }, &fact.object.name)
-}
-
-fn has_error_words(text: &str) -> bool {
-    has_any(&words(text), ERRORS)
 }
 
 /// Lowers the verdicts that their children disprove or explain as a normal wait.

@@ -8,6 +8,7 @@ use crate::{
     logs::{
         WorkloadRules,
         built_in::is_known,
+        conditions::is_key_of_data,
         lines::Level,
         pattern::Pattern,
         sampled::is_about_database,
@@ -38,6 +39,9 @@ pub(super) fn known_error<'r>(
     };
     let mut errors = candidates.into_iter().filter_map(|(position, line)| {
         let (cause, pattern) = rules.cause(line, volume_paths)?;
+        if cause == Cause::ConfigKeyMissing && is_key_of_data(&lines[..position], line) {
+            return None;
+        }
         // The rules of a team apply at any level and place.
         let yields =
             cause != Cause::TeamRuleMatched && log.fact_at(position).is_some_and(|fact| yields(log, fact, cause, run));

@@ -84,9 +84,10 @@ impl<'i, 'a> Trace<'i, 'a> {
             .example;
         let mut databases = self.called_by(client);
         databases.retain(|callee| logs::is_error_of_database(line, callee));
-        databases
-            .pop()
-            .filter(|_| databases.is_empty() && built_in::cause(line).is_none())
+        if databases.len() > 1 || built_in::cause(line).is_some() {
+            return None;
+        }
+        databases.pop()
     }
 
     /// Returns the callees of a workload, and those behind callees whose requests are not measured.

@@ -4,6 +4,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
 use super::{
+    rare,
     shift::{Rise, Shift},
     steady,
     usage::{Surge, cpu_shortage},
@@ -416,7 +417,17 @@ fn ongoing<'a>(
     };
     let from = pattern.pods.iter().map(unknown_before).min().flatten();
     let errors = counts.errors(pattern).within(from.unwrap_or_default()..);
-    let level = Level::of(Signal::LogErrors, &errors, ERRORS, now)?;
+    let Some(level) = Level::of(Signal::LogErrors, &errors, ERRORS, now) else {
+        return Some(LoggedError {
+            container,
+            pattern,
+            level: rare::instead_of_work(counts, pattern, &errors, now)?,
+            is_new: true,
+            is_dominant: false,
+            is_of_one_pod: false,
+            other_lines: OtherLines::None,
+        });
+    };
     // The last interval is rarely complete, so three of them can be one burst.
     let busy = errors.within(level.start..).iter().filter(|p| p.value > 0.0).count();
     let is_new = level.shift.is_some_and(|shift| {

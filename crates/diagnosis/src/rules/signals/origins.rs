@@ -460,7 +460,8 @@ fn is_refused_login(workload: &Workload<'_>, error: &LoggedError<'_>) -> bool {
         && is_store(workload)
 }
 
-/// Returns the last change of the template or the configuration of a workload shortly before a time.
+/// Returns the last change of the template or the configuration of a workload shortly before a
+/// time.
 fn change_before<'a>(changes: &RecentChanges<'_, 'a>, workload: &Workload<'a>, start: Timestamp) -> Option<Change> {
     let (all, _) = changes.before(workload, start.checked_add(TIME_TOLERANCE).ok()?);
     let mut recent = (all.into_iter()).filter(|change| change.time.is_some_and(|time| is_shortly_before(time, start)));

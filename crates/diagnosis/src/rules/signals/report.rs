@@ -128,7 +128,11 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
         })
     });
     // A finding about a node is visible to those who may not read the logs of its pods.
-    let quote = errors.next().filter(|_| !has_quote && symptom.resource.kind != "Node");
+    let quote = if has_quote || symptom.resource.kind == "Node" {
+        None
+    } else {
+        errors.next()
+    };
     drop(errors);
     symptom.evidence.extend(quote);
     let levels =
@@ -182,6 +186,9 @@ fn effect(witnesses: &[(&ResourceRef, &Deviations<'_>)], origin: &ResourceRef) -
         } else {
             phrase!("{workload} logs")
         };
+        if rate < 1.5 {
+            return Some(phrase!("{subject} the same error once a minute"));
+        }
         Some(phrase!("{subject} the same error {rate:.0} times a minute"))
     });
     let requests = Phrase::join(failures.or(rejections).into_iter().chain(delay), ", and ");

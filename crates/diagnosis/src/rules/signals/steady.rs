@@ -109,11 +109,10 @@ impl<'a> Trace<'_, 'a> {
     pub(super) fn serves_callers(&self, workload: &Workload<'a>) -> bool {
         let callers = self.index.callers(&workload.resource).into_iter();
         let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
-        let measured = Vec::from_iter(
-            callers
-                .filter_map(|it| self.deviations(it))
-                .filter(|it| it.has_requests),
-        );
+        let measured: Vec<_> = callers
+            .filter_map(|it| self.deviations(it))
+            .filter(|it| it.has_requests)
+            .collect();
         !measured.is_empty()
             && measured
                 .iter()

@@ -51,7 +51,7 @@ fn migration_speaks_against_earlier_image() {
         "migrated the store to layout v2",
     ] {
         // A quote has single spaces.
-        let quote = Vec::from_iter(line.split_whitespace()).join(" ");
+        let quote = line.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_objects(&broken_release(line), &quote);
     }
 }

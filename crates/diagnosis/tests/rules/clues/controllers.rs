@@ -1,12 +1,14 @@
 //! Errors of a ready controller that name another object.
 
-use opsdeck_diagnosis::Cause;
+use opsdeck_diagnosis::{Cause, Cluster, Finding, Webhooks};
 use serde_json::json;
 
 use super::{only, shown};
 use crate::{
-    assert_says,
+    NOW, assert_says,
+    causes::recording,
     custom::{not_ready, object},
+    diagnose,
     fixtures::{checkout, running},
 };
 
@@ -61,13 +63,32 @@ fn rejected_ingress_is_reported() {
     }
 }
 
+/// Returns the findings for a controller that does not have the address of the Ingress.
+fn of_stranger(times: &[&str], line: &str, edit: impl Fn(&mut Cluster)) -> Vec<Finding> {
+    let mut cluster = recording(&(controller("192.0.2.99", times, line) + INGRESS));
+    edit(&mut cluster);
+    let findings = diagnose(&cluster, NOW.parse().unwrap()).findings;
+    findings.into_iter().filter(Finding::is_relevant).collect()
+}
+
 #[test]
 fn log_of_stranger_stays_in_its_namespace() {
-    let finding = only(&(controller("192.0.2.99", &["11:30"], MISSING) + INGRESS));
-    assert_eq!(
-        (finding.resource.namespace.as_str(), finding.affected.len()),
-        ("edge", 0)
-    );
+    let webhooks = json!([{"clientConfig": {"service": {"namespace": "edge", "name": "proxy"}}}]);
+    let of_admin = of_stranger(&["11:30"], MISSING, |cluster| {
+        let webhooks = Webhooks::new("ValidatingWebhookConfiguration", "edge", &webhooks);
+        cluster.webhooks.push(webhooks.into());
+    });
+    let recorded = of_stranger(&["11:30"], MISSING, |cluster| cluster.is_recording = true);
+    for findings in [of_admin, recorded] {
+        assert_eq!(findings.len(), 1, "{findings:#?}");
+        assert_eq!(findings[0].resource.namespace, "edge");
+        assert!(findings[0].affected.is_empty());
+    }
+}
+
+#[test]
+fn tenant_cannot_test_names_of_foreign_objects() {
+    assert_eq!(of_stranger(&["11:30"], MISSING, |_| {}), []);
 }
 
 #[test]
@@ -116,7 +137,12 @@ fn rejection_has_the_time_of_klog() {
 
 #[test]
 fn application_of_stranger_is_no_controller() {
-    let with = |line| shown(&(controller("192.0.2.99", &["11:40", "11:50", "11:58"], line) + INGRESS)).len();
+    let with = |line| {
+        of_stranger(&["11:40", "11:50", "11:58"], line, |cluster| {
+            cluster.is_recording = true
+        })
+        .len()
+    };
     assert_eq!(with("ERROR Ingress shop/web is bad"), 0);
     assert_eq!(
         with(r#"level=error msg="sync failed" ingress=shop/web error="two rules have the same path""#),

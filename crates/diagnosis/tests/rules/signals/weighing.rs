@@ -68,6 +68,24 @@ fn errors_of_working_release_are_quiet() {
 }
 
 #[test]
+fn rare_error_counts_if_work_has_ended() {
+    let worker = |before: &str, after: &str| {
+        Shop::unchanged().log("mail", 600, |second| match second {
+            _ if second % 30 != 0 => String::new(),
+            241.. => before.into(),
+            _ => after.into(),
+        })
+    };
+    let finding = worker("sent 3 letters", "ERROR no template").only("mail", Cause::RequestsFail);
+    assert_eq!(finding.evidence[0].text, "ERROR no template");
+    assert_eq!(finding.since, Some(ago(240)));
+
+    worker("sent 3 letters", "ERROR no template\nsent 2 letters").is_quiet();
+    worker("sent 3 letters", "ERROR failed to upload metrics").is_quiet();
+    worker("", "ERROR no template").is_quiet();
+}
+
+#[test]
 fn end_of_responses_needs_arriving_requests() {
     let started = r#"Started GET "/cart" for 10.0.0.1"#;
     let shop = |after| Shop::unchanged().breaks("web", &format!("{started}\nCompleted 200 OK in 5ms"), after);
