@@ -56,7 +56,8 @@ pub struct Diagnoser {
     checked_at: Instant,
     /// None in the terminal and in a small cluster.
     changes: Option<Changes>,
-    /// The next regular diagnosis of a large cluster. Earlier ones sample nothing, and keep no states.
+    /// The next regular diagnosis of a large cluster. Earlier ones sample nothing, and keep no
+    /// states.
     regular_at: Instant,
     is_early: bool,
     scope: Scope,

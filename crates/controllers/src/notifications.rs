@@ -26,7 +26,7 @@ pub(crate) struct Notifications {
     pub git_secrets: Vec<String>,
     /// False for the copy in memory, which lacks most incidents of the week.
     pub sends_reviews: bool,
-    /// Whether the policies of affected teams escalate their notices.
+    /// True if the policies of affected teams escalate their notices.
     pub escalates: bool,
 }
 

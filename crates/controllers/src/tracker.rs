@@ -67,8 +67,8 @@ pub fn parse_rules(text: &str) -> Result<Vec<Rule>, String> {
 // === impl Target ===
 
 impl Target {
-    /// The root of an incident counts only in the incident's namespace, because anybody can name any
-    /// object in an Issue.
+    /// The root of an incident counts only in the incident's namespace, because anybody can name
+    /// any object in an Issue.
     pub fn new(cluster: Option<&Cluster>, namespace: &str, root: &opsdeck_resources::ResourceRef) -> Self {
         let of_namespace = ResourceRef::new("Namespace", "", namespace);
         let workload = if root.namespace == namespace {

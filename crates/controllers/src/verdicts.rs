@@ -66,7 +66,8 @@ impl Verdicts {
         link_incidents(&current_verdicts(journal, diagnosed), journal, snapshot);
     }
 
-    /// Starts and ends trials. Returns those of the writes that a finding blames after their verdict.
+    /// Starts and ends trials. Returns those of the writes that a finding blames after their
+    /// verdict.
     fn select(&mut self, all: &[Judged], journal: &Journal, diagnosed: Diagnosed<'_>) -> Vec<Trial> {
         let (now, mut earlier, mut late) = (diagnosed.time, std::mem::take(&mut self.trials), Vec::new());
         self.idle.retain(|(_, time)| now.duration_since(*time) <= MAX_START_AGE);

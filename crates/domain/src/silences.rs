@@ -74,7 +74,8 @@ impl Silences {
         self.on_issue(issue, now).silenced.map(|(until, _)| until)
     }
 
-    /// Returns the objects of other namespaces that the last diagnosis has found affected by `root`.
+    /// Returns the objects of other namespaces that the last diagnosis has found affected by
+    /// `root`.
     pub(crate) fn victims(&self, root: &ResourceRef) -> &[ResourceRef] {
         let victims = self.facts.as_ref().and_then(|facts| facts.victims.get(root));
         victims.map_or(&[], Vec::as_slice)

@@ -189,7 +189,7 @@ impl Tracked {
 
 impl Content {
     pub fn new(body: &IssueBody) -> Result<Self, Invalid> {
-        let title = Vec::from_iter(clean(&body.title).split_whitespace()).join(" ");
+        let title = clean(&body.title).split_whitespace().collect::<Vec<_>>().join(" ");
         let text = clean(&body.text).trim_end().to_owned();
         for (field, value, max_chars) in [("title", &title, MAX_TITLE_CHARS), ("text", &text, MAX_TEXT_CHARS)] {
             if value.trim().is_empty() {

@@ -23,7 +23,7 @@ fn regex(pattern: &str) -> Regex {
     Regex::new(pattern).expect("the pattern is tested")
 }
 
-/// What a line announces for the next one. `indent` is that of the name.
+/// The value that a line announces for the next one. `indent` is that of the name.
 #[derive(Clone, Copy)]
 enum Expected {
     Nothing,

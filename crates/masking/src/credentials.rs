@@ -43,7 +43,8 @@ pub struct Credentials {
 }
 
 impl Candidates {
-    /// Leaves out words, ports, paths and placeholders, which explain the errors of other workloads.
+    /// Leaves out words, ports, paths and placeholders, which explain the errors of other
+    /// workloads.
     pub fn of(object: &Value) -> Self {
         let is_common = |value: &str| {
             (COMMON_WORDS.iter().chain(EXPLANATIONS)).any(|word| value.eq_ignore_ascii_case(word))

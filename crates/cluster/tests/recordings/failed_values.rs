@@ -68,7 +68,7 @@ fn only_return_of_value_is_marked() {
     }
     let marks = recent(&restarted(&journal, 31), 31).into_iter();
     assert_eq!(
-        Vec::from_iter(marks.map(|it| it.failed_before.is_some())),
+        marks.map(|it| it.failed_before.is_some()).collect::<Vec<_>>(),
         [false, true, false]
     );
 }

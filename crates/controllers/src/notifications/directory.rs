@@ -148,7 +148,8 @@ impl Directory {
         destinations
     }
 
-    /// Reads the Secrets of the channels in a follower, which needs them when the API server is gone.
+    /// Reads the Secrets of the channels in a follower, which needs them when the API server is
+    /// gone.
     pub(super) async fn keep_secrets(&self, snapshot: &Snapshot) {
         for definition in self.definitions(snapshot) {
             if matches!(definition, Definition::Policy(_, channel) if channel.secret_ref.is_some()) {

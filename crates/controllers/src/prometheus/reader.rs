@@ -97,7 +97,8 @@ impl SignalReader {
         }
     }
 
-    /// Returns the points that have arrived since the last call, and sends the queries that are due.
+    /// Returns the points that have arrived since the last call, and sends the queries that are
+    /// due.
     pub async fn read(&mut self, cluster: &Cluster, is_urgent: bool, now: Timestamp) -> Signals {
         let (called_at, is_first) = (Instant::now(), self.started_at.is_none());
         let interval = if is_urgent { URGENT_INTERVAL } else { INTERVAL };

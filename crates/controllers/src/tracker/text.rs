@@ -97,5 +97,5 @@ pub(super) fn comment(verdict: &ChangeVerdict, deploy: Vec<String>, link: Option
 }
 
 fn lines(items: impl Iterator<Item = String>) -> String {
-    Vec::from_iter(items).join("\n")
+    items.collect::<Vec<_>>().join("\n")
 }

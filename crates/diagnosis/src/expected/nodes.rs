@@ -29,7 +29,10 @@ pub(crate) const HEARTBEAT_SPREAD: SignedDuration = SignedDuration::from_secs(15
 const AGENT_START_TIME: SignedDuration = SignedDuration::from_mins(2);
 
 pub(super) fn of_symptom(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
-    let node = (index.node(&symptom.resource.name)).filter(|_| symptom.resource.kind == "Node")?;
+    if symptom.resource.kind != "Node" {
+        return None;
+    }
+    let node = index.node(&symptom.resource.name)?;
     match symptom.cause {
         Cause::KubeProxyUnavailable | Cause::NodeNetworkUnavailable if is_ready(node) => just_started(node),
         Cause::KubeletUnavailable | Cause::ContainerRuntimeUnavailable | Cause::NodeNetworkUnavailable => {

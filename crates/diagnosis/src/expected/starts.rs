@@ -44,10 +44,11 @@ const MAX_CREATION_BACK_OFF: SignedDuration = SignedDuration::from_secs(1000);
 
 /// Returns the workload whose pods a symptom is about.
 pub(super) fn subject<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom) -> Option<&'i Workload<'a>> {
-    let waiting = symptom
-        .affected
-        .first()
-        .filter(|_| symptom.cause == Cause::NodeCordoned);
+    let waiting = if symptom.cause == Cause::NodeCordoned {
+        symptom.affected.first()
+    } else {
+        None
+    };
     index.workload(waiting.unwrap_or(&symptom.resource))
 }
 
@@ -118,7 +119,10 @@ fn usual_start(pod: &Pod, usual: Option<SignedDuration>) -> Option<Expectation> 
 
 /// Returns whether pods are only slow to start, with a revision that is known to serve.
 pub(super) fn is_of_proven_revision(index: &Index<'_>, symptom: &Symptom) -> bool {
-    let Some(workload) = index.workload(&symptom.resource).filter(|_| names_no_error(symptom)) else {
+    if !names_no_error(symptom) {
+        return false;
+    }
+    let Some(workload) = index.workload(&symptom.resource) else {
         return false;
     };
     let served = index.cluster.past.served.get(&workload.resource);

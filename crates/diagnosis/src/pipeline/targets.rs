@@ -118,7 +118,10 @@ pub fn leaving_logs(cluster: &Cluster) -> Vec<LogTarget> {
                 .take(MAX_PODS);
             let running = leaving.flat_map(containers).filter(|c| c.is_running());
             LogTarget {
-                containers: Vec::from_iter(running.take(MAX_CONTAINERS).map(|c| (c.reference(), c.started_at()))),
+                containers: running
+                    .take(MAX_CONTAINERS)
+                    .map(|c| (c.reference(), c.started_at()))
+                    .collect(),
                 workload: workload.resource.clone(),
                 config_maps: Vec::new(),
                 priority: Priority::Suspect,

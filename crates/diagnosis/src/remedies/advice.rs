@@ -137,7 +137,9 @@ impl<'s, 'a> Advisor<'s, 'a> {
             return fix.command(Verb::OpsdeckFix.with(&arguments.unwrap_or_default()));
         };
         // An action applies to the object of its incident.
-        if let Some((action, key, value)) = action(remedy).filter(|_| *remedy.resource() == self.symptom.resource) {
+        if *remedy.resource() == self.symptom.resource
+            && let Some((action, key, value)) = action(remedy)
+        {
             (fix.action, fix.params) = (Some(action), [(key.into(), value)].into());
         }
         fix.command(command)

@@ -80,7 +80,8 @@ impl<'s> Choice<'s> {
                     is_best_harmful |= position == 0 && objection.does_harm;
                     self.objections.push(*objection);
                 }
-                // The best suspect still explains the problem, so a guess would undo an innocent change.
+                // The best suspect still explains the problem, so a guess would undo an innocent
+                // change.
                 Ok(_) if is_best_harmful && self.by_time_alone.contains(&remedy) => {}
                 Ok(checked) => {
                     if !checked.is_empty() {

@@ -7,7 +7,8 @@ use crate::{
     rules::higher_maximum,
 };
 
-/// Returns the target of an autoscaler at its maximum, or the autoscalers of an overloaded workload.
+/// Returns the target of an autoscaler at its maximum, or the autoscalers of an overloaded
+/// workload.
 pub(super) fn partners(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
     let is_at_maximum = problem.cause == Cause::AutoscalerAtMaximum;
     if !is_at_maximum && !can_be_of_load(problem.cause) {

@@ -99,7 +99,11 @@ pub(super) fn join(
 
 /// Returns the shared things whose failure would explain a problem.
 fn things(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
-    let node = (index.node(&problem.resource.name)).filter(|_| problem.resource.kind == "Node");
+    let node = if problem.resource.kind == "Node" {
+        index.node(&problem.resource.name)
+    } else {
+        None
+    };
     let is_planned = problem.expected.is_some_and(|it| it.reason == Reason::Maintenance);
     match node {
         _ if !problem.is_relevant() || problem.part_of.is_some() => Vec::new(),
@@ -107,7 +111,7 @@ fn things(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
             let groups = index.needs(&problem.resource, Relation::BelongsTo).into_iter();
             groups.map(|edge| edge.to).collect()
         }
-        _ => Vec::from_iter(problem.blames.clone()),
+        _ => problem.blames.iter().cloned().collect(),
     }
 }
 
@@ -269,7 +273,10 @@ fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
 fn lacks_log(index: &Index<'_>, problem: &Root) -> bool {
     let is_unexplained =
         problem.cause == Cause::ApplicationCrash && !problem.evidence.iter().any(|it| it.is_from_log());
-    let workload = index.workload(&problem.resource).filter(|_| is_unexplained);
+    if !is_unexplained {
+        return false;
+    }
+    let workload = index.workload(&problem.resource);
     let mut all = workload
         .into_iter()
         .flat_map(|it| &it.pods)

@@ -93,7 +93,7 @@ fn raise_maximum(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> Opt
     let target = ResourceRef::new(&target.kind, namespace(&autoscaler.metadata), &target.name);
     // More replicas do not help while the present ones find no room or fail.
     let is_ready = target.has_rollouts() && index.workload(&target)?.ready >= present;
-    higher_maximum(autoscaler).filter(|_| is_ready)
+    if is_ready { higher_maximum(autoscaler) } else { None }
 }
 
 /// Raises the maximum by half, unless an operator would set it back.

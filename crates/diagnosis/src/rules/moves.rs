@@ -46,8 +46,8 @@ pub(crate) fn moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expect
     Some(Reason::Moved.lasts(served_until.unwrap_or(created), MOVE_TIME))
 }
 
-/// Returns the time for a workload whose last replica has left with its node, if any other pod is on
-/// its way.
+/// Returns the time for a workload whose last replica has left with its node, if any other pod is
+/// on its way.
 fn last_replica_moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expectation> {
     let loss = losses::of_workload(index, &workload.resource).filter(|loss| loss.period.is_move)?;
     let has_node = |pod| match node_name(pod) {

@@ -72,7 +72,10 @@ fn check_pod(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         return apply(FAILURE_RULES);
     }
     apply(START_RULES).or_else(|| {
-        let symptom = apply(RUN_RULES).filter(|_| !jobs::has_tries(pod))?;
+        if jobs::has_tries(pod) {
+            return None;
+        }
+        let symptom = apply(RUN_RULES)?;
         Some(twins::compare(pod, logs::explain_missing_peer(pod, symptom)))
     })
 }

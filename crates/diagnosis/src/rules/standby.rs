@@ -42,8 +42,10 @@ pub(crate) fn lower(index: &Index<'_>, symptoms: &mut [Symptom]) {
     for symptom in symptoms {
         let names_no_cause = matches!(symptom.cause, Cause::UnknownCause | Cause::RolloutStuck)
             || (symptom.cause == Cause::ProbeFailed && symptom.confidence <= UNCERTAIN);
-        let workload = index.workload(&symptom.resource).filter(|_| names_no_cause);
-        if let Some(workload) = workload.filter(|workload| has_only_standbys(index, workload)) {
+        if names_no_cause
+            && let Some(workload) = index.workload(&symptom.resource)
+            && has_only_standbys(index, workload)
+        {
             symptom.severity = Severity::Low;
             symptom.detail = phrase!("{} The others wait to become the leader.", workload.replicas());
             symptom.fix = Some(Fix::new("Nothing, if only the leader is meant to be ready."));

@@ -464,7 +464,8 @@ impl Interval {
         }
     }
 
-    /// The durations of earlier reads are gone, so their percentiles are averaged with the new ones.
+    /// The durations of earlier reads are gone, so their percentiles are averaged with the new
+    /// ones.
     fn add_durations(&mut self, durations: &[f64]) {
         let (old, new) = (self.timed as f32, durations.len() as f32);
         for (value, share) in self.latency.iter_mut().zip([0.5, 0.9]) {

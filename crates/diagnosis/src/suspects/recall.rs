@@ -114,10 +114,14 @@ impl<'a> Search<'_, 'a> {
             .iter()
             .filter_map(|part| smallest::revert(part, restarts.to_vec()));
         let remedies = remedies.collect();
-        let fit = |change: &Change| match smallest::is_named(self.symptom, change) {
-            true => Fit::Direct,
-            false if is_harmless(self.symptom, change) => Fit::Unrelated,
-            false => by_topic(self.symptom, change),
+        let fit = |change: &Change| {
+            if smallest::is_named(self.symptom, change) {
+                Fit::Direct
+            } else if is_harmless(self.symptom, change) {
+                Fit::Unrelated
+            } else {
+                by_topic(self.symptom, change)
+            }
         };
         let facts = self.facts_of(difference, changes.iter().map(fit).max()?, &changes);
         Some(Suspect::new(facts, changes, remedies))

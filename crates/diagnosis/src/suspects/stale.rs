@@ -80,7 +80,9 @@ impl<'a> Search<'_, 'a> {
                 let values = settings
                     .iter()
                     .flat_map(|it| named_hosts(&it.value).into_iter().chain([it.value.clone()]));
-                Vec::from_iter(values.filter(|value| value.len() > "false".len() && self.symptom.mentions(value)))
+                values
+                    .filter(|value| value.len() > "false".len() && self.symptom.mentions(value))
+                    .collect::<Vec<_>>()
             });
             let is_unread = !is_reloadable(workload, &change.resource);
             match self.topic {

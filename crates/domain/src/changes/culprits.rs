@@ -27,7 +27,10 @@ impl Culprits {
             for change in changes::stored(issue) {
                 // A tenant can write an Issue, which is then a claim about their namespace alone.
                 let has_say = [own_namespace, change.resource.namespace.as_str()].contains(&issue.namespace());
-                if let Some(time) = change.time.filter(|_| has_say && change.blame == Some(Blame::Evidence)) {
+                if has_say
+                    && change.blame == Some(Blame::Evidence)
+                    && let Some(time) = change.time
+                {
                     let incident = VerdictIncident {
                         namespace: issue.namespace().to_owned(),
                         name: issue.name().to_owned(),

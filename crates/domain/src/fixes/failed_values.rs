@@ -115,7 +115,8 @@ pub fn has_secret(object: &ResourceRef, fields: &[FailedField], credentials: &Ar
         let mut masked = [without_secrets(&repair)];
         let in_files = Credentials::of_files(repair.from.iter().chain(&repair.to).map(String::as_str));
         let credentials = mask_changes(&mut masked, credentials.clone().and(&in_files));
-        // The text of a change leaves out parts of a structure, such as the variables of a container.
+        // The text of a change leaves out parts of a structure, such as the variables of a
+        // container.
         let hides_secret = |value: &Value| {
             let mut masked = value.clone();
             credentials.mask_json(&mut masked);

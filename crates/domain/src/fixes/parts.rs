@@ -80,7 +80,8 @@ impl<'a> Parts<'a> {
         self.observed.into_iter().flat_map(|it| &it.diagnosis.findings)
     }
 
-    /// A workload that had an incident before the change was recognized continues the fixes of that.
+    /// A workload that had an incident before the change was recognized continues the fixes of
+    /// that.
     fn present(&self) -> impl Iterator<Item = (Address, &'a Issue, &'a Finding)> {
         self.findings().filter_map(|finding| {
             let change = finding.part_of.as_ref()?;

@@ -149,11 +149,11 @@ fn given_target(body: &ProposalBody, incident: &Incident<'_>) -> Result<Option<R
         Some(ResourceRef::new(&given.kind, namespace, &given.name))
     };
     let of_proposal = resolve(body.target.as_ref());
-    let of_actions = Vec::from_iter(
-        body.actions
-            .iter()
-            .map(|it| resolve(it.target.as_ref()).or(of_proposal.clone())),
-    );
+    let of_actions: Vec<_> = body
+        .actions
+        .iter()
+        .map(|it| resolve(it.target.as_ref()).or(of_proposal.clone()))
+        .collect();
     let target = of_proposal.or_else(|| of_actions.first().cloned().flatten());
     match of_actions.iter().position(|other| *other != target) {
         Some(index) => Err(Invalid::new(

@@ -246,8 +246,8 @@ impl Mirror for Incidents {
     }
 }
 
-/// Removes one entry if there are too many, and returns whether it has. `claim` returns the priority
-/// and the namespace of an entry.
+/// Removes one entry if there are too many, and returns whether it has. `claim` returns the
+/// priority and the namespace of an entry.
 fn evict<T, P: Ord>(entries: &mut HashMap<Digest, T>, max: usize, claim: fn(&T) -> (P, &str)) -> bool {
     if entries.len() <= max {
         return false;

@@ -19,7 +19,8 @@ use jiff::Timestamp;
 use opsdeck_resources::{Address, Issue, IssueSpec, Kind, ResourceRef, Severity, Verb, issue::CAUSE_LABEL, moment};
 use serde_json::json;
 
-/// Ends an incident as a false alarm. That also works after its end, because many end by themselves.
+/// Ends an incident as a false alarm. That also works after its end, because many end by
+/// themselves.
 pub fn dismiss(issue: &Issue, reason: &str, by: &str, now: Timestamp) -> Result<PlannedWrite, AlreadyResolved> {
     let is_final = matches!(ending::of(issue), Some(Ending::Dismissed | Ending::Superseded));
     match triage::resolved(issue).filter(|_| is_final) {

@@ -116,8 +116,8 @@ pub fn needed<'a>(newest_first: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issu
     newest_first.filter(is_needed).collect()
 }
 
-/// Returns whether a write is about a critical finding. Kubernetes cannot update its objects either,
-/// so a stuck rollout or a missed schedule says nothing about its workload.
+/// Returns whether a write is about a critical finding. Kubernetes cannot update its objects
+/// either, so a stuck rollout or a missed schedule says nothing about its workload.
 pub fn is_urgent(write: &IncidentWrite, stored: Option<&Issue>, diagnosis: &Diagnosis) -> bool {
     let mut critical = diagnosis.findings.iter().filter(|it| it.severity == Severity::Critical);
     match (write, stored) {

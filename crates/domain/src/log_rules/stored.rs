@@ -42,7 +42,10 @@ pub enum Refusal {
 
 impl StoredRules {
     pub fn check_version(&self) -> Result<(), Refusal> {
-        (self.version <= VERSION).then_some(()).ok_or(Refusal::Newer)
+        if self.version > VERSION {
+            return Err(Refusal::Newer);
+        }
+        Ok(())
     }
 
     /// Adds a rule, or replaces the one with its id.

@@ -135,7 +135,11 @@ struct Comparison<'a> {
 /// Brings `seen` up to date, and returns the new events.
 pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: bool, now: Timestamp) -> News {
     let issue = incident.issue;
-    let snoozed_until = impact::snoozed_until(issue, now).filter(|_| is_open(issue));
+    let snoozed_until = if is_open(issue) {
+        impact::snoozed_until(issue, now)
+    } else {
+        None
+    };
     let (effect, was_silenced) = (incident.silences.on_issue(issue, now), seen.is_silenced);
     let stays_quiet = was_silenced && (outage(issue).ended_at.is_some() || snoozed_until.is_some());
     // A new process learns only after a while whom a problem affects.
@@ -478,8 +482,8 @@ mod tests {
     use opsdeck_api::Silence;
     use opsdeck_testkit::fixtures::{self, noon};
 
-    /// Returns the subjects of the starts. Each state has the silenced namespaces, and tells whether
-    /// the last diagnosis has found a victim in `bank`. None stands for a new process.
+    /// Returns the subjects of the starts. Each state has the silenced namespaces, and tells
+    /// whether the last diagnosis has found a victim in `bank`. None stands for a new process.
     fn starts(states: &[(&[&str], Option<bool>)]) -> Vec<String> {
         let (issue, mut seen, mut subjects) = (Issue::clone(&fixtures::incident()), Seen::default(), Vec::new());
         for (namespaces, has_victim) in states {

@@ -295,7 +295,8 @@ impl Entry {
         !matches!(self.state, DeliveryState::Skipped | DeliveryState::Failed)
     }
 
-    /// Returns whether the entry has called for somebody. A team without a pager is called in its chat.
+    /// Returns whether the entry has called for somebody. A team without a pager is called in its
+    /// chat.
     pub(crate) fn has_paged(&self, issue: &Issue) -> bool {
         let severity = (self.severity.clone()).unwrap_or_else(|| correction::severity_at(issue, self.at));
         matches!(self.state, DeliveryState::Sent | DeliveryState::Summarized)

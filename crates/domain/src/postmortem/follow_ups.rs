@@ -48,8 +48,8 @@ impl Subject for PostMortem {
         list(self).into_iter().map(slot).collect()
     }
 
-    /// Closing the issue completes the follow-up, and reopening it undoes that. In between, a person
-    /// can decide otherwise.
+    /// Closing the issue completes the follow-up, and reopening it undoes that. In between, a
+    /// person can decide otherwise.
     fn store(&self, follow_up: &str, tracked: Option<&Tracked>) -> Result<PlannedWrite, WriteError> {
         let mut record = RECORD.read_or_default(self);
         let progress = record.entry(follow_up.to_owned()).or_default();

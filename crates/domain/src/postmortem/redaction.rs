@@ -1,4 +1,5 @@
-//! A post-mortem for a limited key. It outlives its incident, so only its content tells what is foreign.
+//! A post-mortem for a limited key. It outlives its incident, so only its content tells what is
+//! foreign.
 
 use super::content::{ALSO_AFFECTED, CHANGE_ENTRY, CHANGED};
 use crate::{

@@ -33,8 +33,8 @@ pub struct Discovered {
     pub is_tenant: bool,
 }
 
-/// Returns the Services, the best first. Those in monitoring namespaces come first, because a tenant
-/// can create a Service with any labels.
+/// Returns the Services, the best first. Those in monitoring namespaces come first, because a
+/// tenant can create a Service with any labels.
 pub fn find<'a>(services: impl Iterator<Item = &'a Service>, monitoring_namespaces: &[String]) -> Vec<Discovered> {
     let candidates = services.filter_map(|service| {
         let (labels, spec) = (service.metadata.labels.as_ref()?, service.spec.as_ref()?);

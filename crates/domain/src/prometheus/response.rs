@@ -62,7 +62,8 @@ pub fn data<T: DeserializeOwned>(status: u16, body: &[u8]) -> Result<T, String> 
         let reason = one_line(error) + advice(status);
         return Err(format!("Prometheus refuses the query: {reason}"));
     }
-    // Remarks about the query start with "PromQL". Other warnings come from a store that has failed.
+    // Remarks about the query start with "PromQL". Other warnings come from a store that has
+    // failed.
     let mut warnings = envelope.warnings.into_iter().flatten();
     let lost = warnings.find(|warning| !warning.starts_with("PromQL "));
     if lost.is_some() || envelope.is_partial {

@@ -209,6 +209,9 @@ fn mask(object: &mut Value, cluster: &Cluster, namespace: &str) {
 
 /// Masks the values in maps whose keys their author has chosen.
 fn mask_values(value: &mut Value) {
+    if let Value::Array(items) = value {
+        items.iter_mut().for_each(mask_values);
+    }
     let Value::Object(members) = value else { return };
     for (member, value) in members {
         if !matches!(member.as_str(), "annotations" | "binaryData" | "data") {

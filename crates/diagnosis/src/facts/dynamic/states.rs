@@ -251,7 +251,10 @@ fn first_phase(object: &DynamicObject) -> Option<Problem> {
     let (field, state) = states(status).find(|(_, state)| Words::new(state).is_one_of(FIRST_PHASES))?;
     // After a change, the time at which the phase began is unknown.
     let is_unchanged = object.metadata.generation.is_none_or(|generation| generation <= 1);
-    let since = object.created().filter(|_| is_unchanged && !has_conditions(status))?;
+    if !is_unchanged || has_conditions(status) {
+        return None;
+    }
+    let since = object.created()?;
     let state = format!("{field} is {state}");
     Some(Problem::new(Level::Progressing, state, message(status), Some(since)))
 }

@@ -44,7 +44,7 @@ const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut 
                        quarantined|retire|retired|scale down|scaled down|shut|stop|stopped|sunset|suspend|suspended|\
                        take down|taken down|withdrawn|bloqueado|desativado|desligado|fechado|manutenção|parado|\
                        pausado";
-/// Whoever switches one of these off expects the service to go on.
+/// A person who switches one of these off expects the service to go on.
 const MECHANISMS: &str = "buffering|cache|caching|compression|connection|connections|debug|gzip|keepalive|log|logging|\
                           logs|memory|metrics|pool|pooling|probe|profiling|retries|telemetry|tracing|verbose";
 const GROUNDS: &str = "because|do not|don t|due to|during|for now|incident|pending|per|requested|temporarily|ticket|\

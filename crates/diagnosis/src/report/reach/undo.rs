@@ -58,7 +58,8 @@ fn helm_rollback(index: &Index<'_>, write: &Write) -> Option<Command> {
             && matches!(label(secret, "status"), Some("deployed" | "failed"))
             && age.is_some_and(|age| (SignedDuration::ZERO..=HOOK_TIME).contains(&age))
     });
-    let (first, rest) = (recent.next()?, Vec::from_iter(recent));
+    let first = recent.next()?;
+    let rest: Vec<_> = recent.collect();
     let name = label(first, "name")?;
     if rest.iter().any(|other| label(other, "name") != Some(name)) {
         return None;

@@ -132,12 +132,8 @@ impl<'i, 'a> Agent<'i, 'a> {
         let mut delays = Vec::new();
         for pod in failing {
             let Some(time) = updated_at(pod) else { return false };
-            delays.push(
-                not_ready_since(pod)
-                    .filter(|_| !is_ready(pod))
-                    .unwrap_or(start)
-                    .duration_since(time),
-            );
+            let unready_since = if is_ready(pod) { None } else { not_ready_since(pod) };
+            delays.push(unready_since.unwrap_or(start).duration_since(time));
         }
         let is_timely = |delay: &SignedDuration| *delay >= -TIME_TOLERANCE && (is_proven || *delay <= MAX_DELAY);
         // The outage of a server reaches its clients on all nodes.

@@ -51,7 +51,8 @@ impl Sidecar {
             name: container.status.name.clone(),
             image: image(&container).into(),
         };
-        // Annotations of the pod let a team switch the injection on, and choose an image or a limit.
+        // Annotations of the pod let a team switch the injection on, and choose an image or a
+        // limit.
         let start = problem.start().unwrap_or(index.now);
         let release = Release::before(index, workload, start, MAX_LEAD);
         let is_own = |change: &Change| {
@@ -88,7 +89,9 @@ impl Sidecar {
             }
         }
         // A version that works nowhere, while another one does, needs no second witness.
-        let earlier_image = earlier_image.filter(|_| !has_served);
+        if has_served {
+            earlier_image = None;
+        }
         let is_proven = earlier_image.is_some() || is_known(index, &root);
         members.retain(|(_, it)| is_proven || it.blames.is_none());
         let is_shared = namespaces(members.iter().map(|(_, it)| &it.resource)).len() > 1

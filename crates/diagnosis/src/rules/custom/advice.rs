@@ -191,7 +191,10 @@ pub(super) fn symptom(
 
 /// Returns the advice for a controller that cannot resolve the short name of a Service.
 fn qualify_host(index: &Index<'_>, resource: &ResourceRef, error: &str) -> Option<Phrase> {
-    let host = unresolved_name(error).filter(|_| error.contains("no such host") && !dns::is_unanswered(error))?;
+    if !error.contains("no such host") || dns::is_unanswered(error) {
+        return None;
+    }
+    let host = unresolved_name(error)?;
     let namespace = &resource.namespace;
     index.service(namespace, &host)?;
     Some(phrase!(

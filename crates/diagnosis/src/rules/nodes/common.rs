@@ -20,9 +20,8 @@ pub(crate) fn join_common_faults(index: &Index<'_>, symptoms: &mut [Symptom]) {
     let uninitialized = first_if_all_uninitialized(index).filter(|_| workloads.len() > 1);
     let mut by_error = BTreeMap::<String, Vec<&mut Symptom>>::new();
     for symptom in symptoms {
-        if let Some(node) = uninitialized
-            .as_ref()
-            .filter(|_| symptom.cause == Cause::TaintNotTolerated)
+        if symptom.cause == Cause::TaintNotTolerated
+            && let Some(node) = uninitialized.as_ref()
         {
             symptom.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
             symptom.move_to(node.clone());
@@ -49,9 +48,9 @@ fn first_if_all_uninitialized(index: &Index<'_>) -> Option<ResourceRef> {
 
 /// Returns the error of a network plugin without the ID of the sandbox.
 fn plugin_error(symptom: &Symptom) -> Option<String> {
-    let quote = symptom
-        .evidence
-        .first()
-        .filter(|_| symptom.cause == Cause::NodeNetworkUnavailable)?;
+    if symptom.cause != Cause::NodeNetworkUnavailable {
+        return None;
+    }
+    let quote = symptom.evidence.first()?;
     Some(quote.text.split_once("failed (add): ")?.1.to_owned())
 }

@@ -6,8 +6,10 @@ use crate::model::{Cause, Symptom};
 
 /// Moves a symptom about cordoned nodes from the workload to the node of its fix.
 pub(crate) fn blame_cordoned_node(mut symptom: Symptom) -> Symptom {
-    let is_on_workload = symptom.cause == Cause::NodeCordoned && symptom.resource.kind != "Node";
-    let fix = symptom.fix.as_ref().filter(|_| is_on_workload);
+    if symptom.cause != Cause::NodeCordoned || symptom.resource.kind == "Node" {
+        return symptom;
+    }
+    let fix = symptom.fix.as_ref();
     let Some(resource) = fix.and_then(|fix| fix.command.as_ref()?.target.clone()) else {
         return symptom;
     };

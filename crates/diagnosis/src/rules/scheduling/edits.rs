@@ -55,13 +55,10 @@ pub(super) fn node_affinity(pod: &PodContext<'_, '_>) -> Option<Remedy> {
 
 /// Turns the required terms of `podAffinity` or `podAntiAffinity` into preferences.
 pub(super) fn prefer(pod: &PodContext<'_, '_>, kind: &str) -> Option<Remedy> {
-    let affinity = pod
-        .workload
-        .spec()
-        .filter(|_| has_all_nodes(pod))?
-        .affinity
-        .as_ref()?
-        .to_value();
+    if !has_all_nodes(pod) {
+        return None;
+    }
+    let affinity = pod.workload.spec()?.affinity.as_ref()?.to_value();
     let mut preferred = affinity[kind][PREFERRED].as_array().cloned().unwrap_or_default();
     let required = affinity[kind][REQUIRED].as_array()?.iter();
     preferred.extend(required.map(|term| json!({"weight": 100, "podAffinityTerm": term})));

@@ -99,8 +99,11 @@ impl AlertEvidence {
             let diagnosed_in = diagnosed.get(&issue.spec.resource).map(|name| (*name).to_owned());
             let is_left_to_rules = origin::is_reported(issue) && (diagnosed_in.is_some() || follows_diagnosis(issue));
             let workload = AlertedWorkload {
-                rollback: rollback(issue, &inspection, since)
-                    .filter(|_| !is_left_to_rules && inspection.objection.is_none()),
+                rollback: if is_left_to_rules || inspection.objection.is_some() {
+                    None
+                } else {
+                    rollback(issue, &inspection, since)
+                },
                 diagnosed_in,
                 inspection,
                 superseded_jobs: superseded_jobs.clone(),
@@ -138,8 +141,8 @@ impl AlertedWorkload {
         let is_graph_due = next.is_some() && graph::is_due(issue, earlier.as_ref(), self.time);
         report.graph = next.or(earlier);
         // Texts and counts change all the time, and are stored with the next points of the graph.
-        let sources = Vec::from_iter(report.clues.iter().map(|it| it.origin));
-        let checks = Vec::from_iter(report.ruled_out.iter().map(|it| it.check));
+        let sources: Vec<_> = report.clues.iter().map(|it| it.origin).collect();
+        let checks: Vec<_> = report.ruled_out.iter().map(|it| it.check).collect();
         let facts = json!([report.cause, report.fix, sources, checks]);
         let digest = report::digest_of(&facts, &self.inspection.situation);
         let annotations = |insight| {
