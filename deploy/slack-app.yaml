@@ -1,4 +1,4 @@
-# The manifest of the Slack app: docs/how-to/slack-and-pagerduty.md. Each cluster needs its own app.
+# The manifest of the Slack app: docs/how-to/slack.md. Each cluster needs its own app.
 display_information:
   name: Opsdeck
   description: Reports incidents in Kubernetes, and asks for the approval of their fixes.

@@ -258,7 +258,7 @@ fn differences_to_the_operator_are_listed() {
     let lists = ["rules", "unrecorded"].map(|key| allowed[key].as_array().unwrap());
     let row = |it: &Value| ["what", "why"].map(|key| it[key].as_str().unwrap().to_owned());
     let rows = table(["In Opsdeck", "Because"], lists.into_iter().flatten().map(row));
-    assert_current("docs/how-to/chatcli.md", &[("differences", rows)]);
+    assert_current("docs/reference/chatcli.md", &[("differences", rows)]);
 }
 
 /// Formats one number of a constant. It is read from the source, so that it can stay private.

@@ -15,7 +15,7 @@ files:
   usage: crates/diagnosis/src/rules/signals/usage.rs
   waiting: crates/diagnosis/src/rules/waiting.rs
 pages:
-  docs/reference/thresholds.md:
+  docs/reference/signals.md:
     rises: |
       | Signal | Grows by the factor | And by at least |
       |---|---|---|
@@ -61,13 +61,13 @@ pages:
       | CPU grows by the factor {usage::STEEP_RISES.3}, to {usage::STEEP_RISES.2%} of its limit | in the same way |
       | Memory is at {usage::AT_MEMORY_LIMIT%} of its limit | in the advice for slow requests |
       | A volume is {signals::FULL_VOLUME%} full | by itself |
-  docs/reference/diagnosis.md:
     rounds: |
       | | Round | Budget | Time limit for logs |
       |---|---|---|---|
       | `diagnose`, `fix`, `mcp`: first round | at once | 200 workloads | {rounds::FIRST_ROUND_TIMEOUT} |
       | `diagnose`, `fix`, `mcp`: later rounds | every 5 s | 50 requests | {rounds::ROUND_TIMEOUT} |
       | Each replica of the server | every 10 s | 40 to 500 requests | {rounds::ROUND_TIMEOUT} |
+  docs/reference/incidents.md:
     waits: |
       | State | Reported after |
       |---|---|
@@ -75,7 +75,6 @@ pages:
       | No error | {waiting::START_TIME} |
       | An image is being pulled | {waiting::MAX_PULL_TIME} |
       | A startup probe or an initial delay allows more time | that time, at most {waiting::MAX_PROBE_BUDGET} |
-  docs/concepts/busy-clusters.md:
     expected: |
       | State | Becomes an incident |
       |---|---|
@@ -92,5 +91,5 @@ pages:
       | That pod is ready, and its clients reconnect | after {starts::MIN_RECONNECT_TIME} to {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
       | A pod starts | after 1.5 times the workload's earlier starts, plus {starts::START_MARGIN} |
       | A new application has never served | after {waiting::START_TIME}, or {starts::NEW_APPLICATION_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |
-      | A Job or a pod without an owner fails | if it is a hook of Helm or Argo CD, or an init container names it. A CronJob always does. |
+      | A standalone Job or pod fails | if it is a hook of Helm or Argo CD, or an init container names it. A CronJob always does. |
       | A namespace is being deleted | if the deletion is stuck |
