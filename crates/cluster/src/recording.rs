@@ -9,6 +9,7 @@
 mod clock;
 mod collector;
 mod command;
+mod command_errors;
 mod compression;
 mod coverage;
 mod describe;

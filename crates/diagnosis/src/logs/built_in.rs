@@ -108,6 +108,12 @@ pub(crate) fn is_connection_error(line: &str) -> bool {
     connection_fault(line).is_some_and(ConnectionFault::is_unanswered)
 }
 
+/// Returns whether a line says that a client has waited in vain.
+pub(crate) fn is_timeout(line: &str) -> bool {
+    use ConnectionFault::{ConnectTimeout, ResponseTimeout, Timeout};
+    matches!(connection_fault(line), Some(ConnectTimeout | ResponseTimeout | Timeout))
+}
+
 pub(crate) fn is_known(line: &str) -> bool {
     known(line).is_some()
 }

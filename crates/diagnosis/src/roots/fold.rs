@@ -152,7 +152,10 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
 /// that has one of them.
 fn is_beyond_node(index: &Index<'_>, node: &Root, workload: &ResourceRef, problem: &Root) -> bool {
     let is_of_nodes = node.resource.kind == "Node" || node.cause == Cause::NodeGroupUnavailable;
-    let (true, Some(workload)) = (is_of_nodes, index.workload(workload)) else {
+    if !is_of_nodes {
+        return false;
+    }
+    let Some(workload) = index.workload(workload) else {
         return false;
     };
     let is_own = |name: &str| node.concerns().any(|it| it.key() == ("Node", "", name));

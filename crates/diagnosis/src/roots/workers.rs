@@ -30,7 +30,10 @@ pub(super) fn candidates(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> 
         problem.cause,
         Cause::RequestsFail | Cause::SlowResponses | Cause::NetworkLatency | Cause::ProbeFailed
     );
-    let (true, Some(service)) = (can_wait, index.workload(&problem.resource)) else {
+    if !can_wait {
+        return Vec::new();
+    }
+    let Some(service) = index.workload(&problem.resource) else {
         return Vec::new();
     };
     let line = logged_line(problem);

@@ -11,7 +11,10 @@ use crate::{
         Relation, claims,
         errors::{is_address, is_host, logged_line, may_be_of_callee, target},
     },
-    logs::{built_in, pattern::ConnectionFault, servers},
+    logs::{
+        built_in::{self, is_timeout},
+        servers,
+    },
     model::{
         Fix, ResourceRef, Symptom,
         text::{has_word, join},
@@ -56,14 +59,6 @@ fn configured_host(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> Op
         .map(|edge| edge.to)
         .find(|it| is_host(it) && has_word(line, &it.name))?;
     is_timeout(line).then_some(host)
-}
-
-fn is_timeout(line: &str) -> bool {
-    use ConnectionFault::{ConnectTimeout, ResponseTimeout, Timeout};
-    matches!(
-        built_in::connection_fault(line),
-        Some(ConnectTimeout | ResponseTimeout | Timeout)
-    )
 }
 
 /// Returns the outside host for which the error of a workload has waited in vain.

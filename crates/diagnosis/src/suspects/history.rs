@@ -187,7 +187,12 @@ impl<'a> History<'_, 'a> {
             .max()
             .unwrap_or(Fit::Unrelated);
         Facts {
-            fit: after_healthy_time(self.symptom, best, changes, healthy_time.filter(|_| !splits_pods)),
+            fit: after_healthy_time(
+                self.symptom,
+                best,
+                changes,
+                if splits_pods { None } else { healthy_time },
+            ),
             distance: Distance::Own,
             healthy_time,
             splits_pods,

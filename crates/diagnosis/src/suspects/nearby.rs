@@ -51,7 +51,7 @@ impl Search<'_, '_> {
         for affected in self.affected() {
             self.objects.of(affected).for_each(|change| add(change, Fit::Unrelated));
         }
-        let client = workload.filter(|_| depends_on_config(symptom));
+        let client = if depends_on_config(symptom) { workload } else { None };
         for dependency in client.map(|client| self.index.callees(client)).unwrap_or_default() {
             let changes = self.objects.of(&dependency);
             let harmful = changes.filter(|change| dependency.kind == "Service" || change.to.as_deref() == Some("0"));

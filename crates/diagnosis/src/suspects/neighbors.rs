@@ -51,8 +51,10 @@ impl<'a> Search<'_, 'a> {
         let mut objects = self.dependencies(workload);
         if symptom.cause.info().changes.has_callee {
             objects.extend(workload.services.iter().map(|service| ResourceRef::of(*service)));
-            let dns = rules::dns::service_of(index, workload).filter(|_| symptom.cause == Cause::DNSResolutionFailed);
-            objects.extend(dns.into_iter().flat_map(|service| index.with_workloads(service)));
+            if symptom.cause == Cause::DNSResolutionFailed {
+                let dns = rules::dns::service_of(index, workload);
+                objects.extend(dns.into_iter().flat_map(|service| index.with_workloads(service)));
+            }
             let services = objects.iter().filter(|object| object.kind == "Service");
             suspects.extend(services.filter_map(|service| self.edited(service, |_| true)));
             let callees = objects.iter().filter_map(|object| index.workload(object));

@@ -103,7 +103,11 @@ pub(super) fn of_replicas(
     let mut observed = index.cluster.observed_changes.iter();
     let is_scaling = |change: &&Change| change.resource == *resource && change.field == REPLICAS;
     let mut drifted = index.cluster.drifts.iter().flat_map(|drift| &drift.changes);
-    let declared = drifted.find(is_scaling).filter(|_| symptom.cause == ScaledToZero);
+    let declared = if symptom.cause == ScaledToZero {
+        drifted.find(is_scaling)
+    } else {
+        None
+    };
     let change = observed.rfind(is_scaling).or(declared);
     let (earlier, time) = match change {
         Some(change) if change.manager.as_deref() == Some(FIELD_MANAGER) => return None,

@@ -19,13 +19,11 @@ use crate::{
         service::{offered_ports, target_in},
     },
     graph::Relation,
-    logs::{lines::split_time, servers::servers},
-    model::{Evidence, ResourceRef, Symptom, text::contains_any},
+    logs::{built_in::is_timeout, lines::split_time, servers::servers},
+    model::{Evidence, ResourceRef, Symptom},
 };
 
 const MIN_REPETITIONS: usize = 3;
-/// A policy drops packets, so the proxy waits in vain.
-const TIMEOUTS: &[&str] = &["timed out", "timeout", "Timeout", "deadline"];
 /// The annotation of the pods that a mesh connects through a tunnel, and the port of that tunnel.
 const TUNNELS: &[(&str, i32)] = &[(TUNNEL_ANNOTATION, 15008)];
 
@@ -57,7 +55,8 @@ fn check_log(index: &Index<'_>, proxy: &Workload<'_>, pod: &Pod) -> Option<Sympt
     for container in containers(pod) {
         let reference = container.reference();
         let lines = index.cluster.logs.lines(&reference).rev().take(MAX_LINES);
-        let timeouts: Vec<&str> = lines.filter(|line| contains_any(line, TIMEOUTS)).collect();
+        // A policy drops packets, so the proxy waits in vain.
+        let timeouts: Vec<&str> = lines.filter(|line| is_timeout(line)).collect();
         if timeouts.len() < MIN_REPETITIONS {
             continue;
         }
