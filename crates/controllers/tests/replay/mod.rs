@@ -169,6 +169,7 @@ replays! {
     restart_withdraws_nothing,
     review_is_sent_once,
     rollback_of_database_with_slow_clients_pages_once,
+    rolling_rollback_under_shared_change_pages_nobody,
     root_of_unpaged_incident_pages,
     root_pages_without_merged_alert,
     root_showing_late_does_not_page_again,

@@ -71,6 +71,8 @@ pub(crate) struct Period {
     pub is_move: bool,
     /// Another ready pod can take over, as in the switchover of a database.
     pub has_standby: bool,
+    /// The first diagnosis that has called the problem of a workload behind the entrance critical.
+    pub reported_at: Option<Timestamp>,
 }
 
 /// A present or recent loss of service.
@@ -199,6 +201,10 @@ impl<'i, 'a> Entrance<'i, 'a> {
         if !self.ready.is_empty() {
             let mut period = record.period?;
             let until = *period.until.get_or_insert(index.now);
+            // A standby in another workload shows only when it takes over.
+            let mut times = self.ready.iter().filter_map(|pod| ready_since(pod));
+            let has_taken_over = times.any(|time| time < period.since);
+            period.has_standby |= has_taken_over;
             return (index.age(until) < LOSS_RETENTION).then_some(period);
         }
         let former = record.workloads.iter().filter_map(|it| index.workload(it));
@@ -212,7 +218,15 @@ impl<'i, 'a> Entrance<'i, 'a> {
             .filter(|it| it.until.is_none_or(|until| until > record.served_at));
         let since = earlier.map_or_else(|| self.lost_at(index, record), |it| it.since);
         let has_left = earlier.is_some_and(|it| it.is_move) || has_lost_its_node(index, record);
+        let past = &index.cluster.past;
+        let is_reported = || {
+            self.workloads
+                .iter()
+                .any(|it| past.faults.was_critical(&it.resource, since))
+        };
+        let reported_at = earlier.and_then(|it| it.reported_at);
         Some(Period {
+            reported_at: reported_at.or_else(|| is_reported().then_some(past.time)),
             since,
             until: None,
             is_move: has_left && self.awaits_equal_pod(record, since),

@@ -69,6 +69,7 @@ impl Review<'_, '_> {
             self.unfinished_work(remedy),
             self.only_replica(remedy),
             self.missing_nodes(&effect),
+            self.missing_backends(remedy),
         ];
         let mut checked = Vec::new();
         for answer in answers {

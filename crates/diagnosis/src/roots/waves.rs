@@ -16,7 +16,7 @@ use super::{Root, fold::absorb, shared::MANY};
 use crate::{
     facts::Index,
     model::{Cause, Evidence, Fix, FoldReason, ResourceRef, Severity, Symptom, text::join as sentences},
-    rules::settle::has_settled,
+    rules::{dns, settle::has_settled},
 };
 
 const MAX_QUOTES: usize = 3;
@@ -54,7 +54,7 @@ pub(super) fn join(
 ) -> bool {
     let mut has_joined = false;
     for find in kinds {
-        let is_candidate = |it: &Root| it.is_relevant() && index.workload(&it.resource).is_some();
+        let is_candidate = |it: &Root| it.is_relevant() && !failing(index, it).is_empty();
         let candidates: Vec<_> = problems.iter().enumerate().filter(|(_, it)| is_candidate(it)).collect();
         if candidates.is_empty() {
             break;
@@ -80,7 +80,7 @@ impl Wave {
     fn into_roots(self, index: &Index<'_>, problems: &mut [Option<Root>]) -> Vec<Root> {
         let mut members: Vec<Root> = self.members.iter().filter_map(|at| problems[*at].take()).collect();
         members.sort_by_cached_key(|it| (it.expected.is_some(), it.resource.clone()));
-        let extent = extent(&members);
+        let extent = extent(index, &members);
         let is_of_root = |it: &&mut Option<Root>| {
             it.as_ref()
                 .is_some_and(|it| it.resource == self.root && it.is_relevant())
@@ -136,8 +136,21 @@ impl Wave {
     }
 }
 
-fn extent(members: &[Root]) -> Phrase {
-    let workloads: BTreeSet<_> = members.iter().map(|it| &it.resource).collect();
+/// Returns the workloads that fail. The problem of the cluster DNS stands for those of its clients.
+fn failing<'r>(index: &Index<'_>, problem: &'r Root) -> BTreeSet<&'r ResourceRef> {
+    let is_of_dns = problem.cause == Cause::DNSResolutionFailed
+        && !problem.affected.is_empty()
+        && problem.resource.namespace == dns::reference(index).namespace;
+    let objects = if is_of_dns {
+        problem.affected.as_slice()
+    } else {
+        std::slice::from_ref(&problem.resource)
+    };
+    objects.iter().filter(|it| index.workload(it).is_some()).collect()
+}
+
+fn extent(index: &Index<'_>, members: &[Root]) -> Phrase {
+    let workloads: BTreeSet<_> = members.iter().flat_map(|it| failing(index, it)).collect();
     match (workloads.len(), namespaces(workloads.iter().copied()).len()) {
         (1, _) => "So far, one workload fails.".into(),
         (count, 1) => phrase!("So far, {count} workloads of one namespace fail."),

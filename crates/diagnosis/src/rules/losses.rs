@@ -5,7 +5,7 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
-use super::{explanation::list, moves::MOVE_TIME};
+use super::{explanation::list, moves::MOVE_TIME, waiting::START_TIME};
 use crate::{
     facts::{Index, entrances::Loss},
     model::{Basis, Cause, Fix, ResourceRef, Severity, Symptom, time::after},
@@ -48,7 +48,21 @@ fn first<'i>(losses: impl Iterator<Item = &'i Loss>) -> Option<&'i Loss> {
 
 fn present<'i, 'a>(index: &'i Index<'a>, namespace: &str) -> impl Iterator<Item = &'i Loss> + use<'i, 'a> {
     let losses = index.losses(namespace).iter();
-    losses.filter(move |loss| loss.period.until.is_none() && is_needed(index, loss))
+    losses.filter(move |loss| loss.period.until.is_none() && is_needed(index, loss) && !is_being_repaired(index, loss))
+}
+
+/// Returns whether a rollout has followed the report of a loss. People know of the outage, and the
+/// start of the new pods must not become its cause, or a further incident.
+fn is_being_repaired(index: &Index<'_>, loss: &Loss) -> bool {
+    let Some(reported_at) = loss.period.reported_at else {
+        return false;
+    };
+    index.cluster.observed_changes.iter().any(|change| {
+        let is_timely = |time: Timestamp| time > reported_at && index.age(time) < START_TIME;
+        change.time.is_some_and(is_timely)
+            && change.field.starts_with("spec.template")
+            && loss.workloads.contains(&change.resource)
+    })
 }
 
 /// Returns false for a spare entrance of an application that still serves.

@@ -34,8 +34,9 @@ end: 2m30s
 expect:
   incidents:
     - {kind: Change, cause: SharedChange, text: 4 workloads, resolved: never}
-    - {object: "print/labels, stock/counter", count: 2, text: superseded}
+    - {object: print/labels, text: superseded}
   pages:
     - {at: 20s..2m20s}
   proposals:
     - {object: "print/labels, stock/counter, fleet/router, mail/digest", count: 4, state: WaitingForApproval}
+    - {object: print/labels, state: Withdrawn}

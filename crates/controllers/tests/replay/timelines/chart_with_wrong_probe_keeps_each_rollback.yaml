@@ -22,16 +22,18 @@ at 55s:
   - {unready: "fx/quotes, kyc/scanner", revision: 2, message: *probe}
 at 1m20s:
   - {crash: ads/bidder, lines: ["thread 'main' panicked at src/auction.rs:88:14: attempt to divide by zero"]}
-at 3m20s:
+at 2m40s:
   - {approve: cards/issuer}
-end: 4m
+end: 3m
 expect:
   incidents:
     - {kind: Change, cause: SharedChange, text: golden-path-8.0.0, resolved: never}
+    - {object: loans/scoring, text: superseded}
     - {object: ads/bidder}
   pages:
     - {object: ads/bidder}
-    - {at: 15s..2m15s}
+    - {object: loans/scoring, root: chart-golden-path-8.0.0, resolved: never}
   proposals:
     - {object: "loans/scoring, fx/quotes, kyc/scanner", count: 3, state: WaitingForApproval}
     - {object: cards/issuer, state: Verifying}
+    - {object: loans/scoring, state: Withdrawn}

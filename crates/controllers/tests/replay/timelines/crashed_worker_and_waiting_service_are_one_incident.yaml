@@ -17,7 +17,7 @@ at 40s:
     lines:
       - "celery.exceptions.TimeoutError: The operation timed out."
       - '10.8.0.1 - - "POST /invoices HTTP/1.1" 504 87'
-end: 4m
+end: 2m
 expect:
   incidents:
     - {object: invoices/pdf-maker}

@@ -13,7 +13,7 @@ at 25s:
 end: 2m35s
 expect:
   incidents:
-    - {object: "maps/tiles, maps/tiles-server", severity: critical}
+    - {object: maps/tiles-server, severity: critical, text: no pod has these labels}
   pages:
-    - {object: "maps/tiles, maps/tiles-server", at: 25s..2m25s}
+    - {object: maps/tiles-server, at: 25s..2m25s}
   proposals: []

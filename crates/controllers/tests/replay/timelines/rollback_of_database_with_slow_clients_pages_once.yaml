@@ -25,10 +25,10 @@ at 1m30s:
   - {rollout: sports/fixtures, image: "registry.example.com/fixtures:1.1"}
 at 2m10s:
   - {approve: storage/maria}
-end: 4m30s
+end: 4m
 expect:
   incidents:
-    - {object: storage/maria}
+    - {object: storage/maria, cause: ApplicationCrash}
   pages:
     - {object: storage/maria, at: 20s..2m}
   proposals:

@@ -31,6 +31,13 @@ impl Faults {
         sightings.map(|(_, it)| it.first).min()
     }
 
+    /// Returns whether a diagnosis since `time` has found a critical problem of an object.
+    pub(crate) fn was_critical(&self, resource: &ResourceRef, time: Timestamp) -> bool {
+        let mut problems = self.problems.iter();
+        problems
+            .any(|((object, _, severity), it)| *severity == Severity::Critical && it.last >= time && object == resource)
+    }
+
     /// Returns whether the problem of a blamed revision can still last.
     pub(crate) fn is_failing(&self, workload: &ResourceRef, revision: &str, now: Timestamp) -> bool {
         let Some(blamed) = self.revisions.get(workload).and_then(|it| it.get(revision)) else {

@@ -6,7 +6,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{WorkloadKind, phrase};
 
-use super::{Wave, is_known, positions};
+use super::{Wave, failing, is_known, positions};
 use crate::{
     facts::{
         Index, Workload,
@@ -15,7 +15,7 @@ use crate::{
         pod_context::needs_check,
     },
     graph::errors::{has_own_error, may_be_of_callee},
-    model::{Cause, Fix, settings::words, text::has_any, time::TIME_TOLERANCE},
+    model::{Cause, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
     roots::{Root, releases::Release},
     rules::is_network_plugin,
 };
@@ -25,7 +25,7 @@ const MAX_RELEASE_AGE: SignedDuration = SignedDuration::from_hours(24);
 const MAX_DELAY: SignedDuration = SignedDuration::from_mins(10);
 /// A workload's own release within this time explains more than that of an agent.
 const OWN_RELEASE_LEAD: SignedDuration = SignedDuration::from_mins(5);
-/// Words in the names of agents that other pods need, unlike those that collect logs or metrics.
+/// Words in the names and images of agents that other pods need, unlike collectors of logs.
 const ESSENTIAL: &str = "cni|net|network|networking|proxy|dns|csi|ztunnel|mesh";
 /// An agent that other pods do not need is to blame only for this many workloads.
 const MIN_BY_CHANCE: usize = 3;
@@ -71,11 +71,15 @@ impl<'i, 'a> Agent<'i, 'a> {
             .filter_map(|&pod| Some((node_name(pod)?, created(&pod.metadata)?)))
             .collect();
         updated.retain(|_, time| release.time.duration_since(*time) <= TIME_TOLERANCE);
+        // Further containers are helpers, such as a proxy for the metrics.
+        let image = workload.containers().next().and_then(|it| it.image.as_deref());
+        let program = image.and_then(|it| it.rsplit('/').next()).unwrap_or_default();
+        let is_named = |name: &str| has_any(&words(name), ESSENTIAL);
         Some(Self {
             workload,
             release,
             updated,
-            is_essential: is_network_plugin(resource) || has_any(&words(&resource.name), ESSENTIAL),
+            is_essential: is_network_plugin(resource) || is_named(&resource.name) || is_named(program),
             is_failing: problems.iter().any(|(_, it)| it.resource == *resource),
         })
     }
@@ -84,10 +88,16 @@ impl<'i, 'a> Agent<'i, 'a> {
         let agent = &self.workload.resource;
         let is_proven = self.is_essential && (self.is_failing || is_known(index, agent));
         let mut members = candidates.to_vec();
-        members.retain(|(_, it)| it.resource != *agent && self.explains(index, it, is_proven));
+        members.retain(|(_, problem)| {
+            let workloads = failing(index, problem);
+            let explained = workloads
+                .iter()
+                .filter(|it| self.explains(index, problem, it, is_proven));
+            problem.resource != *agent && explained.count() * 2 > workloads.len()
+        });
         let count = members
             .iter()
-            .map(|(_, it)| &it.resource)
+            .flat_map(|(_, it)| failing(index, it))
             .collect::<BTreeSet<_>>()
             .len();
         let (reached, all) = (self.updated.len(), self.workload.pods.len());
@@ -117,20 +127,20 @@ impl<'i, 'a> Agent<'i, 'a> {
     }
 
     /// Returns whether the pods of a workload fail only where, and since, the agent was replaced.
-    fn explains(&self, index: &Index<'_>, problem: &Root, is_proven: bool) -> bool {
-        let Some(workload) = index.workload(&problem.resource) else {
+    fn explains(&self, index: &Index<'_>, problem: &Root, workload: &ResourceRef, is_proven: bool) -> bool {
+        let Some(workload) = index.workload(workload) else {
             return false;
         };
         let start = problem.start().unwrap_or(index.now);
         let updated_at = |pod| self.updated.get(node_name(pod)?).copied();
         let scheduled = || workload.pods.iter().copied().filter(|pod| node_name(pod).is_some());
-        let mut failing: Vec<_> = scheduled().filter(|pod| needs_check(index, pod)).collect();
+        let mut pods: Vec<_> = scheduled().filter(|pod| needs_check(index, pod)).collect();
         // Pods without a probe stay ready.
-        if failing.is_empty() {
-            failing = scheduled().filter(|pod| updated_at(*pod).is_some()).collect();
+        if pods.is_empty() {
+            pods = scheduled().filter(|pod| updated_at(*pod).is_some()).collect();
         }
         let mut delays = Vec::new();
-        for pod in failing {
+        for pod in pods {
             let Some(time) = updated_at(pod) else { return false };
             let unready_since = if is_ready(pod) { None } else { not_ready_since(pod) };
             delays.push(unready_since.unwrap_or(start).duration_since(time));

@@ -13,7 +13,7 @@ use opsdeck_api::{Phrase, phrase};
 use super::{Wave, is_known, name_of, namespaces, positions, root_for};
 use crate::{
     facts::{Index, Workload, metadata},
-    graph::{claims, errors::logged_line},
+    graph::errors::logged_line,
     logs::{built_in, grouping::signature},
     model::{Cause, Change, Fix, ResourceRef, Verb, settings::words, text::has_any},
     roots::{Root, releases::Release},
@@ -59,6 +59,8 @@ struct Member<'r> {
     subject: Phrase,
     /// One more workload with this change and clue rules out a coincidence.
     is_particular: bool,
+    /// The hash of the changed field and its new value.
+    edit: u64,
     /// The workload was a part of this wave in the last diagnosis.
     has_belonged: bool,
 }
@@ -76,7 +78,7 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
             continue;
         };
         let clue = Clue::of(problem);
-        for (origin, change, is_particular) in origins(index, workload, &release, problem) {
+        for (origin, change, is_particular) in origins(workload, &release, problem) {
             let mut name = origin.name(&clue);
             // The deciding line of a log can change, and the log can be unread.
             if let Some(former) = former.filter(|it| it.split('-').next() == name.split('-').next()) {
@@ -90,6 +92,7 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
                 released_at: release.time,
                 subject: change.subject(),
                 is_particular,
+                edit: hash_of_edit(change),
                 has_belonged: former == Some(name.as_str()),
             };
             groups.entry((origin, name, clue.clone())).or_default().push(member);
@@ -102,7 +105,7 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
         let newest = members.iter().map(|it| it.released_at).max().unwrap_or(index.now);
         let is_timely = |it: &Member<'_>| it.has_belonged || newest.duration_since(it.released_at) <= MAX_DURATION;
         members.retain(|it| is_timely(it) && !taken.contains(&it.position));
-        if are_enough(index, &name, &members) {
+        if are_enough(index, &origin, &name, &members) {
             taken.extend(members.iter().map(|it| it.position));
             waves.entry(name).or_insert((origin, Vec::new())).1.extend(members);
         }
@@ -119,9 +122,11 @@ fn former_wave<'i>(index: &'i Index<'_>, workload: &Workload<'_>) -> Option<&'i 
     (*revision == workload.metadata.and_then(metadata::revision)).then_some(root.name.as_str())
 }
 
-fn are_enough(index: &Index<'_>, name: &str, members: &[Member<'_>]) -> bool {
+fn are_enough(index: &Index<'_>, origin: &Origin, name: &str, members: &[Member<'_>]) -> bool {
     let workloads: BTreeSet<_> = members.iter().map(|it| &it.problem.resource).collect();
-    let is_particular = members.iter().all(|it| it.is_particular);
+    // Two teams do not give their chart the same wrong value by chance.
+    let is_from_chart = matches!(origin, Origin::Chart(_)) && members.windows(2).all(|it| it[0].edit == it[1].edit);
+    let is_particular = is_from_chart || members.iter().all(|it| it.is_particular);
     // After a restart, only the incident tells of the wave.
     let is_resumed = is_known(index, &ResourceRef::shared_change("", name))
         && index.cluster.past.parts.values().all(|(root, _)| root.name != name);
@@ -132,12 +137,7 @@ fn are_enough(index: &Index<'_>, name: &str, members: &[Member<'_>]) -> bool {
 
 /// Returns the kinds of change that a release has, each with a changed field. True marks those that
 /// two unrelated releases would not share with this clue.
-fn origins<'c>(
-    index: &Index<'_>,
-    workload: &Workload<'_>,
-    release: &'c Release,
-    problem: &Root,
-) -> Vec<(Origin, &'c Change, bool)> {
+fn origins<'c>(workload: &Workload<'_>, release: &'c Release, problem: &Root) -> Vec<(Origin, &'c Change, bool)> {
     let mut origins = Vec::new();
     let mut edits = release.changes.iter().filter(|it| !it.is_of_image());
     let is_of_chart = |change: &&Change| {
@@ -149,25 +149,26 @@ fn origins<'c>(
         origins.push((Origin::Chart(name.into()), change, true));
     } else if of_template.is_none()
         && let Some(name) = workload.metadata.and_then(chart)
-        && let Some(change) = edits.clone().next().or(release.changes.first())
+        && let Some(change) = edits.clone().next()
     {
         // No revision keeps the labels of the workload itself.
-        let is_observed = claims::changes_of(index, &workload.resource).any(|it| is_of_chart(&it));
         let is_beyond_values = edits.clone().any(|it| !it.field.contains(".env"));
-        if is_observed || !change.is_of_image() {
-            origins.push((Origin::Chart(name.into()), change, is_observed || is_beyond_values));
-        }
+        origins.push((Origin::Chart(name.into()), change, is_beyond_values));
     }
     if let Some(change) = release.changes.iter().find(|it| it.is_of_image()) {
         let is_of_image = logged_line(problem).is_some_and(|line| has_any(&words(line), OF_IMAGE));
         origins.push((Origin::Images, change, is_of_image));
     }
     if let Some(change) = edits.find(|it| it.field.contains(".template.spec.") && it.to.is_some()) {
-        // Each team has its own name for its container.
-        let field = change.field.split_once(']').map_or(&*change.field, |(_, rest)| rest);
-        origins.push((Origin::Edit(hash(&(field, &change.to))), change, false));
+        origins.push((Origin::Edit(hash_of_edit(change)), change, false));
     }
     origins
+}
+
+fn hash_of_edit(change: &Change) -> u64 {
+    // Each team has its own name for its container.
+    let field = change.field.split_once(']').map_or(&*change.field, |(_, rest)| rest);
+    hash(&(field, &change.to))
 }
 
 fn chart(metadata: &ObjectMeta) -> Option<&str> {
