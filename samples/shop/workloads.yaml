@@ -19,7 +19,7 @@
    calls: [itinerary, seat-maps]}
 - {namespace: travel, name: partner-api, replicas: 2, limit: 512, memory: 24, released: 8041, failing: 91,
    calls: [itinerary]}
-- {namespace: travel, name: seat-maps, replicas: 2, limit: 256, memory: 39, released: 463}
+- {namespace: travel, name: seat-maps, replicas: 2, limit: 256, memory: 39, released: 463, calls: [tickets]}
 - {namespace: travel, name: numbering, replicas: 1, limit: 256, memory: 31, released: 9340}
 - {namespace: travel, name: timetables, replicas: 1, limit: 512, memory: 62, released: 269}
 - {namespace: billing, name: payments, replicas: 2, limit: 512, memory: 38, released: 8224, failing: 0,

@@ -24,6 +24,13 @@ spec:
           env: [{name: NUMBERING_URL, value: "http://numbering"}]
 status: {observedGeneration: 12, replicas: 2, updatedReplicas: 2, readyReplicas: 1, availableReplicas: 1}
 ---
+apiVersion: v1
+kind: Service
+metadata: {name: tickets, namespace: travel, creationTimestamp: now-90d}
+spec:
+  selector: {app: tickets}
+  ports: [{name: http, port: 80, targetPort: 8080, protocol: TCP}]
+---
 apiVersion: apps/v1
 kind: ReplicaSet
 metadata:

@@ -16,6 +16,7 @@ use crate::{
     verdicts::Verdicts,
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::log_rule::LogRule;
 use opsdeck_domain::{
     incidents::lifecycle::{IncidentTracker, Observation, update_graph},
     object::{conditional, is_managed, whole_second},
@@ -58,6 +59,8 @@ pub(crate) struct Simulator {
     cluster: Arc<SimulatedCluster>,
     /// The number of problems in the last diagnosis.
     problems: Option<usize>,
+    /// The saved log rules that the cluster uses.
+    rules: Vec<LogRule>,
     ticks: u32,
     verdicts: Verdicts,
 }
@@ -68,14 +71,22 @@ impl Simulator {
             store,
             cluster,
             problems: None,
+            rules: Vec::new(),
             ticks: 0,
             verdicts: Verdicts::default(),
         }
     }
 
-    /// Updates the graphs. Updates the incidents if a fix has ended a problem, or an undo has
-    /// brought one back.
+    /// Updates the graphs. Updates the incidents if a fix has ended a problem, an undo has
+    /// brought one back, or the log rules have changed.
     async fn diagnose(&mut self, context: &Context) -> Result<(), WriteError> {
+        let snapshot = context.catalog.snapshot();
+        let saved = snapshot.log_rules();
+        let has_new_rules = saved.all != self.rules;
+        if has_new_rules {
+            self.rules.clone_from(&saved.all);
+            self.cluster.use_rules(saved.matcher.clone(), context.now());
+        }
         let observed = self.cluster.diagnose(context.now());
         let problems = observed.diagnosis.findings.len();
         let observation = Observation {
@@ -90,11 +101,11 @@ impl Simulator {
                 diagnosis: &observed.diagnosis,
                 time: observed.time,
             };
-            let (journal, snapshot) = (&self.cluster.journal, context.catalog.snapshot());
-            self.verdicts
-                .update(journal, diagnosed, &snapshot, |_| observed.cluster.clone());
+            self.verdicts.update(&self.cluster.journal, diagnosed, &snapshot, |_| {
+                observed.cluster.clone()
+            });
         }
-        if self.problems.replace(problems).is_none_or(|before| before == problems) {
+        if self.problems.replace(problems).is_none_or(|before| before == problems) && !has_new_rules {
             return update_graphs(observation, context).await;
         }
         let mut tracker = IncidentTracker::default();

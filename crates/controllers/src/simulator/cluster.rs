@@ -17,7 +17,7 @@ use opsdeck_cluster::{
     recording::Recording,
 };
 use opsdeck_diagnosis::{
-    Cause, Cluster, Diagnosis, FIELD_MANAGER, Finding, MetricsSource, ResourceRef, Retention, quantity,
+    Cause, Cluster, Diagnosis, FIELD_MANAGER, Finding, LogRules, MetricsSource, ResourceRef, Retention, quantity,
 };
 use opsdeck_domain::{
     fixes::Observed,
@@ -48,6 +48,8 @@ pub struct SimulatedCluster {
     pub status: watch::Sender<DiagnosisStatus>,
     /// The problems of the recording.
     pub diagnosis: Diagnosis,
+    /// The same problems, with the titles and advice of the saved log rules.
+    explained: Mutex<Diagnosis>,
     courses: Vec<Course>,
     recorded_objects: Vec<Value>,
     /// The recorded objects after the applied fixes.
@@ -90,6 +92,7 @@ impl SimulatedCluster {
         judge_history(&journal, diagnosed);
         let simulated = Self {
             present: Mutex::new((cluster.clone(), diagnosis.clone())),
+            explained: Mutex::new(diagnosis.clone()),
             objects: Mutex::new(objects.clone()),
             recorded_objects: objects,
             silences: Vec::from_iter(has_shop.then(|| shop::silence(now))),
@@ -121,9 +124,22 @@ impl SimulatedCluster {
         observed
     }
 
+    /// Diagnoses the recording again with the log rules that people have saved.
+    pub(super) fn use_rules(&self, rules: LogRules, now: Timestamp) {
+        let mut cluster = self.recording.cluster.clone();
+        cluster.log_rules = rules;
+        let mut diagnosis = find_problems(&cluster, self.recording.time);
+        for finding in &mut diagnosis.findings {
+            let earlier = (self.diagnosis.findings.iter()).find(|it| it.resource == finding.resource);
+            finding.since = finding.since.or(earlier.and_then(|it| it.since));
+        }
+        *lock(&self.explained) = diagnosis;
+        self.roll_out(now);
+    }
+
     /// Ends the repaired problems, and gives their workloads new pods.
     fn roll_out(&self, now: Timestamp) {
-        let (mut cluster, mut diagnosis) = (self.recording.cluster.clone(), self.diagnosis.clone());
+        let (mut cluster, mut diagnosis) = (self.recording.cluster.clone(), lock(&self.explained).clone());
         for finding in diagnosis.findings.extract_if(.., |it| self.is_repaired(it, now)) {
             let (name, mut object) = (&finding.resource.name, self.object(&finding.resource));
             if finding.resource.kind == "Service" {

@@ -134,9 +134,12 @@ impl Workload {
             .replace("\"$updated\"", &self.updated.unwrap_or(self.replicas).to_string())
             .replace("\"$env\"", &Value::from_iter(variables).to_string());
         let mut objects: Vec<Value> = serde_json::from_str(&objects).expect("the templates are valid JSON");
-        objects.extend(ready_pods(&objects[0], self.memory as usize, self.released_at(now)));
-        let pods = &objects[1..];
-        let history = rollouts::history(&objects[0], pods, self.released_at(now));
+        let (first_node, released) = (self.memory as usize, self.released_at(now));
+        let mut pods = ready_pods(&objects[0], first_node, released);
+        pods.truncate(self.updated.unwrap_or(self.replicas) as usize);
+        let history = rollouts::history(&objects[0], &pods, released);
+        let old_pods = rollouts::old_pods(&objects[0], first_node, released).split_off(pods.len());
+        objects.extend(pods.into_iter().chain(old_pods));
         objects.extend(history);
         objects
     }

@@ -1,6 +1,6 @@
 //! The revisions of a Deployment of the shop, and the events of its last rollout.
 
-use super::HASH;
+use super::{HASH, ready_pods};
 use jiff::{SignedDuration, Timestamp};
 use serde_json::{Value, json};
 
@@ -9,13 +9,13 @@ const CURRENT_REVISION: usize = 18;
 /// The hash of each revision, newest first, and its age in hours at the last rollout.
 const REVISIONS: [(&str, i64); 4] = [(HASH, 0), ("7d5c8b6f49", 53), ("58f9d7c6b5", 149), ("c6b4f8d795", 317)];
 
-/// Returns the ReplicaSets and the events. `objects` has the pods of the Deployment.
-pub(super) fn history(deployment: &Value, objects: &[Value], released: Timestamp) -> Vec<Value> {
+/// Returns the ReplicaSets and the events. `pods` are those of the last rollout.
+pub(super) fn history(deployment: &Value, pods: &[Value], released: Timestamp) -> Vec<Value> {
     let mut history = replica_sets(deployment, released);
     let (name, replicas) = (text(&deployment["metadata"]["name"]), &deployment["spec"]["replicas"]);
     let message = format!("Scaled up replica set {name}-{HASH} from 0 to {replicas}");
     history.push(event(deployment, "ScalingReplicaSet", &message, released));
-    for pod in objects.iter().filter(|object| object["kind"] == "Pod") {
+    for pod in pods {
         let [name, namespace] = ["name", "namespace"].map(|member| text(&pod["metadata"][member]));
         let (node, image) = (text(&pod["spec"]["nodeName"]), &pod["spec"]["containers"][0]["image"]);
         let steps = [
@@ -37,6 +37,14 @@ pub(super) fn history(deployment: &Value, objects: &[Value], released: Timestamp
         }
     }
     history
+}
+
+/// Returns the pods that the Deployment had before its last rollout.
+pub(super) fn old_pods(deployment: &Value, first_node: usize, released: Timestamp) -> Vec<Value> {
+    let (hash, hours) = REVISIONS[1];
+    let pods = ready_pods(deployment, first_node, released - SignedDuration::from_hours(hours));
+    let pods = json!(pods).to_string().replace(HASH, hash).replace(".1\"", ".0\"");
+    serde_json::from_str(&pods).expect("only values have changed")
 }
 
 fn text(value: &Value) -> &str {
