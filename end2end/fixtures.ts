@@ -144,6 +144,8 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "workload-events", address: "/workloads/travel/booking-api?kind=Deployment&tab=events", texts: ["BackOff"] },
     { name: "workload-revisions", address: "/workloads/travel/booking-api?kind=Deployment&tab=revisions", texts: ["512Mi → 64Mi"] },
     { name: "workload-yaml", address: "/workloads/travel/booking-api?kind=Deployment&tab=yaml", texts: ["memory: 64Mi"] },
+    { name: "workload-restart", address: "/workloads/travel/booking-api/restart?kind=Deployment", texts: ["Propose fix"] },
+    { name: "node", address: "/nodes/worker-eu-01", texts: ["Conditions", "Ready"] },
     { name: "analytics", address: "/analytics", texts: ["Pages at night", "Noisiest workloads"] },
     { name: "reports", address: "/analytics/reports", texts: ["Most affected resources"] },
     { name: "settings", address: "/settings", texts: [...names(approvalPolicies!), ...names(notifications!), "/api/v1/alerts"] },

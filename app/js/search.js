@@ -135,6 +135,7 @@ function settings() {
     ["metrics", tr("Metrics"), "Prometheus"],
     ["on-call", tr("On call")],
     ["log-rules", tr("Log rules")],
+    ["links", tr("Issues and links"), "GitHub, GitLab, Gitea, Grafana, Argo CD"],
     ["approval-rules", tr("Approval rules")],
     ["model", tr("Model"), "LLM"],
     ["agents", tr("Agents"), "MCP"],

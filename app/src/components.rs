@@ -3,6 +3,7 @@
 pub(crate) mod action;
 pub(crate) mod approval;
 pub(crate) mod badge;
+pub(crate) mod bars;
 pub(crate) mod cell;
 pub(crate) mod channels;
 pub(crate) mod chart;
@@ -31,6 +32,7 @@ pub(crate) mod link;
 pub(crate) mod live_rows;
 pub(crate) mod notice;
 pub(crate) mod object_actions;
+pub(crate) mod object_state;
 pub(crate) mod page_form;
 pub(crate) mod pager;
 pub(crate) mod panel;

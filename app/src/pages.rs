@@ -7,6 +7,7 @@ pub(crate) mod fix;
 pub(crate) mod incident;
 pub(crate) mod kinds;
 pub(crate) mod list;
+pub(crate) mod node;
 pub(crate) mod not_found;
 pub(crate) mod object;
 pub(crate) mod overview;

@@ -14,7 +14,7 @@ use crate::{
     logs::logs,
     pages::{
         analytics::analytics, approval::Approval, approvals::Approvals, fix::fix, incident::Incident, list::ListPage,
-        not_found::NotFound, object::ObjectPage, overview::Overview, reports::reports, sign_in::SignIn,
+        node::node, not_found::NotFound, object::ObjectPage, overview::Overview, reports::reports, sign_in::SignIn,
         unavailable::Unavailable,
     },
     settings::{settings, share_installation},
@@ -91,6 +91,7 @@ fn pages() -> AnyView {
             <Route path=path!("/silences") view=silences />
             <Route path=path!("/silences/new") view=new_silence />
             <Route path=path!("/drills") view=drills />
+            <Route path=path!("/nodes/:name") view=node />
             <Route path=path!("/settings") view=settings />
             <Route path=path!("/workloads") view=workloads />
             <Route path=path!("/workloads/:namespace/:name") view=workload />

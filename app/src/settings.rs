@@ -10,6 +10,7 @@ mod fixes;
 mod installation;
 mod instances;
 mod keys;
+mod links;
 mod log_rules;
 mod metrics;
 mod model;
@@ -50,6 +51,7 @@ const SECTIONS: &[Section] = &[
     ("metrics", "Metrics", metrics::section),
     ("approval-rules", "Approval rules", rules::section),
     (log_rules::SECTION, "Log rules", log_rules::section),
+    (links::SECTION, "Issues and links", links::section),
     ("model", "Model", model::section),
     ("agents", "Agents", agents::section),
     (runner::CONTROLLER, "Instances", instances::section),

@@ -1,5 +1,5 @@
 // The steps of docs/tutorial/tour.md. fixes.spec.ts covers the undo.
-import { expect, hydrated, KEY, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, findViolations, hydrated, KEY, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startPreview } from "../server.ts";
 
 test.use({ storageState: SIGNED_OUT });
@@ -36,6 +36,8 @@ test("tour solves the unknown cause", async ({ page }) => {
   await expect(page.getByRole("region", { name: "What is new" })).toContainText("the airline expects series 42");
   await expect(page.getByRole("region", { name: "Ruled out" })).toContainText("5 days old");
   expect((await main.innerText()).match(/\p{L}\S*/gu)!.length).toBeLessThanOrEqual(200);
+  // The preview of every-page.spec.ts has no unknown cause.
+  expect(await findViolations(page)).toEqual([]);
 
   await page.getByRole("region", { name: "Calls" }).getByRole("link", { name: /numbering/ }).click();
   await expect(page.getByRole("heading", { level: 1 })).toContainText("numbering");

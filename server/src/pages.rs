@@ -115,8 +115,8 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
     if let Some(file) = assets::public_file(path, request.headers()) {
         return file;
     }
-    // Names in object paths, `/<list>/<namespace>/<name>`, may contain dots.
-    let is_object = path.trim_matches('/').split('/').count() == 3;
+    // Names in object paths, `/<list>/<namespace>/<name>` and `/nodes/<name>`, may contain dots.
+    let is_object = path.trim_matches('/').split('/').count() == 3 || path.starts_with("/nodes/");
     let has_extension = path.rsplit('/').next().is_some_and(|name| name.contains('.'));
     if has_extension && !is_object {
         return not_found();
@@ -256,7 +256,11 @@ impl Pages {
             .is_err_and(|error| error.status == StatusCode::UNAUTHORIZED.as_u16());
         let preference_cookies = self.preference_cookies(&request);
         let public_url = PublicUrl(origin::of_server(&request, &self.app.access));
-        let installation = self.app.installation.clone();
+        let installation = opsdeck_app::Installation {
+            links: self.app.links.iter().map(|link| link.title().to_owned()).collect(),
+            opens_issues: self.app.tracker.is_some(),
+            ..self.app.installation.clone()
+        };
         let is_home = request.uri().path() == "/";
         let page_status = PageStatus::default();
         let nonce: Arc<Mutex<Option<String>>> = Arc::default();

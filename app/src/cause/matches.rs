@@ -3,6 +3,7 @@
 use crate::{
     client::Api,
     components::{
+        bars::bars,
         format::plural,
         link::{encode_segment, is_workload},
         time::{Clock, parse_time},
@@ -17,8 +18,6 @@ use opsdeck_api::{
     workload::logs::{LogHistogram, WorkloadLogs},
 };
 use std::collections::BTreeSet;
-
-const BAR_HEIGHT: u32 = 40;
 
 /// None if the caller may not read the logs, or if the incident has no workload.
 pub(super) type Logs = Option<WorkloadLogs>;
@@ -63,27 +62,14 @@ fn in_logs(logs: &WorkloadLogs) -> AnyView {
         plural(logs.sources.len() as u64, "pod", "pods")
     );
     let chart = logs.histogram.as_ref().map(|histogram| {
-        view! { {bars(histogram)} <p class="ends dim"><span>{time(&histogram.from)}</span> <span>{time(&logs.until)}</span></p> }
+        view! { {bars(&totals(histogram))} <p class="ends dim"><span>{time(&histogram.from)}</span> <span>{time(&logs.until)}</span></p> }
     });
     view! { <p class="dim">{text}</p> {chart} }
 }
 
-/// The sentence before the chart is its text alternative.
-fn bars(histogram: &LogHistogram) -> AnyView {
+fn totals(histogram: &LogHistogram) -> Vec<u32> {
     let levels = histogram.errors.iter().zip(&histogram.warnings).zip(&histogram.others);
-    let counts: Vec<u32> = levels
+    levels
         .map(|((errors, warnings), others)| errors + warnings + others)
-        .collect();
-    let highest = counts.iter().copied().max().unwrap_or_default().max(1);
-    let bars = counts.iter().enumerate().map(|(position, &count)| {
-        let height = (count * BAR_HEIGHT).div_ceil(highest).max(1);
-        let (x, y, class) = (
-            position * 10 + 1,
-            BAR_HEIGHT - height,
-            if count == 0 { "none" } else { "some" },
-        );
-        view! { <rect class=class x=x y=y width="8" height=height /> }
-    });
-    let view_box = format!("0 0 {} {BAR_HEIGHT}", counts.len() * 10);
-    view! { <svg viewBox=view_box preserveAspectRatio="none" aria-hidden="true">{bars.collect_view()}</svg> }
+        .collect()
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     components::{format::person_name, time::Ago},
-    tr, view,
+    view,
 };
 use leptos::prelude::*;
 use opsdeck_api::incident::IncidentItem;
@@ -32,11 +32,7 @@ pub(crate) fn newest_note(incident: &IncidentItem) -> Option<AnyView> {
         Some((end, _)) => view! { <p class="comment" dir="auto">{format!("{}…", &note.text[..end])}</p> },
         None => comment_text(&note.text),
     };
-    Some(view! {
-        <div class="newest-note" role="note" aria-label=tr("Newest note")>
-            <p class="dim"><b>{person_name(&note.by).to_owned()}</b> ", " <Ago at=note.at.clone() /></p> {text}
-        </div>
-    })
+    Some(view! { <p class="dim"><b>{person_name(&note.by).to_owned()}</b> ", " <Ago at=note.at.clone() /></p> {text} })
 }
 
 /// Returns the text before the first web address, the address, and the text after it.

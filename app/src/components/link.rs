@@ -1,9 +1,9 @@
 //! URLs of pages and of the API, below the base path.
 
-use crate::{client::API_ROOT, components::format::resource_label, shell::PageContext, view};
+use crate::{access::has_role, client::API_ROOT, components::format::resource_label, shell::PageContext, view};
 use leptos::prelude::*;
 use leptos_router::hooks::{use_location, use_params_map};
-use opsdeck_api::{Query, ResourceRef, WorkloadKind};
+use opsdeck_api::{Query, ResourceRef, Role, WorkloadKind};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 
 const PATH_SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_').remove(b'~');
@@ -37,10 +37,26 @@ pub(crate) fn workload_tab_href(workload: &ResourceRef, tab: &str, query: Query)
     query.with("kind", &workload.kind).with("tab", tab).on(&page)
 }
 
-/// Returns the URL of the state and the YAML of a pod, a node or another object of a workload.
+/// Returns the URL of the state and the YAML of a pod or another object of a workload.
 pub(crate) fn state_href(workload: &ResourceRef, object: &ResourceRef) -> String {
-    let query = Query::default().with("object", &format!("{}/{}", object.kind, object.name));
-    workload_tab_href(workload, "yaml", query)
+    workload_tab_href(workload, "yaml", object_selector(object))
+}
+
+/// Returns the parameter that selects an object in the tabs of a workload.
+pub(crate) fn object_selector(object: &ResourceRef) -> Query {
+    Query::default().with("object", &format!("{}/{}", object.kind, object.name))
+}
+
+pub(crate) fn node_href(name: &str) -> String {
+    href(&format!("/nodes/{}", encode_segment(name)))
+}
+
+/// Returns the page of a workload, or that of a node if the user may see nodes.
+pub(crate) fn resource_href(resource: &ResourceRef) -> Option<String> {
+    if resource.kind == "Node" && resource.namespace.is_empty() {
+        return has_role(Role::Viewer, "").then(|| node_href(&resource.name));
+    }
+    is_workload(resource).then(|| workload_href(resource))
 }
 
 pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
@@ -48,12 +64,16 @@ pub(crate) fn is_workload(resource: &ResourceRef) -> bool {
     has_page && !resource.namespace.is_empty()
 }
 
-/// Renders the name of an object of the cluster. That of a workload links to its page.
+/// Renders the name of an object of the cluster, as a link if it has a page.
 pub(crate) fn resource_link(resource: &ResourceRef) -> AnyView {
-    let label = resource_label(resource);
-    match is_workload(resource) {
-        true => view! { <a class="go" href=workload_href(resource)>{label}</a> },
-        false => label.into_any(),
+    optional_link(resource_href(resource), resource_label(resource))
+}
+
+/// Renders a text, as a link if it has a target.
+pub(crate) fn optional_link(target: Option<String>, text: String) -> AnyView {
+    match target {
+        Some(target) => view! { <a class="go" href=target>{text}</a> },
+        None => text.into_any(),
     }
 }
 

@@ -59,6 +59,25 @@ fn comment_operation() -> Option<Operation> {
     Operation::with_form("comment", "Comment", "", form)
 }
 
+/// Renders the form for a comment below the headline, where the comment then stands.
+pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
+    let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name).in_section("note");
+    let form = Form {
+        consequence: view! { <p>{tr("The note also goes to the chats of this incident.")}</p> },
+        fields: vec![FormField::text_area(
+            "text",
+            "Note",
+            "What the next person needs to know",
+        )],
+        button: tr("Save note").into(),
+    };
+    operation_forms(
+        object,
+        "",
+        vec![Operation::with_form("comment", tr("Add note"), "", form)],
+    )
+}
+
 fn assign_operation() -> Option<Operation> {
     let form = Form {
         consequence: view! { <p>{tr("Names the person who works on the incident.")}</p> },

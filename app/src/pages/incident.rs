@@ -10,6 +10,7 @@ mod facts;
 pub(crate) mod graph;
 pub(crate) mod investigation;
 pub(crate) mod path;
+mod rates;
 mod sentence;
 mod unknown;
 
@@ -33,7 +34,7 @@ use crate::{
         judgement,
         link::{cause_href, encode_segment, href, is_workload, object_href, object_path, use_object_name},
         notice::{ErrorNotice, settings_notice},
-        object_actions::incident_actions,
+        object_actions::{incident_actions, note_form},
         plan::plan_panel,
         post_mortem::post_mortem_panel,
         related_objects::{incident_timeline, issue_query, load_plans},
@@ -404,8 +405,24 @@ fn head(details: &IncidentDetails) -> AnyView {
             </p>
             {incident_actions(incident)}
         </div>
-        {newest_note(incident).filter(|_| !incident.cause.is_empty())}
+        {notes(details)}
     }
+}
+
+/// Renders the newest note. While the cause is unknown, its row also offers the next one.
+fn notes(details: &IncidentDetails) -> Option<AnyView> {
+    let incident = &details.incident;
+    let note = newest_note(incident).filter(|_| !incident.cause.is_empty());
+    let may_add = details.lacks_cause() && has_role(Role::Operator, &incident.namespace);
+    if note.is_none() && !may_add {
+        return None;
+    }
+    let note = note.unwrap_or_else(|| view! { <p class="dim">{tr("No notes yet.")}</p> });
+    Some(view! {
+        <div class="newest-note" role="note" aria-label=tr("Newest note")>
+            {note} {may_add.then(|| note_form(incident))}
+        </div>
+    })
 }
 
 /// Names the owner, the people on call, and the person who takes care of the incident.

@@ -12,6 +12,10 @@ pub struct Installation {
     pub deployment: Option<String>,
     pub service_url: Option<String>,
     pub key_file: Option<String>,
+    /// The titles of the links to other tools.
+    pub links: Vec<String>,
+    /// An admin has allowed repositories for "Open issue".
+    pub opens_issues: bool,
 }
 
 /// A feature with the options of `helm upgrade` and of `opsdeck serve` that turn it on. The shell

@@ -1,6 +1,6 @@
 //! The status of each part of the installation, in one line.
 
-use super::{Data, SECTIONS, fixes::describe_mode};
+use super::{Data, Installation, SECTIONS, fixes::describe_mode, links};
 use crate::{
     PageContext,
     access::limit,
@@ -123,6 +123,7 @@ async fn own_status(id: &'static str, data: Data) -> Result<Status, ApiError> {
             0 => (Level::Ready, tr("Nobody has saved a rule yet.").into()),
             count => (Level::Ready, plural(count as u64, "saved rule.", "saved rules.")),
         },
+        links::SECTION => issues_and_links(&Installation::current()),
         "model" => model(&data.model.get().await?.spec),
         "agents" => agents(),
         runner::CONTROLLER => instances(&data.controllers.get().await?.spec),
@@ -209,6 +210,20 @@ fn metrics(status: &DiagnosisStatus) -> Status {
         Some(basis) if !basis.metrics.is_empty() => (Level::Working, tr_format!("From {}.", basis.metrics.join(", "))),
         _ => (Level::Off, tr("No metrics are read.").into()),
     }
+}
+
+fn issues_and_links(installation: &Installation) -> Status {
+    let mut parts = Vec::new();
+    if installation.opens_issues {
+        parts.push(tr("Repositories are set up for issues.").to_owned());
+    }
+    if !installation.links.is_empty() {
+        parts.push(tr_format!("Links: {}.", installation.links.join(", ")));
+    }
+    if parts.is_empty() {
+        return (Level::Off, tr("No repository for issues, and no links.").into());
+    }
+    (Level::Ready, parts.join(" "))
 }
 
 fn model(settings: &ModelSettings) -> Status {

@@ -4,26 +4,37 @@ use crate::{
     components::{
         figures::collapsed,
         format::resource_label,
-        health::{problem, shape, tile},
+        health::{problem, shape, tile, word},
+        link::optional_link,
     },
+    pages::incident::diagnosis::pod_href,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
     ResourceRef,
-    workload::{WorkloadDetail, WorkloadHealth},
+    diagnosis::IncidentPod,
+    workload::{WorkloadDetail, WorkloadHealth, logs::short_pod_name},
 };
 
 const MAX_UNFOLDED: usize = 5;
+const MAX_PODS: usize = 3;
 
-pub(crate) fn calls(detail: &WorkloadDetail) -> AnyView {
+/// The box of the workload lists the first of `pods`.
+pub(crate) fn calls(detail: &WorkloadDetail, pods: &[IncidentPod]) -> AnyView {
     let name = &detail.resource.name;
+    let pods = pods.iter().take(MAX_PODS).map(|pod| {
+        let link = optional_link(pod_href(pod, &detail.resource), short_pod_name(&pod.name).to_owned());
+        let state = if pod.ready { tr("ready") } else { tr("not ready") };
+        view! { <small class="pod" class:bad={!pod.ready}>{link} " " <span>{state}</span></small> }
+    });
     view! {
         <section class="panel calls" aria-label=tr("Calls")>
             {side(tr("Called by"), &detail.called_by, detail)}
             <p class=format!("tile {:?}", detail.health)>
                 {shape(detail.health)} <b>{name.clone()}</b>
                 {detail.problem.as_ref().map(|it| view! { <small>{problem(it, name)}</small> })}
+                {pods.collect_view()}
             </p>
             {side(tr("Calls"), &detail.calls, detail)}
         </section>
@@ -48,7 +59,12 @@ fn side(title: &'static str, objects: &[ResourceRef], detail: &WorkloadDetail) -
     });
     boxes.dedup_by(|a, b| a.0.is_some() && a.0 == b.0);
     let mut boxes = boxes.into_iter().map(|(item, object)| match item {
-        Some(item) => view! { <li>{tile(item, &detail.resource.namespace)}</li> },
+        Some(item) => {
+            // A tile has a text only for a workload that is not healthy.
+            let is_healthy = item.health == WorkloadHealth::Healthy;
+            let word = is_healthy.then(|| view! { <small aria-hidden="true">{word(item.health)}</small> });
+            view! { <li>{tile(item, &detail.resource.namespace)} {word}</li> }
+        }
         None => view! { <li><span class="tile">{resource_label(object)}</span></li> },
     });
     let first = match Vec::from_iter(boxes.by_ref().take(MAX_UNFOLDED)) {

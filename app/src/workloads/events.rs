@@ -4,10 +4,9 @@ use super::Page;
 use crate::{
     components::{
         format::{format_count, plural},
-        icon::Icon,
         notice::EmptyNotice,
+        object_state::event_row,
         resource::{POLL_INTERVAL, use_spec},
-        time::Ago,
     },
     tr, tr_format, view,
 };
@@ -70,14 +69,5 @@ fn row(page: Page, event: WorkloadEvent) -> AnyView {
     } else {
         view! { <span>{name}</span> }
     };
-    let warning = (event.warning).then(|| view! { {Icon::Alert.view()} <span class="vh">{tr("Warning")} ": "</span> });
-    let count = (event.count > 1)
-        .then(|| view! { <span class="dim">{format!(" × {}", format_count(event.count as u64))}</span> });
-    view! {
-        <li class:warning=event.warning>
-            <p class="dim">{event.time.map(|at| view! { <Ago at=at /> })}</p>
-            <p class="reason">{warning} <b>{event.reason}</b> {count}</p>
-            <div><p class="pre">{event.message}</p> <p class="dim small">{object}</p></div>
-        </li>
-    }
+    event_row(event, Some(object))
 }

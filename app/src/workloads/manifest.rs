@@ -4,20 +4,19 @@ use super::Page;
 use crate::{
     access::has_role,
     components::{
-        badge::Tone,
         copy::copy_button,
-        field::non_empty,
         format::plural,
-        icon::Icon,
+        link::{node_href, object_selector},
         notice::ErrorNotice,
+        object_state::{condition_row, state_row},
         resource::{transition, use_spec},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Query, ResourceRef, Role,
-    workload::objects::{ContainerState, ObjectCondition, WorkloadManifest},
+    Query, Role,
+    workload::objects::{ContainerState, WorkloadManifest},
 };
 
 pub(super) fn manifest(page: Page) -> AnyView {
@@ -34,16 +33,12 @@ pub(super) fn manifest(page: Page) -> AnyView {
     view! { <div class="manifests">{content}</div> }
 }
 
-fn selector(object: &ResourceRef) -> Query {
-    Query::default().with("object", &format!("{}/{}", object.kind, object.name))
-}
-
 fn object_list(page: Page, manifest: &WorkloadManifest) -> AnyView {
     let links = manifest.objects.iter().map(|object| {
         let is_current = (*object == manifest.resource).then_some("true");
         view! {
             <li>
-                <a href=page.href("yaml", selector(object)) aria-current=is_current>
+                <a href=page.href("yaml", object_selector(object)) aria-current=is_current>
                     <small>{object.kind.clone()}</small> " " {object.name.clone()}
                 </a>
             </li>
@@ -60,8 +55,10 @@ fn object(page: Page, manifest: WorkloadManifest) -> AnyView {
         let logs = has_logs.then(|| log_links(page, of_pod.clone(), it));
         state_row(it.warning, &it.name, container_summary(it), &it.message, logs)
     });
-    let rows = Vec::from_iter(containers.chain(manifest.conditions.iter().map(condition)));
-    let events = page.href("events", selector(resource));
+    let rows = Vec::from_iter(containers.chain(manifest.conditions.iter().map(condition_row)));
+    let events = page.href("events", object_selector(resource));
+    let node = (resource.kind == "Node")
+        .then(|| view! { <a class="go" href=node_href(&resource.name)>{tr("Pods on this node")}</a> });
     let copy = (manifest.yaml.clone()).map(|yaml| copy_button(tr("Copy"), move || yaml.clone()));
     let yaml = manifest.yaml.map(|yaml| {
         view! {
@@ -73,6 +70,7 @@ fn object(page: Page, manifest: WorkloadManifest) -> AnyView {
         <section class="panel" aria-label="YAML">
             <header>
                 <h2><span>{format!("{} {}", resource.kind, resource.name)}</span></h2>
+                {node}
                 <a class="go" href=events>{tr("Events")}</a>
                 {copy}
             </header>
@@ -102,24 +100,4 @@ fn log_links(page: Page, of_pod: Query, container: &ContainerState) -> AnyView {
         view! { " · " <a class="go" href=target>{tr("Previous container")}</a> }
     });
     view! { <p><a class="go" href=page.href("logs", query)>{tr("Logs")}</a> {previous}</p> }
-}
-
-fn condition(condition: &ObjectCondition) -> AnyView {
-    let status = condition.status.clone();
-    state_row(condition.warning, &condition.name, status, &condition.message, None)
-}
-
-fn state_row(is_warning: bool, name: &str, status: String, message: &str, links: Option<AnyView>) -> AnyView {
-    let (tone, icon) = if is_warning {
-        (Tone::Bad, Icon::Cross)
-    } else {
-        (Tone::Good, Icon::Check)
-    };
-    let message = non_empty(message).map(|text| view! { <p class="dim">{text.to_owned()}</p> });
-    view! {
-        <li>
-            <p class=format!("state {}", tone.class())>{icon.view()} <b>{name.to_owned()}</b></p>
-            <div><p>{status}</p> {message} {links}</div>
-        </li>
-    }
 }

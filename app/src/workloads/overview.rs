@@ -48,8 +48,11 @@ fn unknown(incidents: &List<IncidentItem>, all_changes: AnyView) -> AnyView {
 
 fn details(detail: WorkloadDetail, incidents: &List<IncidentItem>, all_changes: AnyView) -> AnyView {
     let workload = &detail.resource;
-    let pods = rows_or(detail.pods.iter().map(|it| pod(it, workload)), tr("No pods."));
-    let calls = calls::calls(&detail);
+    let pods = rows_or(
+        detail.pods.iter().map(|it| pod(it, workload, &workload.namespace)),
+        tr("No pods."),
+    );
+    let calls = calls::calls(&detail, &[]);
     let changes = match detail.changes.is_empty() {
         true => view! { <p class="dim">{tr("No recorded changes.")}</p> },
         false => change_list(detail.changes),

@@ -60,7 +60,7 @@ fn rollback_button(revision: &WorkloadRevision, workload: Option<&ResourceRef>) 
 fn signals(detail: Option<WorkloadDetail>) -> Option<AnyView> {
     let detail = detail?;
     let rollout = detail.rolled_out_at.as_deref().and_then(parse_time);
-    let marks = rollout.map(|at| ("at-change", tr("Rollout"), at));
+    let marks = rollout.map(|at| ("at-change rollout", tr("Rollout"), at));
     graph(detail.graph.as_ref()?, None, Vec::from_iter(marks))
 }
 
@@ -87,6 +87,9 @@ fn row(
     let (clock, time) = (Clock::current(), revision.time.as_deref().and_then(parse_time));
     let time = time.map(|at| time_view(at, move || clock.short_time(at)));
     let manager = revision.manager.as_ref().map(|name| tr_format!(", by {}", name));
+    let commit = revision.commit.as_ref().map(|commit| {
+        view! { " · " <a class="go mono" href=commit.url.clone() rel="external noreferrer">{commit.title.clone()}</a> }
+    });
     let reason =
         (revision.reason.as_ref()).map(|it| view! { <p class="dim">{tr_format!("Stated reason: {}", it)}</p> });
     let number = revision
@@ -97,7 +100,7 @@ fn row(
             <b class="number">{number}</b>
             <div>
                 <p><b>{Vec::from_iter(images).join(", ")}</b></p>
-                <p class="dim">{time} {manager}</p>
+                <p class="dim">{time} {commit} {manager}</p>
                 {reason}
             </div>
             <div class="result">{result(revision, is_current)}</div>

@@ -38,6 +38,7 @@ pub mod kinds;
 pub mod link;
 pub mod log;
 pub mod log_rule;
+pub mod node;
 pub mod notification;
 pub mod on_call;
 pub mod operation;

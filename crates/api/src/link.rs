@@ -76,6 +76,10 @@ impl TryFrom<ToolLink> for LinkTemplate {
 }
 
 impl LinkTemplate {
+    pub fn title(&self) -> &str {
+        &self.0.title
+    }
+
     /// Returns None if a value is missing, such as the pod of a workload without pods.
     pub fn fill(&self, values: &LinkValues<'_>) -> Option<ToolLink> {
         let mut parts = self.0.url.split("${");

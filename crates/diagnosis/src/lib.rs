@@ -136,6 +136,7 @@ pub use crate::{
         Diagnosis, Finding,
         health::{Census, Concern, Member, census},
         inspection::{Inspection, inspect},
+        node::{NodeState, node_state},
         profile::{Profile, profile},
         reach::{NewError, Reach, Reaches, Runner},
         situation::{EventSummary, PodState, Situation},

@@ -5,6 +5,7 @@ mod diagnosis;
 mod finding;
 pub(crate) mod health;
 pub(crate) mod inspection;
+pub(crate) mod node;
 mod path;
 pub(crate) mod profile;
 pub(crate) mod reach;

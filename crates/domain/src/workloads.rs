@@ -4,6 +4,7 @@ pub mod events;
 pub mod logs;
 pub mod manifest;
 mod map;
+mod node;
 pub mod revisions;
 
 use crate::{

@@ -31,6 +31,7 @@ pub(super) mod keys;
 pub(super) mod log_rules;
 pub(super) mod logs;
 pub(super) mod namespaces;
+pub(super) mod nodes;
 pub(super) mod notifications;
 pub(super) mod on_call;
 pub(super) mod openapi;
@@ -115,6 +116,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(workloads::objects::list_workload_revisions)),
         (VIEWER, routes!(workloads::objects::get_workload_manifest)),
         (OPERATOR, routes!(workloads::fixes::propose_workload_fix)),
+        (CLUSTER_VIEWER, routes!(nodes::get_node)),
         (VIEWER, routes!(drills::list_drills)),
         (VIEWER, routes!(slos::list_slos)),
         (VIEWER, routes!(slos::get_slo)),

@@ -1,12 +1,12 @@
 //! The most telling facts with links to their evidence, and the checks that have found nothing.
 
-use super::graph::time_of_day;
+use super::{diagnosis::owner_of, graph::time_of_day, rates::Rates};
 use crate::{
     access::has_role,
     components::{
         format::{capitalize, plural},
         icon::Icon,
-        link::{is_workload, workload_href, workload_tab_href},
+        link::{is_workload, resource_href, state_href, workload_href, workload_tab_href},
         time::parse_time,
     },
     tr, view,
@@ -36,17 +36,22 @@ pub(super) struct Clues<'a> {
 impl Clues<'_> {
     /// Renders both panels side by side, unless the cause is shown.
     pub(super) fn panels(self) -> Option<AnyView> {
-        let (news, checks) = (self.list(), self.ruled_out(None));
+        let (news, checks) = (self.news(None), self.ruled_out(None));
         if self.diagnosis.certainty == Some(Certainty::Shown) || (news.is_none() && checks.is_none()) {
             return None;
         }
-        Some(view! { <div class="clues">{news.map(|list| news_panel(list, true, None))} {checks}</div> })
+        Some(view! { <div class="clues">{news} {checks}</div> })
     }
 
     /// None without clues.
-    pub(super) fn list(self) -> Option<AnyView> {
-        let rows = Vec::from_iter(self.diagnosis.clues.iter().map(|clue| self.row(clue)));
-        (!rows.is_empty()).then(|| view! { <ol>{rows}</ol> })
+    pub(super) fn news(self, footer: Option<AnyView>) -> Option<AnyView> {
+        if self.diagnosis.clues.is_empty() {
+            return None;
+        }
+        let rates = Rates::new(self.diagnosis);
+        let rows = Vec::from_iter(self.diagnosis.clues.iter().map(|clue| self.row(clue, rates)));
+        let note = view! { <span class="dim">{tr("most telling first")}</span> {rates.map(Rates::axis)} };
+        Some(news_panel(Some(note), view! { <ol>{rows}</ol> }, footer))
     }
 
     /// None without checks and without a footer.
@@ -62,7 +67,7 @@ impl Clues<'_> {
         })
     }
 
-    fn row(self, clue: &IncidentClue) -> AnyView {
+    fn row(self, clue: &IncidentClue, rates: Option<Rates>) -> AnyView {
         let reasons = clue.reasons.iter().take(MAX_REASONS).map(|reason| {
             let separates = matches!(reason, ClueReason::NotInHealthyPods | ClueReason::NotInEarlierRevision);
             view! { <span class="tag" class:separates=separates>{tr(reason.text())}</span> }
@@ -76,12 +81,14 @@ impl Clues<'_> {
             EvidenceOrigin::Log => plural(clue.count.into(), "line", "lines"),
             _ => plural(clue.count.into(), "occurrence", "occurrences"),
         });
+        let is_logged = clue.origin == EvidenceOrigin::Log;
         let first = clue.first_time.as_deref().and_then(parse_time);
         let first = first.map(|at| view! { <span>{count.is_some().then(|| tr("since "))} {time_of_day(at)}</span> });
         view! {
-            <li>
+            <li class:logged=is_logged>
                 <pre>{clue.text.clone()}</pre>
                 <p class="why">{reasons.collect_view()} {source}</p>
+                {rates.and_then(|it| it.bars(clue))}
                 <p class="when">{count.map(|text| view! { <b>{text}</b> })} " " {first}</p>
             </li>
         }
@@ -90,6 +97,9 @@ impl Clues<'_> {
     /// Returns the tab of a workload that has the line, the event or the object of a clue.
     fn evidence_href(self, clue: &IncidentClue) -> Option<String> {
         let object = &clue.object;
+        if object.kind == "Node" {
+            return resource_href(object);
+        }
         let workload = self.workload_of(object)?;
         Some(match clue.origin {
             EvidenceOrigin::Log if !has_role(Role::Operator, &workload.namespace) => return None,
@@ -101,16 +111,12 @@ impl Clues<'_> {
                 workload_tab_href(&workload, "logs", query)
             }
             EvidenceOrigin::Event => workload_tab_href(&workload, "events", Query::default()),
-            EvidenceOrigin::Spec | EvidenceOrigin::Status if workload != *object => {
-                let query = Query::default().with("object", &format!("{}/{}", object.kind, object.name));
-                workload_tab_href(&workload, "yaml", query)
-            }
-            EvidenceOrigin::Spec | EvidenceOrigin::Status => workload_tab_href(&workload, "yaml", Query::default()),
+            EvidenceOrigin::Spec | EvidenceOrigin::Status => state_href(&workload, object),
             EvidenceOrigin::Signal | EvidenceOrigin::Other => workload_href(&workload),
         })
     }
 
-    /// Returns the workload whose page has an object. Controllers name pods after their workload.
+    /// Returns the workload whose page has an object.
     fn workload_of(self, object: &ResourceRef) -> Option<ResourceRef> {
         if is_workload(object) {
             return Some(object.clone());
@@ -118,23 +124,21 @@ impl Clues<'_> {
         let own = Some(self.resource.clone()).filter(is_workload);
         if object.kind != "Pod" {
             let has_part = self.workload.is_some_and(|it| it.parts.contains(object));
-            return own.filter(|_| has_part || object.kind == "Node");
+            return own.filter(|_| has_part);
         }
         let neighbors = self.workload.iter().flat_map(|it| &it.neighbors);
-        let all = neighbors.map(WorkloadItem::resource).chain(own);
-        let owners =
-            all.filter(|it| it.namespace == object.namespace && object.name.starts_with(&format!("{}-", it.name)));
-        owners.max_by_key(|it| it.name.len())
+        owner_of(
+            &object.namespace,
+            &object.name,
+            neighbors.map(WorkloadItem::resource).chain(own),
+        )
     }
 }
 
-pub(super) fn news_panel(body: AnyView, is_ranked: bool, footer: Option<AnyView>) -> AnyView {
+pub(super) fn news_panel(note: Option<AnyView>, body: AnyView, footer: Option<AnyView>) -> AnyView {
     view! {
         <section class="panel news" aria-label=tr("What is new")>
-            <header>
-                <h2>{tr("What is new")}</h2>
-                {is_ranked.then(|| view! { <span class="dim">{tr("most telling first")}</span> })}
-            </header>
+            <header><h2>{tr("What is new")}</h2> {note}</header>
             {body} {footer}
         </section>
     }
@@ -151,10 +155,13 @@ fn search_words(text: &str) -> String {
 }
 
 fn check(check: &IncidentCheck) -> AnyView {
+    view! { <dt>{Icon::Check.view()} {check_label(check)}</dt> <dd>{check.text.clone()}</dd> }
+}
+
+pub(super) fn check_label(check: &IncidentCheck) -> &'static str {
     // The translation of "Calls" is a verb.
-    let label = match check.check {
+    match check.check {
         Check::Calls => tr("Called workloads"),
         other => tr(other.label()),
-    };
-    view! { <dt>{Icon::Check.view()} {label}</dt> <dd>{check.text.clone()}</dd> }
+    }
 }

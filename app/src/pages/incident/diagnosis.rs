@@ -1,19 +1,18 @@
 //! The panels with the details of the diagnosis: changes, evidence and earlier incidents.
 
 use crate::{
-    access::has_role,
     components::{
         copy::Command,
         diagnosis::origin,
         format::{capitalize, plural, resource_label},
-        link::{href, is_workload, object_href, resource_link, workload_tab_href},
+        link::{href, is_workload, object_href, optional_link, resource_href, resource_link, state_href},
         time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Query, ResourceRef, Role,
+    Query, ResourceRef,
     diagnosis::{
         Blame, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentLog, IncidentPod, NoRevert, Origin,
     },
@@ -112,10 +111,16 @@ pub(super) fn evidence_panel(resource: &ResourceRef, diagnosis: &IncidentDiagnos
     let more = diagnosis.affected_count.saturating_sub(affected.len());
     affected.extend((more > 0).then(|| view! { <li>{tr_format!("{} more", more)}</li> }));
     let facts = diagnosis.evidence.iter();
+    // For a Service or a node, the pods are those of the affected workloads.
+    let pods = diagnosis.pods.iter().map(|it| {
+        let owner = owner_of(&it.namespace, &it.name, diagnosis.affected.iter().cloned());
+        let owner = owner.filter(|_| !is_workload(resource));
+        pod(it, owner.as_ref().unwrap_or(resource), &resource.namespace)
+    });
     let lists = [
         (tr("Facts"), facts.map(|item| view! { <li>{fact(item)}</li> }).collect()),
         (tr("Affected objects"), affected),
-        (tr("Pods"), diagnosis.pods.iter().map(|it| pod(it, resource)).collect()),
+        (tr("Pods"), pods.collect()),
         (tr("Events"), diagnosis.events.iter().map(event).collect()),
     ];
     let lists = lists.into_iter().filter(|(_, rows)| !rows.is_empty());
@@ -140,35 +145,51 @@ fn fact(fact: &IncidentEvidence) -> AnyView {
     }
 }
 
-/// Links to the page of a workload, or to the incidents of another object.
+/// Links to the page of an object, or else to its incidents.
 fn affected(resource: &ResourceRef) -> AnyView {
-    if is_workload(resource) {
+    if resource_href(resource).is_some() {
         return view! { <li>{resource_link(resource)}</li> };
     }
     let query = Query::default().with("q", &resource.name).with("snoozed", "all");
     view! { <li><a class="go" href=href(&query.on("/incidents"))>{resource_label(resource)}</a></li> }
 }
 
-/// The pod and its node link to their state, if `owner` is the workload of the pod.
-pub(crate) fn pod(pod: &IncidentPod, owner: &ResourceRef) -> AnyView {
-    let has_page = is_workload(owner) && owner.namespace == pod.namespace;
-    let name = |kind: &str, name: &str, is_visible: bool| {
-        if !has_page || !is_visible {
-            return name.to_owned().into_any();
-        }
-        let query = Query::default().with("object", &format!("{kind}/{name}"));
-        view! { <a class="go" href=workload_tab_href(owner, "yaml", query)>{name.to_owned()}</a> }
+/// Renders a pod of the workload `owner`. Its namespace is named unless it is `within`.
+pub(crate) fn pod(pod: &IncidentPod, owner: &ResourceRef, within: &str) -> AnyView {
+    let name = if pod.namespace == within {
+        pod.name.clone()
+    } else {
+        format!("{}/{}", pod.namespace, pod.name)
     };
     let ready = if pod.ready { tr("ready") } else { tr("not ready") };
     let restarts = plural(pod.restarts.max(0) as u64, "restart", "restarts");
-    let node = pod.node.as_deref().filter(|node| !node.is_empty());
-    let node = node.map(|node| view! { {tr(", on node ")} {name("Node", node, has_role(Role::Viewer, ""))} });
+    let node = pod.node.as_deref().filter(|node| !node.is_empty()).map(|node| {
+        let page = resource_href(&ResourceRef::new("Node", "", node));
+        view! { {tr(", on node ")} {optional_link(page, node.to_owned())} }
+    });
     view! {
         <li class=if pod.ready { "marked" } else { "marked bad" }>
-            <p><b>{name("Pod", &pod.name, true)}</b></p>
+            <p><b>{optional_link(pod_href(pod, owner), name)}</b></p>
             <p>{format!("{}, {ready}, {restarts}", pod.status)} {node}</p>
         </li>
     }
+}
+
+/// Returns the URL of the state of a pod. None unless `owner` is a workload of its namespace.
+pub(crate) fn pod_href(pod: &IncidentPod, owner: &ResourceRef) -> Option<String> {
+    let has_page = is_workload(owner) && owner.namespace == pod.namespace;
+    has_page.then(|| state_href(owner, &ResourceRef::new("Pod", &pod.namespace, &pod.name)))
+}
+
+/// Returns the workload of a pod among `workloads`. Controllers name pods after their workload.
+pub(super) fn owner_of(
+    namespace: &str,
+    pod: &str,
+    workloads: impl Iterator<Item = ResourceRef>,
+) -> Option<ResourceRef> {
+    let is_owner =
+        |it: &ResourceRef| is_workload(it) && it.namespace == namespace && pod.starts_with(&format!("{}-", it.name));
+    workloads.filter(is_owner).max_by_key(|it| it.name.len())
 }
 
 fn event(event: &IncidentEvent) -> AnyView {

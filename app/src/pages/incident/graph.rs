@@ -59,6 +59,11 @@ fn is_mirrored(series: &IncidentSeries) -> bool {
     series.signal == "success_ratio" && series.view.as_ref().is_some_and(|it| it.unit.is_some())
 }
 
+/// A series can begin after the problem, and then has no earlier value.
+fn is_steady(series: &IncidentSeries) -> bool {
+    series.before == series.worst || (series.before.is_none() && series.worst == Some(Number(0.0)))
+}
+
 /// Returns the data from which `app/js/readout.js` shows the values under the pointer.
 fn readout(lines: &[&IncidentSeries], (from, until): (i64, i64), step: u32) -> Option<String> {
     let unit = lines.first()?.view.as_ref()?.unit.as_ref()?;
@@ -86,7 +91,7 @@ pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut 
         }
     }
     // A signal with a limit tells most, and one that has not moved least.
-    signals.sort_by_key(|it| (it.limit.is_none(), it.before == it.worst, it.signal == "ready_replicas"));
+    signals.sort_by_key(|it| (it.limit.is_none(), is_steady(it), it.signal == "ready_replicas"));
     let location = use_location();
     let names = Vec::from_iter(signals.iter().map(|it| it.signal.clone()));
     let (page, query) = (location.pathname, move || Query::parse(&location.search.get()));

@@ -7,7 +7,7 @@ use crate::{
     components::{
         format::{capitalize, format_certainty, format_percent, resource_label},
         incident_summary::headline,
-        link::{external_link, is_workload, object_path, use_object_name, workload_href},
+        link::{external_link, is_workload, object_path, resource_href, use_object_name},
         path::{are_callers, steps},
         resource::use_api_with,
         time::parse_time,
@@ -141,9 +141,9 @@ fn name(object: &ResourceRef, incident: &IncidentItem) -> AnyView {
         true => object.name.clone(),
         false => format!("{}/{}", object.namespace, object.name),
     };
-    match is_workload(object) {
-        true => view! { <a class="name" href=workload_href(object) title=resource_label(object)>{name}</a> },
-        false => view! { <b class="name" title=resource_label(object)>{name}</b> },
+    match resource_href(object) {
+        Some(page) => view! { <a class="name" href=page title=resource_label(object)>{name}</a> },
+        None => view! { <b class="name" title=resource_label(object)>{name}</b> },
     }
 }
 

@@ -1,12 +1,13 @@
 //! The incident of a workload whose cause is unknown: the facts, the calls and the next steps.
 
 use super::{
-    clues::{Clues, news_panel},
+    clues::{Clues, check_label, news_panel},
     graph::{self, time_of_day},
 };
 use crate::{
     access::has_role,
     components::{
+        health::describe,
         icon::Icon,
         link::{cause_href, is_workload, object_href, resource_link, workload_tab_href},
         proposal_link::proposal_buttons,
@@ -20,6 +21,7 @@ use opsdeck_api::{
     Query, Role,
     diagnosis::{Certainty, IncidentDiagnosis},
     incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem},
+    workload::HealthCounts,
 };
 
 const MAX_LAST_LINES: usize = 3;
@@ -38,15 +40,28 @@ pub(super) fn lacks_cause(incident: &IncidentItem, diagnosis: &IncidentDiagnosis
 pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<AnyView>) -> AnyView {
     let graph = graph.or_else(|| graph::graph(clues.workload?.graph.as_ref()?, Some(incident), Vec::new()));
     let connected = (clues.workload).filter(|it| !it.calls.is_empty() || !it.called_by.is_empty());
-    let list = clues.list();
-    let is_ranked = list.is_some();
-    let body = list.unwrap_or_else(|| without_clues(incident, clues.diagnosis));
+    let diagnosis = clues.diagnosis;
+    let footer = || Some(next_steps(incident, clues));
+    let news = (clues.news(footer())).unwrap_or_else(|| news_panel(None, without_clues(incident, diagnosis), footer()));
+    let drawing = connected.map(|workload| {
+        let neighbors: HealthCounts = workload.neighbors.iter().map(|it| it.health).collect();
+        folded_on_phone(tr("Neighbors"), describe(&neighbors), calls(workload, &diagnosis.pods))
+    });
+    let graph = graph.map(|graph| folded_on_phone(tr("Graph"), String::new(), graph));
+    let checked = Vec::from_iter(diagnosis.ruled_out.iter().map(check_label)).join(", ");
+    let ruled_out = clues.ruled_out(other_change(diagnosis));
+    let ruled_out = ruled_out.map(|panel| folded_on_phone(tr("Ruled out"), checked, panel));
     view! {
         <div class="unknown">
-            <div class="stack">{news_panel(body, is_ranked, Some(next_steps(incident, clues)))} {connected.map(calls)}</div>
-            <div class="stack">{graph} {clues.ruled_out(other_change(clues.diagnosis))}</div>
+            <div class="stack">{news} {drawing}</div>
+            <div class="stack">{graph} {ruled_out}</div>
         </div>
     }
+}
+
+/// The panel follows its `details`, so that a wide screen shows it while that is closed.
+fn folded_on_phone(title: &'static str, summary: String, panel: AnyView) -> AnyView {
+    view! { <details class="phone-fold"><summary><b>{title}</b> " " <span>{summary}</span></summary></details> {panel} }
 }
 
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {

@@ -5,7 +5,7 @@ use crate::{
         figures::collapsed,
         format::plural,
         health::{counted, describe, shape, tile, word},
-        link::href,
+        link::{href, node_href},
     },
     tr, tr_format, view,
 };
@@ -90,7 +90,7 @@ pub(super) fn nodes(overview: &Overview) -> Option<AnyView> {
     let zones = overview.zones.iter().map(|zone| {
         let nodes = || overview.nodes.iter().filter(|it| it.zone == zone.name);
         let unhealthy = nodes().filter(|it| it.health != Health::Healthy);
-        let names = unhealthy.map(|it| view! { <b>{shape(it.health)} " " {it.name.clone()}</b> });
+        let names = unhealthy.map(|it| view! { <b>{shape(it.health)} " " <a href=node_href(&it.name)>{it.name.clone()}</a></b> });
         let name = if zone.name.is_empty() && has_zones { tr("No zone") } else { &zone.name };
         let drawing = match has_all {
             true => view! { <small>{describe(&zone.counts)}</small> <div class="machines">{nodes().map(node).collect_view()}</div> },
@@ -115,5 +115,5 @@ fn node(node: &NodeItem) -> AnyView {
         Some(percent) => view! { <svg><rect width="100%" height=format!("{percent}%") /></svg> },
         None => shape(node.health),
     };
-    view! { <span class=format!("{:?}", node.health) role="img" title=text>{drawing}</span> }
+    view! { <a class=format!("{:?}", node.health) href=node_href(&node.name) title=text>{drawing}</a> }
 }

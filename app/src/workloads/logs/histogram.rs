@@ -3,6 +3,7 @@
 use super::{Page, filtered};
 use crate::{
     components::{
+        bars::{HEIGHT, STEP_WIDTH, add_bar},
         figures::{cell, collapsed, table},
         format::format_count,
         time::{Clock, format_age, format_rfc3339, format_short_date, format_time, parse_time},
@@ -14,13 +15,7 @@ use opsdeck_api::{
     change::ChangeItem,
     workload::logs::{LogHistogram, WorkloadLogs},
 };
-use std::fmt::Write as _;
 
-/// Sizes in units of the view box. The chart is stretched to its container.
-pub(super) const HEIGHT: u64 = 100;
-pub(super) const STEP_WIDTH: usize = 8;
-/// A single error among many other lines must stay visible.
-const MIN_HEIGHT: u64 = 3;
 const TICKS: i64 = 4;
 const DAY_SECONDS: i64 = 86_400;
 
@@ -85,17 +80,6 @@ fn steps(data: &LogHistogram, from: i64) -> Vec<Step> {
         counts: [*errors, *warnings, *others].map(u64::from),
     };
     counts.zip(0..).map(step).collect()
-}
-
-/// Draws a bar upwards from `bottom`, on a scale that ends at `top`. Returns its height.
-pub(super) fn add_bar(path: &mut String, position: usize, bottom: u64, count: u64, top: u64) -> u64 {
-    if count == 0 {
-        return 0;
-    }
-    let height = (count * HEIGHT / top.max(1)).max(MIN_HEIGHT).min(bottom);
-    let (left, width) = (position * STEP_WIDTH, STEP_WIDTH - 1);
-    let _ = write!(path, "M{left} {bottom}v-{height}h{width}v{height}z");
-    height
 }
 
 /// Rounds up to a number such as 40 or 600, whose half is round, too.

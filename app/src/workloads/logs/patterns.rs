@@ -1,12 +1,9 @@
 //! The patterns of the logs. Each is a link that filters the lines.
 
-use super::{
-    Page, filtered,
-    histogram::{HEIGHT, STEP_WIDTH, add_bar},
-    level_class, pod_name,
-};
+use super::{Page, filtered, level_class, pod_name};
 use crate::{
     components::{
+        bars::bars,
         field::plain,
         format::{format_count, plural},
         time::{Clock, parse_time},
@@ -82,17 +79,8 @@ fn row(page: Page, logs: &WorkloadLogs, pattern: &LogPatternItem) -> AnyView {
             <a href=target aria-current=is_chosen.then_some("true") data-noscroll="">
                 <code>{words.collect_view()}</code>
                 <strong>{format_count(pattern.count.into())}</strong> <em>{level}</em> <span>{pods}</span>
-                {trend(&pattern.counts)}
+                {bars(&pattern.counts)}
             </a>
         </li>
     }
-}
-
-fn trend(counts: &[u32]) -> AnyView {
-    let (top, mut path) = (counts.iter().copied().max().unwrap_or_default(), String::new());
-    for (position, count) in counts.iter().enumerate() {
-        add_bar(&mut path, position, HEIGHT, (*count).into(), top.into());
-    }
-    let area = format!("0 0 {} {HEIGHT}", counts.len() * STEP_WIDTH);
-    view! { <svg viewBox=area preserveAspectRatio="none" aria-hidden="true"><path d=path /></svg> }
 }

@@ -121,12 +121,16 @@ impl LogEntryLevel {
 }
 
 impl LogSource {
-    /// Returns the end of the name of the pod, which tells it from the other pods.
     pub fn short_name(&self) -> &str {
-        const MIN_LENGTH: usize = 4;
-        let mut ends = self.pod.rmatch_indices('-').map(|(at, _)| &self.pod[at + 1..]);
-        ends.find(|end| end.len() >= MIN_LENGTH).unwrap_or(&self.pod)
+        short_pod_name(&self.pod)
     }
+}
+
+/// Returns the end of the name of a pod, which tells it from the other pods of its workload.
+pub fn short_pod_name(pod: &str) -> &str {
+    const MIN_LENGTH: usize = 4;
+    let mut ends = pod.rmatch_indices('-').map(|(at, _)| &pod[at + 1..]);
+    ends.find(|end| end.len() >= MIN_LENGTH).unwrap_or(pod)
 }
 
 impl WorkloadLogs {

@@ -1,6 +1,6 @@
 //! The events, revisions and objects of a workload. Credentials are masked.
 
-use crate::{ResourceRef, change::ChangeItem, failed_value::EarlierFailure, verdict::ChangeVerdict};
+use crate::{ResourceRef, change::ChangeItem, failed_value::EarlierFailure, link::ToolLink, verdict::ChangeVerdict};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -48,6 +48,9 @@ pub struct WorkloadRevision {
     /// The time until the next revision, or until the latest diagnosis.
     pub duration_seconds: Option<i64>,
     pub images: Vec<String>,
+    /// The commit that the tag of an image names, in the repository of the workload.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub commit: Option<ToolLink>,
     /// The field manager that wrote it, for example `helm`.
     pub manager: Option<String>,
     /// The words of its author in `kubernetes.io/change-cause`, which nobody has verified.

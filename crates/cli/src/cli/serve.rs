@@ -175,11 +175,11 @@ impl ServeArgs {
             .as_ref()
             .and_then(|path| std::path::absolute(path).ok());
         Installation {
-            namespace: String::new(),
             release: self.helm_release.clone(),
             deployment: self.deployment.clone(),
             service_url: self.service_url.clone(),
             key_file: key_file.map(|path| path.display().to_string()),
+            ..Installation::default()
         }
     }
 }

@@ -57,6 +57,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/failed-values", Role(Viewer)),
     ("GET", "/drills", Role(Viewer)),
     ("GET", "/overview", Role(Viewer)),
+    ("GET", "/nodes/{name}", Role(Viewer)),
     ("GET", "/workloads", Role(Viewer)),
     ("GET", "/workloads/{name}", Role(Viewer)),
     ("GET", "/workloads/{name}/logs", Role(Agent)),

@@ -27,6 +27,7 @@ const SERVER_ROUTES: &[&str] = &[
     "/fleet",
     "/fleet/incidents",
     "/keys",
+    "/nodes/{name}",
     "/oncall",
     "/openapi.json",
     "/retention",

@@ -167,6 +167,7 @@ async fn cluster_admin_finds_foreign_objects() {
         "/changes",
         "/drills",
         "/silences",
+        "/nodes/{name}",
         "/overview",
         "/workloads",
         "/workloads/{name}",

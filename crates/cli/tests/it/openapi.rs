@@ -62,6 +62,7 @@ async fn responses_match_document() {
         // A stream does not end, and only a server with a cluster has logs, fixes and workloads.
         let of_cluster = [
             "/incidents/{name}/logs",
+            "/nodes/{name}",
             "/remediations/{name}/fix",
             "/remediations/{name}/patch",
             "/workloads/{name}",
@@ -91,6 +92,9 @@ pub(crate) async fn addresses(app: &TestApp, path: &str) -> Vec<String> {
             targets.extend(Box::pin(addresses(app, &format!("{before}/{kind}{after}"))).await);
         }
         return targets;
+    }
+    if path == "/nodes/{name}" {
+        return vec!["/api/v1/nodes/worker".into()];
     }
     if path == "/silences/matches" {
         return vec![format!("/api/v1{path}?namespace=shop")];

@@ -83,6 +83,10 @@ async fn restart_of_dependency_ends_unknown_cause() {
         "/workloads/travel/numbering",
         "/workloads/travel/tickets/restart?incident=",
         "I know the cause",
+        "Add note",
+        "3 occurrences from ",
+        "tickets-5d7b9c6f84-x7k2p&amp;kind=Deployment&amp;tab=yaml",
+        "href=\"/nodes/worker-eu-02\"",
     ] {
         assert!(page.contains(text), "{text}");
     }
@@ -166,4 +170,18 @@ fn invalid_link_template_names_its_fault() {
         let error = template(url).unwrap_err().to_string();
         assert!(error.contains(fault) && !error.contains("secret"), "{error}");
     }
+}
+
+#[tokio::test]
+async fn saved_rule_explains_sample_problem() {
+    let preview = Preview::start().await;
+    let path = format!("incidents/{}/cause?namespace=travel", preview.incident());
+    let rule = json!({
+        "cause": "Old ticket series", "advice": "Restart numbering.", "recognize": true, "text": "expects series",
+    });
+    let saved = preview.post(&path, &rule);
+    assert_eq!(saved.status, 200, "{}", saved.text);
+    let advice = || preview.read(&format!("incidents/{}/diagnosis", preview.incident()))["spec"]["fix"].to_string();
+    wait_until("the rule applies", async || advice().contains("Restart numbering.")).await;
+    assert_eq!(preview.read("incidents?resource=tickets")["metadata"]["totalCount"], 1);
 }

@@ -232,6 +232,71 @@ async fn manifest_has_only_own_objects() {
 }
 
 #[tokio::test]
+async fn node_has_its_state_and_pods() {
+    const NODE: &str = "ip-10-0-1-2.ec2.internal";
+    let mut cluster = cluster(0);
+    let node = json!({
+        "metadata": {"name": NODE},
+        "spec": {"unschedulable": true, "taints": [{"key": "dedicated", "value": "gpu", "effect": "NoSchedule"}]},
+        "status": {"conditions": [{"type": "DiskPressure", "status": "True", "message": "<b>full</b> token=swordfish"}]},
+    });
+    let event = json!({
+        "metadata": {"name": "full", "namespace": "default"}, "involvedObject": {"kind": "Node", "name": NODE},
+        "type": "Warning", "reason": "EvictionThresholdMet", "message": "token=swordfish", "lastTimestamp": *NOW,
+    });
+    let deployment = json!({"metadata": {"name": "payments", "namespace": "billing"}, "spec": {"replicas": 1}});
+    let mut pod = shop::ready_pods(&deployment, 0, *NOW).remove(0);
+    pod["spec"] = json!({"nodeName": NODE, "containers": [{"name": "app"}]});
+    for (kind, object) in [("Node", node), ("Event", event), ("Pod", pod)] {
+        cluster.add_trimmed(kind, &object).unwrap();
+    }
+    let app = TestApp::from_app(server(cluster).await, None);
+    let get = async |path: &str| app.get(path).key(VIEWER).expect_ok().await;
+    let detail = get(&format!("/api/v1/nodes/{NODE}")).await.json()["spec"].take();
+    assert_eq!(detail["taints"], json!(["dedicated=gpu:NoSchedule"]));
+    assert_eq!(detail["conditions"][0]["warning"], true);
+    assert_eq!(detail["pods"][0]["workload"]["name"], "payments");
+    let page = get(&format!("/nodes/{NODE}")).await.text;
+    for text in [
+        "Cordoned",
+        "EvictionThresholdMet",
+        "/workloads/billing/payments?object=",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+    assert!(!page.contains("swordfish") && !page.contains("<b>full"), "{page}");
+    let found = get("/api/v1/search?q=ec2&workloads=true").await.json();
+    assert_eq!(found["items"][0]["href"], format!("/nodes/{NODE}"));
+    let missing = app.get("/api/v1/nodes/other").key(VIEWER);
+    missing.send().await.assert_error(404, "not_found");
+}
+
+#[tokio::test]
+async fn pages_link_to_other_tools() {
+    let link = json!({"title": "Grafana", "url": "https://grafana.example/d/app?var-app=${workload}"});
+    let app = App {
+        links: vec![serde_json::from_value(link).unwrap()],
+        ..server(cluster(1)).await
+    };
+    let app = TestApp::from_app(app, None);
+    let labels = json!({"alertname": "Slow", "namespace": "billing", "deployment": "payments"});
+    let annotations = json!({"dashboard_url": "https://grafana.example/d/slow"});
+    let webhook = json!({"alerts": [{"labels": labels, "annotations": annotations, "startsAt": *NOW}]});
+    let receipt = app.post("/api/v1/alerts", OPERATOR, &webhook.to_string()).await.json();
+    let name = receipt["spec"]["incidents"][0]["name"].as_str().unwrap();
+    let incident = format!("/incidents/billing/{name}");
+    for (path, text) in [
+        (PAGE, r#"href="https://grafana.example/d/app?var-app=payments""#),
+        (&incident, r#"href="https://grafana.example/d/app?var-app=payments""#),
+        (&incident, r#"href="https://grafana.example/d/slow""#),
+        ("/settings", "Links: Grafana."),
+    ] {
+        let page = app.get(path).key(VIEWER).expect_ok().await;
+        assert!(page.text.contains(text), "{path}: {text}");
+    }
+}
+
+#[tokio::test]
 async fn tools_read_the_same_routes() {
     let (app, workload) = (
         start(2, short_log).await,

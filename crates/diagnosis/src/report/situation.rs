@@ -107,7 +107,7 @@ fn unread(index: &Index<'_>, resource: &ResourceRef) -> Vec<UnreadKind> {
     unread.collect()
 }
 
-fn pod_state(pod: &Pod) -> PodState {
+pub(super) fn pod_state(pod: &Pod) -> PodState {
     let restarts = containers(pod).map(|container| container.status.restart_count);
     PodState {
         namespace: pod.metadata.namespace.clone().unwrap_or_default(),

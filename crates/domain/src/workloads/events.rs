@@ -4,13 +4,14 @@ use super::manifest::{object_name, objects};
 use crate::{
     fixes::Observed,
     incidents::report::resource,
+    masking::Credentials,
     text::{printable, shorten},
 };
 use opsdeck_api::{
     access::Scope,
     workload::objects::{WorkloadEvent, WorkloadEvents},
 };
-use opsdeck_diagnosis::{ResourceRef, workload_events};
+use opsdeck_diagnosis::{EventSummary, ResourceRef, workload_events};
 use opsdeck_resources::moment;
 
 pub const MAX_EVENTS: usize = 50;
@@ -36,20 +37,27 @@ pub fn events(observed: &Observed, workload: &ResourceRef, scope: &Scope, filter
     let (total, existing) = (found.len(), objects(observed, workload, scope, usize::MAX));
     // The event of a probe or a hook can quote a variable of its pod.
     let credentials = cluster.credentials(&workload.namespace);
-    let mask = |text: &str| shorten(&credentials.mask(&printable(text)), MAX_MESSAGE_CHARS);
     let page = found.into_iter().skip(filter.skip).take(MAX_EVENTS);
     let events = page.map(|(object, event)| WorkloadEvent {
         exists: existing.contains(&object),
-        resource: resource(&object),
-        reason: mask(&event.reason),
-        message: mask(&event.message),
-        warning: event.is_warning,
-        count: event.count,
-        time: event.time.map(moment::format),
+        ..masked_event(&object, &event, &credentials)
     });
     WorkloadEvents {
         events: events.collect(),
         total,
         notice: (!cluster.events.is_known_in(&workload.namespace)).then(|| UNREAD.into()),
+    }
+}
+
+pub(super) fn masked_event(object: &ResourceRef, event: &EventSummary, credentials: &Credentials) -> WorkloadEvent {
+    let mask = |text: &str| shorten(&credentials.mask(&printable(text)), MAX_MESSAGE_CHARS);
+    WorkloadEvent {
+        exists: true,
+        resource: resource(object),
+        reason: mask(&event.reason),
+        message: mask(&event.message),
+        warning: event.is_warning,
+        count: event.count,
+        time: event.time.map(moment::format),
     }
 }

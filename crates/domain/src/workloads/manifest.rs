@@ -194,6 +194,15 @@ pub fn manifest(
     manifest
 }
 
+/// Returns the masked conditions of an object of the latest diagnosis.
+pub(super) fn conditions_of(cluster: &Cluster, resource: &ResourceRef) -> Vec<ObjectCondition> {
+    let Some(mut known) = KnownObject::find(cluster, resource) else {
+        return Vec::new();
+    };
+    mask(&mut known.object, cluster, &resource.namespace);
+    conditions(&known.object)
+}
+
 fn mask(object: &mut Value, cluster: &Cluster, namespace: &str) {
     let settings = object["data"].as_object().into_iter().flat_map(Map::values);
     let in_files = Credentials::of_files(settings.filter_map(Value::as_str));

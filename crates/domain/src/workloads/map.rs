@@ -1,7 +1,7 @@
 //! Reduces the workloads and nodes to what fits on one screen.
 
-use super::{Health, Row, View};
-use opsdeck_api::overview::{HealthGroup, NodeItem, Overview};
+use super::{Health, Row, View, node::node_item};
+use opsdeck_api::overview::{HealthGroup, Overview};
 use std::cmp::Reverse;
 
 const MAX_GROUPS: usize = 40;
@@ -31,12 +31,6 @@ impl View<'_> {
         );
         measured.sort_by_key(|(percent, _)| Reverse(*percent));
         let rolling_out = workloads.iter().filter(|row| row.health == Health::RollingOut);
-        let node = |row: Row<'_>| NodeItem {
-            name: row.member.resource.name.clone(),
-            zone: row.member.group.clone(),
-            health: row.health,
-            memory_percent: row.member.memory.map(|it| it.percent),
-        };
         Overview {
             workloads: workloads.iter().map(|row| row.health).collect(),
             namespaces,
@@ -46,7 +40,7 @@ impl View<'_> {
             nodes: Vec::from_iter(
                 listed(&nodes, FEW_NODES, |it| it != Health::Healthy)
                     .into_iter()
-                    .map(node),
+                    .map(node_item),
             ),
             near_limit: Vec::from_iter(measured.iter().take(MAX_HIGHLIGHTS).map(|(_, row)| self.item(row))),
             rolling_out: rolling_out.take(MAX_HIGHLIGHTS).map(|row| self.item(row)).collect(),

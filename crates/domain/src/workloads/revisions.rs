@@ -7,11 +7,15 @@ use crate::{
     text::clean,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{WorkloadKind, change::ChangeItem, verdict::VerdictState, workload::objects::WorkloadRevision};
+use opsdeck_api::{
+    WorkloadKind, change::ChangeItem, link::ToolLink, verdict::VerdictState, workload::objects::WorkloadRevision,
+};
 use opsdeck_diagnosis::{ResourceRef, WorkloadVersion, workload_versions};
 use opsdeck_resources::moment;
 
 const MAX_CHANGES: usize = 20;
+const SHORT_COMMIT_CHARS: usize = 7;
+const COMMIT_CHARS: usize = 40;
 /// A controller creates a revision within this time of the write.
 const ROLLOUT_DELAY: SignedDuration = SignedDuration::from_secs(30);
 
@@ -52,6 +56,7 @@ pub fn revisions(
             time: version.time.map(moment::format),
             duration_seconds: (end.zip(version.time)).map(|(end, start)| end.duration_since(start).as_secs().max(0)),
             images: images(version),
+            commit: None,
             manager: sources().find_map(|it| it.manager.clone()),
             reason: sources().find_map(|it| it.reason.clone()),
             failing_pods: version.failing_pods,
@@ -81,4 +86,41 @@ fn write_near<'a>(recorded: &'a [ChangeItem], kind: &str, rollout: Timestamp) ->
 fn images(version: &WorkloadVersion) -> Vec<String> {
     let containers = version.template["spec"]["containers"].as_array().into_iter().flatten();
     containers.filter_map(|it| it["image"].as_str()).map(clean).collect()
+}
+
+/// Returns the page of the commit that the first image names in its tag, as in `web:sha-9f2c41a`.
+/// The other images are mostly sidecars from other repositories.
+pub fn commit_link(repository: &str, images: &[String]) -> Option<ToolLink> {
+    let name = images.first()?.split('@').next()?.rsplit('/').next()?;
+    let (_, tag) = name.split_once(':')?;
+    // Digits alone are a date or the number of a build.
+    let commit = tag.split(['-', '_', '.']).find(|word| {
+        (SHORT_COMMIT_CHARS..=COMMIT_CHARS).contains(&word.len())
+            && word.chars().all(|c| c.is_ascii_hexdigit())
+            && !word.chars().all(|c| c.is_ascii_digit())
+    })?;
+    Some(ToolLink {
+        title: commit[..SHORT_COMMIT_CHARS].to_owned(),
+        url: format!("{}/commit/{commit}", repository.trim_end_matches(".git")),
+    })
+}
+
+#[cfg(test)]
+mod tests {
+    use super::commit_link;
+
+    #[test]
+    fn only_hash_in_tag_is_commit() {
+        for (image, commit) in [
+            ("acme/web:9f2c41a", Some("9f2c41a")),
+            ("registry:5000/web:1.4.0-sha-9f2c41ab@sha256:0a1b2c3d", Some("9f2c41ab")),
+            ("acme/web:main-20261224", None),
+            ("acme/web@sha256:0a1b2c3d", None),
+            ("abcdef12:5000/web", None),
+        ] {
+            let link = commit_link("https://git.example/acme/web.git", &[image.to_owned()]);
+            let url = commit.map(|commit| format!("https://git.example/acme/web/commit/{commit}"));
+            assert_eq!(link.map(|it| it.url), url, "{image}");
+        }
+    }
 }

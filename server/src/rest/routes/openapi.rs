@@ -111,7 +111,7 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     if method == "get" {
         operation["responses"]["304"] = json!({ "description": "Not modified since the `If-None-Match` header" });
     }
-    if path.contains("{name}") && resource != Some("keys") {
+    if path.contains("{name}") && !matches!(resource, Some("keys" | "nodes")) {
         let description = "Namespace of the object. Required if its name exists in several namespaces.";
         add_parameter(operation, "namespace", description, json!({ "type": "string" }));
     }

@@ -10,7 +10,7 @@ use opsdeck_domain::{
     search::{Rank, SearchQuery, TopResults, headline},
     workloads::{Row, View},
 };
-use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan};
 use opsdeck_store::{
     catalog::{Indexed, Snapshot},
     source::SyncState,
@@ -169,11 +169,9 @@ fn object_href(page: &str, namespace: &str, name: &str) -> String {
 
 fn describe_diagnosed(view: &View<'_>, row: &Row<'_>) -> SearchResult {
     let item = view.item(row);
-    // A node has no page of its own.
-    let href = match (item.kind.as_str(), view.incident(row)) {
-        ("Node", Some(issue)) => object_href(INCIDENTS.page, issue.namespace(), issue.name()),
-        ("Node", None) => "/#nodes".to_owned(),
-        (kind, _) => Query::default()
+    let href = match item.kind.as_str() {
+        "Node" => format!("/nodes/{}", utf8_percent_encode(&item.name, SEGMENT)),
+        kind => Query::default()
             .with("kind", kind)
             .on(&object_href("/workloads", &item.namespace, &item.name)),
     };

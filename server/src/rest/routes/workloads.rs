@@ -10,6 +10,7 @@ use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     API_VERSION, Single,
     incident::UNRESOLVED,
+    overview::IncidentBrief,
     workload::{WorkloadDetail, WorkloadHealth, WorkloadItem, WorkloadList},
 };
 use opsdeck_diagnosis::ResourceRef;
@@ -87,11 +88,9 @@ fn matching<'a>(request: &ApiRequest, view: Option<&View<'a>>) -> Vec<Row<'a>> {
 }
 
 fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<WorkloadItem> {
-    let snapshot = request.snapshot();
-    let brief = |issue: &Issue| request.brief(snapshot.table::<Issue>().get(issue.namespace(), issue.name())?);
     let mut items = Vec::from_iter(rows.iter().map(|row| WorkloadItem {
         failed_percent: view.failed_percent(row),
-        incident: view.incident(row).and_then(brief),
+        incident: request.incident_of(view, row),
         ..view.item(row)
     }));
     let changed = Vec::from_iter(items.iter().map(|item| {
@@ -193,6 +192,12 @@ impl Target {
 }
 
 impl ApiRequest {
+    /// Returns the incident that explains the health of a workload or a node.
+    pub(super) fn incident_of(&self, view: &View<'_>, row: &Row<'_>) -> Option<IncidentBrief> {
+        let (issue, snapshot) = (view.incident(row)?, self.snapshot());
+        self.brief(snapshot.table::<Issue>().get(issue.namespace(), issue.name())?)
+    }
+
     /// Returns None while the server reads no cluster.
     pub(super) fn with_workloads<T>(&self, read: impl FnOnce(&View<'_>) -> T) -> Option<T> {
         let (observed, snapshot) = (self.app.observed()?, self.snapshot());

@@ -46,7 +46,7 @@ metadata:
   namespace: FOREIGN
   labels: {app: MARKER-refused}
   ownerReferences: [{apiVersion: apps/v1, kind: Deployment, name: MARKER-refused, uid: a, controller: true}]
-spec: {containers: [{name: app}]}
+spec: {nodeName: worker, containers: [{name: app}]}
 status: {phase: Running, conditions: [{type: Ready, status: 'True'}]}
 ---
 apiVersion: v1
@@ -75,6 +75,14 @@ status:
       lastTransitionTime: '2026-01-01T11:00:00Z'
       message: 'ERROR'
 ";
+const NODE: &str = "
+---
+apiVersion: v1
+kind: Node
+metadata: {name: worker}
+spec: {taints: [{key: TAINT, effect: PreferNoSchedule}]}
+status: {conditions: [{type: Ready, status: 'True'}]}
+";
 const WEBHOOK_ERROR: &str = r#"failed calling webhook "inject": Post "https://injector.OWN.svc:443/": refused"#;
 
 /// With `has_foreign_problem`, the foreign namespace also has a problem of its own.
@@ -86,6 +94,7 @@ pub(super) fn recording(has_foreign_problem: bool) -> Recording {
     let mut text = SHARED.to_owned();
     text += &refused("OWN", "orders", WEBHOOK_ERROR);
     text += &refused("FOREIGN", "MARKER-refused", WEBHOOK_ERROR);
+    text += &NODE.replace("TAINT", if has_foreign_problem { "MARKER" } else { "spot" });
     if has_foreign_problem {
         text += &refused("FOREIGN", "api-MARKER", "is forbidden: MARKER");
     }

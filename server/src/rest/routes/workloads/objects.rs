@@ -7,10 +7,11 @@ use opsdeck_api::{
     Role, Single,
     workload::objects::{WorkloadEvents, WorkloadManifest, WorkloadRevisions},
 };
+use opsdeck_controllers::tracker;
 use opsdeck_domain::workloads::{
     events::{EventFilter, events},
     manifest::{Detail, KnownObject, Selected, manifest, object_name, objects},
-    revisions::revisions,
+    revisions::{commit_link, revisions},
 };
 
 /// List the events of a workload
@@ -63,7 +64,9 @@ pub(crate) async fn list_workload_revisions(Path(name): Path<String>, request: A
         let history: Vec<_> = entries.iter().map(|entry| entry.change.clone()).collect();
         let recorded = request.masked_changes(&entries);
         let mut revisions = revisions(&target.observed, &target.resource, &history, &recorded);
+        let repository = repository(request, &target);
         for revision in &mut revisions {
+            revision.commit = repository.as_ref().and_then(|url| commit_link(url, &revision.images));
             request.translate_changes(&mut revision.changes);
         }
         let list = WorkloadRevisions { revisions };
@@ -104,6 +107,15 @@ pub(crate) async fn get_workload_manifest(Path(name): Path<String>, request: Api
         json(&Single::<_, ()>::report("WorkloadManifest", manifest))
     };
     request.run_blocking(respond).await
+}
+
+/// Returns the repository that a workload names, if an admin has allowed it for the namespace.
+fn repository(request: &ApiRequest, target: &Target) -> Option<String> {
+    let (kind, namespace, name) = target.resource.key();
+    let workload = opsdeck_domain::object::resource(kind, namespace, name);
+    let named = tracker::Target::new(Some(&target.observed.cluster), namespace, &workload);
+    let (url, _) = request.app.tracker.as_ref()?.repository_of(&named, namespace).ok()?;
+    Some(url)
 }
 
 fn select(request: &ApiRequest, target: &Target) -> Result<Selected, Error> {
