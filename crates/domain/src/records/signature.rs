@@ -156,11 +156,8 @@ impl TrustedRecords {
             annotations.retain(|key, _| !is_covered(key));
             annotations.extend(self.records.clone());
         }
-        let impact = metadata.annotations.as_mut().and_then(|all| all.get_mut(keys::IMPACT));
-        if let (Some(record), Some(key)) = (impact, key)
-            && let Some(opened) = sealing::open(record, &key.cipher())
-        {
-            *record = opened;
+        if let (Some(annotations), Some(key)) = (&mut metadata.annotations, key) {
+            sealing::open(annotations, &key.cipher());
         }
         Admission {
             needs_write: !self.is_empty() && signed.as_ref() != Some(self),
@@ -183,11 +180,7 @@ impl TrustedRecords {
                 None => next.records.remove(key),
             };
         }
-        if let Some(record) = next.records.get_mut(keys::IMPACT)
-            && let Some(sealed) = sealing::seal(record, &key.cipher())
-        {
-            *record = sealed;
-        }
+        sealing::seal(&mut next.records, &key.cipher());
         let signature = hex::encode(key.mac(uid, &next).finalize().into_bytes());
         let mut words = vec![next.serial.to_string(), signature];
         for (key, text) in next.records {

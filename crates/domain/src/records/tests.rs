@@ -148,3 +148,55 @@ fn stored_impact_names_no_other_tenant() {
         (json!({"root": "a"}), true)
     );
 }
+
+fn deliveries_with_notice() -> Value {
+    let entry = |id: &str, channel: &str, is_notice: bool| json!({"id": id, "channel": channel, "isNotice": is_notice});
+    json!({
+        "deliveries": [entry("1", "shop/a/chat", false), entry("2", "bank/b/chat", true), entry("3", "shop/a/chat", false)],
+        "followers": ["shop/a/chat"],
+        "references": {"shop/a/chat": "C1/1", "bank/b/chat": "C2/1", "former/c/chat": "C3/1"},
+        "notices": {"bank/b/chat": {"affected": "a1"}},
+        "noticeLevels": {"hash-of-bank": {"level": 1}},
+    })
+}
+
+fn admitted_deliveries(annotations: &Value, is_required: bool) -> Value {
+    let mut metadata = metadata("one", annotations);
+    TrustedRecords::default().admit(&mut metadata, Some(&key()), is_required);
+    serde_json::from_str(&metadata.annotations.unwrap()[DELIVERIES]).unwrap()
+}
+
+#[test]
+fn stored_deliveries_name_no_other_tenant() {
+    let record = deliveries_with_notice();
+    let stored = signed(&record.to_string(), 0);
+    let text = stored[DELIVERIES].as_str().unwrap();
+    for name in ["bank/", "former/", "hash-of-bank", "C2/"] {
+        assert!(!text.contains(name), "{text}");
+    }
+    // An earlier release still finds the messages about the incident itself.
+    let plain: Value = serde_json::from_str(text).unwrap();
+    assert_eq!(
+        plain["deliveries"],
+        json!([record["deliveries"][0], record["deliveries"][2]])
+    );
+    assert_eq!(plain["references"], json!({"shop/a/chat": "C1/1"}));
+    assert_eq!(admitted_deliveries(&stored, true), record);
+}
+
+#[test]
+fn unsealed_notices_open_whole() {
+    let record = deliveries_with_notice();
+    assert_eq!(
+        admitted_deliveries(&json!({DELIVERIES: record.to_string()}), false),
+        record
+    );
+    // After a rollback, an earlier release has written the notice again.
+    let sealed: Value = serde_json::from_str(signed(&record.to_string(), 0)[DELIVERIES].as_str().unwrap()).unwrap();
+    let mut both = record.clone();
+    both["sealed"] = sealed["sealed"].clone();
+    assert_eq!(
+        admitted_deliveries(&json!({DELIVERIES: both.to_string()}), false),
+        record
+    );
+}
