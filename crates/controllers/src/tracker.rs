@@ -11,7 +11,10 @@ use jiff::Timestamp;
 use opsdeck_api::tracker::{IssueRepository, TrackerIssue, TrackerState};
 use opsdeck_cluster::{executor::FixCluster, journal::Journal};
 use opsdeck_diagnosis::{Cluster, REPOSITORY_ANNOTATION, ResourceRef};
-use opsdeck_domain::tracker::{Rule, Tracked};
+use opsdeck_domain::{
+    fixes::signature::Signer,
+    tracker::{Rule, Tracked},
+};
 use opsdeck_gitops::{
     Error,
     forge::{Issues, NewIssue, RemoteIssue},
@@ -19,6 +22,7 @@ use opsdeck_gitops::{
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::moment;
+use opsdeck_store::fixes::FixStore;
 use std::{sync::Arc, time::Duration};
 use tokio::time::timeout;
 
@@ -35,6 +39,8 @@ pub struct Tracker {
     pub secrets: Vec<String>,
     pub cluster: Arc<dyn FixCluster>,
     pub journal: Journal,
+    /// Has the key that signs the records.
+    pub fixes: Arc<FixStore>,
 }
 
 /// The object of an incident, with the repository that it or its namespace names.
@@ -97,6 +103,12 @@ fn annotation(cluster: &Cluster, object: &ResourceRef) -> Option<String> {
 // === impl Tracker ===
 
 impl Tracker {
+    pub async fn signer(&self) -> Result<Signer, Error> {
+        self.fixes.load_key().await;
+        let signer = self.fixes.control().map(|control| control.signer());
+        signer.ok_or_else(|| Error::Unavailable("The signing key has not been read. Try again.".into()))
+    }
+
     /// Returns the address of the target's repository, and the rule that allows it.
     pub fn repository_of(&self, target: &Target, namespace: &str) -> Result<(String, &Rule), Error> {
         let Some(named) = &target.repository else {

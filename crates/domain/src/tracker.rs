@@ -1,10 +1,11 @@
 //! Issues in GitHub, GitLab and Gitea: the admin's rules, the checks of a request, and the record.
 //!
-//! The record is not signed. Opsdeck therefore uses it only with a repository that the rules allow,
-//! and comments only on an issue that has the marker of the record's namespace.
+//! Tenants can edit the object with the record. So the record has a signature of its own, without
+//! which Opsdeck neither reads the issue nor comments on it.
 
 use crate::{
     duration::later,
+    fixes::signature::Signer,
     planned_write::{PlannedWrite, annotations_patch},
     stored::{RecordKind, WriteError, keys},
     text::clean,
@@ -14,7 +15,7 @@ use opsdeck_api::{
     access::Scope,
     tracker::{IssueBody, MAX_TEXT_CHARS, MAX_TITLE_CHARS, TrackerIssue, TrackerState},
 };
-use opsdeck_resources::{Invalid, Issue, Typed, Verb, moment};
+use opsdeck_resources::{Address, Invalid, Issue, Typed, Verb, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -53,6 +54,9 @@ pub struct Tracked {
     pub workload: (String, String),
     /// None while the request is in progress.
     pub issue: Option<TrackerIssue>,
+    /// Covers the members that never change after the issue is opened.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub signature: Option<String>,
 }
 
 /// An object that keeps the records of issues. `follow_up` is empty for an incident.
@@ -148,14 +152,36 @@ impl Rule {
 
 impl Tracked {
     pub fn requested(subject: &impl Subject, follow_up: &str, workload: (String, String), now: Timestamp) -> Self {
-        let earlier = find(subject, follow_up).ok().flatten();
         let identity = json!([subject.meta().uid, subject.name(), follow_up]).to_string();
         Self {
-            id: earlier.map_or_else(|| hex::encode(&Sha256::digest(identity)[..12]), |it| it.id),
+            id: hex::encode(&Sha256::digest(identity)[..12]),
             requested_at: now,
             workload,
             issue: None,
+            signature: None,
         }
+    }
+
+    /// Returns the signed record of the issue that this request has opened about `subject`.
+    #[must_use]
+    pub fn opened(&self, issue: TrackerIssue, subject: &Address, signer: &Signer) -> Self {
+        let mut opened = Self {
+            issue: Some(issue),
+            ..self.clone()
+        };
+        opened.signature = signer.sign_by_address(subject, &opened.signed_text());
+        opened
+    }
+
+    /// Returns whether Opsdeck has opened this issue about `subject`.
+    pub fn is_signed(&self, subject: &Address, signer: &Signer) -> bool {
+        let signature = self.signature.as_deref().unwrap_or_default();
+        signer.has_signed_by_address(subject, &self.signed_text(), signature)
+    }
+
+    fn signed_text(&self) -> String {
+        let issue = self.issue.as_ref().map(|it| (&it.repository, it.number, &it.url));
+        json!([self.id, self.requested_at, self.workload, issue]).to_string()
     }
 
     /// Returns the issue, unless it is deleted.

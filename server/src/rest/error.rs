@@ -342,10 +342,16 @@ impl From<VoteError> for Error {
     }
 }
 
+impl From<Invalid> for Error {
+    fn from(Invalid { field, message }: Invalid) -> Self {
+        Self::invalid(&field, message)
+    }
+}
+
 impl From<FixError> for Error {
     fn from(error: FixError) -> Self {
         match error {
-            FixError::Invalid(Invalid { field, message }) => Self::invalid(&field, message),
+            FixError::Invalid(invalid) => invalid.into(),
             FixError::NotFound(message) => Self::not_found(message),
             FixError::NotPossible(message) => Self::not_possible(message),
             FixError::NothingToUndo(message) => Self::new(StatusCode::CONFLICT, Reason::NothingToUndo, message),

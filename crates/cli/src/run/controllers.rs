@@ -126,7 +126,7 @@ pub(super) async fn start(
         (None, Some(sample)) => sample.journal.clone(),
         (None, _) => Journal::default(),
     };
-    let tracker = tracker(config, journal.clone()).await?;
+    let tracker = tracker(config, fixes, journal.clone()).await?;
     setup.tracker.clone_from(&tracker);
     let latest = match &config.source {
         SourceConfig::Diagnosed(DiagnosisInput::Recording(recording)) => recorded(recording),
@@ -248,7 +248,7 @@ fn drills(config: &Config, opened: &Opened, fixes: &Fixes) -> Result<Option<Dril
 }
 
 /// Returns None if no repository is allowed for issues, or if there is no cluster with the tokens.
-async fn tracker(config: &Config, journal: Journal) -> Result<Option<Arc<Tracker>>, ConfigError> {
+async fn tracker(config: &Config, fixes: &Fixes, journal: Journal) -> Result<Option<Arc<Tracker>>, ConfigError> {
     let rules = config.fixes.issue_repositories.clone();
     let (SourceConfig::Cluster { access, .. }, false) = (&config.source, rules.is_empty()) else {
         return Ok(None);
@@ -258,6 +258,7 @@ async fn tracker(config: &Config, journal: Journal) -> Result<Option<Arc<Tracker
         secrets: config.fixes.settings.git_secrets.clone(),
         cluster: Arc::new(Executor::connect(access).await?),
         journal,
+        fixes: fixes.store.clone(),
     })))
 }
 

@@ -11,10 +11,11 @@ use opsdeck_controllers::tracker::{
     text::{Facts, draft},
 };
 use opsdeck_domain::{
+    fixes::signature::Signer,
     postmortem::follow_ups,
     tracker::{Subject as _, Tracked},
 };
-use opsdeck_resources::{PostMortem, Typed as _, Verb};
+use opsdeck_resources::{Address, Kind, PostMortem, Typed as _, Verb};
 use serde_json::{Value, json};
 
 const RULES: &str =
@@ -175,4 +176,32 @@ fn follow_up_follows_state_of_issue() {
         postmortem.metadata.annotations = serde_json::from_value(patch["metadata"]["annotations"].clone()).unwrap();
         assert_eq!(follow_ups::list(&postmortem)[0].done, is_done, "{state:?}");
     }
+}
+
+#[test]
+fn edited_or_copied_record_loses_signature() {
+    let postmortem = PostMortem::from_value(&objects()[1]).unwrap();
+    let (address, signer) = (postmortem.address(), Signer::new(b"key"));
+    let workload = ("Deployment".into(), "web".into());
+    let request = Tracked::requested(&postmortem, "a", workload, jiff::Timestamp::UNIX_EPOCH);
+    let record = request.opened(TrackerIssue::default(), &address, &signer);
+    let is_signed_with = |pointer: &str, value: Value| {
+        let mut stored = json!(record);
+        *stored.pointer_mut(pointer).unwrap() = value;
+        let edited: Tracked = serde_json::from_value(stored).unwrap();
+        edited.is_signed(&address, &signer)
+    };
+    assert!(is_signed_with("/issue/state", json!("Closed")));
+    for (pointer, value) in [
+        ("/id", json!("0")),
+        ("/workload/1", json!("cart")),
+        ("/issue/repository", json!("https://git.test/acme/other")),
+        ("/issue/number", json!(7)),
+        ("/issue/url", json!("https://other.test")),
+        ("/signature", Value::Null),
+    ] {
+        assert!(!is_signed_with(pointer, value), "{pointer}");
+    }
+    assert!(!record.is_signed(&Address::new(Kind::PostMortem, "shop", "other"), &signer));
+    assert!(!record.is_signed(&address, &Signer::new(b"other")));
 }

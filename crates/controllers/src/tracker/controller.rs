@@ -26,6 +26,7 @@ use std::{
 };
 
 const MAX_NOTICE_CHARS: usize = 400;
+const NOT_SIGNED: &str = "Opsdeck does not follow this issue, because its record has no valid signature.";
 const NOT_WRITTEN: &str = "The state of some issues cannot be stored. The log of the server has the reason.";
 
 /// The controller `issue-tracker`.
@@ -107,7 +108,7 @@ impl Follower {
             }
             lock(&self.checks).insert(key, next);
             let mut issue = stored.clone();
-            match self.check(subject.namespace(), &tracked, &mut issue).await {
+            match self.check(&subject.address(), &tracked, &mut issue).await {
                 Ok(()) => issue.notice = None,
                 Err(Error::Refused(reason)) => issue.notice = Some(shorten(&reason, MAX_NOTICE_CHARS)),
                 Err(Error::Unavailable(reason)) => tracing::warn!(reason, "the issue could not be checked"),
@@ -137,7 +138,11 @@ impl Follower {
         Ok(times.into_iter().min())
     }
 
-    async fn check(&self, namespace: &str, tracked: &Tracked, issue: &mut TrackerIssue) -> Result<(), Error> {
+    async fn check(&self, subject: &Address, tracked: &Tracked, issue: &mut TrackerIssue) -> Result<(), Error> {
+        if !tracked.is_signed(subject, &self.tracker.signer().await?) {
+            return Err(Error::Refused(NOT_SIGNED.into()));
+        }
+        let namespace = subject.namespace.as_str();
         let (url, _) = self.tracker.allowed(&issue.repository, namespace)?;
         let issues = self.tracker.connect(&url).await?;
         let (remote, marker) = (issues.get(issue.number).await?, tracked.marker(namespace));

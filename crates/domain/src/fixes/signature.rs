@@ -22,6 +22,7 @@ const KIND: RecordKind<FixRecord> = RecordKind::new(keys::FIX, 1, MAX_ANNOTATION
 /// Starts the signed text of a record with encrypted values. A release that would run the outline
 /// instead of the values cannot verify such a record.
 const SEALED_PREFIX: &str = "sealed\n";
+const BY_ADDRESS_PREFIX: &str = "address\n";
 
 /// The key that all replicas share.
 #[derive(Clone, Eq, PartialEq)]
@@ -160,6 +161,17 @@ impl Signer {
 
     pub(crate) fn has_signed(&self, object: &impl Typed, json: &str, signature: &str) -> bool {
         let both = self.record_mac(object, json).zip(hex::decode(signature).ok());
+        both.is_some_and(|(mac, signature)| mac.verify_slice(&signature).is_ok())
+    }
+
+    /// Signs a record that stays valid in a restored copy of its object, which has another UID.
+    pub(crate) fn sign_by_address(&self, address: &Address, json: &str) -> Option<String> {
+        let mac = self.mac(BY_ADDRESS_PREFIX, address, None, 0, json)?;
+        Some(hex::encode(mac.finalize().into_bytes()))
+    }
+
+    pub(crate) fn has_signed_by_address(&self, address: &Address, json: &str, signature: &str) -> bool {
+        let both = (self.mac(BY_ADDRESS_PREFIX, address, None, 0, json)).zip(hex::decode(signature).ok());
         both.is_some_and(|(mac, signature)| mac.verify_slice(&signature).is_ok())
     }
 

@@ -10,7 +10,7 @@ use opsdeck_api::{
     Single,
     diagnosis::IncidentDiagnosis,
     incident::NUMBER_LABEL,
-    tracker::{IssueBody, IssueDraft, TrackerIssue},
+    tracker::{IssueBody, IssueDraft, IssueRepository, TrackerIssue},
 };
 use opsdeck_controllers::tracker::{
     Target, Tracker,
@@ -26,7 +26,7 @@ use opsdeck_domain::{
     tracker::{self, Content, Subject, Tracked},
 };
 use opsdeck_gitops::forge::NewIssue;
-use opsdeck_resources::{AIInsight, Invalid, Issue, PostMortem, ResourceRef, Typed as _, moment};
+use opsdeck_resources::{AIInsight, Issue, PostMortem, ResourceRef, Typed as _, moment};
 use opsdeck_store::writer::Writable;
 use std::{sync::Arc, time::Duration};
 use tokio::time::{Instant, sleep};
@@ -48,6 +48,13 @@ struct Topic<K> {
     target: Target,
 }
 
+/// The texts of a draft that differ between an incident and a follow-up.
+struct Wording<'a> {
+    title: &'a str,
+    task: &'a str,
+    stated_cause: &'a str,
+}
+
 /// Get the draft of an issue about an incident
 ///
 /// Has the masked text, and the repository with its labels and assignees. Opens nothing.
@@ -56,12 +63,17 @@ pub(crate) async fn get_incident_draft(Path(name): Path<String>, request: ApiReq
     let topic = of_incident(&request, &name)?;
     let issue = topic.incident.as_ref().unwrap_or(&*topic.object);
     let cause = correction::of(issue).and_then(|it| it.cause).unwrap_or_default();
-    respond_with_draft(&request, &topic, [&issue.spec.description, "", &cause]).await
+    let wording = Wording {
+        title: &issue.spec.description,
+        task: "",
+        stated_cause: &cause,
+    };
+    respond_with_draft(&request, &topic, wording).await
 }
 
 /// Open an issue about an incident
 ///
-/// Creates it in the repository that the workload names. A repeated request returns the first issue.
+/// Creates it in the repository that the workload names. A repeated request returns the first one.
 #[utoipa::path(post, path = "/incidents/{name}/issue", responses(
     (status = 201, body = Single<TrackerIssue>),
     (status = 200, body = Single<TrackerIssue>, description = "The issue of an earlier request"),
@@ -93,11 +105,12 @@ pub(crate) async fn get_follow_up_draft(Path(name): Path<String>, request: ApiRe
         .into_iter()
         .find(|it| it.id == topic.follow_up);
     let task = follow_up.map(|it| it.text).unwrap_or_default();
-    let cause = postmortem
-        .status
-        .as_ref()
-        .map_or("", |status| status.root_cause.as_str());
-    respond_with_draft(&request, &topic, [&task, &task, cause]).await
+    let wording = Wording {
+        title: &task,
+        task: &task,
+        stated_cause: postmortem.status.as_ref().map_or("", |it| it.root_cause.as_str()),
+    };
+    respond_with_draft(&request, &topic, wording).await
 }
 
 /// Open an issue about a follow-up
@@ -132,7 +145,7 @@ fn of_incident(request: &ApiRequest, name: &str) -> Result<Topic<Issue>, Error> 
 fn of_follow_up(request: &ApiRequest, name: &str) -> Result<Topic<PostMortem>, Error> {
     let postmortem = request.find_for_write::<PostMortem>(name)?;
     let id = request.params.get("followUp").unwrap_or_default().to_owned();
-    tracker::find(&*postmortem, &id).map_err(invalid)?;
+    tracker::find(&*postmortem, &id)?;
     let (incident, resource) = (postmortem.spec.issue_ref.name.clone(), postmortem.spec.resource.clone());
     Ok(topic(request, postmortem, id, &incident, &resource))
 }
@@ -166,8 +179,37 @@ fn topic<K: Subject>(
 async fn respond_with_draft<K: Subject>(
     request: &ApiRequest,
     topic: &Topic<K>,
-    [title, task, stated_cause]: [&str; 3],
+    wording: Wording<'_>,
 ) -> Result<Response, Error> {
+    let (title, text) = write_draft(request, topic, wording).await?;
+    let mut result = IssueDraft {
+        title,
+        text,
+        issue: existing(&*topic.object, &topic.follow_up),
+        ..IssueDraft::default()
+    };
+    if result.issue.is_none() {
+        match repository(request, topic).await {
+            Ok(repository) => result.repository = Some(repository),
+            Err(notice) => result.notice = Some(notice),
+        }
+    }
+    json(&Single::<_, ()>::report("IssueDraft", result))
+}
+
+/// The error is the notice of the draft.
+async fn repository<K: Subject>(request: &ApiRequest, topic: &Topic<K>) -> Result<IssueRepository, String> {
+    let tracker = request.app.tracker.as_ref().ok_or(NO_REPOSITORIES)?;
+    let described = tracker.describe(&topic.target, topic.object.namespace()).await;
+    described.map_err(|error| error.to_string())
+}
+
+/// Returns the title and the text.
+async fn write_draft<K: Subject>(
+    request: &ApiRequest,
+    topic: &Topic<K>,
+    wording: Wording<'_>,
+) -> Result<(String, String), Error> {
     let (namespace, workload) = (topic.object.namespace(), topic.target.workload.clone());
     let mut summary = vec![format!("Object:   {workload}")];
     summary.extend(request.app.cluster_name.iter().map(|name| format!("Cluster:  {name}")));
@@ -181,31 +223,16 @@ async fn respond_with_draft<K: Subject>(
     let page = format!("{}/{namespace}/{}", K::info().page, topic.object.name());
     let link = (request.app.notifications.dashboard_url.as_ref()).map(|url| format!("{url}{page}"));
     let facts = Facts {
-        title,
-        task,
+        title: wording.title,
+        task: wording.task,
         summary: &summary,
-        stated_cause,
+        stated_cause: wording.stated_cause,
         report: &topic.report,
         images: &images,
         link: link.as_deref(),
     };
     let credentials = request.app.credentials(namespace);
-    let (title, text) = draft(facts, |text| credentials.mask(text));
-    let mut result = IssueDraft {
-        title,
-        text,
-        issue: existing(&*topic.object, &topic.follow_up),
-        ..IssueDraft::default()
-    };
-    match &request.app.tracker {
-        _ if result.issue.is_some() => {}
-        None => result.notice = Some(NO_REPOSITORIES.into()),
-        Some(tracker) => match tracker.describe(&topic.target, namespace).await {
-            Ok(repository) => result.repository = Some(repository),
-            Err(error) => result.notice = Some(error.to_string()),
-        },
-    }
-    json(&Single::<_, ()>::report("IssueDraft", result))
+    Ok(draft(facts, |text| credentials.mask(text)))
 }
 
 fn describe(issue: &Issue) -> Vec<String> {
@@ -230,7 +257,7 @@ async fn open<K: Subject + Writable>(
     let credentials = request.app.credentials(namespace);
     credentials.mask_repeats(&mut body.title);
     credentials.mask_repeats(&mut body.text);
-    let content = Content::new(&body).map_err(invalid)?;
+    let content = Content::new(&body)?;
     if let Some(issue) = existing(&*topic.object, follow_up) {
         return respond(StatusCode::OK, issue);
     }
@@ -240,12 +267,13 @@ async fn open<K: Subject + Writable>(
         let message = format!("the workload names the repository {url} now: check the text, and send it again");
         return Err(Error::not_possible(message));
     }
-    let [labels, assignees] = rule.choose(&body).map_err(invalid)?;
+    let [labels, assignees] = rule.choose(&body)?;
+    let signer = tracker.signer().await.map_err(refused)?;
 
     let workload = (topic.target.workload.kind.clone(), topic.target.workload.name.clone());
     let own = Tracked::requested(&*topic.object, follow_up, workload, request.now);
     let object = claim(&request, &topic, &own).await?;
-    if tracker::find(&*object, follow_up).map_err(invalid)?.as_ref() != Some(&own) {
+    if tracker::find(&*object, follow_up)?.as_ref() != Some(&own) {
         return respond(StatusCode::OK, wait_for_other(&request, &topic).await?);
     }
     let new = NewIssue {
@@ -259,21 +287,27 @@ async fn open<K: Subject + Writable>(
         opened_by: request.caller.principal.name.clone(),
         ..issue
     });
-    let (action, result) = match &opened {
-        Ok(issue) => (
-            AuditAction::TrackerIssueOpened,
-            Some(Tracked {
-                issue: Some(issue.clone()),
-                ..own.clone()
-            }),
-        ),
-        Err(_) => (AuditAction::TrackerIssueFailed, None),
-    };
-    let rule = move |object: &K, _| tracker::replace(object, &own, result.as_ref()).map_err(not_stored);
-    let stored = request.update_object(current(&request, &topic), action, rule).await;
+    let address = object.address();
+    let result = (opened.as_ref().ok()).map(|issue| own.opened(issue.clone(), &address, &signer));
+    let stored = finish(&request, &topic, own, result).await;
     let issue = opened.map_err(refused)?;
     stored?;
     respond(StatusCode::CREATED, issue)
+}
+
+/// Replaces a request by its result, or removes it after a failure.
+async fn finish<K: Subject + Writable>(
+    request: &ApiRequest,
+    topic: &Topic<K>,
+    own: Tracked,
+    result: Option<Tracked>,
+) -> Result<Arc<K>, Error> {
+    let action = match result {
+        Some(_) => AuditAction::TrackerIssueOpened,
+        None => AuditAction::TrackerIssueFailed,
+    };
+    let rule = move |object: &K, _| tracker::replace(object, &own, result.as_ref()).map_err(not_stored);
+    request.update_object(current(request, topic), action, rule).await
 }
 
 /// Stores a request, unless there is an issue or another request. So two requests at the same time
@@ -281,7 +315,7 @@ async fn open<K: Subject + Writable>(
 async fn claim<K: Subject + Writable>(request: &ApiRequest, topic: &Topic<K>, own: &Tracked) -> Result<Arc<K>, Error> {
     let (follow_up, own) = (topic.follow_up.clone(), own.clone());
     let rule = move |object: &K, now| {
-        let other = tracker::find(object, &follow_up).map_err(invalid)?;
+        let other = tracker::find(object, &follow_up)?;
         if other.is_some_and(|it| it.existing().is_some() || it.is_in_progress(now)) {
             return Ok(None);
         }
@@ -317,10 +351,6 @@ fn existing(subject: &impl Subject, follow_up: &str) -> Option<TrackerIssue> {
 
 fn respond(status: StatusCode, issue: TrackerIssue) -> Result<Response, Error> {
     Ok((status, json(&Single::<_, ()>::report("TrackerIssue", issue))?).into_response())
-}
-
-fn invalid(Invalid { field, message }: Invalid) -> Error {
-    Error::invalid(&field, message)
 }
 
 fn not_stored(error: WriteError) -> Error {
