@@ -317,6 +317,20 @@ async fn extended_silence_keeps_id_and_author() {
 }
 
 #[tokio::test]
+async fn simultaneous_extensions_add_up() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let body = json!({"namespace": "shop", "reason": "Tests", "endsAt": "2099-01-01T00:00:00Z"});
+    let silence = post(&app, "/silences", body).await;
+    let path = format!("/silences/{}/extend", silence["id"].as_str().unwrap());
+    let extensions = (0..4).map(|_| post(&app, &path, json!({"duration": "1h"})));
+    let responses = futures_util::future::join_all(extensions).await;
+    let mut ends: Vec<_> = responses.iter().map(|it| it["endsAt"].as_str().unwrap()).collect();
+    ends.sort_unstable();
+    assert_eq!(ends, [1, 2, 3, 4].map(|hour| format!("2099-01-01T0{hour}:00:00Z")));
+    assert_eq!(get(&app, "/silences").await["items"][0]["endsAt"], ends[3]);
+}
+
+#[tokio::test]
 async fn replaced_silence_is_listed_as_ended() {
     let app = TestApp::with_objects(Vec::new()).await;
     let body = json!({"namespace": "shop", "labels": {"tier": "test"}, "reason": "First", "duration": "1h"});

@@ -2,7 +2,7 @@
 
 use super::schedule;
 use crate::{duration::later, incidents::triage::snooze_length, origin, text::clean};
-use jiff::{Timestamp, Zoned};
+use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::silence::{Silence, SilenceBody, SilenceWindow};
 use opsdeck_resources::{Invalid, is_dns_label, moment};
 use serde_json::json;
@@ -26,19 +26,14 @@ pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Sil
     Ok(silence)
 }
 
-/// Returns the silence with a later end.
-pub fn extended(silence: Silence, duration: &str) -> Result<Silence, Invalid> {
+/// Returns the time that a request adds to the end of a silence.
+pub fn extension(silence: &Silence, duration: &str) -> Result<SignedDuration, Invalid> {
     require(
         silence.ends_at.is_some(),
         "duration",
         "the silence has no end, so it needs no extension",
     )?;
-    let length =
-        snooze_length(duration).map_err(|error| Invalid::new("duration", format!("invalid duration: {error}")))?;
-    Ok(Silence {
-        ends_at: Some(moment::format(later(super::ends_at(&silence), length))),
-        ..silence
-    })
+    snooze_length(duration).map_err(|error| Invalid::new("duration", format!("invalid duration: {error}")))
 }
 
 /// Returns a silence of the configuration. It may have ended, so that it stops no restart.

@@ -1,10 +1,10 @@
 //! The document with the silences that people have created.
 
 use super::ends_at;
-use crate::{audit::Author, principal::Principal};
-use jiff::Timestamp;
+use crate::{audit::Author, duration::later, principal::Principal};
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::Silence;
-use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource};
+use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::BTreeMap;
@@ -75,11 +75,13 @@ impl StoredSilences {
         Ok(())
     }
 
-    /// Copies the end of `extended` to the stored silence with its id.
-    pub fn extend(&mut self, extended: &Silence) -> Result<(), Refusal> {
-        let stored = self.silences.iter_mut().find(|it| it.id == extended.id);
-        stored.ok_or(Refusal::Ended)?.ends_at.clone_from(&extended.ends_at);
-        Ok(())
+    /// Moves the stored end, so that simultaneous extensions add up. Returns the changed silence.
+    pub fn extend(&mut self, id: &str, length: SignedDuration) -> Result<Silence, Refusal> {
+        let silence = self.silences.iter_mut().find(|it| it.id == id).ok_or(Refusal::Ended)?;
+        if silence.ends_at.is_some() {
+            silence.ends_at = Some(moment::format(later(ends_at(silence), length)));
+        }
+        Ok(silence.clone())
     }
 
     pub fn end(&mut self, id: &str) -> Result<(), Refusal> {

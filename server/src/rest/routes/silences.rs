@@ -15,10 +15,10 @@ use opsdeck_api::{
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::silences::{
     self, Facts,
-    request::{extended, requested, selectors},
+    request::{extension, requested, selectors},
     stored::{CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences},
 };
-use opsdeck_resources::{AuditEvent, Invalid};
+use opsdeck_resources::AuditEvent;
 
 /// List silences
 ///
@@ -82,7 +82,7 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
             cause: param("cause"),
             ..SilenceBody::default()
         };
-        let silence = selectors(&body).map_err(invalid)?;
+        let silence = selectors(&body)?;
         let (snapshot, observed, scope) = (request.snapshot(), request.app.observed(), request.scope());
         let (existing, issues) = (snapshot.silences(), snapshot.believed_issues());
         let found = silences::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
@@ -102,33 +102,27 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
         return Err(Error::invalid("namespace", "put the namespace into the body"));
     }
     // The role comes first, because an error about the masked reason could confirm a guess.
-    let selected = selectors(&body).map_err(invalid)?;
+    let selected = selectors(&body)?;
     request.require_role_in(namespace(&selected))?;
     (request.app.credentials(namespace(&selected))).mask_repeats(&mut body.reason);
-    let silence = requested(&body, &request.caller.principal.name, request.now).map_err(invalid)?;
+    let silence = requested(&body, &request.caller.principal.name, request.now)?;
     let exists = namespace_exists(&request, namespace(&silence));
     let mut replaced = None;
     if let Some(id) = &body.replaces {
-        let old = find_stored(&request, id).await?;
-        request.require_role_in(namespace(&old))?;
+        let old = find_for_write(&request, id).await?;
         replaced = (old.id != silence.id).then(|| ended_now(old, &request));
     }
-    let snapshot = request.snapshot();
-    let response = store(&request, &silence, CREATED_EVENT, |stored| {
+    let create = |stored: &mut StoredSilences| {
         if let Some(old) = &replaced {
             stored.end(&old.id)?;
-            stored.audit(
-                ENDED_EVENT,
-                old,
-                &request.caller.principal,
-                snapshot.own_namespace(),
-                request.now,
-            );
+            audit(&request, stored, ENDED_EVENT, old);
         }
-        stored.add(&silence, exists, request.now)
-    })
-    .await?;
-    Ok((StatusCode::CREATED, response).into_response())
+        stored.add(&silence, exists, request.now)?;
+        audit(&request, stored, CREATED_EVENT, &silence);
+        Ok(())
+    };
+    store(&request, &silence, create).await?;
+    Ok((StatusCode::CREATED, respond(silence)?).into_response())
 }
 
 /// Returns None without a list of the namespaces. A role for the whole cluster is believed.
@@ -147,8 +141,14 @@ fn namespace_exists(request: &ApiRequest, name: &str) -> Option<bool> {
 /// Each problem that lasts sends one message.
 #[utoipa::path(delete, path = "/silences/{id}", responses((status = 200, body = Single<Silence>)))]
 pub(crate) async fn end_silence(Path(id): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    let silence = ended_now(find_stored(&request, &id).await?, &request);
-    store(&request, &silence, ENDED_EVENT, |stored| stored.end(&id)).await
+    let silence = ended_now(find_for_write(&request, &id).await?, &request);
+    let end = |stored: &mut StoredSilences| {
+        stored.end(&id)?;
+        audit(&request, stored, ENDED_EVENT, &silence);
+        Ok(())
+    };
+    store(&request, &silence, end).await?;
+    respond(silence)
 }
 
 /// Extend a silence
@@ -160,14 +160,21 @@ pub(crate) async fn extend_silence(
     request: ApiRequest,
     Json(body): Json<ExtendSilenceBody>,
 ) -> Result<Response, Error> {
-    let silence = find_stored(&request, &id).await?;
-    request.require_role_in(namespace(&silence))?;
-    let silence = extended(silence, &body.duration).map_err(invalid)?;
-    store(&request, &silence, EXTENDED_EVENT, |stored| stored.extend(&silence)).await
+    let mut silence = find_for_write(&request, &id).await?;
+    let length = extension(&silence, &body.duration)?;
+    let extend = |stored: &mut StoredSilences| {
+        let extended = stored.extend(&id, length)?;
+        audit(&request, stored, EXTENDED_EVENT, &extended);
+        Ok(())
+    };
+    let stored = store(&request, &silence, extend).await?;
+    let extended = stored.silences.into_iter().find(|it| it.id == id);
+    silence.ends_at = extended.and_then(|it| it.ends_at);
+    respond(silence)
 }
 
-/// Returns a silence that the caller sees, and that the API can change.
-async fn find_stored(request: &ApiRequest, id: &str) -> Result<Silence, Error> {
+/// Returns a silence that the caller may change through the API.
+async fn find_for_write(request: &ApiRequest, id: &str) -> Result<Silence, Error> {
     // Another replica may have just created the silence.
     let read = request.app.silences.update(request.unrestricted_catalog(), |_| Ok(()));
     read.await.map_err(not_stored)?;
@@ -178,6 +185,7 @@ async fn find_stored(request: &ApiRequest, id: &str) -> Result<Silence, Error> {
             "remove this silence from the chart value silences, or from --silences",
         ));
     }
+    request.require_role_in(namespace(&silence))?;
     Ok(silence)
 }
 
@@ -189,18 +197,18 @@ fn ended_now(silence: Silence, request: &ApiRequest) -> Silence {
     }
 }
 
+fn audit(request: &ApiRequest, stored: &mut StoredSilences, event_type: &str, silence: &Silence) {
+    let (by, snapshot) = (&request.caller.principal, request.snapshot());
+    stored.audit(event_type, silence, by, snapshot.own_namespace(), request.now);
+}
+
 async fn store(
     request: &ApiRequest,
     silence: &Silence,
-    event_type: &str,
     change: impl Fn(&mut StoredSilences) -> Result<(), Refusal> + Sync,
-) -> Result<Response, Error> {
-    request.require_role_in(namespace(silence))?;
-    let (app, catalog, snapshot) = (&request.app, request.unrestricted_catalog(), request.snapshot());
-    let (by, own_namespace) = (&request.caller.principal, snapshot.own_namespace());
-    let audited =
-        |it: &mut StoredSilences| change(it).map(|()| it.audit(event_type, silence, by, own_namespace, request.now));
-    app.silences.update(catalog, audited).await.map_err(not_stored)?;
+) -> Result<StoredSilences, Error> {
+    let (app, catalog, by) = (&request.app, request.unrestricted_catalog(), &request.caller.principal);
+    let stored = app.silences.update(catalog, change).await.map_err(not_stored)?;
     if let Some(observed) = app.observed().filter(|_| !silence.labels.is_empty()) {
         let facts = Facts::new(
             &request.snapshot().silences().all,
@@ -211,8 +219,12 @@ async fn store(
         catalog.edit_silences(request.now, |it| it.facts = Some(facts));
     }
     if let Err(error) = app.silences.refresh(catalog, &app.writer).await {
-        tracing::error!(%error, by = by.name, event_type, silence.id, "the audit event of a silence is not stored yet");
+        tracing::error!(%error, by = by.name, silence.id, "the audit event of a silence is not stored yet");
     }
+    Ok(stored)
+}
+
+fn respond(silence: Silence) -> Result<Response, Error> {
     json(&Single::<_, ()>::report("Silence", silence))
 }
 
@@ -225,10 +237,6 @@ pub(super) fn visible(request: &ApiRequest) -> Vec<Silence> {
 /// The empty name stands for the whole cluster.
 fn namespace(silence: &Silence) -> &str {
     silence.namespace.as_deref().unwrap_or_default()
-}
-
-fn invalid(Invalid { field, message }: Invalid) -> Error {
-    Error::invalid(&field, message)
 }
 
 fn not_stored(error: BoxError) -> Error {
