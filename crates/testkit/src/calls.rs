@@ -177,6 +177,11 @@ fn bodies(document: &Value, method: &Method, operation: &Value, objects: &[Addre
         "KeyBody" => [json!([FOREIGN]), json!([OWN, FOREIGN]), json!(["*"]), Value::Null]
             .map(|namespaces| json!({"name": format!("ci-{MARKER}"), "role": "admin", "namespaces": namespaces}))
             .into(),
+        "ProposalBody" => {
+            let mut foreign = schema["example"].clone();
+            foreign["target"] = json!({"kind": "Deployment", "namespace": FOREIGN, "name": format!("api-{MARKER}")});
+            vec![schema["example"].clone(), foreign]
+        }
         "FreezeBody" => namespaces.map(|namespace| json!({"namespace": namespace})).collect(),
         "RunbookBody" if method == Method::POST => {
             // The name is taken in both namespaces.

@@ -32,6 +32,14 @@ impl<T: DeserializeOwned> FromRequest<AppState> for Json<T> {
 // === impl ApiRequest ===
 
 impl ApiRequest {
+    /// Returns the member `reason` without the credentials of a namespace. The caller's role must
+    /// be checked first, because the result confirms a guess.
+    pub(super) fn masked_reason(&self, text: Option<&str>, namespace: &str) -> Result<String, Error> {
+        let mut reason = reason(text)?;
+        self.app.credentials(namespace).mask_repeats(&mut reason);
+        Ok(reason)
+    }
+
     /// Returns the default for an invalid body and adds a warning to the response. Some upstream
     /// routes ignore invalid bodies.
     pub(super) fn ignore_invalid<T: Default>(&self, body: Result<Json<T>, Error>) -> T {
@@ -85,6 +93,11 @@ fn invalid_field(error: &serde_path_to_error::Error<serde_json::Error>) -> Error
         return invalid(&field, &cause);
     }
     // The error of serde contains the value, which may be a secret.
+    if let Some((_, variants)) = cause.rsplit_once("`, expected ")
+        && cause.starts_with("unknown variant")
+    {
+        return invalid(&field, &format!("{field} must be {variants}"));
+    }
     invalid(&field, &format!("{field} has the wrong type, see the API reference"))
 }
 

@@ -59,6 +59,7 @@ mod on_call;
 mod openapi;
 mod openapi_validation;
 mod overview;
+mod page_routes;
 mod pages;
 mod passwords;
 mod policies;

@@ -8,6 +8,7 @@ mod actions;
 mod calls;
 mod incidents;
 mod objects;
+mod passwords;
 mod recording;
 mod world;
 
@@ -18,6 +19,7 @@ use self::{
 use crate::{
     objects::external_write,
     openapi_validation::operations,
+    page_routes,
     test_app::{ADMIN, TestApp},
 };
 use futures_util::StreamExt as _;
@@ -199,44 +201,34 @@ async fn pages_show_no_foreign_object() {
         assert!(!answer.body.contains("insufficient permissions"), "{page:?}");
         assert!(page.send(&world, api_key(ADMIN)).await.has_marker, "{page:?}");
     }
-    for tab in ["logs", "events", "revisions", "yaml"] {
-        let foreign = format!("{FOREIGN}/api-{MARKER}");
-        for (workload, status) in [(format!("{OWN}/orders"), 200), (foreign, 404)] {
-            let page = Call::get(format!("/workloads/{workload}?tab={tab}"));
-            let answer = page.send(&world, api_key("admin")).await;
-            assert_eq!((answer.status.as_u16(), answer.has_marker), (status, false), "{page:?}");
-        }
-    }
+}
+
+#[tokio::test]
+async fn no_page_route_shows_foreign_object() {
+    let world = World::new(true, Timestamp::now()).await;
     // Rendering is slow, so one object of each kind stands for the foreign ones.
-    let mut seen = BTreeSet::new();
-    for object in addresses(&world) {
-        if (is_foreign(&object) || object.kind == Kind::AuditEvent)
-            && !seen.insert((object.kind, object.namespace.clone()))
-        {
-            continue;
-        }
-        let info = object.kind.info().unwrap();
-        let page = format!("{}/{}/{}", info.page, object.namespace, object.name);
-        let editor = match object.kind {
-            Kind::Issue => Some(format!("{page}/fix")),
-            Kind::Runbook => Some(format!("{page}/edit")),
-            _ => None,
+    let (mut objects, mut seen) = (addresses(&world), BTreeSet::new());
+    objects.retain(|object| {
+        let is_repeated = is_foreign(object) || object.kind == Kind::AuditEvent;
+        !is_repeated || seen.insert((object.kind, object.namespace.clone(), is_foreign(object)))
+    });
+    let (foreign_workload, mut failures) = (format!("api-{MARKER}"), Vec::new());
+    for path in page_routes::pages(&objects, &[(OWN, "orders"), (FOREIGN, &foreign_workload)]) {
+        // The name of each foreign object or of its namespace has the marker.
+        let expected: &[u16] = match &path {
+            path if path.contains(MARKER) => &[404],
+            // A fix has the page of its approval.
+            path if path.starts_with("/remediations/") => &[200, 302],
+            // This page needs the id of a follow-up.
+            path if path.starts_with("/postmortems/") && path.ends_with("/issue") => &[400],
+            _ => &[200],
         };
-        for page in [format!("{page}{}", info.page_query)]
-            .into_iter()
-            .chain(editor)
-            .map(Call::get)
-        {
-            let answer = page.send(&world, api_key("admin")).await;
-            let status = match answer.status.as_u16() {
-                _ if is_foreign(&object) => 404,
-                // A fix has the page of its approval.
-                302 if object.kind == Kind::RemediationPlan => 302,
-                _ => 200,
-            };
-            assert_eq!((answer.status.as_u16(), answer.has_marker), (status, false), "{page:?}");
+        let answer = Call::get(path.clone()).send(&world, api_key("admin")).await;
+        if answer.has_marker || !expected.contains(&answer.status.as_u16()) {
+            failures.push(format!("{path}: {}, marker: {}", answer.status, answer.has_marker));
         }
     }
+    assert!(failures.is_empty(), "{failures:#?}");
 }
 
 async fn annotate(world: &World, object: &Address, text: &str) {

@@ -2,9 +2,12 @@
 
 use crate::{
     agents::{call, logs::reader_of, with_recording},
+    openapi_validation::DOCUMENT,
+    page_routes,
     test_app::{ABOUT, ADMIN, KEYS, TestApp, access_control},
 };
 use flate2::read::GzDecoder;
+use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use opsdeck_api::failed_value::FailedValue;
 use opsdeck_cluster::recording;
@@ -13,11 +16,13 @@ use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef, Severity, failed_fie
 use opsdeck_domain::{
     fixes::Observed,
     incidents::{findings::find_problems, lifecycle::Observation},
+    postmortem::follow_ups,
 };
-use opsdeck_resources::{AIInsight, API_VERSION, Issue, PostMortem, Typed as _};
+use opsdeck_resources::{AIInsight, API_VERSION, Issue, Kind, PostMortem, Typed as _};
 use opsdeck_server::state::App;
 use opsdeck_store::fixes::FixStore;
 use opsdeck_testkit::{
+    calls::for_all_operations,
     receivers::{Receiver, Vendor},
     wait::wait_until,
 };
@@ -79,13 +84,36 @@ fn cluster(now: Timestamp) -> Cluster {
     cluster
 }
 
-/// The mask shows that the output has quoted a password.
 #[track_caller]
-fn assert_masked(output: &str, text: &str) {
+fn assert_no_password(output: &str, text: &str) {
     let context = |(at, _): (usize, &str)| &text[text.floor_char_boundary(at.saturating_sub(40))..at];
     let leaks = Vec::from_iter(text.match_indices(MARK).map(context));
     assert!(leaks.is_empty(), "{output}: {leaks:#?}");
+}
+
+/// The mask shows that the output has quoted a password.
+#[track_caller]
+fn assert_masked(output: &str, text: &str) {
+    assert_no_password(output, text);
     assert!(text.replace('\\', "").contains("***"), "{output}: {text:.2000}");
+}
+
+/// Requests every read of the OpenAPI document and every page, for this workload and for the
+/// objects of the namespace. So a new route is searched without a change of this test.
+async fn assert_no_route_shows_password(app: &TestApp, workload: &str) {
+    let snapshot = app.catalog().snapshot();
+    let mut objects: Vec<_> = Kind::listed().flat_map(|(kind, _)| snapshot.addresses(kind)).collect();
+    objects.retain(|object| object.namespace == "shop" && object.kind != Kind::AuditEvent);
+    let mut reads = for_all_operations(&DOCUMENT, &objects);
+    // The stream does not end, and the marker of the test of tenants contains `MARK`.
+    reads.retain(|it| it.method.is_safe() && it.operation != "GET /events" && !it.target.contains(MARK));
+    let own = format!("/workloads/{workload}");
+    let targets = reads.iter().map(|it| it.target.replace("/workloads/cart", &own));
+    for target in targets.chain(page_routes::pages(&objects, &[("shop", workload)])) {
+        let response = app.get(&target).key(ADMIN).send_streaming().await;
+        let content = response.into_body().collect().await.unwrap().to_bytes();
+        assert_no_password(&target, &String::from_utf8_lossy(&content));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -156,6 +184,8 @@ async fn no_output_shows_a_planted_password() {
     }
     post(format!("/incidents/{name}/comment"), json!({"text": log().join("\n")})).await;
     post(format!("/incidents/{name}/correct"), json!({ "cause": BARE })).await;
+    search(&format!("/api/v1/incidents/{name}/issue")).await;
+    assert_no_route_shows_password(&app, "cache").await;
     post(format!("/incidents/{name}/resolve"), json!({ "resolution": BARE })).await;
     let postmortem = || app.object::<PostMortem>("shop", &format!("pm-{name}"))?.status.clone();
     wait_until("the post-mortem is written", async || postmortem().is_some()).await;
@@ -197,6 +227,14 @@ async fn no_output_shows_a_planted_password() {
         search(&format!("/api/v1/{list}")).await;
     }
     assert_failed_values_have_no_password(&app).await;
+    let written = app.object::<PostMortem>("shop", &format!("pm-{name}")).unwrap();
+    let id = follow_ups::list(&written).pop().unwrap().id;
+    search(&format!(
+        "/api/v1/postmortems/pm-{name}/issue?namespace=shop&followUp={id}"
+    ))
+    .await;
+    search(&format!("/postmortems/shop/pm-{name}/issue?followUp={id}")).await;
+    assert_no_route_shows_password(&app, "cache").await;
     let insights = Vec::from_iter(snapshot.objects::<AIInsight>());
     let stored = json!([
         insights,
@@ -276,6 +314,7 @@ async fn no_tab_shows_a_planted_password() {
     assert!(text.contains("API_TOKEN changed") && !text.contains(MARK), "{text}");
     let guess = app.get("/api/v1/workloads/api/logs?search=fish").key(ADMIN);
     assert_eq!(guess.expect_ok().await.json()["spec"]["total"], 0);
+    assert_no_route_shows_password(&app, "api").await;
 }
 
 /// A value with a password is left out as a whole, in its list and at the change that sets it.

@@ -1,11 +1,6 @@
 //! The settings of fixes, and the freeze.
 
-use crate::rest::{
-    Error,
-    json::{Json, reason},
-    request::ApiRequest,
-    response::json,
-};
+use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
 use axum::response::Response;
 use opsdeck_api::{
     Single,
@@ -68,8 +63,7 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
     }
     let name = namespace.as_deref().unwrap_or_default();
     request.require_role_in(name)?;
-    let mut reason = reason(body.reason.as_deref())?;
-    request.app.credentials(name).mask_repeats(&mut reason);
+    let reason = request.masked_reason(body.reason.as_deref(), name)?;
     Ok(Freeze {
         namespace,
         by: request.caller.principal.name.clone(),

@@ -1,11 +1,6 @@
 //! The fixes of incidents: proposals and the undo.
 
-use crate::rest::{
-    Error,
-    json::{Json, reason},
-    request::ApiRequest,
-    response::json,
-};
+use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
@@ -39,8 +34,8 @@ pub(crate) async fn propose_fix(
     request: ApiRequest,
     Json(mut body): Json<ProposalBody>,
 ) -> Result<Response, Error> {
-    body.reason = Some(reason(body.reason.as_deref())?);
     let issue = request.find_for_write::<Issue>(&name)?;
+    body.reason = Some(request.masked_reason(body.reason.as_deref(), issue.namespace())?);
     let (fixes, is_agent) = (request.fixes(), request.caller.is_agent_in(issue.namespace()));
     let authorize = |proposal: &Proposed| request.require_role_for_proposal(proposal);
     request.fix_response(&fixes.propose(&issue, body, is_agent, authorize).await?)

@@ -4,6 +4,9 @@ use super::{FOREIGN, MARKER, OWN};
 use opsdeck_cluster::recording::{Input, Recording};
 use serde_json::json;
 
+/// Only a ConfigMap of the team tells that this word is a password.
+pub(super) const PASSWORD: &str = "tunafish";
+
 /// The webhook of the team refuses the pods of both namespaces, and its NetworkPolicy blocks a
 /// foreign client.
 const SHARED: &str = "
@@ -101,6 +104,9 @@ pub(super) fn recording(has_foreign_problem: bool) -> Recording {
     let text = text.replace("OWN", OWN).replace("FOREIGN", FOREIGN);
     let input = Input::from_text("recording", text.replace("MARKER", MARKER));
     let mut recording = input.read().unwrap();
+    let metadata = json!({"namespace": OWN, "name": "credentials"});
+    let credentials = json!({"metadata": metadata, "data": {"DB_PASSWORD": PASSWORD}});
+    recording.cluster.add("ConfigMap", vec![credentials]).unwrap();
     // Without a change of the policy, the finding would be about the foreign client.
     let policy = json!({"kind": "NetworkPolicy", "namespace": OWN, "name": "rules"});
     let change = json!({"resource": policy, "field": "spec.ingress", "time": recording.time});

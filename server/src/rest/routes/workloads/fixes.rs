@@ -1,11 +1,7 @@
 //! Proposals for a workload without an incident.
 
 use super::Target;
-use crate::rest::{
-    Error,
-    json::{Json, reason},
-    request::ApiRequest,
-};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
@@ -13,6 +9,8 @@ use opsdeck_api::{
 };
 use opsdeck_domain::fixes::{Proposed, standalone};
 use opsdeck_resources::RemediationPlan;
+
+const OTHER_TARGET: &str = "the target is not the workload in the path; leave it out";
 
 /// Propose a fix of a workload
 ///
@@ -29,18 +27,27 @@ pub(crate) async fn propose_workload_fix(
     request: ApiRequest,
     Json(mut body): Json<ProposalBody>,
 ) -> Result<Response, Error> {
-    body.reason = Some(reason(body.reason.as_deref())?);
     request.require_synced::<RemediationPlan>()?;
     let find = move |request: &ApiRequest| Target::find(request, &name).map(|target| target.resource);
     let (request, workload) = request.prepare_blocking(find).await?;
     request.require_role_in(&workload.namespace)?;
+    body.reason = Some(request.masked_reason(body.reason.as_deref(), &workload.namespace)?);
+    // The general check of the scope would speak of an incident.
+    if names_other_namespace(&body, &workload.namespace) {
+        return Err(Error::invalid("target", OTHER_TARGET));
+    }
     let authorize = |proposal: &Proposed| {
         if proposal.target.key() != workload.key() {
-            let message = "the target is not the workload in the path; leave it out";
-            return Err(Error::invalid("target", message));
+            return Err(Error::invalid("target", OTHER_TARGET));
         }
         request.require_role_for_proposal(proposal)
     };
     let issue = standalone::issue_of(&workload);
     request.fix_response(&request.fixes().propose(&issue, body, false, authorize).await?)
+}
+
+fn names_other_namespace(body: &ProposalBody, own: &str) -> bool {
+    let of_actions = body.actions.iter().filter_map(|action| action.target.as_ref());
+    let mut targets = of_actions.chain(&body.target);
+    targets.any(|it| !it.namespace.is_empty() && it.namespace != own)
 }
