@@ -11,7 +11,7 @@ use std::{
 };
 use tokio::net::TcpListener;
 
-const KEYS: &str = "- {key: key-of-the-pipeline, role: viewer, namespaces: [shop]}";
+const KEYS: &str = "- {key: key-of-the-pipeline, role: viewer, namespaces: [shop, shoq]}";
 const WARNING: &str = "\
 Deployment checkout: a memory limit of 64Mi caused INC-20261224-002 (14 min, web failed too).
 512Mi repaired it. These manifests set 64Mi again.
@@ -82,9 +82,16 @@ async fn unchecked_manifests_never_pass() {
         ("-n shop", String::new(), "has no Kubernetes objects"),
         ("-n shop", "kind: [".into(), "cannot read standard input: line"),
         ("", chart("64Mi"), "Add --namespace"),
+        ("-n Shop", chart("64Mi"), "invalid namespace"),
         ("-n bank", chart("64Mi"), "no role in the namespace bank"),
     ] {
         let (code, text) = verify(server, flags, &input);
         assert!(code == 2 && text.contains(advice), "{flags}: {text}");
     }
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn unknown_namespace_gets_warning() {
+    let (code, text) = verify(start().await, "-n shoq", &chart("64Mi"));
+    assert!(code == 0 && text.contains("matches the namespace shoq"), "{text}");
 }

@@ -329,6 +329,10 @@ async fn command_prints_sample_logs() {
     assert_eq!((status, lines.matches(" INFO order ").count()), (Some(0), 3), "{lines}");
     let (_, [patterns, _]) = run("logs checkout --patterns --level error");
     assert!(patterns.contains("connection refused"), "{patterns}");
+    let (_, [incident, _]) = run("show tickets");
+    let number = incident.split(' ').find(|word| word.starts_with("INC-")).unwrap();
+    let (_, [lines, error]) = run(&format!("logs {number}"));
+    assert!(lines.contains("issued ticket"), "{incident}{lines}{error}");
     let (status, [_, error]) = run("logs chekout");
     assert!(status != Some(0) && error.contains("not found"), "{error}");
 }

@@ -2,11 +2,11 @@
 //!
 //! The comparison runs here, so the manifests and their Secrets stay on this machine.
 
-use super::{ServerArgs, client::Client};
+use super::{ServerArgs, client::Client, names::Names};
 use crate::cli::{
     diagnose::exit_code,
     print,
-    terminal::{printable, visible},
+    terminal::{to_json, visible},
     verify::VerifyFormat,
 };
 use axum::BoxError;
@@ -15,7 +15,7 @@ use opsdeck_api::{
     failed_value::{FAILED_VALUES_PATH, FailedValue},
 };
 use opsdeck_diagnosis::{FailureText, sets_failed_value};
-use opsdeck_resources::manifest;
+use opsdeck_resources::{is_dns_label, manifest};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
@@ -55,8 +55,7 @@ impl ManifestCheck<'_> {
         }
         let mut found: Vec<FailedValue> = Vec::new();
         for namespace in namespaces {
-            let query = Query::default().with("namespace", namespace);
-            found.extend(client.list::<FailedValue>(FAILED_VALUES_PATH, query).await?);
+            found.extend(known_values(&client, namespace).await?);
         }
         let known = found.len();
         found.retain(|value| objects.iter().any(|object| self.sets(object, value)));
@@ -73,7 +72,7 @@ impl ManifestCheck<'_> {
             VerifyFormat::Markdown => format!("    {}\n", lines.join("\n").replace('\n', "\n    ")),
             VerifyFormat::Json => {
                 let report = json!({"objects": count, "knownValues": known, "failedValues": found});
-                printable(&serde_json::to_string_pretty(&report)?) + "\n"
+                to_json(&report)?
             }
         })?;
         Ok(self.is_strict && !found.is_empty())
@@ -91,6 +90,9 @@ impl ManifestCheck<'_> {
         if namespaces.is_empty() || namespaced.any(|it| self.namespace_of(it).is_none()) {
             return Err("some of the manifests name no namespace. Add --namespace".into());
         }
+        if let Some(name) = namespaces.iter().find(|name| !is_dns_label(name)) {
+            return Err(format!("invalid namespace {name:?}. Check --namespace and the manifests").into());
+        }
         Ok(namespaces)
     }
 
@@ -101,6 +103,20 @@ impl ManifestCheck<'_> {
             && self.namespace_of(object) == Some(own.namespace.as_str())
             && sets_failed_value(object, value)
     }
+}
+
+async fn known_values(client: &Client, namespace: &str) -> Result<Vec<FailedValue>, BoxError> {
+    let query = Query::default().with("namespace", namespace);
+    let values: Vec<FailedValue> = client.list(FAILED_VALUES_PATH, query).await?;
+    // A misspelled namespace has no values either, which would read like a pass.
+    if values.is_empty() {
+        let names = Names {
+            namespace: Some(namespace),
+            ..Names::default()
+        };
+        names.warn_if_unknown(client).await;
+    }
+    Ok(values)
 }
 
 fn read(file: &Path) -> Result<Vec<Value>, BoxError> {

@@ -3,6 +3,7 @@
 use super::{
     CommonArgs,
     client::{Client, Refusal},
+    names::find_incident,
     warn,
 };
 use crate::cli::{
@@ -15,7 +16,8 @@ use clap::Args;
 use http::StatusCode;
 use jiff::Timestamp;
 use opsdeck_api::{
-    Query,
+    Query, ResourceRef, WorkloadKind,
+    incident::NUMBER_PREFIX,
     workload::logs::{LogEntry, LogEntryLevel, WorkloadLogs},
 };
 use std::{collections::HashMap, time::Duration};
@@ -27,7 +29,7 @@ const FOLLOW_RECORDS: &str = "500";
 
 #[derive(Debug, Args)]
 pub struct LogsArgs {
-    /// Name of the workload, or kind and name such as StatefulSet/db.
+    /// Name of the workload, kind and name such as StatefulSet/db, or the number of its incident.
     #[arg(value_parser = workload_name)]
     workload: String,
     #[command(flatten)]
@@ -70,7 +72,8 @@ pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
         return Err("--follow prints only text: leave out --output json".into());
     }
     let (client, _) = Client::connect(&args.common.server).await?;
-    let logs: WorkloadLogs = client.get(&args.target(&args.tail.to_string())).await?;
+    let workload = args.find_workload(&client).await?;
+    let logs: WorkloadLogs = client.get(&args.target(&workload, &args.tail.to_string())).await?;
     warn_of_gaps(&logs, args);
     args.common.print(&logs, |text| {
         if args.patterns {
@@ -85,10 +88,10 @@ pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
     if !logs.live {
         return Err("the server shows a recording, which gets no new lines".into());
     }
-    follow(&client, args, &logs).await
+    follow(&client, &args.target(&workload, FOLLOW_RECORDS), &logs).await
 }
 
-async fn follow(client: &Client, args: &LogsArgs, first: &WorkloadLogs) -> Result<(), BoxError> {
+async fn follow(client: &Client, target: &str, first: &WorkloadLogs) -> Result<(), BoxError> {
     // A pod whose lines are all before the first printed one has nothing new before that time.
     let start = first.records.first().and_then(time);
     let mut printed = Printed(first.sources.iter().map(|it| (it.pod.clone(), start)).collect());
@@ -96,7 +99,7 @@ async fn follow(client: &Client, args: &LogsArgs, first: &WorkloadLogs) -> Resul
     let mut notices = first.notices();
     loop {
         sleep(FOLLOW_INTERVAL).await;
-        let logs: WorkloadLogs = match client.get(&args.target(FOLLOW_RECORDS)).await {
+        let logs: WorkloadLogs = match client.get(target).await {
             Err(error) if is_busy(&error) => continue,
             response => response?,
         };
@@ -109,8 +112,9 @@ async fn follow(client: &Client, args: &LogsArgs, first: &WorkloadLogs) -> Resul
             warn(notice);
         }
         notices = current;
-        new.into_iter()
-            .for_each(|record| write_record(&mut text, &logs, record));
+        for record in new {
+            write_record(&mut text, &logs, record);
+        }
         if !print(&text.to_string())? {
             return Ok(());
         }
@@ -144,16 +148,34 @@ impl Printed {
 }
 
 impl LogsArgs {
-    fn target(&self, records: &str) -> String {
-        let (kind, name) = self.workload.split_once('/').unwrap_or(("", &self.workload));
+    /// The kind and the namespace are empty if the arguments lack them.
+    async fn find_workload(&self, client: &Client) -> Result<ResourceRef, BoxError> {
+        let (text, namespace) = (self.workload.as_str(), self.common.namespace.as_deref());
+        if !is_incident_number(text) {
+            let (kind, name) = text.split_once('/').unwrap_or(("", text));
+            return Ok(ResourceRef::new(kind, namespace.unwrap_or_default(), name));
+        }
+        let resource = find_incident(client, namespace, text).await?.resource;
+        // Tenants can write any name into an Issue.
+        if !WorkloadKind::is_top_level(&resource.kind) || !is_name(&resource.name) {
+            let object = resource.label("");
+            return Err(format!("the incident {text} is about {object}. Name the workload whose logs you want").into());
+        }
+        Ok(resource)
+    }
+
+    fn target(&self, workload: &ResourceRef, records: &str) -> String {
+        let ResourceRef { kind, name, namespace } = workload;
         let options = [
-            ("namespace", &self.common.namespace),
             ("container", &self.container),
             ("search", &self.search),
             ("level", &self.level),
             ("since", &self.since),
         ];
-        let mut query = Query::default().with("kind", kind).with("lines", records);
+        let mut query = Query::default()
+            .with("namespace", namespace)
+            .with("kind", kind)
+            .with("lines", records);
         for (parameter, value) in options {
             query = query.with(parameter, value.as_deref().unwrap_or_default());
         }
@@ -164,13 +186,21 @@ impl LogsArgs {
     }
 }
 
-/// Refuses everything that could select another route.
 fn workload_name(text: &str) -> Result<String, &'static str> {
     let name = text.split_once('/').map_or(text, |(_, name)| name);
-    let is_name = name.split('.').all(opsdeck_resources::is_dns_label);
-    is_name
-        .then(|| text.to_owned())
-        .ok_or("expected the name of a workload, such as payments or StatefulSet/db")
+    if !is_name(name) && !is_incident_number(text) {
+        return Err("expected the name of a workload, such as payments or StatefulSet/db");
+    }
+    Ok(text.to_owned())
+}
+
+/// Refuses everything that could select another route.
+fn is_name(text: &str) -> bool {
+    text.split('.').all(opsdeck_resources::is_dns_label)
+}
+
+fn is_incident_number(text: &str) -> bool {
+    text.starts_with(NUMBER_PREFIX) || text.parse::<u32>().is_ok()
 }
 
 fn warn_of_gaps(logs: &WorkloadLogs, args: &LogsArgs) {
