@@ -176,9 +176,9 @@ fn field((label, value): (&'static str, String)) -> Field {
 }
 
 fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
-    let unless_in = |shown: &[&String], text: &String| match shown.iter().any(|shown| shown.contains(text)) {
-        true => String::new(),
-        false => text.clone(),
+    let unless_in = |shown: &[&String], text: &String| {
+        let is_shown = shown.iter().any(|shown| shown.contains(text));
+        if is_shown { String::new() } else { text.clone() }
     };
     // The cause is in the present tense.
     let cause = if incident.is_over { "" } else { &incident.cause }.to_owned();

@@ -12,6 +12,7 @@ use crate::{
 };
 use axum::BoxError;
 use ipnet::IpNet;
+use opsdeck_api::link::LinkTemplate;
 use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_cluster::{ClusterAccess, ClusterConfigError, recording::Recording, runs_in_pod, signals::Pace};
 use opsdeck_controllers::{
@@ -83,7 +84,7 @@ pub struct Config {
     pub mcp: bool,
     /// Let operators read the logs of workloads without an open incident.
     pub workload_logs: bool,
-    pub links: Vec<opsdeck_api::link::LinkTemplate>,
+    pub links: Vec<LinkTemplate>,
     pub installation: Installation,
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
@@ -316,11 +317,10 @@ impl TryFrom<ServeArgs> for Config {
             sign_in_token: None,
             mcp: args.mcp,
             workload_logs: args.workload_logs,
-            links: serde_json::from_str(args.links.as_deref().unwrap_or("[]"))
-                .map_err(|error| ConfigError(format!("--links: {error}")))?,
+            links: parse_links(args.links.as_deref())?,
             installation,
             source,
-            fixes: fix_config(args.remediation)?,
+            fixes: fix_config(args.remediation, has_cluster)?,
             notifications: args.notifications.try_into()?,
             alertmanager: args.prometheus.alertmanager()?,
             prometheus,
@@ -365,7 +365,13 @@ impl TryFrom<PreviewArgs> for Config {
     }
 }
 
-fn fix_config(args: RemediationArgs) -> Result<FixConfig, ConfigError> {
+fn parse_links(text: Option<&str>) -> Result<Vec<LinkTemplate>, ConfigError> {
+    const EXAMPLE: &str = r#"[{"title": "Grafana", "url": "https://grafana.example.com/d/pods?var-app=${workload}"}]"#;
+    let text = text.filter(|text| !text.trim().is_empty()).unwrap_or("[]");
+    serde_json::from_str(text).map_err(|error| ConfigError(format!("--links: {error}. Example: {EXAMPLE}")))
+}
+
+fn fix_config(args: RemediationArgs, has_cluster: bool) -> Result<FixConfig, ConfigError> {
     let settings = Settings {
         rights: args.rights.remediation,
         namespaces: args.rights.namespaces()?,
@@ -388,6 +394,9 @@ fn fix_config(args: RemediationArgs) -> Result<FixConfig, ConfigError> {
         return Err(ConfigError(
             "--issue-repositories needs a token: name its Secret in --git-secrets, or in the chart value gitops.secrets".into(),
         ));
+    }
+    if !issue_repositories.is_empty() && !has_cluster {
+        return Err(ConfigError("--issue-repositories requires --source kubernetes".into()));
     }
     Ok(FixConfig {
         issue_repositories,

@@ -76,6 +76,9 @@ pub fn check(rule: &LogRule) -> Result<(), Invalid> {
             "the text has a masked value: use the words before or after it",
         ));
     }
+    if rule.text.contains('\n') {
+        return Err(Invalid::new("text", "the text has several lines: use the words of one"));
+    }
     if !has_words(&rule.text) {
         return Err(Invalid::new(
             "text",

@@ -21,6 +21,15 @@ pub fn printable(text: &str) -> Cow<'_, str> {
     CONTROL_CHARACTERS.replace_all(text, "")
 }
 
+/// Returns the text of a person as one line, without the invisible characters of a pasted text.
+pub fn typed_line(text: &str) -> String {
+    // These characters change the direction of the text that follows them.
+    let is_directional = |c: char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    let is_hidden = |c: char| is_directional(c) || (c.is_control() && !c.is_whitespace());
+    let visible = printable(text).replace(is_hidden, "");
+    visible.split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
 /// Cuts a text after `max_chars` characters.
 pub fn shorten(text: &str, max_chars: usize) -> String {
     match text.char_indices().nth(max_chars) {

@@ -64,7 +64,8 @@ impl RepositoryUrl {
     }
 }
 
-/// Returns the host and the path of `ssh://user@host:port/path`, `user@host:path` or `user@host/path`.
+/// Returns the host and the path of `ssh://user@host:port/path`, `user@host:path` or
+/// `user@host/path`.
 fn split_ssh(remote: &str) -> Option<(&str, &str)> {
     let (authority, path) = match remote.split_once("://") {
         Some(("ssh", rest)) => rest.split_once('/')?,

@@ -69,7 +69,7 @@ fn unreadable(error: serde_json::Error) -> String {
 /// Adds to the message of the API what an agent can do about it.
 fn describe(error: &ErrorBody) -> String {
     let advice = match error.reason {
-        Some(Reason::Forbidden) => " Reading needs the role viewer, and proposing the role agent. Tell the user.",
+        Some(Reason::Forbidden) => " Tell the user.",
         Some(Reason::NotFound) => " list_problems and get_problem show the valid names.",
         Some(Reason::Invalid) if error.fields.iter().all(|it| !FILTERS.contains(&it.field.as_str())) => {
             " get_problem shows the actions that apply, with their parameters."

@@ -189,7 +189,7 @@ impl Params {
         let Some((name, _)) = self.query.pairs().find(|(name, _)| !known.contains(*name)) else {
             return Ok(());
         };
-        let names = Vec::from_iter(known.iter().map(String::as_str)).join(", ");
+        let names = known.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
         let message = format!("unknown parameter {name:.MAX_WARNING_CHARS$}: use one of {names}");
         Err(Error::invalid("query", message))
     }

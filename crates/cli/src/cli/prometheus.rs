@@ -25,8 +25,8 @@ use std::{
 // The URL is checked later, because it can contain a password and the errors of clap quote it.
 #[derive(Clone, Debug, Args)]
 pub struct SignalArgs {
-    /// Prometheus for signals and SLOs. The URL can have a path, and a user with a password. Without
-    /// it, the server reads $PROMETHEUS_URL, and other commands look for a Service.
+    /// Prometheus for signals and SLOs. The URL can have a path, and a user with a password.
+    /// Without it, the server reads $PROMETHEUS_URL, and other commands look for a Service.
     #[arg(long, env = "OPSDECK_PROMETHEUS_URL", hide_env_values = true, value_name = "URL", value_parser = secret)]
     prometheus_url: Option<SecretString>,
     /// File with a bearer token for that URL, or with the password of its user. It is

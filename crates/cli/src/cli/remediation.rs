@@ -45,8 +45,8 @@ pub struct RemediationArgs {
     /// Secrets with the URL and the token of a Git server, in the namespace of the server.
     #[arg(long, env = "OPSDECK_GIT_SECRETS", value_name = "NAME,…", value_delimiter = ',')]
     pub git_secrets: Vec<String>,
-    /// Repositories in which people may open issues, as a JSON list of `namespaces`, `url`, `labels`
-    /// and `assignees`. Needs --git-secrets [default: none].
+    /// Repositories in which people may open issues, as a JSON list of `namespaces`, `url`,
+    /// `labels` and `assignees`. Needs --git-secrets [default: none].
     #[arg(long, env = "OPSDECK_ISSUE_REPOSITORIES", value_name = "JSON")]
     pub issue_repositories: Option<String>,
 }

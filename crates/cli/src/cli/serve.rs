@@ -53,7 +53,8 @@ pub struct ServeArgs {
     /// Open incidents for the problems of the cluster.
     #[arg(long, env = "OPSDECK_DETECT", value_enum, default_value_t = DetectMode::Auto)]
     pub detect: DetectMode,
-    /// Also open incidents for single Jobs and pods that nothing is known to need, such as those of CI.
+    /// Also open incidents for single Jobs and pods that nothing is known to need, such as those of
+    /// CI.
     #[arg(long, env = "OPSDECK_SINGLE_RUN_INCIDENTS", value_parser = BoolishValueParser::new())]
     pub single_run_incidents: bool,
     /// Rate at which each replica samples the logs of ready pods. 0 turns the sampling off.
@@ -125,8 +126,8 @@ pub struct ServeArgs {
     /// of open incidents. With --mcp, agents read them, too.
     #[arg(long, env = "OPSDECK_WORKLOAD_LOGS", value_parser = BoolishValueParser::new())]
     pub workload_logs: bool,
-    /// Links from incidents and workloads to other tools, as a JSON list of objects with `title` and
-    /// `url`. A URL can have placeholders for the workload and the time range.
+    /// Links from incidents and workloads to other tools, as a JSON list of objects with `title`
+    /// and `url`. A URL can have placeholders for the workload and the time range.
     #[arg(long, env = "OPSDECK_LINKS", value_name = "JSON")]
     pub links: Option<String>,
     /// Helm release of the server, for the commands on the page Settings. The chart sets it.

@@ -144,7 +144,7 @@ pub(crate) fn severity_style(severity: &str) -> Style {
     }
 }
 
-/// Returns whether a character can control the terminal, or change the order in which it shows text.
+/// Returns whether a character can control the terminal, or change the order of its text.
 fn is_dangerous(c: char) -> bool {
     let is_layout =
         matches!(c, '\u{61c}' | '\u{200e}' | '\u{200f}' | '\u{2028}'..='\u{202e}' | '\u{2066}'..='\u{2069}');

@@ -1,4 +1,5 @@
-//! Acknowledge, snooze, assign, comment, resolve and reopen: stored changes, responses, errors and audit events.
+//! Acknowledge, snooze, assign, comment, resolve and reopen: stored changes, responses, errors and
+//! audit events.
 
 use crate::{
     fault_injection::Log,

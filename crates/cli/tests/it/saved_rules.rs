@@ -69,6 +69,27 @@ async fn invalid_rule_changes_nothing() {
     assert!(get(&app, &path.replace("/cause", "")).await["spec"]["correction"].is_null());
 }
 
+#[tokio::test]
+async fn error_names_the_real_fault() {
+    let app = TestApp::with_notifications(Vec::new(), None, &[]).await;
+    let path = declare(&app).await;
+    for (member, value, expected) in [
+        ("text", "unknown\nsigning key", "has several lines"),
+        (
+            "scope",
+            "team",
+            "scope must be one of `workload`, `namespace`, `cluster`",
+        ),
+        // Chats put these characters around names.
+        ("cause", "Ask \u{2068}Ana\u{2069}", r#""cause":"Ask Ana""#),
+    ] {
+        let mut body = body("unknown signing key");
+        body[member] = value.into();
+        let response = app.post(&path, OPERATOR, &body.to_string()).await;
+        assert!(response.text.contains(expected), "{response:?}");
+    }
+}
+
 fn rule(namespace: &str, number: usize) -> opsdeck_api::log_rule::LogRule {
     let rule = json!({
         "id": format!("{namespace}-{number}"), "title": "Expired", "advice": "Renew it. ".repeat(40),

@@ -66,7 +66,7 @@ impl Ownership<'_> {
         }
         let texts = [path].into_iter().chain(names_above(file, position));
         let words = texts.flat_map(|text| text.split(|c: char| !c.is_alphanumeric() && c != '-' && c != '_'));
-        let words = Vec::from_iter(words.filter(|word| !word.is_empty()));
+        let words: Vec<_> = words.filter(|word| !word.is_empty()).collect();
         // The most exact name decides, and among equal ones the innermost.
         let votes = words.iter().filter_map(|word| self.vote(word));
         match votes.max_by_key(|(distance, _)| Reverse(*distance)) {

@@ -47,7 +47,7 @@ impl Tool for ListEvents {
             .with("kind", &self.kind.unwrap_or_default())
             .with("warnings", &self.warnings.unwrap_or_default().to_string());
         let list: WorkloadEvents = client.spec(&workload.target_with("/events", query)).await?;
-        let events = Vec::from_iter(list.events.iter().take(MAX_EVENTS).map(event));
+        let events: Vec<_> = list.events.iter().take(MAX_EVENTS).map(event).collect();
         Ok(Events {
             summary: (list.notice).unwrap_or_else(|| format!("{} of {} events.", events.len(), list.total)),
             note: DATA_NOTE,
@@ -61,9 +61,7 @@ fn event(event: &WorkloadEvent) -> String {
         reason, message, count, ..
     } = event;
     let ResourceRef { kind, name, .. } = &event.resource;
-    let (time, level) = (
-        event.time.as_deref().unwrap_or("-"),
-        if event.warning { "Warning" } else { "Normal" },
-    );
+    let time = event.time.as_deref().unwrap_or("-");
+    let level = if event.warning { "Warning" } else { "Normal" };
     short(&format!("{time} {level} {reason}, {count} × {kind}/{name}: {message}"))
 }

@@ -74,7 +74,7 @@ impl Tool for SearchLogs {
             .with("lines", &self.lines.unwrap_or(DEFAULT_RECORDS).max(1).to_string());
         let logs: WorkloadLogs = client.spec(&workload.target_with("/logs", query)).await?;
         let records = logs.records.iter().map(|record| logs.lines_of(record).into_iter());
-        let mut lines = Vec::from_iter(records.flat_map(|lines| first_lines(lines, MAX_RECORD_LINES)));
+        let mut lines: Vec<_> = records.flat_map(|lines| first_lines(lines, MAX_RECORD_LINES)).collect();
         lines.drain(..lines.len().saturating_sub(MAX_LINES));
         let (total, read, pods) = (logs.total, logs.sources.len(), logs.pod_count);
         let since = logs.complete_since.as_ref().unwrap_or(&logs.from);

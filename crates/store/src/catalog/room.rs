@@ -1,14 +1,14 @@
 //! Limits the memory for objects. Those without room stay in the cluster, but are not read.
 //!
-//! The largest kind of the largest namespace gives way. So many objects of one kind displace neither
-//! a policy nor the next incident.
+//! The largest kind of the largest namespace gives way. So many objects of one kind displace
+//! neither a policy nor the next incident.
 
 use super::{Catalog, Snapshot, lock};
 use jiff::Timestamp;
 use opsdeck_resources::{Address, GROUP, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Smaller objects are always read if they are built in, or in Opsdeck's namespace, such as sign-outs.
+/// Smaller objects are always read if they are built in or in Opsdeck's namespace, like sign-outs.
 const LARGE_BYTES: usize = 64 << 10;
 /// Half of the limit of etcd, so that Opsdeck can add its records to every object that it reads.
 const MAX_OBJECT_BYTES: usize = 768 << 10;

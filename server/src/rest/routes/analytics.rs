@@ -210,7 +210,7 @@ pub(crate) async fn get_review(request: ApiRequest) -> Result<Response, Error> {
             silences: super::silences::visible(request),
             deploys: analytics::deploys(judged, |object| owners.as_ref()?.of(object).map(str::to_owned)),
         };
-        let wanted = Vec::from_iter(request.params.get_all("owner"));
+        let wanted: Vec<_> = request.params.get_all("owner").into_iter().collect();
         let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
         let is_unknown = |issue: &Issue| certainty(&snapshot, issue) == Some(Certainty::Unknown);
         let review = analytics::review(objects, is_unknown, (&scope, &wanted), days, &now);

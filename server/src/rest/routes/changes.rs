@@ -22,7 +22,6 @@ const DEFAULT_PERIOD: &str = "1h";
 /// Bounds the search for the incidents of changes, which reads a record of each.
 const MAX_INCIDENTS: usize = 1000;
 const INVALID_VERDICT: &str = "verdict must be RollingOut, Watching, Healthy, Failed or Unclear";
-const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
 
 /// List changes
 ///
@@ -40,8 +39,8 @@ const INVALID_SINCE: &str = "since must be a duration such as 30m or 2d, or a ti
     responses((status = 200, body = ChangeList)),
 )]
 pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error> {
-    let since = parse_since(request.params.get("since").unwrap_or(DEFAULT_PERIOD), request.now);
-    let since = since.ok_or_else(|| Error::invalid("since", INVALID_SINCE))?;
+    let since = request.params.get("since").unwrap_or(DEFAULT_PERIOD);
+    let since = parse_time("since", since, request.now)?;
     let verdicts = parse_verdicts(&request)?;
     let respond = move |request: &ApiRequest| {
         let matches = request.params.object_filter();
@@ -100,9 +99,14 @@ fn parse_verdicts(request: &ApiRequest) -> Result<Vec<VerdictState>, Error> {
     request.params.get_all("verdict").iter().map(parse).collect()
 }
 
-pub(super) fn parse_since(text: &str, now: Timestamp) -> Option<Timestamp> {
+/// Parses the parameter `name`, which is a time or the duration before `now`.
+pub(super) fn parse_time(name: &str, text: &str, now: Timestamp) -> Result<Timestamp, Error> {
     let period = parse_typed(text).ok().filter(|period| period.is_positive());
-    moment::parse(text).or_else(|| now.checked_sub(period?).ok())
+    let time = moment::parse(text).or_else(|| now.checked_sub(period?).ok());
+    time.ok_or_else(|| {
+        let message = format!("{name} must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z");
+        Error::invalid(name, message)
+    })
 }
 
 impl ApiRequest {

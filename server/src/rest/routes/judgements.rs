@@ -17,7 +17,7 @@ use opsdeck_api::{
     request::{CorrectBody, DeclareBody, DismissBody},
 };
 use opsdeck_controllers::retention::is_name_used;
-use opsdeck_domain::{audit::AuditAction, correction::MAX_CAUSE_CHARS, incidents::judgement, text::printable};
+use opsdeck_domain::{audit::AuditAction, correction::MAX_CAUSE_CHARS, incidents::judgement, text::typed_line};
 use opsdeck_resources::{Address, Issue, ResourceRef, Severity, is_dns_label};
 
 const MAX_TITLE_CHARS: usize = 200;
@@ -118,7 +118,7 @@ fn severity(text: &str) -> Result<Severity, Error> {
 
 /// Returns a required text as one line.
 pub(super) fn line(field: &str, text: &str, max_chars: usize) -> Result<String, Error> {
-    let text = Vec::from_iter(printable(text).split_whitespace()).join(" ");
+    let text = typed_line(text);
     if text.chars().count() > max_chars {
         let message = format!("{field} is too long: use up to {max_chars} characters");
         return Err(Error::invalid(field, message));

@@ -18,9 +18,9 @@ use opsdeck_domain::{
         stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
     },
     redaction,
-    text::printable,
+    text::{printable, typed_line},
 };
-use opsdeck_resources::{AIInsight, Invalid, Issue, Typed as _};
+use opsdeck_resources::{AIInsight, Issue, Typed as _};
 
 const MAX_TEXT_CHARS: usize = 200;
 
@@ -91,7 +91,7 @@ pub(crate) async fn name_incident_cause(
     Json(body): Json<CauseBody>,
 ) -> Result<Response, Error> {
     let mut cause = line("cause", &body.cause, MAX_CAUSE_CHARS)?;
-    let mut advice = Vec::from_iter(printable(&body.advice.unwrap_or_default()).split_whitespace()).join(" ");
+    let mut advice = typed_line(&body.advice.unwrap_or_default());
     let mut text = printable(body.text.unwrap_or_default().trim()).to_string();
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored().clone();
@@ -99,7 +99,7 @@ pub(crate) async fn name_incident_cause(
     request.require_role_for(&*issue)?;
     let mut scoped = None;
     if body.recognize == Some(true) {
-        let rule = log_rules::scoped(&issue.spec.resource, body.scope).map_err(invalid)?;
+        let rule = log_rules::scoped(&issue.spec.resource, body.scope)?;
         request.require_role_in(rule.namespace())?;
         scoped = Some(rule);
     }
@@ -108,19 +108,25 @@ pub(crate) async fn name_incident_cause(
     if let Some(mut rule) = scoped {
         let credentials = request.app.credentials(issue.namespace());
         [rule.title, rule.advice, rule.text] = [&cause, &advice, &text].map(|it| credentials.mask(it));
-        let rule = log_rules::completed(rule, &by, request.now).map_err(invalid)?;
+        let rule = log_rules::completed(rule, &by, request.now)?;
         store(&request, &rule, SAVED_EVENT, |stored| stored.add(&rule)).await?;
     } else if !advice.is_empty() {
-        cause = format!("{}. {advice}", cause.trim_end_matches('.'));
-        if cause.chars().count() > MAX_CAUSE_CHARS {
-            let message = "without a rule, cause and advice can have 300 characters together: shorten them";
-            return Err(Error::invalid("advice", message));
-        }
+        cause = with_advice(&cause, &advice)?;
     }
     let correct = move |issue: &Issue, now| {
         judgement::correct(issue, None, Some(&cause), &by, now).map_err(|error| Error::not_possible(error.to_string()))
     };
     Ok(request.write_response(&*request.update(&name, AuditAction::IssueCorrected, correct).await?))
+}
+
+/// Without a rule, the correction is the only place for the advice.
+fn with_advice(cause: &str, advice: &str) -> Result<String, Error> {
+    let both = format!("{}. {advice}", cause.trim_end_matches('.'));
+    if both.chars().count() > MAX_CAUSE_CHARS {
+        let message = "without a rule, cause and advice can have 300 characters together: shorten them";
+        return Err(Error::invalid("advice", message));
+    }
+    Ok(both)
 }
 
 async fn store(
@@ -144,10 +150,6 @@ fn visible(request: &ApiRequest) -> Vec<LogRule> {
     let (snapshot, scope) = (request.snapshot(), request.scope());
     let all = snapshot.log_rules().all.iter();
     all.filter(|it| scope.contains(it.namespace())).cloned().collect()
-}
-
-fn invalid(Invalid { field, message }: Invalid) -> Error {
-    Error::invalid(&field, message)
 }
 
 fn not_stored(error: BoxError) -> Error {

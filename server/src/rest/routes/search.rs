@@ -71,38 +71,43 @@ fn find(request: &ApiRequest) -> Result<Response, Error> {
     let sources: Vec<_> = kinds.iter().map(|(kind, _)| *kind).collect();
     let has_workloads = request.params.flag("workloads") == Some(true);
     // The health changes with each diagnosis, without a write.
-    let diagnosed_at = request.app.observed().filter(|_| has_workloads).map(|it| it.time);
-    request.conditional_until(
-        &sources,
-        |_| diagnosed_at,
-        |snapshot| {
-            let query = SearchQuery::parse(request.params.get("q").unwrap_or_default());
-            let mut results = TopResults::new(limit);
-            if let Some(query) = &query {
-                let mut search = Search {
-                    query,
-                    snapshot,
-                    results: &mut results,
-                    incidents: HashSet::new(),
-                };
-                for &(kind, info) in &kinds {
-                    match request.params.get("group") {
-                        Some("incident") => search.add_grouped(kind, info),
-                        _ => search.add_objects(kind, info),
-                    }
-                }
-                if has_workloads {
-                    request.with_workloads(|view| search.add_diagnosed(view));
-                }
+    let observed = if has_workloads { request.app.observed() } else { None };
+    let render = |snapshot: &Snapshot| json(&list(request, snapshot, &kinds, limit, has_workloads));
+    request.conditional_until(&sources, |_| observed.map(|it| it.time), render)
+}
+
+fn list(
+    request: &ApiRequest,
+    snapshot: &Snapshot,
+    kinds: &[(Kind, &'static KindInfo)],
+    limit: usize,
+    has_workloads: bool,
+) -> List<SearchResult> {
+    let (mut total, mut items) = (0, Vec::new());
+    if let Some(query) = SearchQuery::parse(request.params.get("q").unwrap_or_default()) {
+        let mut results = TopResults::new(limit);
+        let mut search = Search {
+            query: &query,
+            snapshot,
+            results: &mut results,
+            incidents: HashSet::new(),
+        };
+        for &(kind, info) in kinds {
+            match request.params.get("group") {
+                Some("incident") => search.add_grouped(kind, info),
+                _ => search.add_objects(kind, info),
             }
-            let total_count = results.total() as u64;
-            let items = query.map(|query| results.into_sorted().map(|found| found.describe(&query)).collect());
-            let mut list = List::<SearchResult>::whole("SearchResultList", items.unwrap_or_default());
-            list.metadata.total_count = total_count;
-            list.metadata.page_size = limit as u64;
-            json(&list)
-        },
-    )
+        }
+        if has_workloads {
+            request.with_workloads(|view| search.add_diagnosed(view));
+        }
+        total = results.total();
+        items.extend(results.into_sorted().map(|found| found.describe(&query)));
+    }
+    let mut list = List::<SearchResult>::whole("SearchResultList", items);
+    list.metadata.total_count = total as u64;
+    list.metadata.page_size = limit as u64;
+    list
 }
 
 // === impl Search ===

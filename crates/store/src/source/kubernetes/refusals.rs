@@ -1,6 +1,6 @@
 //! Notices a cluster that takes other writes but no new Issues, for example because of a webhook.
 //!
-//! A failed write only starts dry runs in Opsdeck's namespace, whose result no tenant can influence.
+//! A failed write only starts dry runs in Opsdeck's namespace, which no tenant can influence.
 
 use super::{WRITE_TIMEOUT, api, within};
 use crate::{lock, source::WriteError};

@@ -248,7 +248,8 @@ impl Watch {
 }
 
 /// Returns a client that updates the status when the API server accepts a watch. kube's watcher
-/// emits no event for that. A watch ends after an outage, so that the next one proves its connection.
+/// emits no event for that. A watch ends after an outage, so that the next one proves its
+/// connection.
 fn report_connection(client: Client, id: WatchId, status: Arc<WatchStatus>) -> Client {
     let service = service_fn(move |request: Request<Body>| {
         let is_watch = request.uri().query().is_some_and(|query| query.contains("watch=true"));

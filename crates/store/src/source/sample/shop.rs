@@ -117,7 +117,7 @@ impl Workload {
         now - SignedDuration::from_mins(self.released)
     }
 
-    /// Returns the Deployment, its Service, pods, revisions and events. The tag of the image ends in `.1`.
+    /// Returns the Deployment, its Service, pods, revisions and events. The image tag ends in `.1`.
     pub fn objects(&self, now: Timestamp) -> Vec<Value> {
         // In a debug build, JSON is parsed much faster than YAML.
         static TEMPLATES: LazyLock<String> = LazyLock::new(|| json!(parse(text("shop/templates.yaml"))).to_string());

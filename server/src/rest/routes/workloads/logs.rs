@@ -1,7 +1,7 @@
 //! The logs of all pods of a workload.
 
 use super::Target;
-use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_since, scope::missing_role};
+use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_time, scope::missing_role};
 use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
@@ -22,7 +22,6 @@ const MAX_SEARCH_BYTES: usize = 200;
 const SWITCHED_OFF: &str = "this workload has no open incident, and the logs of other workloads are off: start \
                             Opsdeck with --workload-logs, or set workloadLogs.enabled in the Helm chart";
 const BUSY: &str = "too many logs are being read at the same time; try again";
-const INVALID_TIME: &str = "expected a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z";
 const NOT_RECORDED: &str = "The recording lacks this log.";
 const ONLY_PREVIOUS: &str = "Only the log of the previous container has lines.";
 const NOT_STARTED: &str = "The container has not started.";
@@ -86,18 +85,7 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
     let respond = move |request: &ApiRequest| {
         // The permits also limit the memory for the lines.
         let _permits = permits;
-        let mut sources = Vec::new();
-        for ((position, container), current) in choice.sources.iter().zip(current) {
-            let pod = &choice.pods[*position];
-            let mut log = current.unwrap_or_else(|| read_stored(request, &target, pod, container, choice.previous));
-            log.source = LogSource {
-                pod: pod.name.clone(),
-                container: container.clone(),
-                age_seconds: pod.created.map(|created| now.duration_since(created).as_secs()),
-                notice: log.source.notice,
-            };
-            sources.push(log);
-        }
+        let sources = choice.logs(request, &target, current, now);
         let credentials = target.observed.cluster.credentials(&target.resource.namespace);
         let logs = Logs::new(sources, credentials, now);
         if request.params.flag("download") == Some(true) {
@@ -131,10 +119,7 @@ fn check_access(request: &ApiRequest, target: &Target) -> Result<(), Error> {
 
 fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
     let params = &request.params;
-    let time = |name: &str| {
-        let parse = |text| parse_since(text, now).ok_or_else(|| Error::invalid(name, INVALID_TIME));
-        params.get(name).map(parse).transpose()
-    };
+    let time = |name: &str| params.get(name).map(|text| parse_time(name, text, now)).transpose();
     let (since, until) = (time("since")?, time("until")?);
     if until.is_some() && since > until {
         return Err(Error::invalid("since", "the start of the period is after its end"));
@@ -145,17 +130,16 @@ fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
         Some("error") => Some(LogEntryLevel::Error),
         Some(_) => return Err(Error::invalid("level", "level must be warning or error")),
     };
-    let search = params.get("search").unwrap_or_default();
-    let phrase = params.get("phrase");
-    if search.len().max(phrase.map_or(0, str::len)) > MAX_SEARCH_BYTES {
-        return Err(Error::invalid(
-            "search",
-            "the search is too long: use at most 200 bytes",
-        ));
-    }
+    let text = |name: &str| match params.get(name) {
+        Some(text) if text.len() > MAX_SEARCH_BYTES => {
+            let message = format!("{name} is too long: use at most {MAX_SEARCH_BYTES} bytes");
+            Err(Error::invalid(name, message))
+        }
+        text => Ok(text.map(str::to_owned)),
+    };
     Ok(LogFilter {
-        search: search.into(),
-        phrase: phrase.map(Into::into),
+        search: text("search")?.unwrap_or_default(),
+        phrase: text("phrase")?,
         level,
         pattern: params.get("pattern").map(Into::into),
         since,
@@ -189,6 +173,29 @@ impl Choice {
             sources,
             previous: request.params.flag("previous").unwrap_or_default(),
         })
+    }
+
+    /// Returns the log of each source: the one in `current`, or else the stored one.
+    fn logs(
+        &self,
+        request: &ApiRequest,
+        target: &Target,
+        current: Vec<Option<SourceLog>>,
+        now: Timestamp,
+    ) -> Vec<SourceLog> {
+        let mut logs = Vec::new();
+        for ((position, container), current) in self.sources.iter().zip(current) {
+            let pod = &self.pods[*position];
+            let mut log = current.unwrap_or_else(|| read_stored(request, target, pod, container, self.previous));
+            log.source = LogSource {
+                pod: pod.name.clone(),
+                container: container.clone(),
+                age_seconds: pod.created.map(|created| now.duration_since(created).as_secs()),
+                notice: log.source.notice,
+            };
+            logs.push(log);
+        }
+        logs
     }
 }
 
