@@ -8,7 +8,7 @@ use super::{
 };
 use crate::openapi_validation::{DOCUMENT, operations};
 use jiff::Timestamp;
-use opsdeck_domain::postmortem::follow_ups;
+use opsdeck_domain::postmortem::{editing, follow_ups};
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan};
 use opsdeck_store::catalog::{Indexed, Snapshot};
 use opsdeck_testkit::calls::{Call, MARKER};
@@ -69,12 +69,14 @@ fn acceptable_body(call: &Call, world: &World) -> Value {
     if body["filter"].is_object() {
         return json!({"action": "resolve", "filter": body["filter"]});
     }
+    let snapshot = world.app.catalog().snapshot();
+    let postmortem = snapshot.objects::<PostMortem>().next().unwrap();
     if body["id"].is_string() {
-        let snapshot = world.app.catalog().snapshot();
-        let first = snapshot.objects::<PostMortem>().flat_map(follow_ups::list).next();
-        body["id"] = first.unwrap().id.into();
+        body["id"] = follow_ups::list(postmortem).remove(0).id.into();
     }
-    body.as_object_mut().unwrap().remove("revision");
+    if body["revision"].is_string() {
+        body["revision"] = editing::revision(postmortem).into();
+    }
     body
 }
 
