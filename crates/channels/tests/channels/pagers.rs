@@ -74,6 +74,24 @@ async fn more_severe_raises_the_opsgenie_priority() {
 }
 
 #[tokio::test]
+async fn merge_rewrites_the_open_opsgenie_alert() {
+    let fixture = Fixture::new(Vendor::Opsgenie);
+    fixture.deliver(&incident(EventKind::Opened), None).await;
+    let mut merged = incident_with(EventKind::CauseFound, |facts| facts.cause = "The broker is down".into());
+    merged.title = "Cause found: broker: application crashes".into();
+    fixture.deliver(&merged, None).await;
+    assert_eq!(states(&fixture), [AlertState::Open]);
+    let alert = fixture.receiver.alerts().remove(0);
+    assert!(alert.message.contains(&merged.title), "{alert:?}");
+    assert!(alert.description.contains("The broker is down"), "{alert:?}");
+
+    // An alert that somebody has closed must not page again.
+    fixture.deliver(&incident(EventKind::Resolved), None).await;
+    fixture.deliver(&merged, None).await;
+    assert_eq!(states(&fixture), [AlertState::Resolved]);
+}
+
+#[tokio::test]
 async fn longest_names_keep_their_own_alerts() {
     let named = |event, last: char| {
         incident_with(event, |facts| {

@@ -12,6 +12,9 @@ pub struct Alert {
     pub state: AlertState,
     /// The severity in PagerDuty, or `P1` to `P5` in Opsgenie.
     pub priority: String,
+    /// The message and the description in Opsgenie. Empty in PagerDuty.
+    pub message: String,
+    pub description: String,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -41,7 +44,7 @@ pub(super) fn pagerduty(server: &mut Server, request: &Received) -> Handled {
             check(is_known, "'severity' is invalid")?;
             check(is_text(&payload["summary"], 1024), "'summary' is invalid")?;
             check(is_text(&payload["source"], usize::MAX), "'source' is missing or blank")?;
-            open(&mut server.alerts, key, severity);
+            open(&mut server.alerts, key, severity, &Value::Null);
         }
         "acknowledge" => set_state(&mut server.alerts, key, AlertState::Acknowledged),
         "resolve" => set_state(&mut server.alerts, key, AlertState::Resolved),
@@ -81,7 +84,7 @@ pub(super) fn opsgenie(server: &mut Server, request: &Received) -> Handled {
         ("POST", ["v2", "alerts"]) => {
             check(!body["message"].is_null(), 422, "Message can not be empty.")?;
             let priority = body["priority"].as_str().unwrap_or("P3");
-            open(&mut server.alerts, text(&body["alias"]), priority);
+            open(&mut server.alerts, text(&body["alias"]), priority, body);
         }
         ("POST", ["v2", "alerts", alias, "acknowledge?identifierType=alias"]) => {
             set_state(&mut server.alerts, alias, AlertState::Acknowledged);
@@ -92,6 +95,17 @@ pub(super) fn opsgenie(server: &mut Server, request: &Received) -> Handled {
         ("PUT", ["v2", "alerts", alias, "priority?identifierType=alias"]) => {
             if let Some(alert) = find_open(&mut server.alerts, alias) {
                 alert.priority = text(&body["priority"]).into();
+            }
+        }
+        ("PUT", ["v2", "alerts", alias, "message?identifierType=alias"]) => {
+            check(!text(&body["message"]).is_empty(), 422, "Message can not be empty.")?;
+            if let Some(alert) = find_open(&mut server.alerts, alias) {
+                alert.message = text(&body["message"]).into();
+            }
+        }
+        ("PUT", ["v2", "alerts", alias, "description?identifierType=alias"]) => {
+            if let Some(alert) = find_open(&mut server.alerts, alias) {
+                alert.description = text(&body["description"]).into();
             }
         }
         _ => check(false, 404, "No handler found")?,
@@ -120,12 +134,14 @@ fn is_alert(body: &Value) -> bool {
 }
 
 /// A repeat changes nothing in an alert that is still open.
-fn open(alerts: &mut Vec<Alert>, key: &str, priority: &str) {
+fn open(alerts: &mut Vec<Alert>, key: &str, priority: &str, texts: &Value) {
     if find_open(alerts, key).is_none() {
         alerts.push(Alert {
             key: key.into(),
             state: AlertState::Open,
             priority: priority.into(),
+            message: text(&texts["message"]).into(),
+            description: text(&texts["description"]).into(),
         });
     }
 }
