@@ -44,7 +44,7 @@ impl Site {
             command = Command::new("sh");
             command.args(["-c", start]).current_dir(&directory);
         }
-        command.arg(env!("CARGO_BIN_EXE_opsdeck"));
+        command.arg(crate::preview::binary());
         command.args("serve --source=embedded --data-dir=data --api-keys-file=keys".split(' '));
         command.args(["--allowed-networks", "127.0.0.0/8"]);
         command.args(["--slack-webhook-url", &slack.url(), "--heartbeat-url", &heartbeat.url()]);

@@ -41,7 +41,7 @@ impl Site {
         let mut command = Command::new("sh");
         // The signal of a file that exceeds its limit would end the server.
         let start = r#"echo $$ > pid; trap '' XFSZ; exec "$0" "$@""#;
-        command.args(["-c", start, env!("CARGO_BIN_EXE_opsdeck")]);
+        command.args(["-c", start]).arg(crate::preview::binary());
         command.args("serve --source=embedded --data-dir=data --api-keys-file=keys".split(' '));
         let server = ServerProcess::start(command.current_dir(&directory)).await;
         server.wait_until_ready().await;

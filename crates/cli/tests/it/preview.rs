@@ -9,10 +9,13 @@ use std::{collections::BTreeSet, env, net::SocketAddr, process::Command};
 /// An API key of the preview, with the role viewer.
 pub(crate) const VIEWER_KEY: &str = "preview-viewer";
 
-/// Returns the command `opsdeck preview` of this build, or of `$OPSDECK_BIN`.
+/// Returns the binary of this build, or `$OPSDECK_BIN`.
+pub(crate) fn binary() -> std::ffi::OsString {
+    env::var_os("OPSDECK_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_opsdeck").into())
+}
+
 pub(crate) fn preview() -> Command {
-    let binary = env::var_os("OPSDECK_BIN").unwrap_or_else(|| env!("CARGO_BIN_EXE_opsdeck").into());
-    let mut command = Command::new(binary);
+    let mut command = Command::new(binary());
     command.args(["preview", "--no-simulation"]);
     command
 }
