@@ -15,7 +15,7 @@ use crate::{
         page_form::{outcome, page_form},
         pager::Pager,
         resource::use_api,
-        time::{Clock, HOUR, format_age, format_duration, parse_time, time_view},
+        time::{Clock, HOUR, format_age, format_duration, parse_time, short_time_view, time_view},
     },
     tr, tr_format, view,
 };
@@ -168,7 +168,7 @@ fn planned_row(silence: &Silence) -> AnyView {
         Some(window) => schedule(window),
         None => {
             let length = length(silence).map_or_else(|| tr("no end").to_owned(), |it| tr_format!("for {}", it));
-            view! { <p>{start(silence).map(moment)}</p> <p class="dim">{length}</p> }
+            view! { <p>{start(silence).map(short_time_view)}</p> <p class="dim">{length}</p> }
         }
     };
     let edit = (may_change(silence) && silence.window.is_none())
@@ -182,7 +182,7 @@ fn planned_row(silence: &Silence) -> AnyView {
 
 fn ended_row(silence: &Silence) -> AnyView {
     let length = length(silence).map(|it| tr_format!("after {}", it));
-    let time = view! { <p>{end(silence).map(moment)}</p> <p class="dim">{length}</p> };
+    let time = view! { <p>{end(silence).map(short_time_view)}</p> <p class="dim">{length}</p> };
     let target = href(&fields(silence).on(NEW_SILENCE_PAGE));
     let repeat = may_change(silence).then(|| view! { <a class="btn" href=target rel="external">{tr("Repeat")}</a> });
     row(silence, time, view! { <div class="controls">{repeat}</div> })
@@ -266,11 +266,6 @@ fn schedule(window: &SilenceWindow) -> AnyView {
     let hours = format!("{:02}:00–{:02}:00 {zone}", window.start_hour, window.end_hour);
     let days = days.join(", ");
     view! { <p>{days}</p> <p class="dim">{hours}</p> }
-}
-
-fn moment(at: i64) -> AnyView {
-    let clock = Clock::current();
-    time_view(at, move || clock.short_time(at))
 }
 
 fn start(silence: &Silence) -> Option<i64> {

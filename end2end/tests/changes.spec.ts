@@ -4,22 +4,16 @@ import { expect, hydrated, open, test } from "../fixtures.ts";
 test("change, workload and incident are linked", async ({ page }) => {
   await open(page, "/");
   await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Changes" }).click();
-  await page.getByRole("main").getByRole("link", { name: "booking-api", exact: true }).click();
+  const row = page.getByRole("row").filter({ hasText: "512Mi → 64Mi" });
+  await expect(row.getByRole("img", { name: "change behind an incident" })).toBeVisible();
+  await expect(row.getByRole("link").last()).toHaveAttribute("href", /incidents.travel.booking-api/);
+  await row.getByRole("link", { name: "booking-api", exact: true }).click();
   await expect(page.getByRole("region", { name: "Pods" })).toContainText("CrashLoopBackOff");
   await page.getByRole("region", { name: "Incidents" }).getByRole("link").click();
   await expect(page).toHaveURL(/incidents.travel.booking-api/);
   await hydrated(page);
   await page.getByRole("region", { name: "Cause" }).getByRole("link").click();
   await expect(page.getByRole("heading", { level: 1 })).toHaveText("booking-api");
-});
-
-test("change behind an incident is marked and linked", async ({ page }) => {
-  await open(page, "/changes");
-  await expect(page.getByRole("main")).toContainText(/\d behind an incident/);
-  const row = page.getByRole("row").filter({ hasText: "512Mi → 64Mi" });
-  await expect(row.getByRole("img", { name: "change behind an incident" })).toBeVisible();
-  await row.getByRole("link").last().click();
-  await expect(page).toHaveURL(/incidents.travel.booking-api/);
 });
 
 test("filter shows the masked file", async ({ page }) => {

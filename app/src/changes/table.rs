@@ -4,8 +4,8 @@ use crate::{
     components::{
         diff::diff_view,
         health::shape,
-        link::{is_workload, workload_href},
-        time::{Clock, parse_time, time_view},
+        link::resource_href,
+        time::{parse_time, short_time_view},
         verdict::{incident_number, verdict_badge, verdict_incident},
     },
     tr, tr_format, view,
@@ -35,7 +35,7 @@ pub(super) fn table(changes: &[ChangeItem]) -> AnyView {
 }
 
 fn row(fields: &[ChangeItem]) -> Option<AnyView> {
-    let (first, clock) = (fields.first()?, Clock::current());
+    let first = fields.first()?;
     let (object, verdict) = (&first.resource, first.verdict.as_ref());
     let caused = fields.iter().find_map(|it| it.incident.as_ref());
     let is_harmful = caused.is_some() || verdict.is_some_and(|it| it.state == VerdictState::Failed);
@@ -45,10 +45,9 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
         view! { <i class="write"></i> }
     };
     let time = first.time.as_deref().and_then(parse_time);
-    let name = if is_workload(object) {
-        view! { <a href=workload_href(object)>{object.name.clone()}</a> }
-    } else {
-        view! { <b>{object.name.clone()}</b> }
+    let name = match resource_href(object) {
+        Some(page) => view! { <a href=page>{object.name.clone()}</a> },
+        None => view! { <b>{object.name.clone()}</b> },
     };
     let has_failed = fields.iter().any(|it| it.failed_before.is_some());
     let warning = has_failed
@@ -56,7 +55,7 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
     let kind = (object.kind != "Deployment").then(|| object.kind.clone());
     Some(view! {
         <tr class:harmful=is_harmful>
-            <td class="at">{mark} {time.map(|at| time_view(at, move || clock.short_time(at)))}</td>
+            <td class="at">{mark} {time.map(short_time_view)}</td>
             <td class="object">{name} " " <small>{kind}</small></td>
             <td class="c-wide dim">{object.namespace.clone()}</td>
             <td class="what">{what(first, fields)}</td>

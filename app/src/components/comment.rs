@@ -2,7 +2,7 @@
 
 use crate::{
     components::{format::person_name, time::Ago},
-    view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::incident::IncidentItem;
@@ -22,6 +22,11 @@ pub(crate) fn comment_text(text: &str) -> AnyView {
         rest = after;
     }
     view! { <p class="comment" dir="auto">{parts} {rest.to_owned()}</p> }
+}
+
+/// Renders the frame around the newest note.
+pub(crate) fn note_frame(content: AnyView) -> AnyView {
+    view! { <div class="newest-note" role="note" aria-label=tr("Newest note")>{content}</div> }
 }
 
 /// Renders the last comment on an incident. None if it has none.

@@ -1,11 +1,21 @@
 //! The rows for the conditions and events of a Kubernetes object.
 
 use crate::{
-    components::{badge::Tone, field::non_empty, format::format_count, icon::Icon, time::Ago},
+    components::{
+        badge::Tone,
+        diagnosis::origin,
+        field::non_empty,
+        format::format_count,
+        icon::Icon,
+        time::{Ago, parse_time, short_time_view},
+    },
     tr, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::workload::objects::{ObjectCondition, WorkloadEvent};
+use opsdeck_api::{
+    diagnosis::Origin,
+    workload::objects::{ObjectCondition, WorkloadEvent},
+};
 
 /// Renders an item of a list with the class `event-list`. `object` names what the event is about.
 pub(crate) fn event_row(event: WorkloadEvent, object: Option<AnyView>) -> AnyView {
@@ -14,11 +24,19 @@ pub(crate) fn event_row(event: WorkloadEvent, object: Option<AnyView>) -> AnyVie
         .then(|| view! { <span class="dim">{format!(" × {}", format_count(event.count as u64))}</span> });
     view! {
         <li class:warning=event.warning>
-            <p class="dim">{event.time.map(|at| view! { <Ago at=at /> })}</p>
+            <p class="dim">{event.time.and_then(event_time)}</p>
             <p class="reason">{warning} <b>{event.reason}</b> {count}</p>
             <div><p class="pre">{event.message}</p> {object.map(|it| view! { <p class="dim small">{it}</p> })}</div>
         </li>
     }
+}
+
+/// All events of an old recording would have the same age.
+fn event_time(time: String) -> Option<AnyView> {
+    if origin() == Origin::Recording {
+        return parse_time(&time).map(short_time_view);
+    }
+    Some(view! { <Ago at=time /> })
 }
 
 pub(crate) fn condition_row(condition: &ObjectCondition) -> AnyView {

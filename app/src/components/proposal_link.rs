@@ -2,16 +2,17 @@
 
 use crate::{
     access::has_role,
-    components::{icon::Icon, link::object_href},
+    components::{diagnosis::origin, icon::Icon, link::object_href},
     tr, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, ResourceRef, Role, operation::WorkloadOperation};
+use opsdeck_api::{Query, ResourceRef, Role, diagnosis::Origin, operation::WorkloadOperation};
 
 /// Returns the URL of the page that proposes an operation. `query` can have `revision`, `replicas`
-/// and `incident`. None if the user may not propose it, or if the kind lacks it.
+/// and `incident`. None in a recording, without the role, or if the kind lacks the operation.
 pub(crate) fn proposal_href(workload: &ResourceRef, operation: WorkloadOperation, query: Query) -> Option<String> {
-    if operation.action_type(&workload.kind).is_none() || !has_role(Role::Operator, &workload.namespace) {
+    let is_possible = operation.action_type(&workload.kind).is_some() && origin() != Origin::Recording;
+    if !is_possible || !has_role(Role::Operator, &workload.namespace) {
         return None;
     }
     let page = object_href("/workloads", &workload.namespace, &workload.name);

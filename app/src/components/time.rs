@@ -7,7 +7,7 @@ use leptos::prelude::*;
 use std::time::Duration;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
 
-const MINUTE: i64 = 60;
+pub(crate) const MINUTE: i64 = 60;
 pub(crate) const HOUR: i64 = 60 * MINUTE;
 pub(crate) const DAY: i64 = 24 * HOUR;
 
@@ -144,6 +144,12 @@ pub(crate) fn ZoneSwitch() -> impl IntoView {
 /// Shows a time as `text`, with the exact time on hover.
 pub(crate) fn time_view(unix: i64, text: impl Fn() -> String + Send + 'static) -> AnyView {
     render_time(unix, Box::new(text))
+}
+
+/// Renders the time of day, with the date unless it is today.
+pub(crate) fn short_time_view(unix: i64) -> AnyView {
+    let clock = Clock::current();
+    time_view(unix, move || clock.short_time(unix))
 }
 
 /// Not generic, so that its code exists only once in the bundle.

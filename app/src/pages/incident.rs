@@ -21,7 +21,7 @@ use crate::{
         approval,
         badge::{Severity, State, StateLabel},
         channels,
-        comment::newest_note,
+        comment::{newest_note, note_frame},
         diagnosis::{has_gaps, unchecked},
         field::non_empty,
         figures::collapsed,
@@ -418,11 +418,7 @@ fn notes(details: &IncidentDetails) -> Option<AnyView> {
         return None;
     }
     let note = note.unwrap_or_else(|| view! { <p class="dim">{tr("No notes yet.")}</p> });
-    Some(view! {
-        <div class="newest-note" role="note" aria-label=tr("Newest note")>
-            {note} {may_add.then(|| note_form(incident))}
-        </div>
-    })
+    Some(note_frame(view! { {note} {may_add.then(|| note_form(incident))} }))
 }
 
 /// Names the owner, the people on call, and the person who takes care of the incident.

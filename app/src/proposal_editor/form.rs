@@ -5,7 +5,7 @@ use crate::{
     PageContext,
     access::{has_role, read_only_reason},
     components::{
-        comment::newest_note,
+        comment::{newest_note, note_frame},
         format::{capitalize, resource_label},
         incident_summary::headline,
         link::{href, workload_href, workload_tab_href},
@@ -74,7 +74,7 @@ impl ProposalEditor {
         view! {
             <form class="editor proposal" method="post" action="#">
                 {hidden("caller", &caller.unwrap_or_default())} {failure}
-                {self.incidents.iter().map(newest_note).collect_view()}
+                {self.incidents.iter().filter_map(newest_note).map(note_frame).collect_view()}
                 {choices} {self.incident_choices()}
                 {input(&self.values, "reason", tr("Why it should help"), "")}
                 <p class="dim">{tr("The next page shows the diff. Nothing changes until it is approved.")}</p>

@@ -9,7 +9,7 @@ use crate::{
         notice::{EmptyNotice, ErrorNotice},
         proposal_link::proposal_href,
         resource::{POLL_INTERVAL, transition, use_spec},
-        time::{Clock, format_age, parse_time, time_view},
+        time::{format_age, parse_time, short_time_view},
         verdict::{verdict_badge, verdict_incident},
     },
     pages::incident::graph::graph,
@@ -84,8 +84,7 @@ fn row(
     workload: Option<&ResourceRef>,
 ) -> AnyView {
     let images = revision.images.iter().filter_map(|image| image.rsplit('/').next());
-    let (clock, time) = (Clock::current(), revision.time.as_deref().and_then(parse_time));
-    let time = time.map(|at| time_view(at, move || clock.short_time(at)));
+    let time = revision.time.as_deref().and_then(parse_time).map(short_time_view);
     let manager = revision.manager.as_ref().map(|name| tr_format!(", by {}", name));
     let commit = revision.commit.as_ref().map(|commit| {
         view! { " · " <a class="go mono" href=commit.url.clone() rel="external noreferrer">{commit.title.clone()}</a> }

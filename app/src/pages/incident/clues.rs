@@ -1,13 +1,13 @@
 //! The most telling facts with links to their evidence, and the checks that have found nothing.
 
-use super::{diagnosis::owner_of, graph::time_of_day, rates::Rates};
+use super::{diagnosis::owner_of, rates::Rates};
 use crate::{
     access::has_role,
     components::{
         format::{capitalize, plural},
         icon::Icon,
         link::{is_workload, resource_href, state_href, workload_href, workload_tab_href},
-        time::parse_time,
+        time::{parse_time, short_time_view},
     },
     tr, view,
 };
@@ -83,7 +83,8 @@ impl Clues<'_> {
         });
         let is_logged = clue.origin == EvidenceOrigin::Log;
         let first = clue.first_time.as_deref().and_then(parse_time);
-        let first = first.map(|at| view! { <span>{count.is_some().then(|| tr("since "))} {time_of_day(at)}</span> });
+        let first =
+            first.map(|at| view! { <span>{count.is_some().then(|| tr("since "))} {short_time_view(at)}</span> });
         view! {
             <li class:logged=is_logged>
                 <pre>{clue.text.clone()}</pre>

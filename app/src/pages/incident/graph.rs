@@ -4,7 +4,7 @@ use crate::{
     components::{
         figures::collapsed,
         format::{capitalize, format_percent},
-        time::{Clock, parse_time, time_view},
+        time::{Clock, parse_time, short_time_view},
     },
     tr, tr_format, view,
 };
@@ -107,7 +107,7 @@ pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut 
     });
     let (tabs, plots): (Vec<_>, Vec<_>) = parts.unzip();
     let rows = graph.views().map(|view| view! { <li>{numbers(view, is_open)}</li> });
-    let marks = (marks.into_iter()).map(|(_, label, at)| view! { <li>{label} " " {time_of_day(at)}</li> });
+    let marks = (marks.into_iter()).map(|(_, label, at)| view! { <li>{label} " " {short_time_view(at)}</li> });
     Some(view! {
         <section class="panel graph" aria-label=tr("Graph")>
             <header><div class="tabs">{tabs}</div></header>
@@ -157,7 +157,7 @@ fn plot(
             {marks.iter().map(|(class, _, at)| line(class, format!("M{} 0V{HEIGHT}", x(*at)))).collect_view()}
             <g transform=mirror>{lines.iter().flat_map(|it| &it.view).map(|view| line("values", view.path.clone())).collect_view()}</g>
         </svg>
-        <p class="axis">{time_of_day(from)} " " {time_of_day(from.midpoint(until))} " " {time_of_day(until)}</p>
+        <p class="axis">{short_time_view(from)} " " {short_time_view(from.midpoint(until))} " " {short_time_view(until)}</p>
         <ul class="lines">
             {names.collect_view()}
             {first.limit.as_ref().map(|it| view! { <li class="limit">{tr_format!("Total limit {}", decimals(&it.label))}</li> })}
@@ -184,9 +184,4 @@ fn numbers(series: &SeriesView, is_open: bool) -> String {
 /// Some languages use a decimal comma.
 fn decimals(numbers: &str) -> String {
     numbers.replace('.', tr("."))
-}
-
-pub(super) fn time_of_day(at: i64) -> AnyView {
-    let clock = Clock::current();
-    time_view(at, move || clock.short_time(at))
 }

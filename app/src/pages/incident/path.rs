@@ -1,7 +1,7 @@
 //! The drawn path of an incident: change, cause, affected objects and routes. A dashed box is
 //! inferred.
 
-use super::graph::{fix_times, of_incident, time_of_day};
+use super::graph::{fix_times, of_incident};
 use crate::{
     client::{Api, ApiError},
     components::{
@@ -10,7 +10,7 @@ use crate::{
         link::{external_link, is_workload, object_path, resource_href, use_object_name},
         path::{are_callers, steps},
         resource::use_api_with,
-        time::parse_time,
+        time::{MINUTE, parse_time, short_time_view},
     },
     tr, tr_format, view,
 };
@@ -74,7 +74,7 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
         <div class="stop is-change" class:inferred=is_suspect>
             {name(&change.resource, incident)}
             <p class="mono brief">{change.summary.clone()}</p>
-            <p class="dim">{change.time.as_deref().and_then(parse_time).map(time_of_day)} {by}</p>
+            <p class="dim">{change.time.as_deref().and_then(parse_time).map(short_time_view)} {by}</p>
         </div>
     };
     column(tr(if is_suspect { "Suspected change" } else { "Change" }), vec![stop])
@@ -105,12 +105,21 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
                 false => name(&incident.resource, incident),
             }}
             <span class="dim">{Vec::from_iter(certainty.into_iter().chain(replicas)).join(" · ")}</span>
-            <p class="pre">{text}</p>
+            <p class="pre">{text} {measured_at(incident, diagnosis)}</p>
             {diagnosis.evidence.first().map(|fact| view! { <pre class="quote" title=capitalize(&fact.source)><span class="brief">{fact.text.clone()}</span></pre> })}
             {diagnosis.link.as_ref().and_then(|url| external_link(url, tr("Open the runbook")))}
         </section>
     };
     column(title, vec![stop])
+}
+
+/// Dates the diagnosis if the graph has a newer share of failed requests than its text.
+fn measured_at(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+    let (graph, checked_at) = (diagnosis.graph.as_ref()?, parse_time(diagnosis.checked_at.as_deref()?)?);
+    let has_share = (graph.series.iter()).any(|it| it.resource == incident.resource && it.signal == "success_ratio");
+    let is_older = parse_time(&graph.until)? - checked_at > MINUTE && incident.status.ended_at.is_none();
+    (has_share && is_older)
+        .then(|| view! { " " <span class="dim">"(" {tr("as of ")} {short_time_view(checked_at)} ")"</span> })
 }
 
 fn effect(step: &PathStep, incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {

@@ -1,11 +1,10 @@
 //! The bars that show when the clues of an incident have occurred, and how often.
 
-use super::graph::time_of_day;
 use crate::{
     components::{
         bars::scaled_bars,
         format::plural,
-        time::{Clock, HOUR, parse_time},
+        time::{Clock, HOUR, parse_time, short_time_view},
     },
     tr_format, view,
 };
@@ -37,7 +36,7 @@ impl Rates {
     }
 
     pub(super) fn axis(self) -> AnyView {
-        view! { <p class="rate-axis" aria-hidden="true">{time_of_day(self.from)} " " {time_of_day(self.until)}</p> }
+        view! { <p class="rate-axis" aria-hidden="true">{short_time_view(self.from)} " " {short_time_view(self.until)}</p> }
     }
 
     pub(super) fn bars(self, clue: &IncidentClue) -> Option<AnyView> {

@@ -2,7 +2,7 @@
 
 use super::{
     clues::{Clues, check_label, news_panel},
-    graph::{self, time_of_day},
+    graph,
 };
 use crate::{
     access::has_role,
@@ -11,7 +11,7 @@ use crate::{
         icon::Icon,
         link::{cause_href, is_workload, object_href, resource_link, workload_tab_href},
         proposal_link::proposal_buttons,
-        time::parse_time,
+        time::{parse_time, short_time_view},
     },
     tr, tr_format, view,
     workloads::calls::calls,
@@ -41,7 +41,11 @@ pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<An
     let graph = graph.or_else(|| graph::graph(clues.workload?.graph.as_ref()?, Some(incident), Vec::new()));
     let connected = (clues.workload).filter(|it| !it.calls.is_empty() || !it.called_by.is_empty());
     let diagnosis = clues.diagnosis;
-    let footer = || Some(next_steps(incident, clues));
+    let footer = || {
+        // Beside further clues, the page would have too many words.
+        let symptom = symptom(incident, diagnosis).filter(|_| diagnosis.clues.len() == 1);
+        Some(view! { {symptom} {next_steps(incident, clues)} })
+    };
     let news = (clues.news(footer())).unwrap_or_else(|| news_panel(None, without_clues(incident, diagnosis), footer()));
     let drawing = connected.map(|workload| {
         let neighbors: HealthCounts = workload.neighbors.iter().map(|it| it.health).collect();
@@ -64,18 +68,23 @@ fn folded_on_phone(title: &'static str, summary: String, panel: AnyView) -> AnyV
     view! { <details class="phone-fold"><summary><b>{title}</b> " " <span>{summary}</span></summary></details> {panel} }
 }
 
+/// Renders what the diagnosis says about the problem, such as an exit code.
+fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+    let has_text = incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty();
+    has_text.then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
+}
+
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let text = match diagnosis.checked_at {
         Some(_) => tr("Nothing new in the logs and events that Opsdeck has read."),
         None => tr("Opsdeck has not looked for clues in this workload."),
     };
-    let cause = (incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty()).then(|| diagnosis.cause.clone());
     let lines = diagnosis.log.as_ref().map_or(&[][..], |log| &log.lines);
     let last = lines[lines.len().saturating_sub(MAX_LAST_LINES)..].join("\n");
     view! {
         <div class="body stack tight">
             <p>{text}</p>
-            {cause.map(|text| view! { <p class="dim pre">{text}</p> })}
+            {symptom(incident, diagnosis)}
             {(!last.is_empty()).then(|| view! { <pre class="quote">{last}</pre> })}
         </div>
     }
@@ -114,7 +123,7 @@ fn other_change(diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
         <footer>
             <h3>{tr("Also changed, not a suspect")}</h3>
             <p>
-                {resource_link(&newest.resource)} {time.map(|at| view! { ", " {time_of_day(at)} })}
+                {resource_link(&newest.resource)} {time.map(|at| view! { ", " {short_time_view(at)} })}
                 {(others.len() > 1).then(|| format!(", {}", tr_format!("{} more", others.len() - 1)))}
             </p>
         </footer>

@@ -7,8 +7,9 @@ use crate::{
 };
 use http::Uri;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
-use opsdeck_domain::fixes::Observed;
+use opsdeck_domain::{fixes::Observed, incidents::findings};
 use opsdeck_server::state::App;
 use opsdeck_store::source::sample::{self, shop};
 use opsdeck_testkit::process::ServerProcess;
@@ -41,8 +42,10 @@ fn cluster(replicas: usize) -> Cluster {
 }
 
 async fn server(cluster: Cluster) -> App {
+    let status = findings::status(&cluster, &Diagnosis::default(), *NOW, Vec::new());
     let observed = Observed::new(cluster, Diagnosis::default(), Vec::new(), *NOW);
     App {
+        diagnosis: watch::channel(status).1,
         workload_logs: true,
         latest: watch::channel(Some(Arc::new(observed))).1,
         ..with_recording(access_control(KEYS, "")).await
@@ -161,9 +164,11 @@ async fn healthy_logs_need_switch_and_role() {
 }
 
 #[tokio::test]
-async fn recording_has_logs_of_open_incident() {
+async fn recording_has_logs_but_no_proposals() {
     let app = App {
         workload_logs: false,
+        // Without a live diagnosis, the server reports the imported recording.
+        diagnosis: watch::channel(DiagnosisStatus::default()).1,
         ..server(sample::recording(*NOW).cluster).await
     };
     let app = TestApp::from_app(app, None);
@@ -171,6 +176,9 @@ async fn recording_has_logs_of_open_incident() {
     let logs = request.expect_ok().await;
     assert!(logs.text.contains("password authentication failed"), "{}", logs.text);
     assert_eq!(logs.json()["spec"]["live"], false);
+    let page = app.get("/workloads/travel/loyalty?tab=logs").key(OPERATOR);
+    let page = page.expect_ok().await.text;
+    assert!(page.contains("password authentication failed") && !page.contains("/loyalty/restart"));
 }
 
 #[tokio::test]
