@@ -84,6 +84,10 @@
     - "unable to find valid certification path"
     - "untrustedroot"
     - "unknownissuer"
+    - "error setting certificate file"
+    - "error setting certificate verify locations"
+    - "failed to load system roots"
+    - "trustanchors parameter must be non-empty"
   cause: CertificateUntrusted
   reason: It does not trust the issuer of the certificate of a server.
   advice: Add the certificate of the issuer to those that the container trusts.
@@ -102,6 +106,10 @@
     - "SunCertPathBuilderException: unable to find valid certification path to requested target"
     - "The remote certificate is invalid because of errors in the certificate chain: UntrustedRoot"
     - "invalid peer certificate: UnknownIssuer"
+    - "curl: (77) error setting certificate file: /etc/ssl/certs/ca-certificates.crt"
+    - "curl: (77) error setting certificate verify locations:  CAfile: /etc/ssl/certs/ca-certificates.crt CApath: none"
+    - "x509: failed to load system roots and no roots provided"
+    - "java.security.InvalidAlgorithmParameterException: the trustAnchors parameter must be non-empty"
 
 - id: api-request-forbidden
   any: ['forbidden: user "system:serviceaccount:', 'forbidden: user \"system:serviceaccount:']

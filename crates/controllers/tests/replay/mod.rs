@@ -125,6 +125,7 @@ replays! {
     new_applications_missing_image_or_secret_page,
     new_error_of_caller_fails_proof,
     new_leader_continues_shared_incident,
+    new_leader_keeps_deadline_of_loss,
     new_path_of_ingress_is_quiet,
     node_pool_dying_across_zones_pages_once,
     node_upgrade_moving_a_database_is_quiet,

@@ -19,6 +19,7 @@ use super::{
     node,
     past::MIN_SERVING_TIME,
     pod::{is_active, is_ready, node_name, not_ready_since, ready_since, revision},
+    revisions,
     selection::selector,
     service::offered_ports,
 };
@@ -30,6 +31,8 @@ const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
 const LOSS_RETENTION: SignedDuration = SignedDuration::from_mins(10);
 /// A switch is seen within this time, unless the cluster could not be read.
 const MAX_SWITCH_DELAY: SignedDuration = SignedDuration::from_secs(10);
+/// With the strategy `Recreate`, the next revision is created when the old pods have stopped.
+const MAX_STOP_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Labels by which a Service picks one revision or one replica. The other pods stand in for it.
 const PART_LABELS: &[&str] = &[
     "apps.kubernetes.io/pod-index",
@@ -132,6 +135,18 @@ pub(crate) fn history(index: &Index<'_>) -> History {
             if period.is_some() {
                 record.wanted_at = now;
             }
+        } else if cluster.past.time == Timestamp::default()
+            && let Some(since) = entrance.lost_by_release(index)
+        {
+            let period = Period {
+                since,
+                until: None,
+                is_move: false,
+                has_standby: false,
+                reported_at: None,
+            };
+            let record = entrance.record(Some(period), now);
+            history.insert(entrance.key, record);
         }
     }
     history.retain(|key, record| {
@@ -255,6 +270,23 @@ impl<'i, 'a> Entrance<'i, 'a> {
         let is_switch = self.selectors() != record.selectors;
         let of_switch = is_switch.then(|| record.wanted_at.max(after(index.now, -MAX_SWITCH_DELAY)));
         first.or(of_switch).map_or(index.now, |time| time.min(index.now))
+    }
+
+    /// Returns when a release has stopped the last pods. A new process has not seen them serve.
+    fn lost_by_release(&self, index: &Index<'a>) -> Option<Timestamp> {
+        let ([workload], []) = (self.workloads.as_slice(), self.ready.as_slice()) else {
+            return None;
+        };
+        let mut conditions = index.deployment_conditions(&workload.resource).iter();
+        let unavailable = conditions.find(|it| it.type_ == "Available" && it.status == "False")?;
+        let since = unavailable.last_transition_time.as_ref()?.0;
+        let was_available = since.duration_since(created(workload.metadata?)?) > MIN_SERVING_TIME;
+        if !was_available || index.age(since) >= LOSS_RETENTION {
+            return None;
+        }
+        // A start from zero replicas has no new revision.
+        let released = revisions::of(index, workload).first()?.rolled_out()?;
+        (released.duration_since(since).abs() <= MAX_STOP_TIME).then_some(since)
     }
 
     /// Returns false if a release has replaced the last replica, whatever its node does.
