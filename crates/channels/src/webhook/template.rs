@@ -15,7 +15,7 @@ const MAX_TEMPLATE_BYTES: usize = 8000;
 /// Limits the size of a body.
 const MAX_PLACEHOLDERS: usize = 40;
 /// `text`, and the members of the default body.
-const NAMES: [&str; 29] = [
+const NAMES: [&str; 31] = [
     "title",
     "text",
     "url",
@@ -37,9 +37,11 @@ const NAMES: [&str; 29] = [
     "onCall",
     "impact",
     "cause",
+    "certainty",
     "correction",
     "evidence",
     "clues",
+    "ruledOut",
     "changes",
     "otherChanges",
     "fix",
