@@ -31,7 +31,7 @@ pub(crate) trait Audited: Document {
     fn check_release(&self) -> Result<(), Self::Refusal>;
 }
 
-/// Reads the document and stores a change. The error can be a refusal.
+/// Reads the document and stores a change. After a refusal, no step of the change is stored.
 pub(crate) async fn update<D: Audited>(
     location: &Location<D>,
     change: impl Fn(&mut D) -> Result<(), D::Refusal> + Sync,
@@ -39,7 +39,14 @@ pub(crate) async fn update<D: Audited>(
     // `opsdeck import` can change the file while a server runs.
     location.forget_file();
     let outcome: Mutex<Result<(), D::Refusal>> = Mutex::new(Ok(()));
-    let checked = |stored: &mut D| *lock(&outcome) = stored.check_release().and_then(|()| change(stored));
+    let checked = |stored: &mut D| {
+        let mut next = stored.clone();
+        let result = next.check_release().and_then(|()| change(&mut next));
+        if result.is_ok() {
+            *stored = next;
+        }
+        *lock(&outcome) = result;
+    };
     let stored = location.update(checked).await?;
     (*lock(&outcome))?;
     Ok(stored)

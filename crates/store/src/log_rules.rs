@@ -104,11 +104,11 @@ pub async fn export(location: &Location<StoredRules>, namespaces: &[String]) -> 
 /// Adds the rules of an export. A stored one with the same id stays.
 pub async fn import(location: &Location<StoredRules>, rules: &[LogRule]) -> Result<(), BoxError> {
     let add = |stored: &mut StoredRules| {
-        let mut next = stored.clone();
-        for new in rules.iter().filter(|new| stored.rules.iter().all(|it| it.id != new.id)) {
-            next.add(new)?;
+        for new in rules {
+            if stored.rules.iter().all(|it| it.id != new.id) {
+                stored.add(new)?;
+            }
         }
-        *stored = next;
         Ok(())
     };
     let added = update(location, add).await.map(drop);

@@ -106,13 +106,12 @@ pub async fn export(location: &Location<StoredSilences>, namespaces: &[String]) 
 /// Adds the silences of an export that have not ended. A stored one with the same id stays.
 pub async fn import(location: &Location<StoredSilences>, silences: &[Silence]) -> Result<(), BoxError> {
     let add = |stored: &mut StoredSilences| {
-        let new = Vec::from_iter(
-            silences
-                .iter()
-                .filter(|new| stored.silences.iter().all(|it| it.id != new.id)),
-        );
-        new.into_iter()
-            .try_for_each(|new| stored.add(new, Some(true), Timestamp::now()))
+        for new in silences {
+            if stored.silences.iter().all(|it| it.id != new.id) {
+                stored.add(new, Some(true), Timestamp::now())?;
+            }
+        }
+        Ok(())
     };
     let added = update(location, add).await.map(drop);
     added.map_err(|error| format!("cannot import the silences into {location}: {error}").into())

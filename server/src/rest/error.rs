@@ -118,6 +118,19 @@ impl Error {
         Self::new(StatusCode::CONFLICT, Reason::Conflict, message)
     }
 
+    /// Converts the error of a change to a document whose refusals are `R`, such as the silences.
+    pub fn not_stored<R: std::error::Error + 'static>(entry: &str, error: BoxError) -> Self {
+        if error.is::<R>() {
+            return Self::not_possible(error.to_string());
+        }
+        // Trying again would not help.
+        if error.is::<serde_json::Error>() {
+            let message = format!("the stored {entry} is damaged: ask an admin to repair or remove it");
+            return Self::new(StatusCode::INTERNAL_SERVER_ERROR, Reason::Internal, message).with_cause(error);
+        }
+        WriteError::Unavailable(error).into()
+    }
+
     /// Adds the operation to the message: `failed to resolve: …`.
     #[must_use]
     pub fn failing_to(mut self, infinitive: &str) -> Self {
@@ -479,6 +492,14 @@ mod tests {
         let response = error.into_response();
         assert_eq!(response.status(), StatusCode::INTERNAL_SERVER_ERROR);
         assert!(!response.headers().contains_key(header::RETRY_AFTER));
+    }
+
+    #[test]
+    fn damaged_document_is_named() {
+        let cause = serde_json::from_str::<u8>("{").unwrap_err();
+        let error = Error::not_stored::<std::fmt::Error>("silences.json", cause.into());
+        assert!(error.message().contains("silences.json is damaged"), "{error:?}");
+        assert!(!error.into_response().headers().contains_key(header::RETRY_AFTER));
     }
 
     #[test]

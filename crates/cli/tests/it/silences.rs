@@ -357,6 +357,32 @@ async fn replaced_silence_is_listed_as_ended() {
 }
 
 #[tokio::test]
+async fn refused_replacement_keeps_the_old_silence() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let old = post(
+        &app,
+        "/silences",
+        json!({"namespace": "bank", "reason": "Tests", "duration": "1h"}),
+    )
+    .await;
+    let body = |number: usize| json!({"namespace": "shop", "workload": format!("w{number}"), "reason": "a ".repeat(250), "duration": "1h"});
+    let mut number = 0;
+    while try_post(&app, "/silences", body(number)).await.status == 201 {
+        number += 1;
+    }
+    let mut replacement = body(number);
+    replacement["replaces"] = old["id"].clone();
+    assert_eq!(try_post(&app, "/silences", replacement).await.status, 409);
+    // A further write reads the stored silences again.
+    post(
+        &app,
+        &format!("/silences/{}/extend", old["id"].as_str().unwrap()),
+        json!({"duration": "1h"}),
+    )
+    .await;
+}
+
+#[tokio::test]
 async fn list_counts_the_covered_incidents() {
     let (app, _hook) = start().await;
     fire(&app, "Slow", "web").await;

@@ -153,8 +153,5 @@ fn visible(request: &ApiRequest) -> Vec<LogRule> {
 }
 
 fn not_stored(error: BoxError) -> Error {
-    match error.downcast::<Refusal>() {
-        Ok(refusal) => Error::not_possible(refusal.to_string()),
-        Err(error) => opsdeck_store::source::WriteError::Unavailable(error).into(),
-    }
+    Error::not_stored::<Refusal>(opsdeck_store::log_rules::FILE, error)
 }

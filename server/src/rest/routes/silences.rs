@@ -240,8 +240,5 @@ fn namespace(silence: &Silence) -> &str {
 }
 
 fn not_stored(error: BoxError) -> Error {
-    match error.downcast::<Refusal>() {
-        Ok(refusal) => Error::not_possible(refusal.to_string()),
-        Err(error) => opsdeck_store::source::WriteError::Unavailable(error).into(),
-    }
+    Error::not_stored::<Refusal>(opsdeck_store::silences::FILE, error)
 }
