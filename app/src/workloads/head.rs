@@ -16,7 +16,7 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, ResourceRef, Role, workload::WorkloadDetail};
+use opsdeck_api::{Query, ResourceRef, Role, incident::IncidentItem, workload::WorkloadDetail};
 
 /// The tab YAML has the others.
 const MAX_IMAGES: usize = 2;
@@ -27,13 +27,16 @@ pub(super) fn status((detail, incidents): Loaded) -> AnyView {
         return ().into_any();
     };
     let problem = (detail.problem.as_ref()).map(|it| health::problem(it, &detail.resource.name));
+    let root = detail.problem.as_ref().and_then(|it| it.resource.as_ref());
+    let link = |incident: &IncidentItem, problem: Option<String>| {
+        let number = incident.number().unwrap_or_else(|| incident.name.clone());
+        let text = Vec::from_iter(problem.into_iter().chain([number])).join(": ");
+        view! { <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{text}</a> }
+    };
     let reason = match incidents.items.iter().find(|it| it.is_open()) {
-        Some(incident) => {
-            let number = incident.number().unwrap_or_else(|| incident.name.clone());
-            let text = Vec::from_iter(problem.into_iter().chain([number])).join(": ");
-            view! { <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{text}</a> }
-        }
-        None => problem.map(|text| view! { <span>{text}</span> }).into_any(),
+        Some(incident) if root == Some(&incident.resource) => link(incident, problem),
+        // An alert or a person can have opened an incident about another problem.
+        other => view! { {problem.map(|text| view! { <span>{text}</span> })} {other.map(|it| link(it, None))} },
     };
     view! { {health::label(detail.health)} {reason} }
 }

@@ -9,6 +9,7 @@ mod slow_writes;
 mod tests;
 mod writes;
 
+pub(crate) use alerts::inspect_incidents;
 pub use recording::{import_recording, write_findings, write_recorded_incidents};
 pub use relocation::Relocation;
 pub use writes::{stored_recoveries, write_incidents};

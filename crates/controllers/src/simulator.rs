@@ -11,7 +11,7 @@ pub use history::write_sample_history;
 pub use logs::sample_log;
 
 use crate::{
-    incidents::write_incidents,
+    incidents::{inspect_incidents, write_incidents},
     runtime::{Context, Controller, Run},
     verdicts::Verdicts,
 };
@@ -42,7 +42,7 @@ const INTERVAL: Duration = Duration::from_secs(1);
 /// Number of intervals between two new incidents.
 const INCIDENT_INTERVALS: u32 = 90;
 
-/// Number of intervals between two updates of the verdicts on changes.
+/// Number of intervals between two updates of the verdicts, and of the evidence of alerts.
 const VERDICT_INTERVALS: u32 = 5;
 
 /// No new incidents are started while this many approval requests are pending.
@@ -104,6 +104,7 @@ impl Simulator {
             self.verdicts.update(&self.cluster.journal, diagnosed, &snapshot, |_| {
                 observed.cluster.clone()
             });
+            inspect_incidents(&observed.cluster, observed.time, &context.catalog, &context.writer).await?;
         }
         if self.problems.replace(problems).is_none_or(|before| before == problems) && !has_new_rules {
             return update_graphs(observation, context).await;

@@ -185,3 +185,14 @@ async fn saved_rule_explains_sample_problem() {
     wait_until("the rule applies", async || advice().contains("Restart numbering.")).await;
     assert_eq!(preview.read("incidents?resource=tickets")["metadata"]["totalCount"], 1);
 }
+
+#[tokio::test]
+async fn declared_incident_gets_evidence() {
+    let preview = Preview::start().await;
+    let body = json!({"title": "Charged twice", "namespace": "billing", "workload": "payments"});
+    let declared = preview.post("incidents/declare", &body);
+    let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
+    let page = || preview.page(&format!("/incidents/billing/{name}"));
+    wait_until("it has pods", async || page().contains("Pod%2Fpayments-")).await;
+    assert!(page().contains("Ruled out"));
+}

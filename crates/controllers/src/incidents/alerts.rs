@@ -2,6 +2,7 @@
 
 use super::{slow_writes::SlowWrites, writes::write_until_done};
 use jiff::Timestamp;
+use opsdeck_diagnosis::Cluster;
 use opsdeck_domain::incidents::{
     alerts::evidence::{AlertEvidence, is_wanted},
     lifecycle::IncidentWrite,
@@ -12,6 +13,21 @@ use opsdeck_store::{
     source::WriteError,
     writer::Writer,
 };
+
+/// Inspects the workloads of alerts and declared incidents once, and writes the results.
+pub(crate) async fn inspect_incidents(
+    cluster: &Cluster,
+    now: Timestamp,
+    catalog: &Catalog,
+    writer: &Writer,
+) -> Result<(), WriteError> {
+    let snapshot = catalog.snapshot();
+    if !snapshot.believed_issues().any(is_wanted) {
+        return Ok(());
+    }
+    let evidence = AlertEvidence::collect(snapshot.believed_issues(), cluster, now);
+    write_evidence(&evidence, now, catalog, writer, &mut SlowWrites::default()).await
+}
 
 /// Writes until the changes and the reports of the inspected incidents are up to date.
 pub(super) async fn write_evidence(
