@@ -1,5 +1,6 @@
 //! Access to Kubernetes clusters and their recordings.
 
+mod callers;
 pub mod chatcli;
 pub mod client;
 mod clock;
@@ -19,6 +20,7 @@ pub mod recording;
 mod services;
 pub mod signals;
 
+pub use callers::caller_namespaces;
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
 pub use clock::Clock;
 pub use objects::{ObjectWatches, ReadMode, Touched, Unreachable};

@@ -26,6 +26,8 @@ const NEEDED_KINDS: [&str; 7] = [
 #[derive(Clone, Debug)]
 pub struct Settings {
     pub namespace: String,
+    /// The other namespaces whose callers count. None if they are unknown.
+    pub caller_namespaces: Option<Vec<String>>,
     /// Selects the changes of this object, and of those that it uses.
     pub object: Option<ResourceRef>,
     /// The age of the oldest change. None around a command, whose own changes count.
@@ -161,7 +163,11 @@ impl Verification {
     }
 
     fn judge(&mut self, diagnosed: Diagnosed<'_>, takes_writes: bool) {
-        let (now, reaches) = (diagnosed.time, Reaches::new(diagnosed.cluster, diagnosed.time));
+        let (now, others) = (
+            diagnosed.time,
+            self.settings.caller_namespaces.clone().unwrap_or_default(),
+        );
+        let reaches = Reaches::new(diagnosed.cluster, now).with_callers_in(&others);
         let mut changes = self.changes(diagnosed.cluster, self.settings.since, now);
         if takes_writes {
             self.add_writes(&changes, &reaches, now);
@@ -250,7 +256,13 @@ impl Verification {
             // The logs and events of a deleted pod are gone before its finding.
             let known = self.seen.get(&finding.resource);
             let tells_more = known.is_none_or(|it| it.evidence.len() <= finding.evidence.len());
-            if finding.is_relevant() && tells_more && !self.at_start.contains(finding) {
+            let is_foreign = self
+                .settings
+                .caller_namespaces
+                .iter()
+                .flatten()
+                .any(|it| *it == finding.resource.namespace);
+            if finding.is_relevant() && !is_foreign && tells_more && !self.at_start.contains(finding) {
                 self.seen.insert(finding.resource.clone(), finding.clone());
             }
         }
@@ -258,6 +270,10 @@ impl Verification {
 
     fn check_rights(&self) -> Result<(), Error> {
         let mut refused = self.diagnoser.watches.refused();
+        // The refusal can be that of another namespace. The report names the callers without logs.
+        if self.settings.caller_namespaces.iter().flatten().next().is_some() {
+            refused.retain(|kind| kind != "pods/log");
+        }
         if self.cluster.refused_logs.contains(&self.settings.namespace) {
             refused.push("pods/log".into());
         }
@@ -270,7 +286,7 @@ impl Verification {
     }
 
     fn forbidden(&self, kinds: String) -> Error {
-        let namespace = self.settings.namespace.clone();
+        let namespace = self.diagnoser.watches.namespaces().join(" or ");
         Error::Forbidden { kinds, namespace }
     }
 }

@@ -30,6 +30,8 @@ class Case:
     wraps_helm: bool = False
     # The command of a further Deployment.
     neighbor: str = ""
+    # The only worker runs in another namespace.
+    has_foreign_caller: bool = False
 
 
 GATEWAY, ACCESS_LOG, NEXT = "entry=gateway", "env.ACCESS_LOG=on", "env.VERSION=2"
@@ -54,7 +56,8 @@ GOOD = {
 }
 ATOMIC = Case(f"{NEXT},env.START_SECONDS=30,env.CRASH_AFTER=1", wraps_helm=True)
 HELMFILE = Case("env.PACK_SIZE=0", ACCESS_LOG, wraps_helm=True)
-CASES = {**BAD, **GOOD, "atomic": ATOMIC, "helmfile": HELMFILE}
+FOREIGN = Case("env.FIELD=amount", "workers=0", wraps_helm=True, has_foreign_caller=True)
+CASES = {**BAD, **GOOD, "atomic": ATOMIC, "helmfile": HELMFILE, "foreign": FOREIGN}
 
 
 @dataclass
@@ -83,6 +86,10 @@ class Catalog:
     def install(self) -> None:
         create_namespace(self.namespace)
         run(self.helm(self.case.base))
+        if self.case.has_foreign_caller:
+            other = f"{self.namespace}-caller"
+            create_namespace(other)
+            run(f"helm install catalog {CHART} --namespace {other} --wait --set entry=api.{self.namespace}")
         if self.case.neighbor:
             script = self.case.neighbor.replace("'", "'\\''")
             self.kubectl(f"{NEIGHBOR} '{script}'")
@@ -180,6 +187,12 @@ def test_verify_keeps_evidence_of_rolled_back_release(results):
     assert (result.helm, result.verify, result.report["undo"]) == (1, 1, [])
     assert [it["resource"]["name"] for it in result.report["findings"]] == ["api"]
     assert "the index of the cache is corrupt" in json.dumps(result.report["findings"])
+
+
+def test_verify_sees_caller_in_other_namespace(results):
+    result = results["foreign"]
+    assert (result.works, result.verify) == (False, 1)
+    assert "verify-foreign-caller/worker" in describe(result.report)
 
 
 def test_verify_fails_what_helmfile_passes(results):

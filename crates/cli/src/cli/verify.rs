@@ -21,12 +21,13 @@ use crate::config::parse_namespace;
 use axum::BoxError;
 use clap::{Args, ValueEnum};
 use jiff::SignedDuration;
-use opsdeck_cluster::{ObjectWatches, ReadMode};
+use opsdeck_cluster::{ClusterAccess, ObjectWatches, ReadMode, caller_namespaces};
 use opsdeck_controllers::{
     diagnoser::Diagnoser,
     verification::{Settings, Stage, Verification},
 };
 use std::{
+    collections::BTreeSet,
     ffi::OsString,
     io::{self, Write as _},
     path::PathBuf,
@@ -42,6 +43,9 @@ pub struct VerifyArgs {
     /// Namespace to watch [default: that of the context].
     #[arg(short, long)]
     namespace: Option<String>,
+    /// Other namespaces with callers [default: those that name a Service, if you may read all].
+    #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
+    caller_namespaces: Vec<String>,
     #[command(flatten)]
     connection: ConnectionArgs,
     /// Age of the oldest change to verify. Around a command, only later changes count.
@@ -57,7 +61,7 @@ pub struct VerifyArgs {
     #[arg(long)]
     allow_unchanged: bool,
     /// Read no cluster, but warn of values in these manifests that a server has seen fail. - is standard input.
-    #[arg(short, long, conflicts_with_all = ["object", "command", "since", "soak_time", "timeout", "allow_unchanged"])]
+    #[arg(short, long, conflicts_with_all = ["object", "command", "since", "soak_time", "timeout", "allow_unchanged", "caller_namespaces"])]
     file: Vec<PathBuf>,
     /// Exit with 1 if the manifests have such a value.
     #[arg(long, requires = "file")]
@@ -143,7 +147,13 @@ async fn start(args: &VerifyArgs) -> Result<(Verification, Scope), BoxError> {
     } else {
         ReadMode::Remember
     };
-    let watches = read_cluster(&access, std::slice::from_ref(&namespace), mode).await?;
+    let others = other_namespaces(args, &access, &namespace).await?;
+    let all: Vec<_> = [&namespace]
+        .into_iter()
+        .chain(others.iter().flatten())
+        .cloned()
+        .collect();
+    let watches = read_cluster(&access, &all, mode).await?;
     let scope = Scope::new(Some(namespace.clone()), args.object.as_ref(), "");
     // A command can create both.
     if is_afterwards {
@@ -151,8 +161,12 @@ async fn start(args: &VerifyArgs) -> Result<(Verification, Scope), BoxError> {
         check_namespace(&cluster, Some(&namespace))?;
         scope.check_object(&cluster)?;
     }
+    for name in others.iter().flatten() {
+        check_namespace(&watches.cluster(), Some(name))?;
+    }
     let settings = Settings {
         namespace,
+        caller_namespaces: others,
         object: scope.object().cloned(),
         since: is_afterwards.then_some(args.since),
         soak: args.soak_time,
@@ -160,6 +174,20 @@ async fn start(args: &VerifyArgs) -> Result<(Verification, Scope), BoxError> {
     };
     let diagnoser = Diagnoser::new(watches).with_prometheus(prometheus).with_rules(rules);
     Ok((Verification::start(diagnoser, settings).await?, scope))
+}
+
+/// Returns the other namespaces whose callers count, or None if they cannot be found.
+async fn other_namespaces(
+    args: &VerifyArgs,
+    access: &ClusterAccess,
+    own: &str,
+) -> Result<Option<Vec<String>>, BoxError> {
+    if args.caller_namespaces.is_empty() {
+        return Ok(caller_namespaces(access, own).await?.map(Vec::from_iter));
+    }
+    let names = args.caller_namespaces.iter().filter(|name| *name != own);
+    let names: Result<BTreeSet<_>, _> = names.map(|name| parse_namespace(name, "--caller-namespaces")).collect();
+    Ok(Some(names?.into_iter().collect()))
 }
 
 /// Returns the exit code for the verdict.

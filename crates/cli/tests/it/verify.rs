@@ -175,6 +175,11 @@ async fn errors_name_cause_and_fix() {
         ),
         check(None, &["deploy/wbe"], "Deployment shop/wbe does not exist"),
         check(None, &["-n", "shpo"], "the namespace shpo does not exist"),
+        check(
+            None,
+            &["--caller-namespaces", "wbe"],
+            "the namespace wbe does not exist"
+        ),
         check(None, &[], "nothing has changed in the namespace shop in the last 5m"),
         check(None, &["--", "/bin/sh", "-c", ":"], "--allow-unchanged"),
         check(None, &["--", "/no/helm"], "cannot run /no/helm"),

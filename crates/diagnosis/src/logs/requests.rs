@@ -3,6 +3,8 @@
 //! Plain text, logfmt and JSON are all read as a list of words, because the order of method, status
 //! and duration is much the same in all of them.
 
+use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+
 use super::{client_text, lines::without_colors};
 
 pub(crate) const METHODS: &[&str] = &["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
@@ -28,6 +30,7 @@ const CLIENT_CLOSED: u16 = 499;
 const MAX_SECONDS: f64 = 3600.0;
 /// Caddy writes the status after the headers of the request.
 const MAX_WORDS: usize = 300;
+const MAX_ROUTE_SEGMENTS: usize = 4;
 
 #[derive(Clone, Copy, Debug, Default, PartialEq)]
 pub(crate) struct Request {
@@ -36,6 +39,8 @@ pub(crate) struct Request {
     /// The line names a request, but no response.
     pub is_arrival: bool,
     pub is_probe: bool,
+    /// A hash of the method and the path, without identifiers and names of files.
+    pub route: Option<u64>,
 }
 
 /// Returns whether a line of an access log has a failed request.
@@ -83,6 +88,7 @@ impl Request {
             seconds,
             is_arrival,
             is_probe,
+            route: status.and_then(|_| route(&words)),
         }
     }
 
@@ -115,6 +121,18 @@ fn has_no_response(words: &[&str]) -> bool {
                 | ["-", "-", "-", "-", "ms", ..]
         )
     )
+}
+
+fn route(words: &[&str]) -> Option<u64> {
+    let path = words.iter().find(|word| word.starts_with('/'))?.split('?').next()?;
+    let mut hasher = DefaultHasher::new();
+    words.iter().find(|word| METHODS.contains(word)).hash(&mut hasher);
+    for segment in path.split('/').skip(1).take(MAX_ROUTE_SEGMENTS) {
+        let is_version = segment.strip_prefix('v').is_some_and(|rest| rest.parse::<u8>().is_ok());
+        let is_name = is_version || !segment.contains(|c: char| c.is_ascii_digit() || c == '.');
+        is_name.then_some(segment).hash(&mut hasher);
+    }
+    Some(hasher.finish())
 }
 
 fn is_listed(list: &str, word: &str) -> bool {
@@ -293,6 +311,16 @@ mod tests {
 - - Completed 500 items, took 5s
 - - WARN export failed method=POST url=https://example.com/v1 status=503 duration=5ms
 - - [error] 7#7: *101 connect() failed (111: Connection refused), request: "GET / HTTP/1.1", host: "a""#;
+
+    #[test]
+    fn route_ignores_identifiers_and_queries() {
+        let route = |request: &str| Request::of(&format!("\"{request} HTTP/1.1\" 200 1")).route.unwrap();
+        assert_eq!(route("GET /v1/items/17?full=1"), route("GET /v1/items/a4f"));
+        assert_eq!(route("GET /static/app.abc.js"), route("GET /static/app.def.js"));
+        for other in ["GET /v2/items/17", "GET /v1/carts/17", "PUT /v1/items/17"] {
+            assert_ne!(route("GET /v1/items/17"), route(other), "{other}");
+        }
+    }
 
     #[test]
     fn common_formats_are_read() {

@@ -22,7 +22,10 @@ use crate::{
         selector,
     },
     graph::Relation,
-    model::{ResourceRef, time::after},
+    model::{
+        ResourceRef,
+        time::{TIME_TOLERANCE, after},
+    },
 };
 
 /// Bounds the work for an object that all workloads of a namespace use.
@@ -31,14 +34,16 @@ const MAX_WORKLOADS: usize = 50;
 const POD_TOLERANCE: SignedDuration = SignedDuration::from_secs(2);
 /// A program that ends sooner can be waiting for something that starts with it.
 const MIN_WORKING_RUN: SignedDuration = SignedDuration::from_secs(10);
-/// A caller whose pods have started this shortly before a write has a change of its own.
-const CALLER_CHANGE_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// A caller with new pods needs this time of work before a write, or its earlier level is unknown.
+const CALLER_CHANGE_TIME: SignedDuration = SignedDuration::from_secs(20);
+/// An older pod that becomes ready has recovered, and is not new.
+const MAX_START_TIME: SignedDuration = SignedDuration::from_mins(5);
 
 /// Finds the reach of writes in one state of a cluster.
-pub struct Reaches<'a>(Index<'a>);
+pub struct Reaches<'a>(Index<'a>, &'a [String]);
 
-/// The objects that a write can break. They are all in its namespace, because the tenant of another
-/// one could fail any change by logging errors.
+/// The objects that a write can break. They are in its namespace, because the tenant of another one
+/// could fail any change by logging errors. Only [`Reaches::with_callers_in`] adds others.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct Reach {
     pub workloads: Vec<Runner>,
@@ -48,6 +53,8 @@ pub struct Reach {
     pub callers: BTreeSet<ResourceRef>,
     /// The callers that have got new pods at about the same time.
     pub changed_callers: BTreeSet<ResourceRef>,
+    /// The times of the separate, later changes of what the workloads call, also through others.
+    pub callee_changes: Vec<Timestamp>,
     /// Those of the workloads and the callers, and those of others that name one of the Services.
     pub new_errors: Vec<NewError>,
     /// A caller has logged other lines than errors since the write, and none has a new error.
@@ -75,6 +82,8 @@ pub struct Runner {
     pub crashes: Vec<Timestamp>,
     /// The number of times that those containers have ended.
     pub crash_count: i32,
+    /// False if they have all ended with exit code 0.
+    pub has_error_exit: bool,
     /// False while no pod has the written values, as after a change of its variables.
     pub uses_write: bool,
     /// The kubelet has to deliver new files to running pods.
@@ -83,7 +92,13 @@ pub struct Runner {
 
 impl<'a> Reaches<'a> {
     pub fn new(cluster: &'a Cluster, now: Timestamp) -> Self {
-        Self(Index::new(cluster, now))
+        Self(Index::new(cluster, now), &[])
+    }
+
+    /// Also counts the callers in these namespaces.
+    #[must_use]
+    pub fn with_callers_in(self, namespaces: &'a [String]) -> Self {
+        Self(self.0, namespaces)
     }
 
     pub fn of(&self, write: &Write) -> Reach {
@@ -100,11 +115,15 @@ impl<'a> Reaches<'a> {
         if !services.is_empty() {
             callers = index.all_callers(&services);
         }
-        callers.retain(|it| it.namespace == object.namespace && workloads.iter().all(|own| own.resource != *it));
-        let earliest = write.time.checked_sub(CALLER_CHANGE_TIME).ok();
+        callers.retain(|it| it.namespace == object.namespace || self.1.contains(&it.namespace));
+        callers.retain(|it| workloads.iter().all(|own| own.resource != *it));
+        let ago = |time: SignedDuration| write.time.checked_sub(time).ok();
         let has_new_pod = |caller: &&ResourceRef| {
             let mut pods = index.workload(caller).into_iter().flat_map(|it| &it.pods);
-            pods.any(|pod| created(&pod.metadata) >= earliest)
+            pods.any(|pod| {
+                let created = created(&pod.metadata);
+                created >= ago(MAX_START_TIME) && created.max(ready_since(pod)) >= ago(CALLER_CHANGE_TIME)
+            })
         };
         let (mut new_errors, mut has_unsteady_neighbor) = (Vec::<NewError>::new(), false);
         for other in index.workloads_in(&object.namespace).filter(|it| !it.is_batch()) {
@@ -115,6 +134,15 @@ impl<'a> Reaches<'a> {
             let errors = errors::new_errors(index, other, &services, write.time).into_iter();
             new_errors.extend(errors.filter(|it| is_known || it.target.iter().any(|to| services.contains(to))));
         }
+        let foreign = callers.iter().filter(|it| it.namespace != object.namespace);
+        for caller in foreign.filter_map(|it| index.workload(it)) {
+            new_errors.extend(errors::new_errors(index, caller, &services, write.time));
+        }
+        // A proxy also has the routes of other workloads.
+        let rejects_nothing = |it: &&Workload<'_>| errors::rejects_nothing(index, it, write.time);
+        if !workloads.is_empty() && workloads.iter().all(rejects_nothing) {
+            new_errors.retain(|it| !it.is_lost_route);
+        }
         let is_working = |caller: &ResourceRef| {
             let mut logs = index.cluster.log_counts.containers(caller);
             logs.any(|(_, counts)| counts.activity().within(write.time..).quantile(0.5) > Some(0.0))
@@ -124,11 +152,39 @@ impl<'a> Reaches<'a> {
             has_working_caller: !has_failing_caller && callers.iter().any(is_working),
             new_errors,
             has_unsteady_neighbor,
+            callee_changes: self.callee_changes(&workloads, write),
             workloads: workloads.into_iter().map(|it| runner(it, write)).collect(),
             changed_callers: callers.iter().filter(has_new_pod).cloned().collect(),
             services,
             callers,
         }
+    }
+
+    fn callee_changes(&self, workloads: &[&Workload<'a>], write: &Write) -> Vec<Timestamp> {
+        let index = &self.0;
+        let (mut callees, mut open) = (BTreeSet::new(), workloads.to_vec());
+        while let Some(caller) = open.pop() {
+            for callee in index.callees(caller) {
+                let workload = index.workload(&callee);
+                if callees.insert(callee) {
+                    open.extend(workload);
+                }
+            }
+        }
+        callees.retain(|it| workloads.iter().all(|own| own.resource != *it));
+        let first_change = |callee: &ResourceRef| {
+            let pods = index.workload(callee).into_iter().flat_map(|it| &it.pods);
+            let edits = index
+                .cluster
+                .observed_changes
+                .iter()
+                .filter(|it| it.resource == *callee);
+            let times = (pods.filter_map(|pod| created(&pod.metadata))).chain(edits.filter_map(|it| it.time));
+            times.filter(|time| after(*time, TIME_TOLERANCE) >= write.time).min()
+        };
+        // One deploy writes its objects at about the same time.
+        let times = callees.iter().filter_map(first_change);
+        times.filter(|time| *time > after(write.time, TIME_TOLERANCE)).collect()
     }
 
     fn users(&self, object: &ResourceRef) -> Vec<&Workload<'a>> {
@@ -195,6 +251,9 @@ fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
     let has_read = |pod: &&Pod| is_later(started_at(pod).or(created(&pod.metadata)));
     let awaits_files = is_config && is_reloadable(workload, &write.object) && !pods.iter().all(has_read);
     let has_values = !is_config || awaits_files || pods.iter().any(has_read);
+    // A server has no reason to end. A worker can end after its jobs, to be started again.
+    let is_server = !workload.is_batch() && !workload.services.is_empty();
+    let crash = |container: ContainerView<'_>| crash(container, is_server);
     let crashed = || all().filter(|it| crash(*it).is_some_and(|time| time >= write.time));
     let ends = crashed().map(|it| it.status.restart_count.saturating_add(i32::from(!it.is_running())));
     Runner {
@@ -212,6 +271,7 @@ fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
         has_working_old_pods: old.iter().any(|pod| is_ready(pod) && !containers(pod).any(has_crashed)),
         crashes: crashed().filter_map(crash).collect(),
         crash_count: ends.fold(0, i32::saturating_add),
+        has_error_exit: crashed().any(has_crashed),
         uses_write: workload.is_running() && has_values,
         awaits_files,
     }
@@ -231,9 +291,11 @@ fn is_failing(container: ContainerView<'_>) -> bool {
         || (!container.status.ready && has_crashed(container))
 }
 
-fn crash(container: ContainerView<'_>) -> Option<Timestamp> {
+fn crash(container: ContainerView<'_>, is_server: bool) -> Option<Timestamp> {
     let ended = container.terminated()?;
-    if container.is_init || !has_crashed(container) || run_time(ended) < Some(MIN_WORKING_RUN) {
+    // A supervisor, or a program that the kubelet stops after failed probes, can exit with 0.
+    let is_unplanned = has_crashed(container) || (is_server && ended.exit_code == 0);
+    if container.is_init || !is_unplanned || run_time(ended) < Some(MIN_WORKING_RUN) {
         return None;
     }
     finished_at(ended)

@@ -1,5 +1,7 @@
 //! Counts of the errors and requests in the logs of ready pods.
 
+mod routes;
+
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
@@ -10,6 +12,7 @@ use std::{
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+use self::routes::Routes;
 use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
@@ -75,6 +78,8 @@ pub(crate) struct ContainerCounts {
     /// The last pods that have told of a migration, each with its last such line, masked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     migrations: Vec<(String, String)>,
+    #[serde(default, skip_serializing_if = "Routes::is_empty")]
+    pub routes: Routes,
 }
 
 #[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -216,6 +221,9 @@ impl LogCounts {
             for (_, line) in containers.values_mut().flat_map(|counts| &mut counts.migrations) {
                 *line = mask(workload, line);
             }
+            for pattern in containers.values_mut().flat_map(|counts| counts.routes.patterns_mut()) {
+                pattern.example = mask(workload, &pattern.example);
+            }
             let all = containers.values_mut();
             for pattern in all.flat_map(|counts| counts.patterns.values_mut().chain(counts.warnings.values_mut())) {
                 pattern.example = mask(workload, &pattern.example);
@@ -239,6 +247,7 @@ impl LogCounts {
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.migrations.retain(|(pod, _)| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
+                    counts.routes.prune(&keeps);
                     for patterns in [&mut counts.patterns, &mut counts.warnings] {
                         patterns.retain(|_, pattern| {
                             pattern.counts.retain(|start, _| keeps_interval(start));
@@ -350,6 +359,7 @@ impl ContainerCounts {
                 interval.rejected += u32::from(request.is_rejected());
                 interval.not_found += u32::from(request.status == Some(404));
                 durations.entry(interval_of(time)).or_default().extend(request.seconds);
+                self.routes.add(request, pod, time, || mask(text));
                 if is_error || request.has_failed() {
                     self.last_failures.insert(pod.into(), time);
                 }
@@ -429,6 +439,16 @@ impl ContainerCounts {
             let earlier = others.filter(|_| start < interval_of(pattern.time));
             Some(pattern.per_minute(start) + earlier.map_or(0.0, |others| others.per_minute(start)))
         })
+    }
+
+    /// Returns the lines of a pattern per minute, without those that it may have shared.
+    pub(crate) fn rates(&self, pattern: &Pattern) -> Series {
+        self.series(|start, _| Some(pattern.per_minute(start)))
+    }
+
+    /// Returns the responses with a status 4xx, for each interval with requests.
+    pub(crate) fn rejections(&self) -> Series {
+        self.series(|_, interval| (interval.requests > 0).then(|| interval.rejected.into()))
     }
 
     /// Returns the lines that are no errors, per interval.

@@ -9,6 +9,8 @@ use serde::{Deserialize, Serialize};
 /// The level before a fix is the mean of at most this time.
 const BASELINE_TIME: SignedDuration = SignedDuration::from_mins(2);
 const MIN_BASELINE_POINTS: usize = 3;
+/// A problem that has begun this shortly before a change is hardly in the mean of the baseline.
+const LAST_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// The present level is the mean of this time.
 const RECENT_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// Errors in the first seconds after a rollout do not count.
@@ -105,7 +107,13 @@ impl Level {
         // The last interval has data from both sides of the change.
         let period = after(time, -BASELINE_TIME)..after(time, -WARM_UP_TIME);
         let points = cluster.series(resource, signal).within(period);
-        let before = points.mean();
+        let last = points.within(after(time, -LAST_TIME)..).mean();
+        let worse = if signal == Signal::SuccessRatio {
+            f64::min
+        } else {
+            f64::max
+        };
+        let before = points.mean().into_iter().chain(last).reduce(worse);
         Self {
             resource: resource.clone(),
             signal: signal.name().into(),

@@ -190,12 +190,16 @@ impl Trial {
             rollout: (wanted > 0).then_some(RolloutProgress { done, wanted }),
             ..Judgement::new(VerdictState::RollingOut, step)
         };
-        judgement.about(case.first(Bearing::Caused).or(case.first(Bearing::Followed)))
+        // Each new pod is without a node for a moment, for example.
+        let problems = case.all(Bearing::Caused).chain(case.all(Bearing::Followed));
+        let mut lasting = problems.filter(|it| it.since <= Some(after(case.diagnosed.time, -WATCH_DELAY)));
+        judgement.about(lasting.next())
     }
 
     fn watch(&self, case: &Case<'_>, ready_at: Timestamp, soak: SignedDuration) -> Judgement {
         let Comparison {
             failure,
+            mut followed,
             doubt,
             mut remarks,
         } = signals::compare(case, ready_at);
@@ -204,11 +208,14 @@ impl Trial {
         }
         let new_error = errors::worst(case, ready_at);
         if let Some(error) = new_error.as_ref().filter(|it| it.is_lasting) {
-            let judgement = Judgement {
-                problem: Some((error.workload.clone(), errors::TITLE.into())),
-                ..Judgement::new(VerdictState::Failed, &error.text)
-            };
-            return judgement.about(case.first(Bearing::Caused));
+            if !error.follows_callee {
+                let judgement = Judgement {
+                    problem: Some((error.workload.clone(), error.title.into())),
+                    ..Judgement::new(VerdictState::Failed, &error.text)
+                };
+                return judgement.about(case.first(Bearing::Caused));
+            }
+            followed.get_or_insert_with(|| error.text.clone());
         }
         let workloads = &case.reach.workloads;
         let delivery = workloads.iter().any(|it| it.awaits_files);
@@ -227,6 +234,10 @@ impl Trial {
             let text = "A problem has appeared, but it is not certain that it lasts.";
             return Judgement::new(VerdictState::Watching, text).about(suspicion);
         }
+        if let Some(facts) = followed {
+            let text = format!("Errors have followed a later change of something that it calls. {facts}");
+            return Judgement::unclear(UnclearReason::ProblemFollowed, text);
+        }
         match doubt {
             Some(facts) if now < after(until, SIGNAL_TIME) => return Judgement::new(VerdictState::Watching, facts),
             Some(facts) => return Judgement::unclear(UnclearReason::Signals, facts),
@@ -240,7 +251,7 @@ impl Trial {
             None => {}
         }
         let crashed = workloads.iter().filter(|it| !it.crashes.is_empty());
-        remarks.extend(crashed.map(|it| format!("{}: a container has crashed, and has run since.", it.resource)));
+        remarks.extend(crashed.map(|it| format!("{}: a container was restarted, and has run since.", it.resource)));
         Judgement {
             remarks,
             ..self.conclude(case)
@@ -283,6 +294,9 @@ impl Case<'_> {
         let resource = &crashed.resource;
         let text = match crashed.crash_count {
             1 => format!("{resource}: its only new pod has crashed after it was ready."),
+            count if !crashed.has_error_exit => {
+                format!("{resource}: its new pods have ended {count} times, with exit code 0.")
+            }
             count => format!("{resource}: its new pods have crashed {count} times."),
         };
         let judgement = Judgement::failed(resource, Cause::ApplicationCrash, text);
@@ -292,7 +306,7 @@ impl Case<'_> {
 
     fn keeps_crashing(&self, runner: &Runner) -> bool {
         // A program can end because something that it needs is being replaced.
-        let is_alone = runner.desired == 1 && !self.reach.has_unsteady_neighbor;
+        let is_alone = runner.desired == 1 && !self.reach.has_unsteady_neighbor && runner.has_error_exit;
         let was_ready = |time: &Timestamp| self.ready_at.is_some_and(|ready_at| ready_at < *time);
         runner.crash_count >= MIN_CRASHES || (is_alone && runner.crashes.iter().any(was_ready))
     }

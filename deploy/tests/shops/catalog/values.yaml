@@ -1,5 +1,6 @@
 # The host that the worker calls: api, or gateway, which adds nginx with its access log.
 entry: api
+workers: 1
 image: localhost/payments:stable
 selector: api
 targetPort: 8080

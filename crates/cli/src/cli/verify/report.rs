@@ -16,6 +16,9 @@ use serde::Serialize;
 use serde_json::{Map, json};
 use std::collections::{BTreeMap, BTreeSet};
 
+const UNSEEN_CALLERS: &str = "Callers in other namespaces were not checked. --caller-namespaces adds them.";
+const UNSEEN_DELETIONS: &str = "Deleted objects can be missing. They are seen if the deploy runs behind --.";
+
 #[derive(Debug, Serialize)]
 #[serde(rename = "Verification", rename_all = "camelCase", tag = "kind")]
 pub(super) struct Report {
@@ -105,10 +108,13 @@ impl Report {
         let describe = |it: &Watched| {
             let role = if it.is_caller { " (caller)" } else { "" };
             let logs = if it.has_logs { "logs" } else { "no logs" };
-            let requests = it
-                .success_ratio
-                .filter(|_| it.requests > 0)
-                .map(|ratio| format!(", {} requests, {:.0}% successful", it.requests, (ratio * 100.0).floor()));
+            let requests = it.success_ratio.filter(|_| it.requests > 0).map(|ratio| {
+                format!(
+                    ", {} requests, {:.0}% server errors",
+                    it.requests,
+                    100.0 - (ratio * 100.0).floor()
+                )
+            });
             format!("{}{role}: state, {logs}{}", it.resource, requests.unwrap_or_default())
         };
         let mut lines = Vec::from_iter(self.watched.iter().map(describe));
@@ -162,7 +168,16 @@ fn gaps(verification: &Verification) -> impl Iterator<Item = String> {
     let unread = verification.diagnoser.watches.unchecked();
     let unread = (!unread.is_empty()).then(|| format!("Not read: {}.", join(unread.iter())));
     let errors = [verification.outage.clone(), verification.diagnoser.prometheus_warning()];
-    errors.into_iter().flatten().map(|text| sentence(&text)).chain(unread)
+    let settings = &verification.settings;
+    let callers = settings.caller_namespaces.is_none().then_some(UNSEEN_CALLERS);
+    let deletions = settings.since.map(|_| UNSEEN_DELETIONS);
+    let unseen = callers.into_iter().chain(deletions).map(String::from);
+    errors
+        .into_iter()
+        .flatten()
+        .map(|text| sentence(&text))
+        .chain(unread)
+        .chain(unseen)
 }
 
 fn undo(verification: &Verification) -> Vec<Command> {

@@ -110,6 +110,20 @@ impl<'a> Case<'a> {
         others.any(|(finding, _)| finding.concerns().any(|object| object == workload))
     }
 
+    /// Returns the time of the first change of a callee after the rollout. That change can explain
+    /// the errors that begin with it.
+    pub(super) fn callee_change(&self) -> Option<Timestamp> {
+        let (ready_at, changes) = (self.ready_at?, self.reach.callee_changes.iter().copied());
+        // The interval in which it happens has its first errors.
+        let first = changes.filter(|time| *time >= ready_at).min()?;
+        Some(after(first, -WARM_UP_TIME))
+    }
+
+    /// Returns whether a callee was changed before an error began.
+    pub(super) fn follows_callee(&self, began: Option<Timestamp>) -> bool {
+        self.callee_change().is_some_and(|time| began >= Some(time))
+    }
+
     /// Returns whether something else in the namespace has broken since the write.
     pub(super) fn has_other_new_problem(&self) -> bool {
         self.findings.iter().any(|(finding, bearing)| {
@@ -211,7 +225,8 @@ impl<'a> Case<'a> {
         let suspect = finding.changes.iter().find(|change| change.blame.is_some());
         // The tenant of another namespace could otherwise fail a change by logging errors.
         let is_foreign =
-            !(namespace.is_empty() || write.object.namespace.is_empty() || *namespace == write.object.namespace);
+            !(namespace.is_empty() || write.object.namespace.is_empty() || *namespace == write.object.namespace)
+                && !self.reach.callers.contains(&finding.resource);
         let is_blamed = !is_foreign && suspect.is_some_and(|change| write.is_meant_by(change));
         let (is_own, is_victim) = (self.is_own(finding), self.is_victim(finding));
         let is_caller = !is_foreign && (self.reach.callers.contains(&finding.resource) || self.names_service(finding));
@@ -221,6 +236,10 @@ impl<'a> Case<'a> {
         }
         if self.is_old(finding, known, is_blamed) {
             return Bearing::Old;
+        }
+        let is_of_calls = finding.cause.is_measured() || finding.blames.is_some();
+        if is_of_calls && !has_evidence && self.follows_callee(finding.since) {
+            return Bearing::Followed;
         }
         let is_late = finding.since > Some(after(self.ready_at.unwrap_or(write.time), PROVEN_TIME));
         if is_blamed || (!is_late && !is_foreign && self.explains(finding, suspect)) {

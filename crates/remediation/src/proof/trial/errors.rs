@@ -6,9 +6,9 @@ use crate::proof::{
     level::{WARM_UP_TIME, span},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Finding, NewError, ResourceRef, Series, Signal};
+use opsdeck_diagnosis::{Cause, Finding, NewError, ResourceRef, Series, Signal};
 
-pub(super) const TITLE: &str = "new errors in the log";
+const TITLE: &str = "new errors in the log";
 /// Connections and caches of the old pods cause errors for a shorter time.
 const MIN_ERROR_TIME: SignedDuration = SignedDuration::from_secs(35);
 /// An error that is missing for longer has ended.
@@ -20,8 +20,11 @@ const WORKING_RATIO: f64 = 0.9;
 
 pub(super) struct Error {
     pub workload: ResourceRef,
+    pub title: &'static str,
     pub text: String,
     pub is_lasting: bool,
+    /// It has begun with a later change of something that the workloads call.
+    pub follows_callee: bool,
 }
 
 /// Returns the new error that speaks most against the write.
@@ -34,20 +37,31 @@ pub(super) fn worst(case: &Case<'_>, ready_at: Timestamp) -> Option<Error> {
             return None;
         }
         let (workload, rate, line) = (&error.workload, rates.mean()?, &error.line);
+        let (title, text) = if error.is_lost_route {
+            let text =
+                format!("{workload} no longer serves a route, which is requested {rate:.0} times a minute: {line}");
+            (Cause::RequestsFail.title(), text)
+        } else {
+            let text = format!("{workload} has logged this error {rate:.0} times a minute since the change: {line}");
+            (TITLE, text)
+        };
         Some(Error {
             workload: workload.clone(),
-            text: format!("{workload} has logged this error {rate:.0} times a minute since the change: {line}"),
+            title,
+            text,
+            follows_callee: case.follows_callee(busy.first().map(|point| point.time)),
             is_lasting: busy.len() >= MIN_INTERVALS[1] && span(&busy) >= MIN_ERROR_TIME,
         })
     });
-    weighed.max_by_key(|error| error.is_lasting)
+    weighed.max_by_key(|error| (error.is_lasting, !error.follows_callee))
 }
 
 fn counts(case: &Case<'_>, error: &NewError, ready_at: Timestamp) -> bool {
     let (reach, workload) = (case.reach, &error.workload);
     let works = |workload: &ResourceRef| {
         let successes = case.diagnosed.cluster.series(workload, Signal::SuccessRatio);
-        successes.within(ready_at..).mean() >= Some(WORKING_RATIO)
+        // A status 404 counts as a success there.
+        !error.is_lost_route && successes.within(ready_at..).mean() >= Some(WORKING_RATIO)
     };
     if !case.is_in_use() || reach.changed_callers.contains(workload) {
         return false;

@@ -1,7 +1,10 @@
 //! Compares the signals of the workloads and their callers with the time before a write.
 
 use super::bearing::{Bearing, Case};
-use crate::proof::level::{Flaw, Level};
+use crate::proof::{
+    after,
+    level::{Flaw, Level, WARM_UP_TIME},
+};
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Cluster, Reach, ResourceRef, Signal};
 use serde::Serialize;
@@ -15,6 +18,8 @@ const LESSER_SIGNALS: [Signal; 3] = [Signal::LogErrors, Signal::RejectedRatio, S
 pub(super) struct Comparison {
     /// A lasting rise of failed requests.
     pub failure: Option<(ResourceRef, String)>,
+    /// A lasting rise that has begun with a later change of something that the workloads call.
+    pub followed: Option<String>,
     /// A rise of failed requests that can still be chance.
     pub doubt: Option<String>,
     pub remarks: Vec<String>,
@@ -60,7 +65,15 @@ pub(super) fn compare(case: &Case<'_>, ready_at: Timestamp) -> Comparison {
             && let Some(reading) = successes.read(ready_at, diagnosed)
         {
             let facts = reading.describe().to_string();
+            let follows_callee = case.callee_change().is_some_and(|time| {
+                let ratios = diagnosed.cluster.series(workload, Signal::SuccessRatio);
+                let meanwhile = ratios.within(after(ready_at, WARM_UP_TIME)..time).mean();
+                !meanwhile.is_some_and(|ratio| reading.exceeds_earlier(ratio))
+            });
             match reading.flaw(false) {
+                Some(Flaw::Worse | Flaw::Failing) if follows_callee => {
+                    comparison.followed.get_or_insert(facts);
+                }
                 Some(Flaw::Worse | Flaw::Failing) => {
                     comparison.failure.get_or_insert((workload.clone(), facts));
                 }

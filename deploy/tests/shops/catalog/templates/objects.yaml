@@ -50,6 +50,7 @@ apiVersion: apps/v1
 kind: Deployment
 metadata: {name: worker}
 spec:
+  replicas: {{ .Values.workers }}
   selector: {matchLabels: {app: worker}}
   template:
     metadata: {labels: {app: worker}}
