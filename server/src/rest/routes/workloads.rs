@@ -130,7 +130,7 @@ fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<Workloa
 pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let respond = move |request: &ApiRequest| {
         let detail = request.with_workloads(|view| find(request, view, &name).map(|row| view.detail(&row)));
-        let mut detail = detail.transpose()?.flatten().ok_or_else(|| not_found(&name))?;
+        let mut detail = detail.ok_or_else(no_diagnosis)??.ok_or_else(|| not_found(&name))?;
         let mut entries = request.journal_entries(|Change { resource, .. }| {
             let mut objects = detail.parts.iter().chain([&detail.resource]);
             objects.any(|it| it.name == resource.name && it.namespace == resource.namespace && it.kind == resource.kind)
@@ -141,6 +141,10 @@ pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) 
         json(&Single::<_, ()>::report("Workload", detail))
     };
     request.run_blocking(respond).await
+}
+
+fn no_diagnosis() -> Error {
+    Error::not_found("workload not found: this server has not read a cluster yet")
 }
 
 fn not_found(name: &str) -> Error {
@@ -182,9 +186,9 @@ impl Target {
         let found = request.with_workloads(|view| {
             find(request, view, name).map(|row| (row.member.resource.clone(), view.has_own_incident(&row)))
         });
-        let (resource, has_incident) = found.ok_or_else(|| not_found(name))??;
+        let (resource, has_incident) = found.ok_or_else(no_diagnosis)??;
         Ok(Self {
-            observed: request.app.observed().ok_or_else(|| not_found(name))?,
+            observed: request.app.observed().ok_or_else(no_diagnosis)?,
             resource,
             has_incident,
         })
