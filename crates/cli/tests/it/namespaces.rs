@@ -213,9 +213,10 @@ async fn no_page_route_shows_foreign_object() {
         !is_repeated || seen.insert((object.kind, object.namespace.clone(), is_foreign(object)))
     });
     let (foreign_workload, mut failures) = (format!("api-{MARKER}"), Vec::new());
-    for path in page_routes::pages(&objects, &[(OWN, "orders"), (FOREIGN, &foreign_workload)]) {
-        // The name of each foreign object or of its namespace has the marker.
+    for path in page_routes::pages(&objects, &[(OWN, "orders"), (FOREIGN, &foreign_workload)], MARKER) {
         let expected: &[u16] = match &path {
+            path if path.starts_with("/nodes/") => &[403],
+            // The name of each foreign object or of its namespace has the marker.
             path if path.contains(MARKER) => &[404],
             // A fix has the page of its approval.
             path if path.starts_with("/remediations/") => &[200, 302],

@@ -9,7 +9,6 @@ use std::collections::BTreeSet;
 const OBJECT: &str = "/:namespace/:name";
 /// These routes of the server show no objects.
 const NO_PAGES: [&str; 5] = ["/act", "/docs/api", "/index.html", "/session", "/sign-in/"];
-const TABS: [&str; 4] = ["logs", "events", "revisions", "yaml"];
 
 fn routes() -> BTreeSet<String> {
     let find = |pattern: &str, source: &str| {
@@ -26,19 +25,25 @@ fn routes() -> BTreeSet<String> {
     );
     let mut routes: BTreeSet<_> = of_app.into_iter().chain(of_server).collect();
     routes.extend(WorkloadOperation::ALL.map(|it| format!("/workloads{OBJECT}/{}", it.as_str())));
-    routes.extend(TABS.map(|tab| format!("/workloads{OBJECT}?tab={tab}")));
+    let (_, tabs) = include_str!("../../../../app/src/workloads.rs")
+        .split_once("const TABS")
+        .unwrap();
+    let tabs = find(r#"\("(\w+)", "#, tabs.split_once("\n];").unwrap().0);
+    routes.extend(tabs.iter().map(|tab| format!("/workloads{OBJECT}?tab={tab}")));
     routes.retain(|route| !NO_PAGES.iter().any(|start| route.starts_with(start)));
     routes
 }
 
-/// Returns each page for each of these objects and workloads, which are namespace and name. Panics
-/// if a route is of an unknown form.
-pub(crate) fn pages(objects: &[Address], workloads: &[(&str, &str)]) -> BTreeSet<String> {
+/// Returns each page for each of these objects, for the workloads, which are namespace and name,
+/// and for the node. Panics if a route is of an unknown form.
+pub(crate) fn pages(objects: &[Address], workloads: &[(&str, &str)], node: &str) -> BTreeSet<String> {
     let mut pages = BTreeSet::new();
     for route in routes() {
         let Some((list, rest)) = route.split_once(OBJECT) else {
             if route == "/:list" {
                 pages.extend(KINDS.iter().map(|info| info.page.to_owned()));
+            } else if route == "/nodes/:name" {
+                pages.insert(format!("/nodes/{node}"));
             } else {
                 assert!(!route.contains([':', '{']), "{route}: add values for its parameters");
                 pages.insert(route.clone());

@@ -109,7 +109,7 @@ async fn assert_no_route_shows_password(app: &TestApp, workload: &str) {
     reads.retain(|it| it.method.is_safe() && it.operation != "GET /events" && !it.target.contains(MARK));
     let own = format!("/workloads/{workload}");
     let targets = reads.iter().map(|it| it.target.replace("/workloads/cart", &own));
-    for target in targets.chain(page_routes::pages(&objects, &[("shop", workload)])) {
+    for target in targets.chain(page_routes::pages(&objects, &[("shop", workload)], "one")) {
         let response = app.get(&target).key(ADMIN).send_streaming().await;
         let content = response.into_body().collect().await.unwrap().to_bytes();
         assert_no_password(&target, &String::from_utf8_lossy(&content));
