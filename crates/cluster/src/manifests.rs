@@ -1,8 +1,12 @@
 //! Reads the manifests of `kubectl apply` and Helm on demand, because the watches drop them.
 //!
-//! Only commands that run with a user's kubeconfig use it: Helm keeps its manifests in Secrets.
+//! Only commands that run with a user's kubeconfig compare them: Helm keeps its manifests in
+//! Secrets.
 
+mod descriptions;
 mod helm;
+
+pub use self::descriptions::HelmDescriptions;
 
 use crate::ObjectWatches;
 use futures_util::{StreamExt as _, stream};

@@ -12,7 +12,7 @@ use jiff::Timestamp;
 use opsdeck_cluster::{
     ObjectWatches, Touched, Unreachable,
     credentials::CredentialReader,
-    manifests::Manifests,
+    manifests::{HelmDescriptions, Manifests},
     signals::{Pace, Sampler},
 };
 use opsdeck_diagnosis::{
@@ -68,8 +68,9 @@ pub struct Diagnoser {
     rules: watch::Receiver<LogRules>,
     /// The rules that people have saved. They follow those of the file.
     pub(crate) saved_rules: LogRules,
-    /// None in a server, which has its journal instead and never reads the values of Secrets.
+    /// None in a server, which has its journal instead.
     manifests: Option<Manifests>,
+    descriptions: Option<HelmDescriptions>,
     log: DecisionLog,
 }
 
@@ -91,6 +92,7 @@ impl Diagnoser {
         Self {
             sampler: Sampler::new(&watches, pace),
             manifests: (pace == Pace::Terminal && !watches.remembers()).then(|| Manifests::new(&watches)),
+            descriptions: None,
             watches,
             credentials: CredentialReader::default(),
             recoveries: Recoveries::default(),
@@ -116,6 +118,12 @@ impl Diagnoser {
 
     pub fn without_manifests(mut self) -> Self {
         self.manifests = None;
+        self
+    }
+
+    /// Helm keeps the description of an upgrade in a Secret, so this needs the right to read those.
+    pub fn reading_helm_descriptions(mut self, is_on: bool) -> Self {
+        self.descriptions = (is_on && self.manifests.is_none()).then(|| HelmDescriptions::new(&self.watches));
         self
     }
 
@@ -172,6 +180,13 @@ impl Diagnoser {
         self.took = started.elapsed();
         self.add_signals(&mut cluster, &mut part, now).await;
         self.credentials.add_to(&mut cluster, &self.watches).await;
+        if let Some(descriptions) = &mut self.descriptions {
+            descriptions.update(&cluster).await;
+            descriptions.add_to(&mut cluster);
+            if let Some(part) = &mut part {
+                descriptions.add_to(part);
+            }
+        }
         let compared = part.as_ref().filter(|_| !self.is_early).cloned();
         let (mut diagnosis, mut cluster) = self.find_problems(cluster, compared, now).await?;
         // The findings tell which manifests to read, and the manifests add to the findings.

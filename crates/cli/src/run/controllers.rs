@@ -35,6 +35,7 @@ use opsdeck_controllers::{
     tracker::Tracker,
 };
 use opsdeck_domain::{fixes::Observed, incidents::findings::find_problems};
+use opsdeck_remediation::Rights;
 use opsdeck_server::telemetry::metrics::Metrics;
 use opsdeck_store::{
     catalog::Catalog, fleet::Fleet, relocation::RelocationStore, set_aside::SetAside,
@@ -203,6 +204,7 @@ async fn detector(
         diagnoser: Diagnoser::with_pace(watches, pace)
             .with_prometheus(config.prometheus_signals.clone())
             .with_rules(config.rules.subscribe())
+            .reading_helm_descriptions(config.fixes.settings.rights == Rights::All)
             .with_owner_label(config.notifications.owner_label.clone())
             .reporting_single_runs(config.single_run_incidents),
         beside_operator,

@@ -100,7 +100,7 @@ fn predecessor<'a>(cluster: &'a Cluster, deployed: &'a ObjectMeta, now: Timestam
         .max_by_key(|secret| label(secret, "version")?.parse::<u32>().ok())
 }
 
-fn label<'a>(secret: &'a ObjectMeta, key: &str) -> Option<&'a str> {
+pub(super) fn label<'a>(secret: &'a ObjectMeta, key: &str) -> Option<&'a str> {
     Some(secret.labels.as_ref()?.get(key)?)
 }
 
@@ -116,6 +116,11 @@ async fn read_deployed(
         release.previous = read(client, previous, room).await.map(|(it, _)| Box::new(it));
     }
     Some(release)
+}
+
+pub(super) async fn read_revision(client: &Client, secret: &ObjectMeta) -> Option<Release> {
+    let mut room = MAX_MANIFEST_BYTES;
+    read(client, secret, &mut room).await.map(|(release, _)| release)
 }
 
 /// Reads one revision, and subtracts the size of its manifests from `room`.

@@ -192,3 +192,22 @@ async fn upgrade_differs_from_previous_revision() {
     shop.run("$HELM rollback shop -n shop");
     assert!(!shop.changes(ADMIN).contains(&upgrade));
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "needs kube-apiserver"]
+async fn server_reads_description_of_upgrade() {
+    let shop = Shop::start().await;
+    shop.run(INSTALL);
+    let watches = ObjectWatches::connect(&access(shop.cluster.kubeconfig(ADMIN)), &[]).await;
+    let mut diagnoser = Diagnoser::new(watches.unwrap()).reading_helm_descriptions(true);
+    diagnoser.check_access().await.unwrap();
+
+    shop.write("templates/shop.yaml", &SHOP.replace("shop:1", "shop:2"));
+    shop.run(&format!("{INSTALL} --description 'Do not roll back'"));
+    wait_until("the change has its reason", async || {
+        let (cluster, _) = diagnoser.diagnose(Timestamp::now()).await.unwrap();
+        let mut changes = cluster.observed_changes.iter();
+        changes.any(|it| it.resource.name == "web" && it.reason.as_deref() == Some("Do not roll back"))
+    })
+    .await;
+}
