@@ -147,31 +147,34 @@ pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<Conta
     pods.sort_by_key(|pod| created(&pod.metadata));
     let (mut wanted, mut seen) = (Vec::new(), BTreeSet::new());
     for pod in pods {
+        let job = job_of(pod).map(|name| ResourceRef::new("Job", namespace(&pod.metadata), name));
+        let job = job.and_then(|job| cluster.jobs.find(&job));
         let is_hook = job_of(pod).is_some_and(|name| {
-            let job = cluster
-                .jobs
-                .find(&ResourceRef::new("Job", namespace(&pod.metadata), name));
             let has_hook = |key: &&str| job.is_some_and(|job| annotation(&job.metadata, key).is_some());
             is_named_like_migration(name) || HOOK_ANNOTATIONS.iter().any(has_hook)
         });
+        // A pipeline can give its Job any name.
+        let is_other_job = !is_hook && job.is_some_and(|job| controller(&job.metadata).is_none());
         let can_migrate = |it: &ContainerView<'_>| {
             let has_main_image = || containers(pod).any(|main| !main.is_init && main.status.image == it.status.image);
             let is_step = it.is_init && it.has_completed();
-            (is_hook && (it.is_running() || it.has_completed()))
+            ((is_hook || is_other_job) && (it.is_running() || it.has_completed()))
                 || (is_step && (is_named_like_migration(&it.status.name) || has_main_image()))
         };
         let owner = controller(&pod.metadata).map_or("", |owner| owner.name.as_str());
         for container in containers(pod).filter(can_migrate).map(|it| it.reference()) {
             // The first pod of a revision finds the steps, and leaves none to the others.
             if seen.insert((owner, container.namespace.clone(), container.container.clone())) {
-                wanted.push(container);
+                wanted.push((is_other_job, container));
             }
         }
     }
-    let newest_first = wanted.into_iter().rev().collect();
-    let mut wanted = shares::take_turns(newest_first, |it: &ContainerRef| &it.namespace);
-    wanted.truncate(MAX_READS);
-    wanted
+    let (others, likely): (Vec<_>, Vec<_>) = wanted.into_iter().rev().partition(|(is_other_job, _)| *is_other_job);
+    let in_turns = [likely, others].into_iter().flat_map(|group| {
+        let newest_first = group.into_iter().map(|(_, container)| container).collect();
+        shares::take_turns(newest_first, |it: &ContainerRef| &it.namespace)
+    });
+    in_turns.take(MAX_READS).collect()
 }
 
 impl Cluster {

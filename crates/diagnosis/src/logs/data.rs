@@ -9,7 +9,7 @@ use crate::model::{settings::words, text::has_any};
 
 /// Each line about a migration has one of these. The search is cheap enough for every line.
 static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
-    let stems = [
+    searcher(&[
         "migrat",
         "upgrad",
         "convert",
@@ -20,22 +20,52 @@ static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
         "alter t",
         ".sql",
         "/u ",
-    ];
-    let searcher = AhoCorasick::builder().ascii_case_insensitive(true).build(stems);
-    searcher.expect("the stems are few and short")
+        "schema",
+        "layout",
+        " format",
+        " version ",
+        " revision ",
+        "rewr",
+        "backfill",
+    ])
+});
+/// Each line that [`holds_unsaved`] accepts has one of these.
+static UNSAVED_STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
+    searcher(&[
+        "in memory",
+        "in-memory",
+        "in ram",
+        "not yet",
+        " lose",
+        " lost",
+        "unflushed",
+        "unpersisted",
+        "unsaved",
+        "unsynced",
+        "unwritten",
+    ])
 });
 
 const MIGRATING: &str = "applied|applying|converted|converting|executed|executing|migrated|migrating|ran|running|run|\
-                         upgraded|upgrading|performed|completed|complete|done|finished|ok";
+                         upgraded|upgrading|performed|completed|complete|done|finished|ok|backfilled|backfilling|\
+                         rewriting|rewritten|rewrote";
 const DATA: &str = "changeset|changesets|data|database|db|migrate|migrated|migrating|migration|migrations|records|\
                     rows|schema|sql|storage|store|table|tables";
 /// Verbs that tell of a migration without the word for it.
-const REWRITING: &str = "converted|converting|migrated|migrating|upgraded|upgrading";
+const REWRITING: &str = "backfilled|backfilling|converted|converting|migrated|migrating|rewriting|rewritten|rewrote|\
+                         upgraded|upgrading";
 const MIGRATIONS: &str = "changeset|changesets|migrate|migration|migrations|sql";
 /// Phrases that tell of one certain step, without a number.
 const STEPS: &str = "added column|alter table|applied migration|applying migration|column dropped|column renamed|\
                      drop column|dropped column|executing migration|new format|new layout|new schema|rename column|\
                      renamed column|running upgrade";
+/// The names of the structure of stored data. Its version rises only with a migration.
+const STRUCTURE: &str = "data format|data version|database format|database revision|database version|db revision|\
+                         db version|disk format|file format|format version|layout|schema|storage format|store format";
+const CHANGED: &str = "advanced|bumped|changed|moved|now|raised|updated";
+const COLUMN_CHANGES: &str = "dropped|dropping|removed|renamed|renaming";
+/// A clause with one of these warns against the way back, and does not deny the step before it.
+const WAY_BACK: &str = "downgrade|earlier|older|previous|reversible|roll back|rollback|rolled back|undone";
 const NOTHING: &str = "already|cannot|could not|current version|disabled|dry run|failed|no change|no changes|\
                        no migration|no migrations|no new|no pending|not|nothing|skip|skipping|unapplied|up to date|\
                        waiting|would";
@@ -58,8 +88,23 @@ const SAVING: &str = "bgsave|dump|flush|flushing|persist|persisted|persistence|p
                       write|writing";
 /// The words of a program that holds its data in memory, and copies it to a disk.
 const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
-                      rdb|snapshot|snapshots|to disk";
-const UNSAVED: &str = "not persisted|only in memory|unflushed|unpersisted|unsaved";
+                      rdb|snapshot|snapshots|to disk|journal";
+const UNSAVED: &str = "not yet flushed|not yet on disk|not yet persisted|not yet saved|not yet written|only in memory|\
+                       unflushed|unpersisted|unsaved|unsynced|unwritten";
+/// Redis warns at its start that a save "may fail".
+const POSSIBILITIES: &str = "can fail|could fail|may fail|might fail";
+const MEMORY: &str = "in memory|in ram";
+const WAITING: &str = "buffered|buffering|held|holding|only|pending|queued|until";
+const KEEPING: &str = "instead|keep|keeping|kept";
+/// A cache is filled again after a restart.
+const CACHES: &str = "cache|cached|caches|caching";
+const LOSING: &str = "are lost|be lost|is lost|will lose|would lose";
+const ENDS: &str = "exit|exits|killed|restart|restarted|restarts|shutdown|stopped|stops";
+
+fn searcher(stems: &[&str]) -> AhoCorasick {
+    let searcher = AhoCorasick::builder().ascii_case_insensitive(true).build(stems);
+    searcher.expect("the stems are few and short")
+}
 
 /// Returns whether a line without time tells that a migration has changed stored data.
 ///
@@ -74,13 +119,21 @@ pub(crate) fn is_migration(line: &str) -> bool {
         text = format!("{text} {value}");
     }
     let all = words(&text);
-    if has_any(&all, NOTHING) {
+    let warned = text.split_once([';', ',']);
+    let warned = warned.filter(|(_, rest)| has_any(&words(rest), WAY_BACK));
+    if has_any(&words(warned.map_or(text.as_str(), |(step, _)| step)), NOTHING) {
         return false;
     }
     let tokens: Vec<&str> = text.split_whitespace().collect();
     let names_file = tokens.iter().any(|token| is_step_name(token));
     let is_of_data = has_any(&all, MIGRATIONS) || (has_any(&all, REWRITING) && has_any(&all, DATA));
+    let has_changed = has_any(&all, CHANGED)
+        || has_any(&all, REWRITING)
+        || text.contains(" -> ")
+        || (has_any(&all, "from") && has_any(&all, "to"));
     is_bare_step(line)
+        || (has_any(&all, STRUCTURE) && has_changed && has_step_number(&tokens))
+        || (has_any(&all, "column") && has_any(&all, COLUMN_CHANGES))
         || has_any(&all, STEPS)
         || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_step_number(&tokens))))
 }
@@ -130,13 +183,26 @@ fn has_step_number(tokens: &[&str]) -> bool {
         .is_some_and(|number| is_positive(&number.replace('.', "")))
 }
 
+/// Returns whether the author of a line says that it has data which would end with its process.
+pub(crate) fn holds_unsaved(line: &str) -> bool {
+    if !UNSAVED_STEMS.is_match(line) {
+        return false;
+    }
+    let all = words(line);
+    let has = |phrases| has_any(&all, phrases);
+    let is_in_memory = has(MEMORY) && (has(WAITING) || (has(KEEPING) && has(FAILING)));
+    has(UNSAVED) || (!has(CACHES) && (is_in_memory || (has(LOSING) && has(ENDS))))
+}
+
 /// Returns whether a line tells that a program holds data which it could not write to its disk.
 ///
 /// A client also logs "cannot save the order", so `keeps_data` is true only for a data store.
 pub(crate) fn is_unsaved(line: &str, keeps_data: bool) -> bool {
     let all = words(line);
     let (is_saving, is_copy) = (has_any(&all, SAVING), has_any(&all, COPIES));
-    has_any(&all, UNSAVED)
-        || (has_any(&all, FAILING) && is_saving && is_copy)
-        || (has_any(&all, FAILING) && keeps_data && (is_copy || has_any(&all, "persist|save|saving")))
+    let has_failed = has_any(&all, FAILING) && !has_any(&all, POSSIBILITIES);
+    holds_unsaved(line)
+        || has_any(&all, "not persisted")
+        || (has_failed && is_saving && is_copy)
+        || (has_failed && keeps_data && (is_copy || has_any(&all, "persist|save|saving")))
 }

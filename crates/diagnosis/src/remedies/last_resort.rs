@@ -10,7 +10,7 @@ use crate::{
         stores::is_store,
     },
     graph::Relation,
-    logs::built_in::BUILT_IN,
+    logs::built_in::{self, BUILT_IN},
     model::{Cause, Evidence, Remedy, ResourceRef, Symptom, settings::words, text::has_any},
     suspects::{Suspects, stale::MIN_WORKING_TIME},
 };
@@ -21,6 +21,14 @@ const LAST_REMEDY_DELAY: SignedDuration = SignedDuration::from_secs(40);
 const LEAKS: &str = "cannot assign requested address|can t start new thread|create native thread|emfile|\
                      create new native thread|file descriptors|heap space|leak|leaked|leaking|no free connection|\
                      overhead limit|pool exhausted|pool is exhausted|pool is full|pool timeout|too many open";
+/// Things that a process lends to its requests, and the words for having none left.
+const POOLED: &str = "handle|handles|permit|permits|pool|semaphore|slot|slots|thread|threads|worker|workers";
+const USED_UP: &str = "all busy|are busy|are in use|depleted|exhausted|never released|never returned|none available|\
+                       none left|not released|ran out|used up";
+/// "No connection became free" has this many words after "no".
+const MAX_SHORTAGE_WORDS: usize = 3;
+/// Words in the names and paths of volumes whose files nobody needs after a restart.
+const TEMPORARY: &str = "cache|scratch|temp|temporary|tmp";
 
 /// Returns the restart of stateless pods that have worked before, if a line of a log speaks for it.
 pub(super) fn replace_pods(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> Option<Remedy> {
@@ -51,13 +59,40 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
     if exhausted.is_some_and(|pattern| !pattern.is_of_pool()) {
         return only_client(index, symptom, author);
     }
-    let is_leak = exhausted.is_some() || has_any(&words(&line.text), LEAKS);
+    let is_leak = exhausted.is_some() || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
     // A server that is down also closes connections.
     let is_stuck = Topic::of_line(&line.text) == Some(Topic::LostConnection)
         && author.resource == symptom.resource
         && author.has_all_replicas()
         && (index.callees(author).iter().filter_map(|it| index.workload(it))).all(Workload::has_all_replicas);
     (is_leak || is_stuck).then_some(author)
+}
+
+/// Returns whether an error tells that the process has run out of something that it holds itself.
+fn is_used_up(line: &str) -> bool {
+    let all = words(line);
+    let has_none_free = all.iter().enumerate().any(|(position, word)| {
+        let mut next = all.iter().skip(position + 1).take(MAX_SHORTAGE_WORDS);
+        word == "no" && next.any(|it| it == "free" || it == "idle")
+    });
+    has_any(&all, LEAKS)
+        || (has_any(&all, POOLED) && has_any(&all, USED_UP))
+        || (has_none_free && !has_any(&all, "disk|space"))
+}
+
+/// Returns whether a line tells that an emptyDir for temporary files is full.
+fn fills_temporary_volume(workload: &Workload<'_>, line: &str) -> bool {
+    let volumes = || workload.spec().into_iter().flat_map(|it| it.volumes.iter().flatten());
+    let mounts = workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
+    let mut named = mounts.filter(|it| line.contains(&format!("{}/", it.mount_path.trim_end_matches('/'))));
+    built_in::cause(line) == Some(Cause::DiskFull)
+        && named.any(|mount| {
+            let volume = volumes().find(|it| it.name == mount.name);
+            volume.and_then(|it| it.empty_dir.as_ref()).is_some_and(|it| {
+                let names = words(&format!("{} {}", mount.name, mount.mount_path));
+                it.medium.as_deref() == Some("Memory") || has_any(&names, TEMPORARY)
+            })
+        })
 }
 
 /// Returns the client that holds the connections of a full server. Among several, the one that is

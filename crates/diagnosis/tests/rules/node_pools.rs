@@ -79,3 +79,17 @@ fn full_pool_explains_missing_label() {
     }
     assert_cause(&limit(" (NodePool=other)"), "checkout", Cause::NodeSelectorMismatch);
 }
+
+#[test]
+fn empty_pool_keeps_its_selector() {
+    let finding_with = |label: &str| {
+        let selector = format!("nodeSelector: {{{label}: big}}");
+        let spec = format!("spec: {{replicas: 1, template: {{spec: {{containers: [{{name: app}}], {selector}}}}}}}");
+        let yaml = pending(&selector, NO_LABEL).replace("spec: {replicas: 1}", &spec) + &nodes();
+        assert_cause(&yaml, "checkout", Cause::NodeSelectorMismatch)
+    };
+    let of_pool = finding_with("karpenter.sh/nodepool");
+    assert_eq!(of_pool.remedies, []);
+    assert_says(&of_pool, &["Restore the capacity of that pool"]);
+    assert_eq!(finding_with("example.com/disk").remedies.len(), 1);
+}

@@ -1,5 +1,6 @@
 //! Tests of failing and slow requests while all pods are ready.
 
+mod restarts;
 mod sampling;
 mod traffic;
 mod weighing;

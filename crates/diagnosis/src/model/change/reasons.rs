@@ -17,6 +17,11 @@ const MAX_COMMENTS: usize = 50;
 /// A ticket alone, as in "config OPS-12", tells no reason.
 const MIN_EXPLAINING_WORDS: usize = 3;
 
+/// Nobody writes a whole sentence beside a switch that they flip by mistake.
+const MIN_SENTENCE_WORDS: usize = 7;
+
+/// They can stand between any two words of a phrase: "do not turn it back on".
+const PRONOUNS: [&str; 5] = ["it", "that", "them", "these", "this"];
 const NEGATIONS: [&str; 7] = [
     "do not",
     "don t",
@@ -27,13 +32,15 @@ const NEGATIONS: [&str; 7] = [
     "cannot be",
 ];
 const UNDOING: &str = "revert|reverted|roll back|rollback|rolled back|undo|undone|downgrade|downgraded|reenable|\
-                       re enable|reopen|re open|unblock|recreate|re create";
+                       re enable|reopen|re open|unblock|recreate|re create|change back|go back|put back|set back|\
+                       switch back|turn back";
 const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade";
 const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
 const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
 
 const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberately|until further notice|must stay|\
-                       must remain|kill switch|de propósito";
+                       must remain|kill switch|keep closed|keep disabled|keep off|leave closed|leave disabled|\
+                       leave off|stays closed|stays disabled|stays off|de propósito";
 /// The earlier state has done harm.
 const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
                     exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\
@@ -76,8 +83,10 @@ impl Statement {
         // `kubectl --record` states the command.
         let is_command = text.starts_with("kubectl ") || text.starts_with("helm ");
         let text = if is_command { "" } else { text };
+        let mut words = words(text);
+        words.retain(|word| !PRONOUNS.contains(&word.as_str()));
         Self {
-            words: words(text),
+            words,
             has_ticket: has_ticket(text),
         }
     }
@@ -102,9 +111,12 @@ impl Statement {
     /// Returns whether the text gives the reason for a change that visibly closes something.
     pub(crate) fn explains_closure(&self) -> bool {
         let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
-        let is_explanation = (self.has_ticket || self.has(GROUNDS))
-            && self.words.iter().filter(is_word).count() >= MIN_EXPLAINING_WORDS
-            && !self.has(RELEASES);
+        let needed = if self.has_ticket || self.has(GROUNDS) {
+            MIN_EXPLAINING_WORDS
+        } else {
+            MIN_SENTENCE_WORDS
+        };
+        let is_explanation = self.words.iter().filter(is_word).count() >= needed && !self.has(RELEASES);
         self.has(PURPOSE) || ((self.has(CLOSING) || self.has(HARM) || is_explanation) && !self.has(MECHANISMS))
     }
 

@@ -11,15 +11,18 @@ use crate::{
         Workload,
         config::used_config,
         job::wants_pods,
-        metadata::{HOOK_ANNOTATIONS, annotation, label, name},
+        metadata::{HOOK_ANNOTATIONS, annotation, created, label, name},
         migrations::{self, Migration, RELEASE_LABEL, is_named_like_migration},
         pod::{containers, is_active},
         revisions,
         stores::is_store,
     },
-    graph::Relation,
-    logs::{data::is_unsaved, lines::split_time},
-    model::{Remedy, ResourceRef, text::has_word},
+    graph::{Relation, errors::is_host},
+    logs::{
+        data::{holds_unsaved, is_unsaved},
+        lines::split_time,
+    },
+    model::{Change, Remedy, ResourceRef, text::has_word},
 };
 
 /// A hook migrates the data up to this long before the rollout.
@@ -33,23 +36,27 @@ impl<'a> Review<'_, 'a> {
     /// Looks for something else that works on the data of a workload which would get new pods.
     pub(super) fn other_work(&self, effect: &Effect<'_, 'a>) -> Answer {
         let started = effect.workload.filter(|_| effect.starts);
+        let reopens = effect.starts || effect.undone().any(Change::closes);
         let mut answer = Answer::Open;
         for workload in started.into_iter().chain(effect.restarted.iter().copied()) {
             let (own, data) = (&workload.resource, self.data_of(workload));
-            if data.is_empty() {
+            if !data.is_empty() {
+                answer = Answer::Clear("the other users of its data");
+            } else if !reopens {
                 continue;
             }
-            answer = Answer::Clear("the other users of its data");
             let others = self.index.workloads_in(&own.namespace).filter(|it| it.resource != *own);
             for other in others.filter(|it| self.is_at_work(it)) {
                 let is_one_off = matches!(other.resource.kind.as_str(), "Job" | "Pod");
                 let rewrites = is_one_off && is_named_like_migration(&other.resource.name);
-                let is_in_the_way = |shared: &&ResourceRef| match (shared.kind.as_str(), effect.starts) {
-                    ("PersistentVolumeClaim", true) => is_one_off || other.is_batch() || !self.is_for_many(shared),
+                let is_in_the_way = |shared: &&ResourceRef| match shared.kind.as_str() {
+                    "PersistentVolumeClaim" if effect.starts => {
+                        is_one_off || other.is_batch() || !self.is_for_many(shared)
+                    }
                     // Databases always have other clients.
-                    (_, true) => is_one_off,
+                    _ if reopens => is_one_off,
                     // A backup does not mind new pods.
-                    (_, false) => rewrites,
+                    _ => rewrites,
                 };
                 if let Some(shared) = data.intersection(&self.data_of(other)).find(is_in_the_way) {
                     let other = &other.resource;
@@ -57,9 +64,38 @@ impl<'a> Review<'_, 'a> {
                         "Opsdeck does not propose to start pods of {own}, because {other} is at work on the same data, in {shared}. Wait for its end."
                     ));
                 }
+                if reopens
+                    && is_one_off
+                    && let Some(shared) = self.shared_access(workload, other)
+                {
+                    let other = &other.resource;
+                    return Answer::Against(phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because {other} has just begun, and can be at work on the same data: both use {shared}. Wait for its end."
+                    ));
+                }
             }
         }
         answer
+    }
+
+    /// Returns what can lead a new Job to the data of a workload. The address of a database is
+    /// usually in a Secret. A Job that is older than the problem has run beside the workload.
+    fn shared_access(&self, workload: &Workload<'a>, job: &Workload<'a>) -> Option<String> {
+        let began = created(job.metadata?)?;
+        if self.start.unwrap_or(self.index.now).duration_since(began) > MAX_HOOK_LEAD {
+            return None;
+        }
+        let [own, other] = [workload, job].map(|it| {
+            let called = self.index.needs(&it.resource, Relation::Calls).into_iter();
+            let objects = called.map(|edge| edge.to).filter(is_host).chain(used_config(it));
+            let volumes = it.spec().into_iter().flat_map(|spec| spec.volumes.iter().flatten());
+            let paths = volumes.filter_map(|volume| {
+                let of_node = volume.host_path.as_ref().map(|source| &source.path);
+                of_node.or(volume.nfs.as_ref().map(|source| &source.path)).cloned()
+            });
+            BTreeSet::from_iter(objects.map(|object| object.to_string()).chain(paths))
+        });
+        own.intersection(&other).next().cloned()
     }
 
     fn is_at_work(&self, workload: &Workload<'_>) -> bool {
@@ -185,6 +221,7 @@ impl<'a> Review<'_, 'a> {
             };
             let own_line = lines.iter().copied().find(|line| is_unsaved(line, keeps_data));
             let own_line = own_line.filter(|_| keeps_data || !has_store());
+            let own_line = lines.iter().copied().find(|line| holds_unsaved(line)).or(own_line);
             if let Some(line) = own_line.or(of_clients.map(|it| it.text.as_str()).next()) {
                 if own.namespace != self.namespace {
                     return Answer::Against(phrase!(

@@ -4,7 +4,7 @@ use std::{collections::BTreeMap, ptr};
 
 use jiff::Timestamp;
 
-use super::origins::Trace;
+use super::{origins::Trace, traffic::has_more_requests};
 use crate::{
     facts::{Workload, pod::containers, service::offered_ports},
     graph::{
@@ -38,7 +38,10 @@ impl<'i, 'a> Trace<'i, 'a> {
         let requests = self.index.cluster.series(&upstream.resource, Signal::Requests);
         let [before, now] =
             [requests.within(..start), requests.within(start..)].map(|it| it.quantile(0.5).unwrap_or(0.0));
-        (now <= before * 0.75).then_some(upstream)
+        // A saturated server answers as many requests as it can, but too late.
+        let is_saturated = has_more_requests(self.index, &caller.resource, start)
+            || (self.index.cluster.past).has_reported(&upstream.resource, Cause::TrafficOverload);
+        (now <= before * 0.75 || is_saturated).then_some(upstream)
     }
 
     /// Returns the workload in the caller's namespace whose Service or pod a line names.

@@ -55,6 +55,11 @@ pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut [Symptom]) 
     }
 }
 
+/// Returns whether a workload gets many more requests than before the start of a problem.
+pub(super) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
+    Increase::find(&index.cluster.series(workload, Signal::Requests), began).is_some()
+}
+
 /// Returns whether a symptom is what too many requests would cause.
 fn is_of_saturation(symptom: &Symptom) -> bool {
     let line = logged_line(symptom);
@@ -129,7 +134,9 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
 /// the rise of its requests, or between that and the start of its problem.
 fn has_changed(index: &Index<'_>, workload: &Workload<'_>, rise: Timestamp, began: Timestamp) -> bool {
     let all = revisions::of(index, workload);
-    let rollouts = all.iter().filter_map(revisions::Revision::rolled_out);
+    // The first revision has replaced nothing.
+    let later = all.iter().filter(|revision| revision.number != Some(1));
+    let rollouts = later.filter_map(revisions::Revision::rolled_out);
     let mut changes = rollouts.chain(last_config_change(index, workload));
     changes.any(|change| rise.duration_since(change) <= CHANGE_TIME && change.duration_since(began) <= MAX_LAG)
 }

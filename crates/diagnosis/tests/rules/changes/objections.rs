@@ -1,6 +1,10 @@
 //! Each sign against a fix, beside twins in which the fix is still proposed.
 
-use opsdeck_diagnosis::{Cluster, ContainerRef, Finding, ObjectVersion, Remedy};
+use std::sync::Arc;
+
+use opsdeck_diagnosis::{
+    Cluster, ContainerRef, Drift, Finding, GoodState, ObjectVersion, Remedy, ResourceRef, manifest_changes,
+};
 use serde_json::{Value, json};
 
 use super::{
@@ -49,6 +53,11 @@ fn migration_speaks_against_earlier_image() {
         "upgrading data directory from v3 to v4",
         "schema migration complete: column name was split, old column dropped",
         "migrated the store to layout v2",
+        "database layout is now at revision 15",
+        "bumped the schema from 7 to 8",
+        "rewrote 5120 rows",
+        "column total was renamed to amount",
+        "converted 5120 records, older versions cannot read them",
     ] {
         // A quote has single spaces.
         let quote = line.split_whitespace().collect::<Vec<_>>().join(" ");
@@ -67,6 +76,9 @@ fn start_without_migration_keeps_rollback() {
         "migrations complete",
         "applied 14 settings from the environment",
         "upgrading connection 7 to websocket",
+        "database layout is at revision 14",
+        "could not upgrade the schema from 7 to 8, the earlier one stays",
+        "updated the prices to version 12",
     ] {
         let finding = broken_release(line);
         assert_eq!(finding.objections, [], "{line}");
@@ -131,10 +143,24 @@ fn job_on_same_claim_speaks_against_start() {
 }
 
 #[test]
+fn new_job_with_same_settings_speaks_against_start() {
+    let job_with = |config_map: &str| {
+        let [mut job, mut pod] = job_on("other", "Running");
+        pod["spec"]["containers"][0]["envFrom"] = json!([{"configMapRef": {"name": config_map}}]);
+        job["spec"]["template"]["spec"] = pod["spec"].clone();
+        [job, pod]
+    };
+    let finding = stopped(json!({}), &job_with("settings"));
+    assert_objects(&finding, "both use ConfigMap shop/settings");
+    assert_proposes(&stopped(json!({}), &job_with("reports")), "other settings");
+}
+
+#[test]
 fn note_speaks_against_start() {
     for (key, text) in [
         ("kubernetes.io/change-cause", "stopped for the storage move, OPS-311"),
         ("example.com/note", "Do not scale up before Monday"),
+        ("example.com/note", "Don't bring it back before Monday"),
         ("maintenance", "Offline until the audit has ended"),
     ] {
         assert_objects(&stopped(json!({ key: text }), &[]), text);
@@ -162,8 +188,68 @@ fn unsaved_data_speaks_against_new_pods() {
         "Failed opening the temp RDB file temp-7.rdb for saving: Permission denied",
         "error: cannot write snapshot: no space left on device",
         "WARN 412 entries are only in memory",
+        "214 accepted votes are held in RAM until the disk is back",
+        "31 batches would be lost on a restart",
     ] {
         assert_objects(&store_that_logs(line), line);
     }
-    assert_proposes(&store_that_logs("DB saved on disk"), "saved");
+    for line in [
+        "DB saved on disk",
+        "the cache is held in memory",
+        "WARNING overcommit_memory is set to 0! Background save may fail under low memory condition.",
+    ] {
+        assert_proposes(&store_that_logs(line), line);
+    }
+}
+
+/// Returns the finding after a file has changed. `reason` stands for the description of an upgrade.
+fn after_edit(file: &str, reason: Option<&str>) -> Finding {
+    let config_map = |file: &str| {
+        let metadata = json!({"name": "settings", "namespace": "shop"});
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"site.conf": file}})
+    };
+    let mut changes = manifest_changes(&config_map("listen 80;\nreturn 200;\n"), Some(&config_map(file)));
+    for change in &mut changes {
+        (change.time, change.reason) = (Some(ago(6).parse().unwrap()), reason.map(Into::into));
+    }
+    let mut cluster = cluster(&deployment().pod(5, State::Crashing).objects());
+    let source = GoodState::LastApplied;
+    cluster.drifts.push(Drift { source, changes });
+    add_log(&mut cluster, "web-0", &["panic: the self-test has failed"]);
+    first_finding(&cluster)
+}
+
+#[test]
+fn comment_speaks_against_undo() {
+    let with = |comment: &str| after_edit(&format!("listen 80;\n# {comment}\nreturn 503;\n"), None);
+    for comment in ["Closed until legal has reviewed the export", "Do not change this back"] {
+        assert_objects(&with(comment), comment);
+    }
+    assert_proposes(&with("The default route"), "no reason");
+}
+
+#[test]
+fn helm_description_speaks_against_undo() {
+    let with = |description: &str| after_edit("listen 80;\nreturn 503;\n", Some(description));
+    let description = "Sending stays off for tonight";
+    assert_objects(&with(description), description);
+    assert_proposes(&with("Release 2.4, SHOP-204"), "a release");
+}
+
+#[test]
+fn failed_revision_is_not_offered_again() {
+    let old = deployment().set(DAY, "image", "shop/web:2".into());
+    let new = old.set(6, "image", "shop/web:3".into()).pod(6, State::Crashing);
+    let mut cluster = cluster(&new.objects());
+    let remedies = first_finding(&cluster).remedies;
+    assert!(matches!(remedies[0], Remedy::Rollback { revision: 2, .. }));
+
+    // A new process gets the failed revisions from the journal in this way.
+    let web = ResourceRef::new("Deployment", "shop", "web");
+    let failed = [(format!("web-h{DAY}"), ago(7).parse().unwrap())];
+    Arc::make_mut(&mut cluster.past).add_failed_revisions(web, failed.into());
+    let finding = first_finding(&cluster);
+    let is_older = |remedy: &Remedy| matches!(remedy, Remedy::Rollback { revision: 1, .. });
+    assert!(finding.remedies.iter().all(is_older), "{finding:#?}");
+    assert!(!finding.fix.unwrap().text.contains("Return to revision 2"));
 }

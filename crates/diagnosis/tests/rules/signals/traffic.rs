@@ -62,6 +62,19 @@ fn delay_after_more_requests_names_load() {
 }
 
 #[test]
+fn timeouts_of_proxy_lead_to_saturated_server() {
+    let timeout = "[error] upstream timed out (110: Connection timed out) while reading response header from \
+                   upstream, upstream: \"http://orders:80/\"";
+    let finding = Shop::unchanged()
+        .edit_pod("orders", |pod| pod["spec"]["volumes"] = serde_json::json!([]))
+        .breaks("web", OK, &times(5, &format!("{timeout}\n{}", super::FAILED)))
+        .breaks("orders", OK, &times(2, OK))
+        .only("orders", Cause::TrafficOverload);
+    let (workload, replicas) = (workload("orders"), 3);
+    assert_eq!(finding.remedies, [Remedy::Scale { workload, replicas }]);
+}
+
+#[test]
 fn release_after_rise_stays_the_suspect() {
     let lines = |second| match second {
         200.. => OK.into(),

@@ -3,7 +3,7 @@
 use jiff::SignedDuration;
 use opsdeck_api::diagnosis::{IncidentCommit, NoRevert};
 use opsdeck_domain::{
-    fixes::revert::Revert,
+    fixes::revert::{Revert, meant_to_stay},
     incidents::commits::{self, CommitRecord},
 };
 use opsdeck_resources::{AIInsight, Verb};
@@ -76,4 +76,27 @@ fn blame_by_time_alone_says_so() {
     revert.commits[0].by_time_alone = true;
     assert!(revert.doubt().unwrap().contains("time alone"));
     assert!(revert.commits[0].summary().ends_with("(suspected by its time alone)"));
+}
+
+#[test]
+fn reason_in_title_speaks_against_revert() {
+    let sentence = |title: &str| {
+        meant_to_stay(&[IncidentCommit {
+            title: title.into(),
+            ..IncidentCommit::default()
+        }])
+    };
+    for title in [
+        "Disable the export until legal has reviewed it",
+        "Split the name, do not revert this",
+    ] {
+        assert!(sentence(title).unwrap().contains(title));
+    }
+    for title in [
+        "Release 2.4, SHOP-204",
+        "Fix the leak of connections",
+        "Disable the cache for now",
+    ] {
+        assert_eq!(sentence(title), None, "{title}");
+    }
 }
