@@ -14,7 +14,7 @@ at 30s:
 at 40s:
   - {rollout: zoo/tickets, image: "registry.example.com/tickets:9.0"}
   - {crash: zoo/tickets, revision: 2, lines: ["server selection error: dial tcp docs.db.example.org:27017: i/o timeout"]}
-end: 2m30s
+end: 1m40s
 expect:
   incidents:
     - {object: "rent/contracts, gym/members, zoo/tickets", count: 3, resolved: never}

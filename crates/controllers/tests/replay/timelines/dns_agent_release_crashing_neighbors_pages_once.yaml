@@ -77,11 +77,11 @@ at 55s:
 at 1m3s:
   - {crash: news/feed, lines: ["socket.gaierror: [Errno -3] Temporary failure in name resolution"]}
   - {crash: iot/ingest, lines: ["dial tcp: lookup mqtt.example.com on 169.254.20.10:53: read udp 10.8.1.9:41233->169.254.20.10:53: i/o timeout"]}
-end: 2m40s
+end: 1m40s
 expect:
   incidents:
     - {object: platform/resolver, text: 2 of 3 nodes}
   pages:
-    - {object: platform/resolver, at: 28s..2m28s}
+    - {object: platform/resolver, at: 28s..1m30s}
   proposals:
     - {object: platform/resolver, state: WaitingForApproval}

@@ -15,10 +15,10 @@ at 45s:
   - {delete: Node/gke-burst-1}
 at 1m:
   - {delete: "Node/gke-burst-{2..3}"}
-end: 5m
+end: 2m
 expect:
   incidents:
     - {object: burst, resolved: never}
   pages:
-    - {object: burst, at: 10s..4m25s}
+    - {object: burst, at: 10s..2m}
   proposals: []

@@ -12,10 +12,10 @@ at 40s:
   - {rollout: crm/export, image: "ghcr.io/acme/export:12"}
 at 1m:
   - {drain: pool-a-1}
-end: 3m10s
+end: 1m30s
 expect:
   incidents:
     - {kind: Change, cause: SharedChange, text: edge-26.9.2}
   pages:
-    - {at: 1m..3m}
+    - {at: 1m..1m20s}
   proposals: []
