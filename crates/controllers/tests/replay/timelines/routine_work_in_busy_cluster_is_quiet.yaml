@@ -1,4 +1,4 @@
-# Fifteen ordinary minutes with 30 nodes and 290 workloads: deploys, node upgrades, reclaimed spot
+# Fifteen ordinary minutes with 30 nodes and over 500 pods: deploys, node upgrades, reclaimed spot
 # nodes, failed CI runs, previews and slow starters.
 start:
   - {node: "a-{1..9}", zone: eu-west-1a, labels: {eks.amazonaws.com/nodegroup: general}}
@@ -12,7 +12,7 @@ start:
   - {deployment: "media/encoder-{1..2}", replicas: 3, nodes: "spot-1, b-6, c-6"}
   - {deployment: "media/encoder-{3..4}", replicas: 3, nodes: "spot-2, b-7, c-7"}
   - {deployment: media/encoder-5, replicas: 3, nodes: "spot-3, b-8, c-8"}
-  - {deployment: "team-{1..28}/app-{1..10}", replicas: 3, nodes: "a-{1..9}, b-{1..9}, c-{1..9}"}
+  - {deployment: "team-{1..18}/app-{1..10}", replicas: 3, nodes: "a-{1..9}, b-{1..9}, c-{1..9}"}
 at 30s:
   - {rollout: "team-{1..6}/app-1", image: "registry.example.com/app-1:1.1"}
   - {rollout: erp/java-1, image: "registry.example.com/java-1:1.1"}

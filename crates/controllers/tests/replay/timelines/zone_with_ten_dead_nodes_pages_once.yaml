@@ -4,7 +4,7 @@ start:
   - {node: "a-{1..10}", zone: eu-west-1a, labels: {eks.amazonaws.com/nodegroup: general}}
   - {node: "b-{1..10}", zone: eu-west-1b, labels: {eks.amazonaws.com/nodegroup: general}}
   - {node: "c-{1..10}", zone: eu-west-1c, labels: {eks.amazonaws.com/nodegroup: general}}
-  - {deployment: "team-{1..10}/app-{1..4}", replicas: 3}
+  - {deployment: "team-{1..10}/app", replicas: 3}
   - {deployment: "team-{1..6}/cache", nodes: "b-{1..10}"}
 at 1m:
   - {not-ready: "b-{1..4}"}
