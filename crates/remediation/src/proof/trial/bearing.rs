@@ -241,6 +241,9 @@ impl<'a> Case<'a> {
         if is_of_calls && !has_evidence && self.follows_callee(finding.since) {
             return Bearing::Followed;
         }
+        if !has_evidence && !is_victim && self.reach.changed_callers.contains(&finding.resource) {
+            return Bearing::Unrelated;
+        }
         let is_late = finding.since > Some(after(self.ready_at.unwrap_or(write.time), PROVEN_TIME));
         if is_blamed || (!is_late && !is_foreign && self.explains(finding, suspect)) {
             Bearing::Caused
@@ -322,6 +325,6 @@ impl<'a> Case<'a> {
             return is_rollout && self.ready_at.is_none() && !serves && root.namespace == write.object.namespace;
         }
         let is_of_requests = finding.cause.is_measured() && finding.blames.is_none();
-        !self.reach.changed_callers.contains(root) && (is_of_requests || self.names_service(finding))
+        is_of_requests || self.names_service(finding)
     }
 }
