@@ -16,6 +16,8 @@ from helpers import TIMEOUT, create_namespace, objects, reset_cluster, run, wait
 CHART = Path(__file__).with_name("catalog")
 # The logs need some time from before the change.
 BASELINE_SECONDS = 30
+# On two cores, the API server stalls if all upgrades start at once.
+UPGRADE_INTERVAL_SECONDS = 5
 WAIT = "--timeout 90s"
 MAX_MISSED = 1
 NEIGHBOR = "create deployment reports --image localhost/busybox:1 -- sh -c"
@@ -161,7 +163,11 @@ def results(tmp_path_factory) -> dict[str, Result]:
     with ThreadPoolExecutor(len(catalogs)) as pool:
         list(pool.map(Catalog.install, catalogs))
         time.sleep(BASELINE_SECONDS)
-        results = dict(zip(CASES, pool.map(Catalog.upgrade, catalogs), strict=True))
+        upgrades = {}
+        for catalog in catalogs:
+            upgrades[catalog.name] = pool.submit(catalog.upgrade)
+            time.sleep(UPGRADE_INTERVAL_SECONDS)
+        results = {name: upgrade.result() for name, upgrade in upgrades.items()}
     print(f"\n{'Case':18}{'Works':7}{'rollout status':16}{'helm --wait':13}{'opsdeck verify':16}Cause")
     for name, it in results.items():
         causes = {change["verdict"].get("cause") for change in it.report.get("changes", [])} - {None}
