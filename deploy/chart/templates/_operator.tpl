@@ -45,11 +45,13 @@ pass (patternProperties), because its errors cannot give advice. */}}
 
 Opsdeck does not run the ChatCLI Instances in {{ join ", " $idle }}. To run them, upgrade the release with
 --set 'permissions.instances={ {{- concat (.Values.permissions.instances | default list) $idle | join "," -}} }'.
-{{- else if not .Values.permissions.instances }}
+{{- /* Before the first installation, only the operator can have defined the kind. */}}
+{{- else if and (not .Values.permissions.instances) .Release.IsInstall (.Capabilities.APIVersions.Has "platform.chatcli.io/v1alpha1/Instance") }}
 
 Opsdeck runs no ChatCLI Instance until you list its namespace: --set 'permissions.instances={NAMESPACE}'.
 {{- end }}
-{{- if not .Values.apiKeys.existingSecret }}
+{{- if and (not .Values.apiKeys.existingSecret) (lookup "v1" "Secret" .Release.Namespace "chatcli-operator-secrets") }}
+
 The API keys of the ChatCLI operator need --set apiKeys.existingSecret=chatcli-operator-secrets.
 {{- end }}
 {{- if and .Values.permissions.instances (not (.Values.instances).imageTag) }}

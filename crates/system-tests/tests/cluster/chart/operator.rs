@@ -89,7 +89,10 @@ async fn release_adopts_definitions_and_names_instances() {
 
     let values = "--set=crds.install=true,permissions.instances={ai}";
     let notes = helm("upgrade", &[values, "--take-ownership"]);
-    assert!(!notes.contains("does not run"), "{notes}");
+    assert!(
+        !notes.contains("does not run") && !notes.contains("chatcli-operator-secrets"),
+        "{notes}"
+    );
     run_helm(&cluster, &["uninstall", "opsdeck"]);
     let script = "kubectl -n ai get instance main; kubectl get crd instances.platform.chatcli.io --show-labels";
     let output = cluster.shell(script).output().unwrap();
