@@ -128,6 +128,10 @@ fn result(status: &DiagnosisStatus) -> String {
         0 if has_gaps(status) || has_unread_logs => tr("Not everything was checked. No problems found.").into(),
         0 if limit(Role::Viewer).is_some() => tr("No problems found in your namespaces.").into(),
         0 => tr("No problems found.").into(),
+        count if status.origin == Origin::Cluster => tr_format!(
+            "{} found. Alerts and declared incidents are not counted.",
+            plural(count as u64, "problem", "problems")
+        ),
         count => tr_format!("{} found.", plural(count as u64, "problem", "problems")),
     }
 }

@@ -7,13 +7,21 @@ use opsdeck_api::{
     diagnosis::{Blame, Certainty, IncidentDiagnosis},
 };
 
+/// The fields of a change that stand for the creation and the deletion of its object.
+pub(crate) const CREATED: &str = "metadata.creationTimestamp";
+pub(crate) const DELETED: &str = "metadata.deletionTimestamp";
+
 /// The class and the text of each stop, and whether it is inferred.
 pub(crate) type Stops = Vec<(String, String, bool)>;
 
 pub(crate) fn stops(diagnosis: &IncidentDiagnosis) -> Stops {
     let of = |role| steps(&diagnosis.path, role);
     let first = |role| of(role).first().map(|step| &step.resource);
-    let change = first(PathRole::Change).map(|object| tr_format!("{} edit", object.kind));
+    let change = of(PathRole::Change).first().map(|step| match step.field.as_deref() {
+        Some(CREATED) => tr_format!("{} created", step.resource.kind),
+        Some(DELETED) => tr_format!("{} deleted", step.resource.kind),
+        _ => tr_format!("{} edit", step.resource.kind),
+    });
     let cause = first(PathRole::Cause).map_or(tr("Cause outside your namespaces"), |object| &object.name);
     let affected = describe(&of(PathRole::Affected), diagnosis.affected_count);
     let is_suspect = diagnosis.changes.first().and_then(|it| it.blame) == Some(Blame::Time);

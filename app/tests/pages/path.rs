@@ -51,6 +51,23 @@ async fn path_names_three_callers_and_route() {
 }
 
 #[tokio::test]
+async fn creation_is_no_edit() {
+    let mut report = report();
+    report["changes"][0]["field"] = "metadata.creationTimestamp".into();
+    let page = render(report, incident().status, "/incidents/shop/web").await;
+    page.assert_contains("The creation of the ConfigMap</b> broke web");
+}
+
+#[tokio::test]
+async fn unknown_cause_is_headed_as_problem() {
+    let mut report = report();
+    (report["certainty"], report["changes"][0]["blame"]) = ("unknown".into(), "time".into());
+    let page = render(report, incident().status, "/incidents/shop/web").await;
+    page.assert_contains(r#"aria-label="Problem""#);
+    page.assert_lacks(r#"class="dim pre">No replica serves."#);
+}
+
+#[tokio::test]
 async fn suspects_are_dashed_and_not_blamed() {
     let mut report = report();
     (report["certainty"], report["changes"][0]["blame"]) = ("likely".into(), "time".into());

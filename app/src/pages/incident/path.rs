@@ -84,6 +84,8 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
     // The report of an SLO has its measurements, and names no cause.
     let title = tr(if incident.cause == SLO_CAUSE {
         "Error budget"
+    } else if diagnosis.certainty == Some(Certainty::Unknown) {
+        "Problem"
     } else {
         "Cause"
     });

@@ -5,7 +5,7 @@ use crate::{
     components::{
         format::{join_names, resource_label},
         incident_summary,
-        path::{describe, steps},
+        path::{CREATED, DELETED, describe, steps},
         time::{Ago, Clock, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
@@ -55,9 +55,12 @@ fn origin(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyV
         Certainty::Likely => tr_format!(" probably broke {}", incident.resource.name),
         Certainty::Unknown => return None,
     };
-    Some(
-        view! { <b>{tr_format!("An edit of the {}", change.resource.kind)}</b> {change.time.clone().map(|at| view! { " " <Ago at=at /> })} {verb} },
-    )
+    let subject = match change.field.as_str() {
+        CREATED => tr_format!("The creation of the {}", change.resource.kind),
+        DELETED => tr_format!("The deletion of the {}", change.resource.kind),
+        _ => tr_format!("An edit of the {}", change.resource.kind),
+    };
+    Some(view! { <b>{subject}</b> {change.time.clone().map(|at| view! { " " <Ago at=at /> })} {verb} })
 }
 
 /// Returns "0 of 1 replicas ready for 6 min".

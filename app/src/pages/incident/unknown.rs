@@ -71,12 +71,16 @@ fn folded_on_phone(title: &'static str, summary: String, panel: AnyView) -> AnyV
 /// Renders what the diagnosis says about the problem, such as an exit code.
 fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
     let has_text = incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty();
-    has_text.then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
+    // With a suspect, the page has the path, which shows this text.
+    let has_path = diagnosis.changes.iter().any(|change| change.is_suspect());
+    (has_text && !has_path).then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
 }
 
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let text = match diagnosis.checked_at {
-        Some(_) => tr("Nothing new in the logs and events that Opsdeck has read."),
+        Some(_) => tr(
+            "Opsdeck has found no new error or warning. The patterns of the logs also show new lines of other levels.",
+        ),
         None => tr("Opsdeck has not looked for clues in this workload."),
     };
     let lines = diagnosis.log.as_ref().map_or(&[][..], |log| &log.lines);

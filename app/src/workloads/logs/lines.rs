@@ -1,6 +1,6 @@
 //! The lines of the logs, with what is missing from them.
 
-use super::{MAX_COLOURS, Page, api_path, filtered, is_following, level_class, pod_name, shows_end};
+use super::{MAX_COLOURS, PARAMETERS, Page, api_path, filtered, is_following, level_class, pod_name, shows_end};
 use crate::{
     components::{
         field::plain,
@@ -24,7 +24,11 @@ pub(super) fn lines(page: Page, logs: &WorkloadLogs) -> AnyView {
     let download = api_href(&(api_path(page) + "&download=true"));
     let earlier = earlier(page, logs)
         .map(|target| view! { <a class="go" href=target data-noscroll="">{tr("Earlier lines")}</a> });
-    let body = if logs.records.is_empty() {
+    let is_filtered = PARAMETERS.iter().any(|name| !page.parameter(name).is_empty());
+    let body = if logs.records.is_empty() && !is_filtered {
+        let events = page.href("events", Query::default());
+        view! { <EmptyNotice why=tr("There are no lines to show.")><a class="go" href=events>{tr("Events")}</a></EmptyNotice> }
+    } else if logs.records.is_empty() {
         let all = page.href("logs", Query::default());
         view! { <EmptyNotice why=tr("No line matches.")><a class="go" href=all>{tr("Show the default log")}</a></EmptyNotice> }
     } else {

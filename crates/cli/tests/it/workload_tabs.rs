@@ -110,6 +110,26 @@ async fn logs_are_merged_by_time() {
 }
 
 #[tokio::test]
+async fn slow_warning_is_new() {
+    fn log(_: &Uri) -> String {
+        let mut log = String::new();
+        for step in 0..30 {
+            let time = *NOW - SignedDuration::from_secs(450 - 15 * step);
+            let message = if step < 6 {
+                "INFO rendered"
+            } else {
+                "WARN not acknowledged"
+            };
+            writeln!(log, "{time} {message}").unwrap();
+        }
+        log
+    }
+    let logs = read(&start(1, log).await, OPERATOR, "logs").await;
+    assert_eq!(logs["patterns"][0]["level"], "Warning");
+    assert!(logs["patterns"][0]["newSince"].is_string(), "{logs}");
+}
+
+#[tokio::test]
 async fn filters_select_masked_lines() {
     let app = start(2, short_log).await;
     let all = read(&app, OPERATOR, "logs").await;

@@ -22,12 +22,16 @@ const MAX_AFFECTED: usize = 5;
 
 pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let (client, _) = Client::connect(&args.common.server).await?;
-    let incident = args.find(&client).await?;
-    let (name, namespace) = (&incident.name, &incident.namespace);
-    let target = |part: &str| in_namespace(&format!("/incidents/{name}/{part}"), namespace);
+    let mut incident = args.find(&client).await?;
+    let (name, namespace) = (incident.name.clone(), incident.namespace.clone());
+    let target = |part: &str| in_namespace(&format!("/incidents/{name}/{part}"), &namespace);
     let diagnosis: IncidentDiagnosis = client.get(&target("diagnosis")).await?;
     let fixes: IncidentFixes = client.get(&target("fixes")).await?;
     let report = json!({"incident": incident, "diagnosis": diagnosis, "fixes": fixes});
+    // The summary is cut to the size of a row in a list.
+    if incident.cause_summary.ends_with('…') && !diagnosis.cause.is_empty() {
+        incident.cause_summary.clone_from(&diagnosis.cause);
+    }
     args.common.print(&report, |text| {
         write_incident(text, &incident);
         text.entry("Certainty: ", diagnosis.certainty.map(Certainty::name));

@@ -16,6 +16,8 @@ const PATTERN_STEPS: usize = 16;
 /// A new pattern is missing from the logs for this time, and for `MISSED_INTERVALS` of its own.
 const MIN_ABSENCE: SignedDuration = SignedDuration::from_mins(1);
 const MISSED_INTERVALS: f64 = 8.0;
+/// It is worse to overlook a new warning or error than to mark a rare one.
+const MISSED_INTERVALS_OF_PROBLEM: f64 = 4.0;
 /// A routine line that is rarer says nothing by being new.
 const MIN_NEW_ROUTINE_RECORDS: u32 = 5;
 
@@ -115,7 +117,13 @@ impl Occurrences {
     fn is_new(self, level: Option<LogEntryLevel>, baseline: Timestamp) -> bool {
         let absence = self.first.duration_since(baseline);
         let interval = self.last.duration_since(self.first).as_secs_f64() / f64::from(self.count.max(2) - 1);
-        let is_notable = level > Some(LogEntryLevel::Info) || self.count >= MIN_NEW_ROUTINE_RECORDS;
-        is_notable && absence >= MIN_ABSENCE && absence.as_secs_f64() >= interval * MISSED_INTERVALS
+        let is_problem = level > Some(LogEntryLevel::Info);
+        let is_notable = is_problem || self.count >= MIN_NEW_ROUTINE_RECORDS;
+        let missed = if is_problem {
+            MISSED_INTERVALS_OF_PROBLEM
+        } else {
+            MISSED_INTERVALS
+        };
+        is_notable && absence >= MIN_ABSENCE && absence.as_secs_f64() >= interval * missed
     }
 }
