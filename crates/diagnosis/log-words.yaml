@@ -41,6 +41,8 @@ phrases:
      exhausted, unavailable, unreachable, unhealthy, unresponsive, "slow ", stalled, stuck, deadlock, blocked,
      dropping, rejected, rejecting, throttl, "lost ", corrupt, overflow, starv, lagging, not ready, "is full",
      "is down", killed, alarm]
+  # Work is thrown away. Programs that do so on purpose log it below the level warning.
+  loss: [dropped, dropping, discarded, discarding]
 
   # The process ends. That is no reason, but the same line can have one.
   farewell:

@@ -78,7 +78,9 @@ impl LogSampler {
 
     /// Removes the state of the containers and namespaces that are no longer sampled.
     pub(super) fn forget_others(&mut self, targets: &[LogTarget]) {
-        let sampled = targets.iter().flat_map(|target| &target.containers);
+        let sampled = targets
+            .iter()
+            .flat_map(|target| target.containers.iter().chain(&target.further));
         let sampled: BTreeSet<&ContainerRef> = sampled.map(|(container, _)| container).collect();
         self.containers.retain(|container, _| sampled.contains(container));
         (self.refused).retain(|namespace| targets.iter().any(|target| target.workload.namespace == *namespace));
@@ -186,10 +188,16 @@ impl LogSampler {
             true => text.rsplit_once('\n').unwrap_or_default().0,
             false => &text,
         };
-        if let Some(covered) = covered(text, query.since..now, is_full || is_rotated, is_cut) {
-            (self.counts).add(workload, container, covered, text, &self.rules, |line: &str| {
-                credentials.mask(line)
-            });
+        let Some(covered) = covered(text, query.since..now, is_full || is_rotated, is_cut) else {
+            return;
+        };
+        let mask = |line: &str| credentials.mask(line);
+        if query.read.is_further {
+            let mut further = LogCounts::default();
+            further.add(workload, container, covered, text, &self.rules, mask);
+            self.counts.add_clues(further);
+        } else {
+            self.counts.add(workload, container, covered, text, &self.rules, mask);
         }
     }
 }

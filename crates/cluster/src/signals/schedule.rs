@@ -22,6 +22,8 @@ pub(super) struct Read<'a> {
     pub(super) started: Option<Timestamp>,
     /// Only the end of the log is read.
     pub(super) is_short: bool,
+    /// The log is read only for clues, with the requests that the other reads leave.
+    pub(super) is_further: bool,
     priority: Priority,
     is_due: bool,
     history: History,
@@ -50,9 +52,12 @@ pub(super) fn next_reads(
 ) -> Vec<Read<'_>> {
     let mut waiting = Vec::new();
     for target in targets {
-        for (position, (container, started)) in target.containers.iter().enumerate() {
+        for (position, (container, started)) in target.containers.iter().chain(&target.further).enumerate() {
             let history = history(container);
-            let priority = if history.needs_full_read {
+            let is_further = position >= target.containers.len();
+            let priority = if is_further {
+                Priority::Routine
+            } else if history.needs_full_read {
                 Priority::Problem
             } else {
                 target.priority
@@ -63,7 +68,8 @@ pub(super) fn next_reads(
                 workload: &target.workload,
                 container,
                 started: *started,
-                is_short: is_large && is_routine,
+                is_short: is_large && is_routine && !is_further,
+                is_further,
                 priority,
                 is_due: is_old && position < first_pod(target).count(),
                 history,

@@ -142,6 +142,7 @@ fn waits<const N: usize>(groups: [(&str, Priority, usize); N], budget: usize) ->
             LogTarget {
                 workload,
                 containers: vec![(container, None)],
+                further: Vec::new(),
                 config_maps: Vec::new(),
                 priority,
             }

@@ -1,4 +1,4 @@
-//! The facts in the logs of a failing workload, of what it calls, and of those that name it.
+//! The facts in the logs of a failing workload, of its neighbors, and of those that name it.
 
 use std::collections::BTreeSet;
 
@@ -15,6 +15,7 @@ use crate::{
         pod::{ContainerView, containers, is_ready},
         pod_context::restarted_recently,
         selection::DNS_NAMESPACE,
+        stores::is_store,
     },
     graph::claims::has_say,
     logs::{
@@ -24,7 +25,7 @@ use crate::{
         summary::{LogFact, Summary},
     },
     model::{
-        Evidence, ResourceRef, Symptom,
+        Cause, Evidence, ResourceRef, Symptom,
         clue::{self, Fact, Novelty, Order, Place, Specificity, Weight},
         text::has_word,
     },
@@ -34,9 +35,12 @@ use crate::{
 const MAX_PODS: usize = 2;
 const MAX_SUBJECTS: usize = 2;
 const MAX_CALLEES: usize = 10;
+const MAX_NEIGHBORS: usize = 10;
 const MAX_OBSERVERS: usize = 5;
 /// The facts of the failing workload leave one of the three places to another workload.
 const MAX_OWN_FACTS_BESIDE_OTHERS: usize = 2;
+/// The first error of a callee can be another one than the error that it repeats.
+const MAX_FACTS_OF_CALLEES: usize = 2;
 /// Beside a much better one, a fact needs the points of a warning that is new or names a failure.
 const MIN_FURTHER_SCORE: i32 = 35;
 const MAX_SCORE_BELOW_BEST: i32 = 12;
@@ -57,6 +61,7 @@ pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
         return own;
     }
     let mut others = of_callees(index, symptom, &subjects);
+    others.truncate(if own.is_empty() { MAX_FACTS_OF_CALLEES } else { 1 });
     // A caller knows only that it has got no answer, so the message of the callee comes first.
     let lacks_reason = own.first().is_none_or(tells_of_callee);
     if lacks_reason
@@ -71,6 +76,10 @@ pub(super) fn facts(index: &Index<'_>, symptom: &Symptom) -> Vec<Fact> {
     }
     if lacks_reason {
         others.extend(of_observers(index, symptom, &subjects));
+    }
+    let has_error = own.iter().chain(&others).any(|it| it.traits.weight >= Weight::Error);
+    if !has_error && (symptom.cause.is_measured() || symptom.cause == Cause::UnknownCause) {
+        others.extend(of_neighbors(index, symptom, &subjects));
     }
     if !others.is_empty() {
         own.truncate(MAX_OWN_FACTS_BESIDE_OTHERS);
@@ -165,12 +174,16 @@ pub(crate) fn telling(mut facts: Vec<Fact>) -> Vec<Fact> {
 
 /// Returns whether an error leaves the reason to another workload.
 fn tells_of_callee(fact: &Fact) -> bool {
-    let text = fact.evidence.text.to_lowercase();
+    is_failed_call(&fact.evidence.text) || fact.traits.specificity < Specificity::Reason
+}
+
+fn is_failed_call(message: &str) -> bool {
+    let text = message.to_lowercase();
     let is_unanswered = connection_fault(&text).is_some();
     let has_status = ["500", "502", "503", "504"]
         .iter()
         .any(|status| has_word(&text, status));
-    is_unanswered || has_status || fact.traits.specificity < Specificity::Reason
+    is_unanswered || has_status
 }
 
 /// Returns the messages of the called workloads that were not always there, the best one first.
@@ -201,9 +214,33 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
             }
         }
     }
-    let mut facts = telling(facts);
-    facts.truncate(1);
-    facts
+    telling(facts)
+}
+
+/// Returns the best new message of the callers, and of the other clients of a queue or a store.
+fn of_neighbors(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) -> Option<Fact> {
+    let callees = subjects.iter().flat_map(|workload| index.callees(workload));
+    let stores = callees.filter(|callee| index.workload(callee).is_some_and(is_store));
+    let called = Vec::from_iter(stores.chain(subjects.iter().map(|it| it.resource.clone())));
+    let mut neighbors: BTreeSet<&ResourceRef> = called.iter().flat_map(|it| index.callers(it)).collect();
+    // The messages of an affected workload are effects of the problem.
+    neighbors.retain(|it| {
+        it.namespace == symptom.resource.namespace && !called.contains(*it) && !symptom.affected.contains(*it)
+    });
+    let mut facts = Vec::new();
+    for neighbor in neighbors.into_iter().take(MAX_NEIGHBORS) {
+        for mut fact in counted::facts(index, neighbor, symptom.start()) {
+            let text = &fact.evidence.text;
+            let is_news = fact.traits.is_new() && fact.traits.order != Order::Passed;
+            if is_news && !is_incidental(text) && !is_failed_call(text) {
+                (fact.traits.place, fact.traits.order) = (Place::Neighbor, Order::Unknown);
+                // The page of an incident cannot tell the workload of such a pod.
+                fact.evidence = Evidence::log(neighbor.clone(), text.clone()).at(fact.evidence.time);
+                facts.push(fact);
+            }
+        }
+    }
+    telling(facts).into_iter().next()
 }
 
 /// Returns the best error of a proxy or a controller that names the failing object.

@@ -15,7 +15,7 @@ use crate::{
     facts::{
         Index, Workload,
         limits::total_memory,
-        metadata::created,
+        metadata::{created, name},
         node,
         pod::{containers, is_active, is_ready, node_name},
         pod_context::needs_check,
@@ -184,12 +184,17 @@ fn calls(index: &Index<'_>, subject: &Subject<'_, '_>) -> Option<Phrase> {
     let is_healthy = |callee: &&Workload<'_>| {
         let successes = index.cluster.signals.get(&callee.resource, Signal::SuccessRatio);
         let mut pods = callee.pods.iter().filter(|pod| is_active(pod));
+        let has_failed = callee.pods.iter().any(|pod| {
+            let [_, failed] = index.cluster.log_counts.of_pod(&callee.resource, name(&pod.metadata));
+            failed >= Some(subject.start)
+        });
         callee.ready > 0
             && callee.has_all_replicas()
             && pods.all(|pod| !needs_check(index, pod) && created(&pod.metadata) < Some(subject.start))
             && successes
                 .and_then(|it| it.last())
                 .is_none_or(|it| it.value >= MIN_SUCCESS_RATIO)
+            && !has_failed
             && !index.cluster.log_counts.has_errors(&callee.resource)
             && new_callee(callee, subject).is_none()
     };

@@ -75,6 +75,11 @@ pub(crate) fn is_incidental(line: &str) -> bool {
     Words::of(line).has(Class::Incidental)
 }
 
+/// Returns whether a message tells of work that was thrown away.
+pub(super) fn tells_of_loss(message: &str) -> bool {
+    Words::of(message).has(Class::Loss)
+}
+
 /// Returns whether the message of an object has words that say why something has failed.
 pub(crate) fn has_cause_words(message: &str) -> bool {
     Words::of(message).has(Class::Cause)
@@ -100,7 +105,7 @@ fn weight(record: &Record<'_>, words: Words) -> Weight {
     // Spring Boot explains a failed start below the heading "Description:".
     let is_crash = record.is_exception || words.has(Class::Crash) || line.message == "Description:";
     let names_failure = is_crash || words.has(Class::Failure);
-    let names_trouble = words.has(Class::Trouble) || words.has(Class::Reason);
+    let names_trouble = words.has(Class::Trouble) || words.has(Class::Loss) || words.has(Class::Reason);
     match line.level {
         Some(Level::Fatal) => Weight::Fatal,
         Some(Level::Info) if names_failure || names_trouble || is_named(&line.text) => Weight::Remark,

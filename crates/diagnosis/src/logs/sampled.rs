@@ -27,7 +27,7 @@ pub(crate) fn problem(record: &Record<'_>) -> Option<Problem> {
     if weight >= Weight::Error || (!is_routine && !text.contains(" HTTP/") && cause(text).is_some()) {
         return Some(Problem::Error);
     }
-    (!is_routine).then_some(Problem::Warning)
+    (!is_routine || judge::tells_of_loss(&record.message())).then_some(Problem::Warning)
 }
 
 /// Returns the first line of a record for people.
@@ -88,11 +88,14 @@ pub(crate) fn ends_service(line: &str) -> bool {
 }
 
 pub(crate) fn names_exception(line: &str) -> bool {
-    let is_class = |word: &str| word.ends_with("Exception") || (word.ends_with("Error") && word != "Error");
     judge::weight_of(&Record::of(line)) == Weight::Fatal
         || line
             .split(|c: char| !c.is_alphanumeric())
-            .any(|it| is_class(it) || it == "panic")
+            .any(|it| is_exception_class(it) || it == "panic")
+}
+
+pub(crate) fn is_exception_class(word: &str) -> bool {
+    word.ends_with("Exception") || (word.ends_with("Error") && word != "Error")
 }
 
 pub(crate) fn is_about_database(cause: Cause) -> bool {

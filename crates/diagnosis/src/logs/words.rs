@@ -34,6 +34,7 @@ pub(super) enum Class {
     Status,
     Rejection,
     Trouble,
+    Loss,
     Farewell,
     Signal,
     Cleanup,
@@ -71,7 +72,7 @@ impl Words {
             let (before, phrase) = message.split_at(hit.start());
             let counts = match class {
                 Class::Negation => true,
-                Class::Failure | Class::Trouble => {
+                Class::Failure | Class::Trouble | Class::Loss => {
                     starts_word(before, phrase) && !is_harmless(before, &message[hit.end()..])
                 }
                 _ => starts_word(before, phrase),

@@ -134,6 +134,8 @@ pub(crate) enum Place {
     Callee,
     /// A proxy or controller whose error names the object.
     Observer,
+    /// A caller, or another client of the same queue or store.
+    Neighbor,
 }
 
 impl Traits {
@@ -168,6 +170,7 @@ impl Traits {
         let place = match self.place {
             Place::Own | Place::Observer => 0,
             Place::Callee => -2,
+            Place::Neighbor => -4,
         };
         let ended = if self.has_ended { -45 } else { 0 };
         weight + specificity + novelty + order + place + ended
@@ -187,7 +190,7 @@ impl Traits {
             Novelty::Usual => Some(ClueReason::AlsoWhenHealthy),
         };
         let place = match self.place {
-            Place::Own => None,
+            Place::Own | Place::Neighbor => None,
             Place::Callee => Some(ClueReason::OfCallee),
             Place::Observer => Some(ClueReason::NamesObject),
         };

@@ -21,6 +21,7 @@ use crate::{
 /// Two pods show whether an error is that of one pod.
 const MAX_PODS: usize = 2;
 const MAX_CONTAINERS: usize = 4;
+const MAX_FURTHER_CONTAINERS: usize = 8;
 
 /// A workload with ready pods.
 #[derive(Clone, Debug, PartialEq)]
@@ -28,6 +29,9 @@ pub struct LogTarget {
     pub workload: ResourceRef,
     /// Each container with the start of its present run.
     pub containers: Vec<(ContainerRef, Option<Timestamp>)>,
+    /// Containers of the other pods, if the workload has a problem or is called by one that has.
+    /// A single pod can be the cause, so they are read for clues.
+    pub further: Vec<(ContainerRef, Option<Timestamp>)>,
     /// The ConfigMaps that the pods mount, or take variables from.
     pub config_maps: Vec<ResourceRef>,
     pub priority: Priority,
@@ -78,9 +82,16 @@ pub fn logs_to_sample(
         related.extend(objects.iter().cloned());
         related
     });
+    let failing = problems.iter().filter_map(|resource| index.workload(resource));
+    let called: BTreeSet<_> = failing.flat_map(|workload| index.callees(workload)).collect();
     let targets = serving().map(|workload| LogTarget {
         workload: workload.resource.clone(),
         containers: sampled_containers(workload),
+        further: if problems.contains(&workload.resource) || called.contains(&workload.resource) {
+            further_containers(workload)
+        } else {
+            Vec::new()
+        },
         config_maps: config_maps(workload).collect(),
         priority: match &workload.resource {
             resource if of_problems.contains(resource) => Priority::Problem,
@@ -93,16 +104,31 @@ pub fn logs_to_sample(
     targets
 }
 
-/// Returns the containers of the newest and the oldest pod, which differ during a rollout.
-fn sampled_containers(workload: &Workload<'_>) -> Vec<(ContainerRef, Option<Timestamp>)> {
+/// Returns the oldest pod first.
+fn serving_pods<'a>(workload: &Workload<'a>) -> Vec<&'a Pod> {
     let is_serving = |pod: &&Pod| is_ready(pod) && pod.metadata.deletion_timestamp.is_none();
     let mut pods: Vec<&Pod> = workload.pods.iter().copied().filter(is_serving).collect();
     pods.sort_by_key(|pod| (created(&pod.metadata), name(&pod.metadata)));
+    pods
+}
+
+/// Returns the containers of the newest and the oldest pod, which differ during a rollout.
+fn sampled_containers(workload: &Workload<'_>) -> Vec<(ContainerRef, Option<Timestamp>)> {
+    let mut pods = serving_pods(workload);
     if pods.len() > MAX_PODS {
         pods.drain(1..pods.len() - 1);
     }
     let running = pods.into_iter().rev().flat_map(containers).filter(|c| c.is_running());
     let sampled = running.take(MAX_CONTAINERS);
+    sampled.map(|c| (c.reference(), c.started_at())).collect()
+}
+
+/// Returns containers of the pods that [`sampled_containers`] leaves out.
+fn further_containers(workload: &Workload<'_>) -> Vec<(ContainerRef, Option<Timestamp>)> {
+    let mut pods = serving_pods(workload);
+    pods.pop();
+    let running = pods.into_iter().skip(1).flat_map(containers).filter(|c| c.is_running());
+    let sampled = running.take(MAX_FURTHER_CONTAINERS);
     sampled.map(|c| (c.reference(), c.started_at())).collect()
 }
 
@@ -123,6 +149,7 @@ pub fn leaving_logs(cluster: &Cluster) -> Vec<LogTarget> {
                     .map(|c| (c.reference(), c.started_at()))
                     .collect(),
                 workload: workload.resource.clone(),
+                further: Vec::new(),
                 config_maps: Vec::new(),
                 priority: Priority::Suspect,
             }

@@ -26,7 +26,7 @@ pub(crate) use self::{
     listeners::{Listening, listening, logged_ports},
     named::explain_missing_objects,
     peers::explain_missing_peer,
-    remedies::{UNKNOWN_ERROR_ADVICE, fix_for_line},
+    remedies::{fix_for_line, unknown_error_advice},
     repeated::{check, connection_errors},
 };
 use super::services;
@@ -171,7 +171,8 @@ pub(crate) fn final_error(index: &Index<'_>, server: &Workload<'_>) -> Option<(E
 /// Returns the fix for the error of a run that has no known cause.
 pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, run: Run) -> Fix {
     let quote = deciding_quote(pod.index, container, run);
-    let fix = quote.and_then(|quote| fix_for_line(pod, container, &quote.evidence.text));
+    let error = quote.as_ref().map(|quote| quote.evidence.text.as_str());
+    let fix = error.and_then(|error| fix_for_line(pod, container, error));
     // Another error of the same burst can have a known class.
     let fix = fix.or_else(|| {
         let log = runs::log(pod.index, container, run).summary;
@@ -183,7 +184,7 @@ pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<
         })?;
         fix_for_line(pod, container, &log.quote(known))
     });
-    fix.unwrap_or_else(|| Fix::new(UNKNOWN_ERROR_ADVICE).command(command(container)))
+    fix.unwrap_or_else(|| Fix::new(unknown_error_advice(error.unwrap_or_default())).command(command(container)))
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.

@@ -72,7 +72,8 @@ pub(crate) struct ContainerCounts {
     intervals: BTreeMap<i64, Interval>,
     /// The errors by their signatures.
     pub patterns: BTreeMap<u64, Pattern>,
-    /// They open no incident, but a new one can be the clue to the failure of a caller.
+    /// They open no incident, but a new one can be the clue to the failure of a caller. The errors
+    /// that only further pods log are among them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub warnings: BTreeMap<u64, Pattern>,
     /// The last pods that have told of a migration, each with its last such line, masked.
@@ -131,6 +132,21 @@ impl LogCounts {
         let containers = Arc::make_mut(self.0.entry(workload.clone()).or_default());
         let counts = containers.entry(container.container.clone()).or_default();
         counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
+    }
+
+    /// Takes over the messages of a read of a further pod, but not its requests. Such a pod is read
+    /// only during a problem, so it would seem to change the traffic.
+    pub fn add_clues(&mut self, further: Self) {
+        for (workload, containers) in further.0 {
+            let Some(own) = self.0.get_mut(&workload).map(Arc::make_mut) else {
+                continue;
+            };
+            for (name, added) in Arc::unwrap_or_clone(containers) {
+                if let Some(counts) = own.get_mut(&name) {
+                    counts.add_clues(*added);
+                }
+            }
+        }
     }
 
     pub fn read_until(&self, workload: &ResourceRef, container: &ContainerRef) -> Option<Timestamp> {
@@ -380,6 +396,18 @@ impl ContainerCounts {
         }
     }
 
+    fn add_clues(&mut self, further: Self) {
+        self.read_until.extend(further.read_until);
+        self.last_failures.extend(further.last_failures);
+        for (key, added) in further.patterns.into_iter().chain(further.warnings) {
+            if !self.patterns.contains_key(&key)
+                && let Some(pattern) = self.warning(key)
+            {
+                pattern.merge(added);
+            }
+        }
+    }
+
     fn note_migration(&mut self, pod: &str, line: String) {
         self.migrations.retain(|(other, _)| other != pod);
         if self.migrations.len() == MAX_MIGRATIONS {
@@ -392,13 +420,7 @@ impl ContainerCounts {
     fn pattern_of(&mut self, record: &Record<'_>, problem: Problem, time: Timestamp) -> Option<&mut Pattern> {
         let key = signature_of(record);
         if problem == Problem::Warning {
-            if self.warnings.len() >= MAX_WARNINGS && !self.warnings.contains_key(&key) {
-                // A rare warning gives way. One that is repeated would seem new when it returns.
-                let rare = self.warnings.iter().filter(|(_, pattern)| pattern.counts.len() == 1);
-                let (&oldest, _) = rare.min_by_key(|(_, pattern)| pattern.time)?;
-                self.warnings.remove(&oldest);
-            }
-            return Some(self.warnings.entry(key).or_default());
+            return self.warning(key);
         }
         if self.patterns.len() < MAX_PATTERNS || self.patterns.contains_key(&key) {
             return Some(self.patterns.entry(key).or_default());
@@ -409,6 +431,17 @@ impl ContainerCounts {
             others.time = time;
         }
         Some(others)
+    }
+
+    /// Returns None beyond the limit.
+    fn warning(&mut self, key: u64) -> Option<&mut Pattern> {
+        if self.warnings.len() >= MAX_WARNINGS && !self.warnings.contains_key(&key) {
+            // A rare warning gives way. One that is repeated would seem new when it returns.
+            let rare = self.warnings.iter().filter(|(_, pattern)| pattern.counts.len() == 1);
+            let (&oldest, _) = rare.min_by_key(|(_, pattern)| pattern.time)?;
+            self.warnings.remove(&oldest);
+        }
+        Some(self.warnings.entry(key).or_default())
     }
 
     /// Returns the start of the earliest interval that was read.
@@ -509,6 +542,21 @@ impl Pattern {
         *self.counts.entry(interval_of(time)).or_default() += 1;
         if self.pods.len() < 2 {
             self.pods.insert(pod.into());
+        }
+    }
+
+    fn merge(&mut self, other: Self) {
+        if self.counts.is_empty() || other.time < self.time {
+            self.time = other.time;
+        }
+        if self.example.is_empty() {
+            self.example = other.example;
+        }
+        for (start, lines) in other.counts {
+            *self.counts.entry(start).or_default() += lines;
+        }
+        if self.pods.len() < 2 {
+            self.pods.extend(other.pods);
         }
     }
 

@@ -1,5 +1,6 @@
 //! Tests of failing and slow requests while all pods are ready.
 
+mod neighbors;
 mod restarts;
 mod sampling;
 mod traffic;

@@ -17,7 +17,10 @@ const LEVELS: [&str; 7] = ["debug", "info", "warn", "warning", "error", "fatal",
 pub fn of(report: &IncidentDiagnosis, text: Option<&str>) -> IncidentPatterns {
     // A rule of this workload would never see the log of another one.
     let clues = report.clues.iter();
-    let clues = clues.filter(|it| it.origin == EvidenceOrigin::Log && !it.reasons.contains(&ClueReason::OfCallee));
+    let clues = clues.filter(|it| {
+        let is_of_neighbor = ["Deployment", "StatefulSet", "DaemonSet"].contains(&it.object.kind.as_str());
+        it.origin == EvidenceOrigin::Log && !it.reasons.contains(&ClueReason::OfCallee) && !is_of_neighbor
+    });
     let quotes = report
         .evidence
         .iter()

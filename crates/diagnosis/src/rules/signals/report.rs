@@ -87,9 +87,12 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         general(Cause::SlowResponses, Phrase::default(), known_fix.unwrap_or(fix))
     } else {
         let advice = match own_error {
-            Some(_) => logs::UNKNOWN_ERROR_ADVICE,
+            Some(error) => logs::unknown_error_advice(&error.pattern.example),
             None if logs::is_database(origin.workload) => {
                 "Check its users, settings and data for the error of its client."
+            }
+            None if !trace.index.callees(origin.workload).is_empty() => {
+                "Look for the reason in its log, and in those of the workloads that it calls."
             }
             None => "Look for the reason in its log.",
         };
