@@ -23,6 +23,7 @@ use crate::{
         errors::{has_own_error, is_address, may_be_of_callee, ports},
     },
     model::{Cause, FoldReason, Infrastructure, Reason, ResourceRef, Severity},
+    rules::losses,
 };
 
 /// Failures within this time have begun together.
@@ -135,6 +136,10 @@ impl Group {
         };
         let known = index.cluster.past.reported.get(&shared_root::identity(index, &thing));
         let known = known.copied().flatten();
+        // The errors of the clients stay with the problem that is being repaired.
+        if known.is_none() && losses::awaits_repair(index, &thing) {
+            return None;
+        }
         let is_down = witnesses::is_down(index, &thing);
         // Until something else speaks against a server, a client's own change explains its errors.
         let is_witness = |start: Timestamp, user: &ResourceRef| {

@@ -51,6 +51,12 @@ fn present<'i, 'a>(index: &'i Index<'a>, namespace: &str) -> impl Iterator<Item 
     losses.filter(move |loss| loss.period.until.is_none() && is_needed(index, loss) && !is_being_repaired(index, loss))
 }
 
+/// Returns whether a Service has no ready pod, and the pods of its repair still have time.
+pub(crate) fn awaits_repair(index: &Index<'_>, service: &ResourceRef) -> bool {
+    let mut losses = index.losses(&service.namespace).iter();
+    losses.any(|loss| loss.entrance == *service && loss.period.until.is_none() && is_being_repaired(index, loss))
+}
+
 /// Returns whether a rollout has followed the report of a loss. People know of the outage, and the
 /// start of the new pods must not become its cause, or a further incident.
 fn is_being_repaired(index: &Index<'_>, loss: &Loss) -> bool {

@@ -35,7 +35,9 @@ fn watched_change_is_reverted_with_its_type() {
     let old = service(json!({"app": "web", "tier": "2"}), json!("http"));
     let new = service(json!({"app": "web", "tier": "3"}), json!("http"));
     let revert = r#"Service: RevertField field=spec.selector.tier value="2""#;
-    assert_eq!(proposed(&updated::<Service>(healthy(), old, new))[0], revert);
+    let workload = deployment().revise(2 * DAY, json!({"metadata": {"labels": {"tier": "2"}}}));
+    let workload = workload.pod(DAY, State::Ready);
+    assert_eq!(proposed(&updated::<Service>(workload, old, new))[0], revert);
 }
 
 #[test]
