@@ -65,7 +65,7 @@ use clap::{
 use opsdeck_server::telemetry::LogFormat;
 use std::io::{self, Write as _};
 
-/// The incident, instance and approval console for Kubernetes AIOps.
+/// Finds incidents in Kubernetes clusters, names their cause, and repairs them after approval.
 #[derive(Debug, Parser)]
 #[command(name = "opsdeck", version = env!("OPSDECK_VERSION_TEXT"), max_term_width = 100)]
 pub struct Cli {
