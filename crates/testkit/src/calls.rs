@@ -185,7 +185,7 @@ fn bodies(document: &Value, method: &Method, operation: &Value, objects: &[Addre
         "FreezeBody" => namespaces.map(|namespace| json!({"namespace": namespace})).collect(),
         "RunbookBody" if method == Method::POST => {
             // The name is taken in both namespaces.
-            let name = &of_kind(Kind::Runbook).next().unwrap().name;
+            let name = of_kind(Kind::Runbook).next().map_or("new", |it| it.name.as_str());
             let runbook = |namespace| json!({"name": name, "namespace": namespace, "trigger": trigger, "steps": steps});
             namespaces.map(runbook).collect()
         }

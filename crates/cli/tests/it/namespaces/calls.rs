@@ -17,7 +17,7 @@ static INCIDENTAL: LazyLock<Regex> = LazyLock::new(|| {
         UID.as_str(),
         r#""(requestId|revision|resourceVersion)":"[^"]*""#,
         r"127\.0\.0\.1(:\d+)?",
-        r#"signed as [0-9a-f]+|"bytes":\d+"#,
+        r#"signed as [0-9a-f]+|"(bytes|durationSeconds)":\d+"#,
         // docs/reference/security.md lists these as what a limited caller can still learn.
         r"INC-[\d-]+|-plan-\d+",
     ];

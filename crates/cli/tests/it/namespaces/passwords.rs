@@ -1,7 +1,7 @@
 //! Types a password of the team into every text of every write. `crate::passwords` checks the reads.
 
 use super::{
-    api_key,
+    OWN, api_key,
     calls::{SendCall as _, calls},
     recording::PASSWORD,
     world::World,
@@ -84,6 +84,10 @@ fn acceptable_body(call: &Call, world: &World) -> Value {
 /// earlier one could close its objects.
 async fn plant(operation: &str, members: &[&str]) -> bool {
     let world = World::new(false, Timestamp::now()).await;
+    if operation.ends_with("/unfreeze") {
+        let body = json!({"namespace": OWN}).to_string();
+        world.app.post("/fix-settings/freeze", "operator", &body).await;
+    }
     let is_wanted = |call: &Call| call.operation == operation && !call.target.contains(MARKER);
     let mut is_accepted = false;
     for call in calls(&world).into_iter().filter(is_wanted) {
