@@ -60,12 +60,16 @@ pub(crate) fn problem(problem: &WorkloadProblem, workload: &str) -> String {
 
 /// Renders a link to a workload. Its namespace is named unless it is `within`.
 pub(crate) fn tile(item: &WorkloadItem, within: &str) -> AnyView {
+    tile_with_note(item, within, reason(item))
+}
+
+pub(crate) fn tile_with_note(item: &WorkloadItem, within: &str, note: Option<String>) -> AnyView {
     let namespace = (item.namespace != within).then(|| format!("{}/", item.namespace));
     view! {
         <a class=format!("tile {:?}", item.health) href=workload_href(&item.resource())>
             {shape(item.health)} <span>{namespace} <b>{item.name.clone()}</b></span>
             <span class="vh">{format!(": {}. ", word(item.health))}</span>
-            {reason(item).map(|text| view! { <small>{text}</small> })}
+            {note.map(|text| view! { <small>{text}</small> })}
         </a>
     }
 }

@@ -89,10 +89,9 @@ fn content(detail: NodeDetail) -> AnyView {
         view! { <ol class="event-list">{detail.events.into_iter().map(|it| event_row(it, None)).collect_view()}</ol> }
     };
     view! {
-        <div class="two">
-            <div class="stack">{titled_panel(tr("Conditions"), conditions)} {titled_panel(tr("Events"), events)}</div>
-            {panel(tr("Pods"), shown.into_any(), pods)}
-        </div>
+        {titled_panel(tr("Conditions"), conditions)}
+        <div class="node-pods">{panel(tr("Pods"), shown.into_any(), pods)}</div>
+        {titled_panel(tr("Events"), events)}
         <p class="dim small">{tr("as of ")} <DateTime at=detail.checked_at /></p>
     }
 }

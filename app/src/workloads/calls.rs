@@ -4,7 +4,7 @@ use crate::{
     components::{
         figures::collapsed,
         format::resource_label,
-        health::{problem, shape, tile, word},
+        health::{problem, reason, shape, tile_with_note, word},
         link::optional_link,
     },
     pages::incident::diagnosis::pod_href,
@@ -60,10 +60,8 @@ fn side(title: &'static str, objects: &[ResourceRef], detail: &WorkloadDetail) -
     boxes.dedup_by(|a, b| a.0.is_some() && a.0 == b.0);
     let mut boxes = boxes.into_iter().map(|(item, object)| match item {
         Some(item) => {
-            // A tile has a text only for a workload that is not healthy.
-            let is_healthy = item.health == WorkloadHealth::Healthy;
-            let word = is_healthy.then(|| view! { <small aria-hidden="true">{word(item.health)}</small> });
-            view! { <li>{tile(item, &detail.resource.namespace)} {word}</li> }
+            let note = reason(item).unwrap_or_else(|| word(item.health).to_owned());
+            view! { <li>{tile_with_note(item, &detail.resource.namespace, Some(note))}</li> }
         }
         None => view! { <li><span class="tile">{resource_label(object)}</span></li> },
     });

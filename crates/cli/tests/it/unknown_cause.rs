@@ -193,6 +193,6 @@ async fn declared_incident_gets_evidence() {
     let declared = preview.post("incidents/declare", &body);
     let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
     let page = || preview.page(&format!("/incidents/billing/{name}"));
-    wait_until("it has pods", async || page().contains("Pod%2Fpayments-")).await;
+    wait_until("it has pods", async || page().contains("object=Pod/payments-")).await;
     assert!(page().contains("Ruled out"));
 }

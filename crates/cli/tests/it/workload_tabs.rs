@@ -310,7 +310,7 @@ async fn pages_link_to_other_tools() {
     let labels = json!({"alertname": "Slow", "namespace": "billing", "deployment": "payments"});
     let annotations = json!({"dashboard_url": "https://grafana.example/d/slow"});
     let webhook = json!({"alerts": [{"labels": labels, "annotations": annotations, "startsAt": *NOW}]});
-    let receipt = app.post("/api/v1/alerts", OPERATOR, &webhook.to_string()).await.json();
+    let receipt = app.post("/alerts", OPERATOR, &webhook.to_string()).await.json();
     let name = receipt["spec"]["incidents"][0]["name"].as_str().unwrap();
     let incident = format!("/incidents/billing/{name}");
     for (path, text) in [
