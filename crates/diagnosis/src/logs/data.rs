@@ -29,9 +29,11 @@ static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
         "backfill",
     ])
 });
-/// Each line that [`holds_unsaved`] accepts has one of these.
+/// Each line that [`holds_unsaved`] or [`holds_backlog`] accepts has one of these.
 static UNSAVED_STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
     searcher(&[
+        "backlog",
+        "buffer",
         "in memory",
         "in-memory",
         "in ram",
@@ -101,6 +103,12 @@ const CACHES: &str = "cache|cached|caches|caching";
 const LOSING: &str = "are lost|be lost|is lost|will lose|would lose";
 const ENDS: &str = "exit|exits|killed|restart|restarted|restarts|shutdown|stopped|stops";
 
+const BUFFERS: &str = "backlog|buffer|buffered";
+const ITEMS: &str = "batches|chunks|entries|events|items|messages|metrics|points|records|rows|samples|spans";
+/// A number beside one of these is a setting.
+const CAPACITIES: &str = "capacity|limit|size";
+const DELIVERING: &str = "deliver|export|exporting|flush|flushing|forward|publish|send|sending|write|writing";
+
 fn searcher(stems: &[&str]) -> AhoCorasick {
     let searcher = AhoCorasick::builder().ascii_case_insensitive(true).build(stems);
     searcher.expect("the stems are few and short")
@@ -132,10 +140,10 @@ pub(crate) fn is_migration(line: &str) -> bool {
         || text.contains(" -> ")
         || (has_any(&all, "from") && has_any(&all, "to"));
     is_bare_step(line)
-        || (has_any(&all, STRUCTURE) && has_changed && has_step_number(&tokens))
+        || (has_any(&all, STRUCTURE) && has_changed && has_positive_number(&tokens))
         || (has_any(&all, "column") && has_any(&all, COLUMN_CHANGES))
         || has_any(&all, STEPS)
-        || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_step_number(&tokens))))
+        || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_positive_number(&tokens))))
 }
 
 /// Recognizes the steps of golang-migrate, goose and Rails, which are no sentences. Their first
@@ -164,7 +172,7 @@ fn is_positive(text: &str) -> bool {
 }
 
 /// Returns whether the first number that is no time is a version, or a count above zero.
-fn has_step_number(tokens: &[&str]) -> bool {
+fn has_positive_number(tokens: &[&str]) -> bool {
     let bare: Vec<&str> = (tokens.iter())
         .map(|token| token.rsplit('=').next().unwrap_or_default())
         .map(|token| token.trim_matches(|c: char| !c.is_alphanumeric()))
@@ -192,6 +200,32 @@ pub(crate) fn holds_unsaved(line: &str) -> bool {
     let has = |phrases| has_any(&all, phrases);
     let is_in_memory = has(MEMORY) && (has(WAITING) || (has(KEEPING) && has(FAILING)));
     has(UNSAVED) || (!has(CACHES) && (is_in_memory || (has(LOSING) && has(ENDS))))
+}
+
+/// Returns whether a line counts items that wait in a buffer.
+pub(crate) fn holds_backlog(line: &str) -> bool {
+    if !UNSAVED_STEMS.is_match(line) {
+        return false;
+    }
+    let all = words(line);
+    let has = |phrases| has_any(&all, phrases);
+    if !has(BUFFERS) || !has(ITEMS) || has(CAPACITIES) || has(CACHES) {
+        return false;
+    }
+    let message = Record::of(line).line.message.to_string();
+    has_positive_number(&message.split_whitespace().collect::<Vec<_>>())
+}
+
+/// Returns the line about a buffer that its program cannot empty.
+///
+/// Either sign alone is routine: a program that can deliver empties its buffer when it is stopped.
+pub(crate) fn stuck_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
+    let backlog = lines.iter().copied().find(|line| holds_backlog(line))?;
+    let cannot_deliver = lines.iter().any(|line| {
+        let all = words(line);
+        has_any(&all, FAILING) && has_any(&all, DELIVERING)
+    });
+    cannot_deliver.then_some(backlog)
 }
 
 /// Returns whether a line tells that a program holds data which it could not write to its disk.

@@ -17,7 +17,7 @@ use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
         LogRules, WorkloadRules,
-        data::{holds_unsaved, is_migration},
+        data::{holds_backlog, holds_unsaved, is_migration},
         lines::split_time,
         records::{Record, records},
         requests::Request,
@@ -357,7 +357,8 @@ impl ContainerCounts {
                 let has_succeeded = request.status.is_some_and(|status| status < 400);
                 let problem = if is_first && !has_succeeded {
                     // At any level, such a line must be at hand before a restart is proposed.
-                    problem(&record).or_else(|| holds_unsaved(text).then_some(Problem::Warning))
+                    problem(&record)
+                        .or_else(|| (holds_unsaved(text) || holds_backlog(text)).then_some(Problem::Warning))
                 } else {
                     None
                 };

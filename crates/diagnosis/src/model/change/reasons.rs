@@ -1,7 +1,8 @@
 //! Reads what people write beside a change, and tells whether they have meant its effect.
 //!
 //! Nearly every release has a stated reason, and a broken release is still a mistake. So a reason
-//! counts only if it forbids the way back, or says that something is closed on purpose.
+//! counts only if it forbids the way back, calls the earlier state unsafe, or says that something
+//! is closed on purpose.
 
 use std::collections::BTreeSet;
 
@@ -45,6 +46,9 @@ const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberat
 const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
                     exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\
                     vulnerability|vulnerable";
+const SECURITY_FIXES: &str = "cve|cves|ghsa|security fix|security fixes|security hotfix|security patch|\
+                              security release|security update|vulnerabilities|vulnerability";
+const EARLIER: &str = "earlier|old|older|previous";
 const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut off|deactivate|deactivated|\
                        decommission|decommissioned|denied|deny|disable|disabled|disabling|freeze|frozen|halt|halted|\
                        isolate|isolated|locked down|maintenance|off|offline|on hold|pause|paused|quarantine|\
@@ -102,6 +106,11 @@ impl Statement {
         self.has(verbs) && verbs.split('|').any(is_forbidden)
     }
 
+    /// Returns whether the text says that the state before its change was unsafe.
+    pub(crate) fn ends_danger(&self) -> bool {
+        self.has(SECURITY_FIXES) || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
+    }
+
     /// Returns whether the text alone says that something is meant not to work.
     pub(crate) fn announces_closure(&self) -> bool {
         let is_grounded = self.has(CLOSING) && (self.has_ticket || self.has(GROUNDS));
@@ -135,7 +144,7 @@ pub fn is_meant_to_stay(message: &str) -> bool {
     let statement = Statement::new(message);
     // Without the diff, "fix the leak" cannot be told from the closure of a route.
     let is_closure = statement.has(PURPOSE) || (statement.has(CLOSING) && statement.has(GROUNDS));
-    statement.forbids(Act::Undo) || (is_closure && statement.announces_closure())
+    statement.forbids(Act::Undo) || statement.ends_danger() || (is_closure && statement.announces_closure())
 }
 
 /// Recognizes `OPS-12` and `#123`.

@@ -19,7 +19,7 @@ use crate::{
     },
     graph::{Relation, errors::is_host},
     logs::{
-        data::{holds_unsaved, is_unsaved},
+        data::{holds_unsaved, is_unsaved, stuck_backlog},
         lines::split_time,
     },
     model::{Change, Remedy, ResourceRef, text::has_word},
@@ -222,6 +222,7 @@ impl<'a> Review<'_, 'a> {
             let own_line = lines.iter().copied().find(|line| is_unsaved(line, keeps_data));
             let own_line = own_line.filter(|_| keeps_data || !has_store());
             let own_line = lines.iter().copied().find(|line| holds_unsaved(line)).or(own_line);
+            let own_line = own_line.or_else(|| stuck_backlog(&lines));
             if let Some(line) = own_line.or(of_clients.map(|it| it.text.as_str()).next()) {
                 if own.namespace != self.namespace {
                     return Answer::Against(phrase!(

@@ -51,14 +51,16 @@ impl<'r> Review<'r, '_> {
     fn reason_of_change(&self, effect: &Effect<'_, '_>) -> Option<String> {
         let undone: Vec<&Change> = effect.undone().filter(|it| !it.is_by_opsdeck()).collect();
         let closes = undone.iter().any(|change| change.closes());
+        let replaces_image = !effect.replaced_images().is_empty();
         // Nobody means a crash, and a new image can fail for any reason.
-        let is_as_meant = self.readers_run(effect.remedy.resource()) && effect.replaced_images().is_empty();
+        let is_as_meant = self.readers_run(effect.remedy.resource()) && !replaces_image;
         let speaks_against = |text: &String| {
             let statement = Statement::new(text);
             forbids(&statement, effect)
                 || (closes && statement.names_closure())
                 || (closes && is_as_meant && statement.explains_closure())
                 || (is_as_meant && statement.announces_closure())
+                || ((is_as_meant || replaces_image) && statement.ends_danger())
         };
         let mut texts = undone.iter().flat_map(|change| {
             let same_write = effect.changes.iter().filter(|other| other.time == change.time);

@@ -87,6 +87,34 @@ fn start_without_migration_keeps_rollback() {
     }
 }
 
+#[test]
+fn security_fix_speaks_against_earlier_image() {
+    let released_for = |cause: &str| {
+        let released = deployment().pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
+        let mut objects = released.pod(6, State::Crashing).objects();
+        for object in &mut objects {
+            if object["spec"]["template"]["spec"]["containers"][0]["image"] == "shop/web:2" {
+                object["metadata"]["annotations"]["kubernetes.io/change-cause"] = cause.into();
+            }
+        }
+        first_finding(&cluster(&objects))
+    };
+    for cause in [
+        "Update the parser for CVE-2025-1234",
+        "Security patch for the upload form",
+        "The previous version exposes invoices of other customers",
+    ] {
+        assert_objects(&released_for(cause), cause);
+    }
+    for cause in [
+        "SHOP-41 stop showing sold-out items",
+        "Add the page for security settings",
+        "The old version leaks memory",
+    ] {
+        assert_proposes(&released_for(cause), cause);
+    }
+}
+
 /// Returns the finding after a person has scaled `web` to zero.
 fn stopped(annotations: Value, others: &[Value]) -> Finding {
     let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "files"}}]);
@@ -174,11 +202,11 @@ fn note_speaks_against_start() {
 }
 
 /// Returns the finding for a store with one pod that runs, and one that has run out of memory.
-fn store_that_logs(line: &str) -> Finding {
+fn store_that_logs(log: &str) -> Finding {
     let store = deployment().set(DAY, "image", "redis:7".into());
     let mut cluster = cluster(&store.pod(DAY, State::Ready).pod(6, State::OutOfMemory).objects());
     let reference = ContainerRef::new("shop", "web-0", "app");
-    cluster.logs.add(reference, [line.to_owned()], false);
+    cluster.logs.add(reference, log.lines().map(str::to_owned), false);
     first_finding(&cluster)
 }
 
@@ -199,6 +227,17 @@ fn unsaved_data_speaks_against_new_pods() {
         "WARNING overcommit_memory is set to 0! Background save may fail under low memory condition.",
     ] {
         assert_proposes(&store_that_logs(line), line);
+    }
+}
+
+#[test]
+fn stuck_buffer_speaks_against_new_pods() {
+    let failure = "E! [agent] Error writing to outputs.http: connection refused";
+    let backlog = "D! [outputs.http] Buffer fullness: 840 / 10000 metrics";
+    assert_objects(&store_that_logs(&format!("{failure}\n{backlog}")), backlog);
+    assert_proposes(&store_that_logs(backlog), "it can deliver");
+    for line in ["Buffer fullness: 0 / 10000 metrics", "buffer limit is 10000 events"] {
+        assert_proposes(&store_that_logs(&format!("{failure}\n{line}")), line);
     }
 }
 

@@ -65,6 +65,15 @@ fn unsaved_data_at_any_level_prevents_restart() {
 }
 
 #[test]
+fn stuck_buffer_prevents_restart() {
+    let sign = "the buffer has 214 messages";
+    let lines = format!("ERROR accept: too many open files\nWARN could not send a batch\nDEBUG {sign}");
+    let finding = failing("mail", &lines).only("mail", Cause::RequestsFail);
+    assert_eq!(finding.remedies, []);
+    assert!(finding.fix.unwrap().text.contains(sign));
+}
+
+#[test]
 fn only_full_temporary_volume_gets_restart() {
     let remedies = |path: &str, empty_dir: Value| {
         let shop = failing("mail", &format!("ERROR write {path}/17: no space left on device"));
