@@ -51,10 +51,11 @@ fn present<'i, 'a>(index: &'i Index<'a>, namespace: &str) -> impl Iterator<Item 
     losses.filter(move |loss| loss.period.until.is_none() && is_needed(index, loss) && !is_being_repaired(index, loss))
 }
 
-/// Returns whether a Service has no ready pod, and the pods of its repair still have time.
+/// Returns whether the pods of a Service's repair, or its clients, still have time to recover.
 pub(crate) fn awaits_repair(index: &Index<'_>, service: &ResourceRef) -> bool {
+    let is_recent = |loss: &Loss| loss.period.until.is_none_or(|until| index.age(until) < MAX_LOSS_TIME);
     let mut losses = index.losses(&service.namespace).iter();
-    losses.any(|loss| loss.entrance == *service && loss.period.until.is_none() && is_being_repaired(index, loss))
+    losses.any(|loss| loss.entrance == *service && is_recent(loss) && is_being_repaired(index, loss))
 }
 
 /// Returns whether a rollout has followed the report of a loss. People know of the outage, and the

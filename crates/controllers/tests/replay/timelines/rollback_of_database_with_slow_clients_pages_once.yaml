@@ -28,7 +28,7 @@ at 2m10s:
 end: 4m
 expect:
   incidents:
-    - {object: storage/maria}
+    - {object: storage/maria, cause: ApplicationCrash}
   pages:
     - {object: storage/maria, at: 20s..2m}
   proposals:
