@@ -102,7 +102,7 @@ permissions:
   diagnosis: true
   # Let Opsdeck list ConfigMaps, to remember and show their changes. Needs `diagnosis`.
   configMaps: false
-  # Let Opsdeck list Secrets and ConfigMaps. Of Secrets, it requests only metadata, but RBAC grants the values, too. Needs `diagnosis`.
+  # Let Opsdeck list Secrets and ConfigMaps. RBAC grants the values of Secrets, too. Opsdeck requests only their metadata and, with `remediation: all`, the releases of Helm. Needs `diagnosis`.
   secretMetadata: false
   # Let Opsdeck list all API groups, to check every custom resource. RBAC then grants all Secrets, too. Needs `diagnosis`.
   allGroups: false

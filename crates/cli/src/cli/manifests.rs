@@ -28,8 +28,8 @@ pub struct RbacArgs {
     /// Allow listing ConfigMaps, to remember and show their changes.
     #[arg(long, conflicts_with = "no_diagnosis")]
     pub config_maps: bool,
-    /// Allow listing Secrets and ConfigMaps. Of Secrets, Opsdeck requests only metadata, but the
-    /// permission covers the values.
+    /// Allow listing Secrets and ConfigMaps. The permission covers the values of Secrets. Opsdeck
+    /// requests only their metadata and, if it may apply all fixes, the releases of Helm.
     #[arg(long, conflicts_with = "no_diagnosis")]
     pub secret_metadata: bool,
     /// Allow listing all API groups, to check every custom resource. The permission covers Secrets.
