@@ -36,6 +36,20 @@ pub(crate) fn pods_of<'c>(cluster: &'c Cluster, workload: &ResourceRef) -> Vec<&
     pods.chain(cluster.pods.find(workload)).collect()
 }
 
+/// Returns the pods that a Service selects, without those that are being deleted.
+pub(crate) fn backends<'c>(cluster: &'c Cluster, service: &ResourceRef) -> Vec<&'c Pod> {
+    let spec = cluster.services.find(service).and_then(|it| it.spec.as_ref());
+    let Some(selector) = spec.and_then(|it| it.selector.as_ref()).filter(|it| !it.is_empty()) else {
+        return Vec::new();
+    };
+    let is_selected = |pod: &&Pod| {
+        let labels = pod.metadata.labels.as_ref();
+        labels.is_some_and(|labels| selector.iter().all(|(key, value)| labels.get(key) == Some(value)))
+    };
+    let pods = cluster.pods.in_namespace(&service.namespace).filter(is_selected);
+    pods.filter(|pod| pod.metadata.deletion_timestamp.is_none()).collect()
+}
+
 /// Returns kind and name of the objects that an owner controls.
 fn owned<'c, K: BuiltInKind>(list: &'c ObjectList<K>, owner: &ResourceRef) -> Vec<(&'c str, &'c str)> {
     let is_owner = |other: &OwnerReference| other.kind == owner.kind && other.name == owner.name;

@@ -156,6 +156,7 @@ replays! {
     registry_with_healthy_pulls_is_not_blamed,
     relapse_after_the_alert_pages,
     relapse_resumes_escalation,
+    release_beside_moving_broker_does_not_fail,
     release_that_never_starts_pages,
     release_with_harmless_variable_restores_image,
     release_with_migration_gets_no_rollback,

@@ -311,7 +311,7 @@ fn last_success(cluster: &Cluster, cron_job: &ResourceRef) -> Option<Timestamp> 
     Some(status.last_successful_time.as_ref()?.0)
 }
 
-fn created(pod: &Pod) -> Option<Timestamp> {
+pub(super) fn created(pod: &Pod) -> Option<Timestamp> {
     Some(pod.metadata.creation_timestamp.as_ref()?.0)
 }
 

@@ -235,7 +235,7 @@ impl Trial {
             return Judgement::new(VerdictState::Watching, text).about(suspicion);
         }
         if let Some(facts) = followed {
-            let text = format!("Errors have followed a later change of something that it calls. {facts}");
+            let text = format!("Errors have followed a change of something that it calls. {facts}");
             return Judgement::unclear(UnclearReason::ProblemFollowed, text);
         }
         match doubt {

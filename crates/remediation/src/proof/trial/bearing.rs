@@ -22,7 +22,7 @@ const CALM_TIME: SignedDuration = SignedDuration::from_secs(30);
 /// Errors fail a rollout that has not ended, once its first pod has been ready for this time.
 const CANARY_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// A pod that shows no error may take this long to start.
-const START_TIME: SignedDuration = SignedDuration::from_mins(5);
+pub(super) const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// A probe can get an error such as 404 from a program that is still starting.
 const PROBE_ERROR_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// An error in a log has ended after this time without any.

@@ -1,12 +1,17 @@
 //! Decides whether the errors that have begun with a write count against it.
 
-use super::bearing::{Bearing, Case};
-use crate::proof::{
-    after,
-    level::{WARM_UP_TIME, span},
+use super::bearing::{Bearing, Case, START_TIME};
+use crate::{
+    lookup,
+    proof::{
+        after,
+        level::{WARM_UP_TIME, span},
+        scope::created,
+    },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Cause, Finding, NewError, ResourceRef, Series, Signal};
+use k8s_openapi::api::core::v1::Pod;
+use opsdeck_diagnosis::{Cause, Finding, NewError, ResourceRef, Series, Signal, ready_since};
 
 const TITLE: &str = "new errors in the log";
 /// Connections and caches of the old pods cause errors for a shorter time.
@@ -23,7 +28,8 @@ pub(super) struct Error {
     pub title: &'static str,
     pub text: String,
     pub is_lasting: bool,
-    /// It has begun with a later change of something that the workloads call.
+    /// It has begun with a later change of something that the workloads call, or the Service that
+    /// it names still waits for its new pods.
     pub follows_callee: bool,
 }
 
@@ -31,7 +37,11 @@ pub(super) struct Error {
 pub(super) fn worst(case: &Case<'_>, ready_at: Timestamp) -> Option<Error> {
     let errors = case.reach.new_errors.iter().filter(|it| counts(case, it, ready_at));
     let weighed = errors.filter_map(|error| {
-        let rates = error.rates.within(after(ready_at, WARM_UP_TIME)..);
+        let servers = replaced_servers(case, error);
+        let served_at = servers.iter().copied().filter_map(ready_since).min();
+        let awaits_server = !servers.is_empty() && served_at.is_none();
+        let start = served_at.map_or(ready_at, |time| time.max(ready_at));
+        let rates = error.rates.within(after(start, WARM_UP_TIME)..);
         let busy: Series = rates.iter().filter(|point| point.value > 0.0).copied().collect();
         if busy.len() < MIN_INTERVALS[0] || case.diagnosed.time > after(busy.last()?.time, MAX_PAUSE) {
             return None;
@@ -49,11 +59,35 @@ pub(super) fn worst(case: &Case<'_>, ready_at: Timestamp) -> Option<Error> {
             workload: workload.clone(),
             title,
             text,
-            follows_callee: case.follows_callee(busy.first().map(|point| point.time)),
+            follows_callee: awaits_server || case.follows_callee(busy.first().map(|point| point.time)),
             is_lasting: busy.len() >= MIN_INTERVALS[1] && span(&busy) >= MIN_ERROR_TIME,
         })
     });
     weighed.max_by_key(|error| (error.is_lasting, !error.follows_callee))
+}
+
+/// Returns the pods of the other Service that an error names, if one of them is new. Its clients
+/// log errors until a pod is ready, whatever the write has changed.
+fn replaced_servers<'a>(case: &Case<'a>, error: &NewError) -> Vec<&'a Pod> {
+    // A server finds the target among the objects of the changed namespaces only.
+    let words = error
+        .line
+        .split(|c: char| !c.is_ascii_alphanumeric() && !"-.".contains(c));
+    let qualified = words.filter_map(|word| {
+        let mut labels = word.split('.');
+        let (name, namespace) = (labels.next()?, labels.next()?);
+        Some(ResourceRef::new("Service", namespace, name))
+    });
+    let cluster = case.diagnosed.cluster;
+    let mut named = error.target.iter().cloned().chain(qualified);
+    let service = named.find(|it| cluster.services.find(it).is_some());
+    let Some(service) = service.filter(|it| !case.reach.services.contains(it)) else {
+        return Vec::new();
+    };
+    let pods = lookup::backends(cluster, &service);
+    let earliest = after(case.write.time, -START_TIME);
+    let has_new_pod = pods.iter().copied().filter_map(created).any(|time| time >= earliest);
+    if has_new_pod { pods } else { Vec::new() }
 }
 
 fn counts(case: &Case<'_>, error: &NewError, ready_at: Timestamp) -> bool {
