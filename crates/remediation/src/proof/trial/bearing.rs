@@ -224,9 +224,8 @@ impl<'a> Case<'a> {
         let (write, namespace) = (self.write, &finding.resource.namespace);
         let suspect = finding.changes.iter().find(|change| change.blame.is_some());
         // The tenant of another namespace could otherwise fail a change by logging errors.
-        let is_foreign =
-            !(namespace.is_empty() || write.object.namespace.is_empty() || *namespace == write.object.namespace)
-                && !self.reach.callers.contains(&finding.resource);
+        let is_near = namespace.is_empty() || write.object.namespace.is_empty() || *namespace == write.object.namespace;
+        let is_foreign = !is_near && !self.reach.callers.contains(&finding.resource);
         let is_blamed = !is_foreign && suspect.is_some_and(|change| write.is_meant_by(change));
         let (is_own, is_victim) = (self.is_own(finding), self.is_victim(finding));
         let is_caller = !is_foreign && (self.reach.callers.contains(&finding.resource) || self.names_service(finding));
