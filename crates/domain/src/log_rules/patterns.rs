@@ -2,6 +2,7 @@
 
 use super::{MASK, has_words};
 use opsdeck_api::{
+    WorkloadKind,
     clue::ClueReason,
     diagnosis::{EvidenceOrigin, IncidentDiagnosis},
     log_rule::{IncidentPattern, IncidentPatterns},
@@ -18,7 +19,7 @@ pub fn of(report: &IncidentDiagnosis, text: Option<&str>) -> IncidentPatterns {
     // A rule of this workload would never see the log of another one.
     let clues = report.clues.iter();
     let clues = clues.filter(|it| {
-        let is_of_neighbor = ["Deployment", "StatefulSet", "DaemonSet"].contains(&it.object.kind.as_str());
+        let is_of_neighbor = WorkloadKind::has_rollouts(&it.object.kind);
         it.origin == EvidenceOrigin::Log && !it.reasons.contains(&ClueReason::OfCallee) && !is_of_neighbor
     });
     let quotes = report
