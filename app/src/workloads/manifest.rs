@@ -55,7 +55,8 @@ fn object(page: Page, manifest: WorkloadManifest) -> AnyView {
         let logs = has_logs.then(|| log_links(page, of_pod.clone(), it));
         state_row(it.warning, &it.name, container_summary(it), &it.message, logs)
     });
-    let rows = Vec::from_iter(containers.chain(manifest.conditions.iter().map(condition_row)));
+    let conditions = manifest.conditions.iter().map(condition_row);
+    let rows: Vec<_> = containers.chain(conditions).collect();
     let events = page.href("events", object_selector(resource));
     let node = (resource.kind == "Node")
         .then(|| view! { <a class="go" href=node_href(&resource.name)>{tr("Pods on this node")}</a> });

@@ -49,7 +49,7 @@ impl Clues<'_> {
             return None;
         }
         let rates = Rates::new(self.diagnosis);
-        let rows = Vec::from_iter(self.diagnosis.clues.iter().map(|clue| self.row(clue, rates)));
+        let rows: Vec<_> = self.diagnosis.clues.iter().map(|clue| self.row(clue, rates)).collect();
         let note = view! { <span class="dim">{tr("most telling first")}</span> {rates.map(Rates::axis)} };
         Some(news_panel(Some(note), view! { <ol>{rows}</ol> }, footer))
     }

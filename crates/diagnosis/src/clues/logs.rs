@@ -221,7 +221,7 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
 fn of_neighbors(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) -> Option<Fact> {
     let callees = subjects.iter().flat_map(|workload| index.callees(workload));
     let stores = callees.filter(|callee| index.workload(callee).is_some_and(is_store));
-    let called = Vec::from_iter(stores.chain(subjects.iter().map(|it| it.resource.clone())));
+    let called: Vec<_> = stores.chain(subjects.iter().map(|it| it.resource.clone())).collect();
     let mut neighbors: BTreeSet<&ResourceRef> = called.iter().flat_map(|it| index.callers(it)).collect();
     // The messages of an affected workload are effects of the problem.
     neighbors.retain(|it| {

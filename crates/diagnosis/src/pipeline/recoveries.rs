@@ -109,7 +109,7 @@ impl Recoveries {
         let is_recent =
             |at: Timestamp| finding.since <= Some(at) && (is_over(finding) || now.duration_since(at) < limit);
         let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
-            // A workload leaves a shared change with its rollback, while its former pods still fail.
+            // A rollback ends the shared change of a workload, while its former pods still fail.
             _ if cause.is_shared_change() => true,
             _ if !finding.cause.is_root() || finding.cause == Cause::AutoscalerAtMaximum => true,
             Some(Infrastructure::Zone | Infrastructure::NodePool) => finding.resource.kind == "Node",

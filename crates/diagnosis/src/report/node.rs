@@ -40,7 +40,8 @@ pub fn node_state(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> 
     }
     pods.sort_by_cached_key(|(works, pod, _)| (*works, pod.namespace.clone(), pod.name.clone()));
     pods.dedup_by(|a, b| a.1 == b.1);
-    let mut events = Vec::from_iter(index.events_of(resource).iter().map(|event| event_summary(event)));
+    let events = index.events_of(resource).iter();
+    let mut events: Vec<_> = events.map(|event| event_summary(event)).collect();
     events.sort_by_key(|event| Reverse(event.time));
     Some(NodeState {
         is_cordoned: is_cordoned(node),

@@ -1,4 +1,5 @@
-//! Types a password of the team into every text of every write. `crate::passwords` checks the reads.
+//! Types a password of the team into every text of every write.
+//! `crate::passwords` checks the reads.
 
 use super::{
     OWN, api_key,
