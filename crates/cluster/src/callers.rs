@@ -78,10 +78,21 @@ fn names_host(settings: &Value, hosts: &BTreeSet<String>) -> bool {
         Value::Array(items) => items.iter().any(|item| names_host(item, hosts)),
         Value::Object(fields) => fields.values().any(|field| names_host(field, hosts)),
         Value::String(text) => {
-            let mut words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '.');
-            words.any(|word| hosts.contains(word.split_once(".svc").map_or(word, |(host, _)| host)))
+            let words = text.split(|c: char| !c.is_ascii_alphanumeric() && c != '-' && c != '.');
+            words.filter_map(service_of).any(|service| hosts.contains(&service))
         }
         _ => false,
+    }
+}
+
+/// Returns `service.namespace` for the address of a Service, or of a pod behind a headless one.
+fn service_of(host: &str) -> Option<String> {
+    let labels: Vec<&str> = host.trim_end_matches('.').split('.').collect();
+    match *labels.as_slice() {
+        [name, namespace] | [name, namespace, "svc", ..] | [_, name, namespace, "svc", ..] => {
+            Some(format!("{name}.{namespace}"))
+        }
+        _ => None,
     }
 }
 
@@ -91,12 +102,14 @@ mod tests {
 
     #[test]
     fn only_addresses_of_services_count() {
-        let hosts = ["orders.shop".to_owned()].into();
+        let hosts = ["orders.shop", "cart.svc-prod"].map(String::from).into();
         let names = |text: &str| super::names_host(&json!({"env": [{"value": text}]}), &hosts);
         for text in [
             "orders.shop",
             "http://orders.shop:80/a",
             "server orders.shop.svc.cluster.local;",
+            "orders-0.orders.shop.svc.cluster.local:9092",
+            "http://cart.svc-prod",
         ] {
             assert!(names(text), "{text}");
         }
@@ -105,6 +118,7 @@ mod tests {
             "orders.shop.example.com",
             "old-orders.shop",
             "orders.shop-test",
+            "www.orders.shop",
         ] {
             assert!(!names(text), "{text}");
         }
