@@ -21,13 +21,18 @@ use tokio::time::{Instant, timeout_at};
 const MAX_UPGRADE_TIME: SignedDuration = SignedDuration::from_mins(15);
 /// Further revisions wait for the next diagnosis.
 const MAX_READS: usize = 10;
+/// Each change gets a copy, and a tenant can write a description of any length.
+const MAX_DESCRIPTION_BYTES: usize = 2000;
+
+/// The revisions of a namespace, by the creation and the name of their Secret.
+type Revisions = BTreeMap<(Timestamp, String), Revision>;
 
 /// The revisions that can have made an observed change. Their manifests are not kept.
 #[derive(OpaqueDebug)]
 pub struct HelmDescriptions {
     client: Client,
-    /// By namespace, and then by the creation and the name of their Secret.
-    revisions: BTreeMap<String, BTreeMap<(Timestamp, String), Revision>>,
+    /// By namespace.
+    revisions: BTreeMap<String, Revisions>,
 }
 
 enum Revision {
@@ -37,6 +42,8 @@ enum Revision {
         objects: BTreeSet<(String, String)>,
     },
     Unread(Instant),
+    /// The upgrade is running or has failed, or a later diagnosis reads it.
+    Skipped,
 }
 
 impl HelmDescriptions {
@@ -57,7 +64,7 @@ impl HelmDescriptions {
             let revision = match known {
                 Some(read @ Revision::Read { .. }) => read,
                 Some(Revision::Unread(at)) if at.elapsed() < RETRY_INTERVAL => Revision::Unread(at),
-                _ if reads == MAX_READS => continue,
+                _ if reads == MAX_READS || !has_succeeded(secret) => Revision::Skipped,
                 _ => {
                     reads += 1;
                     let read = timeout_at(now + READ_TIMEOUT, read_revision(&self.client, secret)).await;
@@ -71,23 +78,12 @@ impl HelmDescriptions {
 
     pub fn add_to(&self, cluster: &mut Cluster) {
         for change in &mut cluster.observed_changes {
-            if let Some(description) = self.of(change) {
+            let revisions = self.revisions.get(&change.resource.namespace);
+            if let Some(description) = revisions.and_then(|it| description_of(it, change)) {
                 let reasons: Vec<&str> = [description].into_iter().chain(change.reason.as_deref()).collect();
                 change.reason = Some(reasons.join("; "));
             }
         }
-    }
-
-    /// Returns the description of the last revision before a change that has its object.
-    fn of(&self, change: &Change) -> Option<&str> {
-        let (time, resource) = (time_of_helm(change)?, &change.resource);
-        let revisions = self.revisions.get(&resource.namespace)?.iter().rev();
-        let mut earlier = revisions.filter(|((created, _), _)| is_during_upgrade(time, *created));
-        let object = (resource.kind.clone(), resource.name.clone());
-        earlier.find_map(|(_, revision)| match revision {
-            Revision::Read { description, objects } if objects.contains(&object) => Some(description.as_deref()),
-            _ => None,
-        })?
     }
 }
 
@@ -99,12 +95,47 @@ impl Revision {
         });
         Self::Read {
             objects: objects.collect(),
-            description: release.description,
+            description: release.description.as_deref().map(|text| first_words(text).to_owned()),
         }
     }
 }
 
-/// Returns the Secrets of the finished revisions during which Helm has changed something.
+/// Returns the description of the last revision before a change that has its object.
+fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<&'a str> {
+    let time = time_of_helm(change)?;
+    let object = (change.resource.kind.clone(), change.resource.name.clone());
+    let mut releases = BTreeSet::new();
+    for ((created, secret), revision) in revisions.iter().rev() {
+        // Helm names the Secret `sh.helm.release.v1.RELEASE.vREVISION`.
+        let release = secret.rsplit_once('.').map(|(release, _)| release);
+        // Only the last revision of a release can have made the change, even if it is not read.
+        if !is_during_upgrade(time, *created) || !releases.insert(release) {
+            continue;
+        }
+        if let Revision::Read { description, objects } = revision
+            && objects.contains(&object)
+        {
+            return description.as_deref();
+        }
+    }
+    None
+}
+
+/// Cuts between words, because a part of a password would not be masked.
+fn first_words(text: &str) -> &str {
+    if text.len() <= MAX_DESCRIPTION_BYTES {
+        return text;
+    }
+    let start = &text[..text.floor_char_boundary(MAX_DESCRIPTION_BYTES)];
+    start.rsplit_once(char::is_whitespace).map_or("…", |(words, _)| words)
+}
+
+/// A running or failed revision has Helm's own description.
+fn has_succeeded(secret: &ObjectMeta) -> bool {
+    matches!(label(secret, "status"), Some("deployed" | "superseded"))
+}
+
+/// Returns the Secrets of the revisions during which Helm has changed something.
 fn upgrades(cluster: &Cluster) -> Vec<(Timestamp, &ObjectMeta)> {
     let mut writes = BTreeMap::<&str, BTreeSet<Timestamp>>::new();
     for change in &cluster.observed_changes {
@@ -117,11 +148,7 @@ fn upgrades(cluster: &Cluster) -> Vec<(Timestamp, &ObjectMeta)> {
         let (Some(times), Some(created)) = (writes.get(namespace(secret)), &secret.creation_timestamp) else {
             continue;
         };
-        let is_finished = matches!(label(secret, "status"), Some("deployed" | "superseded"));
-        if label(secret, "owner") == Some("helm")
-            && is_finished
-            && times.iter().any(|time| is_during_upgrade(*time, created.0))
-        {
+        if label(secret, "owner") == Some("helm") && times.iter().any(|time| is_during_upgrade(*time, created.0)) {
             found.push((created.0, secret));
         }
     }
@@ -137,4 +164,41 @@ fn time_of_helm(change: &Change) -> Option<Timestamp> {
 
 fn is_during_upgrade(time: Timestamp, start: Timestamp) -> bool {
     (SignedDuration::ZERO..=MAX_UPGRADE_TIME).contains(&time.duration_since(start))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{Revision, Revisions, description_of, first_words};
+    use jiff::Timestamp;
+    use opsdeck_diagnosis::Change;
+    use serde_json::json;
+
+    fn at(minute: u8) -> Timestamp {
+        format!("2026-01-01T12:{minute:02}:00Z").parse().expect("a time")
+    }
+
+    #[test]
+    fn later_upgrade_gets_no_earlier_description() {
+        let first = Revision::Read {
+            description: Some("Do not roll back".into()),
+            objects: [("Deployment".to_owned(), "web".to_owned())].into(),
+        };
+        let revisions = Revisions::from([
+            ((at(0), "sh.helm.release.v1.shop.v1".to_owned()), first),
+            ((at(1), "sh.helm.release.v1.other.v7".to_owned()), Revision::Skipped),
+            ((at(5), "sh.helm.release.v1.shop.v2".to_owned()), Revision::Skipped),
+        ]);
+        for (minute, expected) in [(2, Some("Do not roll back")), (6, None)] {
+            let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "web"});
+            let change = json!({"resource": resource, "field": "spec.replicas", "time": at(minute).to_string()});
+            let change: Change = serde_json::from_value(change).expect("a change");
+            assert_eq!(description_of(&revisions, &change), expected, "{minute}");
+        }
+    }
+
+    #[test]
+    fn long_description_is_cut_between_words() {
+        let text = format!("Do not roll back {}", "é".repeat(5000));
+        assert_eq!(first_words(&text), "Do not roll back");
+    }
 }
