@@ -172,15 +172,14 @@ impl<'a> Reaches<'a> {
             }
         }
         callees.retain(|it| workloads.iter().all(|own| own.resource != *it));
+        let is_recent = |time: &Timestamp| after(*time, TIME_TOLERANCE) >= write.time;
+        let mut recent: Vec<_> = index.cluster.observed_changes.iter().collect();
+        recent.retain(|it| it.time.as_ref().is_some_and(is_recent) && callees.contains(&it.resource));
         let first_change = |callee: &ResourceRef| {
             let pods = index.workload(callee).into_iter().flat_map(|it| &it.pods);
-            let edits = index
-                .cluster
-                .observed_changes
-                .iter()
-                .filter(|it| it.resource == *callee);
+            let edits = recent.iter().filter(|it| it.resource == *callee);
             let times = (pods.filter_map(|pod| created(&pod.metadata))).chain(edits.filter_map(|it| it.time));
-            times.filter(|time| after(*time, TIME_TOLERANCE) >= write.time).min()
+            times.filter(is_recent).min()
         };
         // One deploy writes its objects at about the same time.
         let times = callees.iter().filter_map(first_change);

@@ -23,8 +23,8 @@ pub(crate) fn deadline(loss: &Loss) -> Timestamp {
 
 /// Returns the present loss with the first deadline among those that a workload's pods would end.
 pub(crate) fn of_workload<'i>(index: &'i Index<'_>, workload: &ResourceRef) -> Option<&'i Loss> {
-    let losses = present(index, &workload.namespace).filter(|loss| waits_for(index, loss, workload));
-    first(losses)
+    let losses = index.losses(&workload.namespace).iter();
+    first(losses.filter(|loss| waits_for(index, loss, workload) && is_present(index, loss)))
 }
 
 pub(crate) fn is_overdue(index: &Index<'_>, workload: &ResourceRef) -> bool {
@@ -37,7 +37,8 @@ pub(crate) fn of_symptom<'i>(index: &'i Index<'_>, symptom: &Symptom) -> Option<
     let is_wait = symptom.cause == Cause::NodeCordoned || symptom.cause.info().basis == Basis::Wait;
     let waiting = if is_wait { symptom.affected.as_slice() } else { &[] };
     let workloads = waiting.iter().chain([&symptom.resource]);
-    let of_entrance = present(index, &symptom.resource.namespace).filter(|loss| is_about_entrance(symptom, loss));
+    let losses = index.losses(&symptom.resource.namespace).iter();
+    let of_entrance = losses.filter(|loss| is_about_entrance(symptom, loss) && is_present(index, loss));
     first(workloads.filter_map(|it| of_workload(index, it)).chain(of_entrance))
 }
 
@@ -46,9 +47,9 @@ fn first<'i>(losses: impl Iterator<Item = &'i Loss>) -> Option<&'i Loss> {
     losses.min_by_key(|loss| (deadline(loss), loss.former.is_empty()))
 }
 
-fn present<'i, 'a>(index: &'i Index<'a>, namespace: &str) -> impl Iterator<Item = &'i Loss> + use<'i, 'a> {
-    let losses = index.losses(namespace).iter();
-    losses.filter(move |loss| loss.period.until.is_none() && is_needed(index, loss) && !is_being_repaired(index, loss))
+/// Searches all observed changes, so callers select their losses first.
+fn is_present(index: &Index<'_>, loss: &Loss) -> bool {
+    loss.period.until.is_none() && is_needed(index, loss) && !is_being_repaired(index, loss)
 }
 
 /// Returns whether the pods of a Service's repair, or its clients, still have time to recover.

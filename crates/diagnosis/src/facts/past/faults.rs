@@ -33,9 +33,15 @@ impl Faults {
 
     /// Returns whether a diagnosis since `time` has found a critical problem of an object.
     pub(crate) fn was_critical(&self, resource: &ResourceRef, time: Timestamp) -> bool {
-        let mut problems = self.problems.iter();
-        problems
-            .any(|((object, _, severity), it)| *severity == Severity::Critical && it.last >= time && object == resource)
+        self.sightings(resource)
+            .any(|(severity, it)| severity == Severity::Critical && it.last >= time)
+    }
+
+    fn sightings(&self, resource: &ResourceRef) -> impl Iterator<Item = (Severity, Sighting)> {
+        let first = (resource.clone(), Cause::ALL[0], Severity::Low);
+        let later = self.problems.range(first..);
+        let own = later.take_while(move |((object, ..), _)| object == resource);
+        own.map(|((_, _, severity), it)| (*severity, *it))
     }
 
     /// Returns whether the problem of a blamed revision can still last.
@@ -43,8 +49,7 @@ impl Faults {
         let Some(blamed) = self.revisions.get(workload).and_then(|it| it.get(revision)) else {
             return false;
         };
-        let mut problems = self.problems.iter().filter(|((object, ..), _)| object == workload);
-        now.duration_since(*blamed) <= MAX_GAP || problems.any(|(_, it)| it.first <= *blamed)
+        now.duration_since(*blamed) <= MAX_GAP || self.sightings(workload).any(|(_, it)| it.first <= *blamed)
     }
 
     pub(crate) fn has_failed(&self, workload: &ResourceRef, revision: &str) -> bool {
