@@ -1,5 +1,7 @@
 //! The restart of a workload whose log shows that its processes are worn out.
 
+use std::path::Path;
+
 use jiff::SignedDuration;
 
 use crate::{
@@ -25,6 +27,10 @@ const LEAKS: &str = "cannot assign requested address|can t start new thread|crea
 const POOLED: &str = "handle|handles|permit|permits|pool|semaphore|slot|slots|thread|threads|worker|workers";
 const USED_UP: &str = "all busy|are busy|are in use|depleted|exhausted|never released|never returned|none available|\
                        none left|not released|ran out|used up";
+/// Shortages that new pods would have, too. Their lines often name a worker or a thread.
+const NOT_HELD: &str = "attempts exhausted|disk|exhausted retries|free ip|free ips|out of attempts|out of retries|\
+                        out of time|quota|rate limit|resource exhausted|retries are exhausted|retries exhausted|\
+                        retry exhausted|space";
 /// "No connection became free" has this many words after "no".
 const MAX_SHORTAGE_WORDS: usize = 3;
 /// Words in the names and paths of volumes whose files nobody needs after a restart.
@@ -75,16 +81,20 @@ fn is_used_up(line: &str) -> bool {
         let mut next = all.iter().skip(position + 1).take(MAX_SHORTAGE_WORDS);
         word == "no" && next.any(|it| it == "free" || it == "idle")
     });
-    has_any(&all, LEAKS)
-        || (has_any(&all, POOLED) && has_any(&all, USED_UP))
-        || (has_none_free && !has_any(&all, "disk|space"))
+    let is_shortage = has_none_free || (has_any(&all, POOLED) && has_any(&all, USED_UP));
+    has_any(&all, LEAKS) || (is_shortage && !has_any(&all, NOT_HELD))
 }
 
 /// Returns whether a line tells that an emptyDir for temporary files is full.
 fn fills_temporary_volume(workload: &Workload<'_>, line: &str) -> bool {
     let volumes = || workload.spec().into_iter().flat_map(|it| it.volumes.iter().flatten());
-    let mounts = workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
-    let mut named = mounts.filter(|it| line.contains(&format!("{}/", it.mount_path.trim_end_matches('/'))));
+    let paths = line.split(|c: char| !c.is_alphanumeric() && !"/._-".contains(c));
+    let mut named = paths.filter_map(|path| {
+        let mounts = workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
+        // Another volume can be mounted within the temporary one.
+        let above = mounts.filter(|it| Path::new(path).starts_with(&it.mount_path));
+        above.max_by_key(|it| it.mount_path.len())
+    });
     built_in::cause(line) == Some(Cause::DiskFull)
         && named.any(|mount| {
             let volume = volumes().find(|it| it.name == mount.name);

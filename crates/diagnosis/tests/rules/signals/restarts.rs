@@ -53,6 +53,19 @@ fn leak_gets_restart() {
 }
 
 #[test]
+fn shortage_elsewhere_gets_no_restart() {
+    for line in [
+        "ERROR worker 3 cannot render the letter: retries exhausted",
+        "ERROR could not handle the letter: the daily quota is used up",
+        "ERROR no free IP address for the sender",
+    ] {
+        let findings = failing("mail", line).findings();
+        assert!(!findings.is_empty(), "{line}");
+        assert!(findings.iter().all(|it| it.remedies != restart_of("mail")), "{line}");
+    }
+}
+
+#[test]
 fn unsaved_data_at_any_level_prevents_restart() {
     let sign = "214 letters are held in memory until the spool is writable";
     // orders also calls a server, whose errors it could quote.
@@ -83,6 +96,13 @@ fn only_full_temporary_volume_gets_restart() {
     assert_eq!(remedies("/tmp", json!({})), restart_of("mail"));
     assert_eq!(remedies("/work", json!({"medium": "Memory"})), restart_of("mail"));
     assert_eq!(remedies("/outbox", json!({})), []);
+}
+
+#[test]
+fn similar_path_is_no_temporary_volume() {
+    let shop = failing("mail", "ERROR write /outbox/tmp/17: no space left on device");
+    let shop = shop.with_volume("mail", "/tmp", &json!({}));
+    assert_eq!(shop.only("mail", Cause::DiskFull).remedies, []);
 }
 
 #[test]
