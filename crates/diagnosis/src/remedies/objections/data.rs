@@ -70,7 +70,7 @@ impl<'a> Review<'_, 'a> {
                 {
                     let other = &other.resource;
                     return Answer::Against(phrase!(
-                        "Opsdeck does not propose to start pods of {own}, because {other} has just begun, and can be at work on the same data: both use {shared}. Wait for its end."
+                        "Opsdeck does not propose to start pods of {own}, because {other} has not finished, and can be at work on the same data: both use {shared}. Wait for its end."
                     ));
                 }
             }
