@@ -264,6 +264,16 @@ impl FixStore {
         written_plan(written?, &signer, record)
     }
 
+    /// Returns the plan that a conflict has shown, which the catalog can lack for a while. None if
+    /// another plan has replaced `previous`, or if it has no valid record.
+    pub fn plan_after_conflict(&self, previous: &Plan, stored: Value) -> Result<Option<Plan>, WriteError> {
+        let object = parse_plan(stored)?;
+        if object.metadata.uid != previous.object.metadata.uid {
+            return Ok(None);
+        }
+        Ok(verify(&object, Some(previous), &self.signer()?))
+    }
+
     /// Tells why a plan has no fix, if its record is signed but this release cannot read it.
     pub fn why_unreadable(&self, plan: &RemediationPlan) -> Option<String> {
         self.control()?.signer().read(plan).err()?;
@@ -336,13 +346,17 @@ async fn write(writer: &Writer, change: Change) -> Result<Value, WriteError> {
 
 /// Returns the plan with the record as it was stored, which can be shorter than `sent`.
 fn written_plan(written: Value, signer: &Signer, sent: FixRecord) -> Result<Plan, WriteError> {
-    let stored = Object::parse(Kind::RemediationPlan, written)?;
-    let object = RemediationPlan::of(&stored).expect("parsed as this kind").clone();
+    let object = parse_plan(written)?;
     Ok(Plan {
         record: Arc::new(signer.verify(&object).unwrap_or(sent)),
         object,
         is_intact: true,
     })
+}
+
+fn parse_plan(stored: Value) -> Result<Arc<RemediationPlan>, WriteError> {
+    let stored = Object::parse(Kind::RemediationPlan, stored)?;
+    Ok(RemediationPlan::of(&stored).expect("parsed as this kind").clone())
 }
 
 fn not_storable(error: stored::WriteError) -> WriteError {

@@ -2,8 +2,10 @@
 //! if the object is still the same, and add one audit event.
 
 mod operation;
+mod retries;
 mod writable;
 
+pub use retries::ConflictRetries;
 pub use writable::Writable;
 
 use crate::source::{Source, WriteError};

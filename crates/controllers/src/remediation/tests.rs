@@ -1,29 +1,31 @@
 //! The state machine of a fix with both of its drivers, against a cluster that loses requests and
 //! responses, with a clock that the test sets.
 
-use super::{Latest, LocalFix, Remediation};
+use super::{Latest, LocalFix, Remediation, Workflow};
 use crate::{
-    runtime::Clock,
+    runtime::{Clock, Statuses},
     testing::{Harness, issue},
 };
 use async_trait::async_trait;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::controller::ControllerState;
+use opsdeck_api::{access::Scope, controller::ControllerState};
 use opsdeck_cluster::executor::{Drafter, ExecutorError, FixCluster, FixContext};
 use opsdeck_diagnosis::{Point, Signal};
 use opsdeck_domain::{
     approvals::vote::NewVote,
-    fixes::{Execution, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, approval},
+    fixes::{
+        Execution, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, approval, mirror,
+    },
     principal::Principal,
 };
 use opsdeck_remediation::{Operation, PreparedFix, Progress, Query, Refusal, Request, Rights, proof::ProofTimes};
-use opsdeck_resources::{ActionType, Address, Issue, Kind, vocabulary::VoteChoice};
-use opsdeck_store::{document::Location, fixes::FixStore, lock, writer::Writer};
+use opsdeck_resources::{ActionType, Address, Issue, Kind, Verb, vocabulary::VoteChoice};
+use opsdeck_store::{catalog::Catalog, document::Location, fixes::FixStore, lock, writer::Writer};
 use opsdeck_testkit::{
     fixtures::{action, incident, noon},
     wait::wait_until,
 };
-use serde_json::Value;
+use serde_json::{Value, json};
 use std::{
     collections::VecDeque,
     sync::{Arc, Mutex},
@@ -372,6 +374,40 @@ async fn outage_ends_command_as_inconclusive() {
         assert_eq!((record.state, duration.as_mins()), (FixState::Inconclusive, minutes));
         assert!(record.message.starts_with(message), "{}", record.message);
     }
+}
+
+#[tokio::test(start_paused = true)]
+async fn vote_needs_no_current_catalog() {
+    let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+    // The workflow reads the real clock.
+    let (harness, store) = propose(&cluster, Some(Clock::system())).await;
+    let plan = || store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap();
+    let is_waiting = || plan().record.state == FixState::WaitingForApproval;
+    harness.wait_until(5, "the dry run", is_waiting).await;
+    let outdated = plan();
+    let edit = json!({"metadata": {"annotations": {"example.com/note": "edited"}}});
+    harness.write(Kind::RemediationPlan, "plan", Verb::Patch(edit)).await;
+
+    let workflow = Workflow {
+        store: &store,
+        // No write reaches this catalog.
+        catalog: &Catalog::new(1),
+        writer: &Writer::new(harness.store.clone()),
+        controllers: &Statuses::default(),
+        executor: None,
+        explainer: Err("There is no model."),
+        caller: &Principal::key("ines"),
+        scope: Scope::Cluster,
+    };
+    let vote = NewVote {
+        choice: VoteChoice::Approved,
+        approver: "ines".into(),
+        reason: String::new(),
+        plan_hash: None,
+    };
+    let shown = mirror::request(&outdated).unwrap();
+    workflow.vote(outdated, &shown, &vote).await.unwrap();
+    assert_eq!(plan().record.approval.as_ref().unwrap().votes.len(), 1);
 }
 
 #[tokio::test(start_paused = true)]

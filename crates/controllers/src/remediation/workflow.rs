@@ -36,16 +36,14 @@ use opsdeck_store::{
     catalog::{Catalog, Snapshot},
     fixes::FixStore,
     source::WriteError,
-    writer::Writer,
+    writer::{ConflictRetries, Writer},
 };
 use std::{sync::Arc, time::Duration};
-use tokio::time::Instant;
 
 /// A proposal waits this long for its dry run. After that, the fix is still `Preparing`.
 const DRY_RUN_TIMEOUT: Duration = Duration::from_secs(15);
 /// A vote waits this long for the leader to copy it into the request.
 const MIRROR_TIMEOUT: Duration = Duration::from_secs(2);
-const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(5);
 
 const QUOTA: &str = "Only an operator of the whole cluster can approve a change of a ResourceQuota or LimitRange.";
 const OPERATOR_RUNS: &str = "The ChatCLI operator runs, and makes the fixes instead of Opsdeck.";
@@ -290,7 +288,7 @@ impl Workflow<'_> {
         issue: &Issue,
         propose: impl Fn(&Incident<'_>) -> Result<Proposed, E>,
     ) -> Result<Plan, E> {
-        let started = Instant::now();
+        let mut retries = ConflictRetries::start();
         let created = loop {
             // The name of the plan must differ from those that the caller cannot see.
             let snapshot = self.catalog.snapshot();
@@ -303,7 +301,7 @@ impl Workflow<'_> {
             let record = FixRecord::new(IncidentRef::of(issue), propose(&incident)?, incident.now);
             let (address, attempt) = (next_plan(&incident, &snapshot), incident.attempts() + 1);
             match self.store.create(self.writer, address.clone(), attempt, record).await {
-                Err(WriteError::Exists(_)) if started.elapsed() < CONFLICT_RETRY_TIMEOUT => {
+                Err(WriteError::Exists(_)) if retries.try_again() => {
                     let is_known = |snapshot: &Snapshot| snapshot.metadata(&address).map(drop);
                     self.wait_for(MIRROR_TIMEOUT, is_known).await;
                 }
@@ -325,14 +323,13 @@ impl Workflow<'_> {
         mut plan: Plan,
         rule: impl Fn(&Plan, Timestamp) -> Result<FixRecord, FixError>,
     ) -> Result<Plan, FixError> {
-        let started = Instant::now();
+        let mut retries = ConflictRetries::start();
         loop {
             let record = rule(&plan, Timestamp::now())?;
             match self.store.store(self.writer, &plan.object, record).await {
-                Err(WriteError::Conflict(..)) if started.elapsed() < CONFLICT_RETRY_TIMEOUT => {
-                    let current = (self.store).plan(&self.snapshot(), plan.object.namespace(), plan.object.name());
-                    let is_same = |current: &Plan| current.object.metadata.uid == plan.object.metadata.uid;
-                    plan = current.filter(is_same).ok_or(FixError::Replaced)?;
+                Err(WriteError::Conflict(_, stored)) if retries.try_again() => {
+                    let current = self.store.plan_after_conflict(&plan, *stored)?;
+                    plan = current.ok_or(FixError::Replaced)?;
                 }
                 result => return Ok(result?),
             }

@@ -1,6 +1,6 @@
 //! One audited write, with its retries after conflicts and timeouts.
 
-use super::{UpdateError, Writable, writable::contains};
+use super::{ConflictRetries, UpdateError, Writable, writable::contains};
 use crate::source::{Batch, Committed, Source, WriteError, kubernetes::Intent};
 use jiff::Timestamp;
 use opsdeck_domain::{
@@ -9,11 +9,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{Address, Change, Invalid, Object, Verb};
 use serde_json::{Value, json};
-use std::{sync::Arc, time::Duration};
-use tokio::time::Instant;
-
-/// Time after which a conflict is reported instead of retried.
-const CONFLICT_RETRY_TIMEOUT: Duration = Duration::from_secs(5);
+use std::sync::Arc;
 
 /// A trait object, so that the update is compiled for each kind, and not for each caller.
 type Rule<'a, K, E> = dyn Fn(&K, Timestamp) -> Result<Option<PlannedWrite>, E> + Sync + 'a;
@@ -31,7 +27,7 @@ impl Operation {
         mut object: Arc<K>,
         rule: &Rule<'_, K, E>,
     ) -> Result<Arc<K>, UpdateError<E>> {
-        let started = Instant::now();
+        let mut retries = ConflictRetries::start();
         let changed_before = object.last_changed_by();
         loop {
             let now = Timestamp::now();
@@ -46,7 +42,7 @@ impl Operation {
                 Err(WriteError::Conflict(_, stored)) => object = parse(*stored).map_err(UpdateError::Unreadable)?,
                 Err(error) => return Err(UpdateError::Write(error)),
             }
-            if started.elapsed() > CONFLICT_RETRY_TIMEOUT {
+            if !retries.try_again() {
                 let changed_by = object
                     .last_changed_by()
                     .filter(|by| Some(by) != changed_before.as_ref());
@@ -252,15 +248,13 @@ impl Operation {
     }
 
     /// Writes a change to the object with this uid. After a conflict, writes it again on top of the
-    /// current version. Returns the conflict after [`CONFLICT_RETRY_TIMEOUT`], or if another object
-    /// of the same name has replaced this one.
+    /// current version. Returns the conflict after the last retry, or if another object of the same
+    /// name has replaced this one.
     async fn write_despite_conflicts(&self, change: &mut Change, uid: Option<&str>) -> Result<Value, WriteError> {
-        let started = Instant::now();
+        let mut retries = ConflictRetries::start();
         loop {
             match self.source.write(change.clone()).await {
-                Err(WriteError::Conflict(_, current))
-                    if uid_of(&current) == uid && started.elapsed() < CONFLICT_RETRY_TIMEOUT =>
-                {
+                Err(WriteError::Conflict(_, current)) if uid_of(&current) == uid && retries.try_again() => {
                     change.precondition = version_of(&current);
                 }
                 result => return result,
