@@ -16,7 +16,7 @@ use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 use tokio::time::{Instant, timeout};
 
 /// Limits the writes for the last attempts during a storm.
-pub const ATTEMPT_INTERVAL: Duration = Duration::from_secs(1);
+const ATTEMPT_INTERVAL: Duration = Duration::from_secs(1);
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
 /// Without channels, a missing permission is no reason for frequent requests.
 const IDLE_RETRY_INTERVAL: Duration = Duration::from_secs(300);

@@ -29,14 +29,14 @@ use opsdeck_store::{
     catalog::Snapshot,
     fixes::FixStore,
     lock,
-    notifications::{ATTEMPT_INTERVAL, ChannelStore, SecretCache},
+    notifications::{ChannelStore, SecretCache},
     source::BoxError,
 };
 use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
-use tokio::{sync::Notify, time::sleep};
+use tokio::{sync::Notify, time::Instant};
 
 /// A rotated Secret is used after this time.
 const SECRET_MAX_AGE: Duration = Duration::from_secs(5);
@@ -124,7 +124,7 @@ struct SecretRead {
 
 impl Directory {
     /// Returns the channels that are turned on, and stores since when. For the leader, which calls
-    /// it in every round, so it answers from memory unless something has changed.
+    /// it after each event, so it answers from memory unless something has changed.
     pub async fn destinations(&self, snapshot: &Snapshot, now: Timestamp) -> Vec<Destination> {
         let definitions = self.definitions(snapshot);
         let able_since = *lock(&self.activity.able_since).get_or_insert(now);
@@ -190,16 +190,16 @@ impl Directory {
         self.store.reconcile(count).await;
     }
 
-    /// Resolves when `destinations` is due although no policy has changed.
+    /// Returns whether `destinations` has attempts to store or Secrets to read since its last call.
+    pub(super) fn is_refresh_due(&self, refreshed_at: Instant) -> bool {
+        self.store.has_unsaved_attempts() || refreshed_at.elapsed() >= SECRET_MAX_AGE
+    }
+
+    /// Resolves when a Secret has changed, or an admin has enabled or disabled an imported policy.
     pub async fn changed(&self) {
-        let wait = match self.store.has_unsaved_attempts() {
-            true => ATTEMPT_INTERVAL,
-            false => SECRET_MAX_AGE,
-        };
         tokio::select! {
             () = self.secrets.changed() => {}
             () = self.activity.policy_enabled.notified() => {}
-            () = sleep(wait) => {}
         }
     }
 

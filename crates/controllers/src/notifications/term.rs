@@ -34,7 +34,10 @@ use std::{
     sync::Arc,
     time::Duration,
 };
-use tokio::{task::yield_now, time::sleep};
+use tokio::{
+    task::yield_now,
+    time::{Instant, sleep},
+};
 
 const MAX_PARALLEL_WRITES: usize = 8;
 
@@ -103,15 +106,24 @@ impl<'a> Term<'a> {
     pub(super) async fn run(mut self) -> Infallible {
         let (context, directory) = (self.context, self.directory);
         let (mut feed, mut ticks, mut due) = (ChangeFeed::new(context.catalog.clone()), ticks(), None);
+        let (mut refreshed_at, mut is_tick) = (Instant::now(), false);
         loop {
             let (snapshot, changed) = feed.read().await;
-            let destinations = self.meanwhile(directory.destinations(&snapshot, context.now())).await;
-            self.follow(&snapshot, changed, destinations);
+            // Most rounds are idle, and building the channels would be nearly all of their work.
+            let is_idle = std::mem::take(&mut is_tick) && changed.as_ref().is_some_and(BTreeSet::is_empty);
+            let mut has_other_channels = false;
+            if !is_idle || directory.is_refresh_due(refreshed_at) {
+                has_other_channels = self.refresh_channels(&snapshot).await;
+                refreshed_at = Instant::now();
+            }
+            self.follow(&snapshot, changed, has_other_channels);
             if !self.uncounted.is_empty() {
                 let (issues, routes) = (std::mem::take(&mut self.uncounted), self.routes.clone());
                 self.meanwhile(directory.count_deleted(issues, routes, context.now()))
                     .await;
-                self.set_channels_again(&snapshot).await;
+                if self.refresh_channels(&snapshot).await {
+                    self.recheck_all(&snapshot, context.now());
+                }
             }
             let next_at = self.start_work(&snapshot, due.take());
             let pause = next_at.map(|at| at.duration_since(context.now()).try_into().unwrap_or_default());
@@ -123,7 +135,10 @@ impl<'a> Term<'a> {
                 // The next round reconciles the incident, after it has read the changes.
                 key = self.queue.start() => due = Some(key),
                 () = sleep(pause.unwrap_or(Duration::MAX)) => {}
-                _ = ticks.tick() => self.report(&snapshot),
+                _ = ticks.tick() => {
+                    is_tick = true;
+                    self.report(&snapshot);
+                }
             }
             while let Some(Some(done)) = self.tasks.next().now_or_never() {
                 self.finish(done);
@@ -131,12 +146,11 @@ impl<'a> Term<'a> {
         }
     }
 
-    async fn set_channels_again(&mut self, snapshot: &Snapshot) {
+    /// Returns whether a channel was turned on or off.
+    async fn refresh_channels(&mut self, snapshot: &Snapshot) -> bool {
         let (directory, now) = (self.directory, self.context.now());
         let destinations = self.meanwhile(directory.destinations(snapshot, now)).await;
-        if self.set_channels(destinations) {
-            self.recheck_all(snapshot, now);
-        }
+        self.set_channels(destinations)
     }
 
     /// Awaits a future while the writes and requests continue.
@@ -153,9 +167,8 @@ impl<'a> Term<'a> {
 
     /// Queues the incidents that the changes of objects and channels affect. `changed` is None if
     /// the changes are unknown.
-    fn follow(&mut self, snapshot: &Arc<Snapshot>, changed: Option<BTreeSet<Address>>, destinations: Vec<Destination>) {
+    fn follow(&mut self, snapshot: &Arc<Snapshot>, changed: Option<BTreeSet<Address>>, has_other_channels: bool) {
         let now = self.context.now();
-        let has_other_channels = self.set_channels(destinations);
         if has_other_channels || (changed.is_none() && !self.routes.is_empty()) {
             self.recheck_all(snapshot, now);
         }
