@@ -71,17 +71,15 @@ async fn fixes_go_through_gitea() {
     owners::install(&setup);
     registration_is_checked(&setup).await;
     freeze_prevents_pull_request(&setup).await;
-    tokio::join!(
-        owners::merge_without_effect_fails(&setup),
-        owners::needless_pull_request_is_closed(&setup),
-        owners::application_is_synced(&setup),
-    );
-    tokio::join!(
-        merged_fix_is_proven(&setup),
-        useless_fix_fails_without_undo(&setup),
-        closed_pull_request_ends_fix(&setup),
-        ambiguous_value_offers_patch(&setup),
-    );
+    // One after the other: their calls block the thread, so each would use up the timeouts of the
+    // others.
+    owners::merge_without_effect_fails(&setup).await;
+    owners::needless_pull_request_is_closed(&setup).await;
+    owners::application_is_synced(&setup).await;
+    merged_fix_is_proven(&setup).await;
+    useless_fix_fails_without_undo(&setup).await;
+    closed_pull_request_ends_fix(&setup).await;
+    ambiguous_value_offers_patch(&setup).await;
     let audit = setup.server.get("/api/v1/audit?pageSize=100").text;
     let stored = setup.kubectl("get remediationplans,auditevents --all-namespaces -o json", "");
     for text in [audit, stored, setup.server.log()] {

@@ -9,6 +9,7 @@ use crate::{
     server::INES,
     testbed::{ADMIN, wait_until},
 };
+use jiff::Timestamp;
 use opsdeck_testkit::process::Process;
 use serde_json::{Value, json};
 use std::{fs, process::Command};
@@ -109,11 +110,16 @@ async fn interrupted_proof_keeps_change() {
 #[ignore = "needs etcd and kube-apiserver"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn server_and_command_offer_next_remedy() {
-    let lab = Lab::start(1, &["--proof-timeout", "10s"]).await;
+    // The failing pod of the first remedy ends its proof. A short time limit would also end that of
+    // the second one.
+    let lab = Lab::start(1, &[]).await;
     let (terminal, server) = (lab.case("terminal").await, lab.case("server").await);
     terminal.break_web_with(json!(["serve"])).await;
-    let mut run = Run::spawn(&terminal, &["--soak-time", "1s", "--proof-timeout", "10s"]);
     let incident = server.break_web_with(json!(["serve"])).await;
+    // A proof knows new pods by their creation time, which has whole seconds.
+    let broken_at = Timestamp::now().as_second();
+    wait_until("the next second", async || Timestamp::now().as_second() > broken_at).await;
+    let mut run = Run::spawn(&terminal, &["--soak-time", "1s"]);
     for (number, action, state) in [(1, "RevertField", "Failed"), (2, "RollbackDeployment", "Fixed")] {
         let fix = server.proposal(&incident, number).await;
         assert_eq!(fix["actions"][0]["type"], action, "{fix}");

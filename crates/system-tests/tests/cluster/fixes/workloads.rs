@@ -158,7 +158,18 @@ async fn roll_out(client: &Client, deployment: &Value) -> kube::Result<()> {
         pod["status"]["containerStatuses"][0]["state"]["waiting"] =
             json!({"reason": "RunContainerError", "message": message});
     }
-    if api(client, "Pod", namespace).get_opt(&set_name).await?.is_none() {
+    let pod_api = api(client, "Pod", namespace);
+    let mut stored = pod_api.get_opt(&set_name).await?;
+    // Revisions with the same image share a name, but another command needs another pod.
+    let command = &template["spec"]["containers"][0]["command"];
+    if stored
+        .take_if(|pod| pod.data["spec"]["containers"][0]["command"] != *command)
+        .is_some()
+    {
+        let now = DeleteParams::default().grace_period(0);
+        pod_api.delete(&set_name, &now).await?;
+    }
+    if stored.is_none() {
         pod["spec"] = json!({"nodeName": "one", "containers": template["spec"]["containers"]});
     }
     apply(client, "Pod", namespace, pod).await?;
