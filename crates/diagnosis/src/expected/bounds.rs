@@ -3,9 +3,12 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
-use super::starts::{ENDPOINT_DELAY, START_MARGIN, dependencies, next_try};
+use super::starts::{START_MARGIN, dependencies, next_try};
 use crate::{
-    facts::{Index, entrances::Loss},
+    facts::{
+        Index,
+        entrances::{ENDPOINT_DELAY, Loss},
+    },
     graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, time::after},
     rules::{

@@ -8,6 +8,7 @@ use super::nodes;
 use crate::{
     facts::{
         Index, PodContext, Workload,
+        entrances::ENDPOINT_DELAY,
         event::{event_time, has_reason},
         metadata::{self, created},
         node,
@@ -29,8 +30,6 @@ use crate::{
 
 /// A start may take half as long again as the earlier ones, and this time more.
 pub(super) const START_MARGIN: SignedDuration = SignedDuration::from_secs(30);
-/// The times of a ready pod and of its first requests can differ by this much.
-pub(super) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const NEW_APPLICATION_TIME: SignedDuration = SignedDuration::from_mins(10);
 const MAX_RESTARTS: i32 = 4;
 /// A container that has run for this long has started.

@@ -25,6 +25,8 @@ use super::{
 };
 use crate::model::{ResourceRef, time::after};
 
+/// The times of a ready pod and of its first requests can differ by this much.
+pub(crate) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 /// An entrance that is deleted or scaled to zero for longer starts without a past.
 const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The errors of clients can outlast a loss by this time.

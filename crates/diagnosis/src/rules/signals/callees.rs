@@ -6,13 +6,13 @@ use jiff::Timestamp;
 
 use super::{origins::Trace, traffic::has_more_requests};
 use crate::{
-    facts::{Workload, pod::containers, service::offered_ports},
+    facts::{Workload, entrances::ENDPOINT_DELAY, pod::containers, service::offered_ports},
     graph::{
         hosts::{self, Host},
         named_hosts,
     },
     logs::{built_in, pattern::ConnectionFault, servers},
-    model::{Cause, ResourceRef, Signal},
+    model::{Cause, ResourceRef, Signal, time::after},
     rules::{
         dns, logs,
         services::{blocking_policy, named_service},
@@ -23,17 +23,16 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the ready workload from which a caller gets no response, according to its error.
     pub(super) fn silent_upstream(&self, caller: &Workload<'a>, start: Timestamp) -> Option<&'i Workload<'a>> {
         let own = self.deviations(&caller.resource).filter(|own| own.cpu.is_none())?;
-        let line = &own
-            .error
-            .as_ref()
-            .filter(|error| !error.predates(start))?
-            .pattern
-            .example;
+        let error = own.error.as_ref().filter(|error| !error.predates(start))?;
+        let line = &error.pattern.example;
         let is_silent = built_in::connection_fault(line).is_some_and(ConnectionFault::is_of_silent_server);
         if !is_silent || built_in::cause(line).is_some() {
             return None;
         }
         let upstream = self.addressed(caller, line).filter(|upstream| upstream.ready > 0)?;
+        if self.was_moving(upstream, start, error.pattern.last_time()) {
+            return None;
+        }
         // If it serves as before, the fault is in the caller or on the way.
         let requests = self.index.cluster.series(&upstream.resource, Signal::Requests);
         let [before, now] =
@@ -42,6 +41,20 @@ impl<'i, 'a> Trace<'i, 'a> {
         let is_saturated = has_more_requests(self.index, &caller.resource, start)
             || (self.index.cluster.past).has_reported(&upstream.resource, Cause::TrafficOverload);
         (now <= before * 0.75 || is_saturated).then_some(upstream)
+    }
+
+    /// Returns whether the only replica of a server was being moved from the first to the last
+    /// error of a caller. Such errors tell nothing about the new pod.
+    fn was_moving(&self, server: &Workload<'a>, first: Timestamp, last: Timestamp) -> bool {
+        self.index.losses(&server.resource.namespace).iter().any(|loss| {
+            let period = loss.period;
+            // The errors of a move that took too long stay with the incident of the server.
+            let is_routine = period.is_move && period.reported_at.is_none();
+            is_routine
+                && loss.workloads.contains(&server.resource)
+                && after(first, ENDPOINT_DELAY) >= period.since
+                && period.until.is_none_or(|ready| last <= after(ready, ENDPOINT_DELAY))
+        })
     }
 
     /// Returns the workload in the caller's namespace whose Service or pod a line names.
@@ -79,18 +92,15 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// known cause have rules of their own.
     pub(super) fn refusing_database(&self, client: &Workload<'a>) -> Option<&'i Workload<'a>> {
         let own = self.deviations(&client.resource).filter(|own| own.cpu.is_none())?;
-        let line = &own
-            .error
-            .as_ref()
-            .filter(|error| error.level.has_risen())?
-            .pattern
-            .example;
+        let error = own.error.as_ref().filter(|error| error.level.has_risen())?;
+        let line = &error.pattern.example;
         let mut databases = self.called_by(client);
         databases.retain(|callee| logs::is_error_of_database(line, callee));
         if databases.len() > 1 || built_in::cause(line).is_some() {
             return None;
         }
-        databases.pop()
+        let (first, last) = (error.level.start, error.pattern.last_time());
+        databases.pop().filter(|it| !self.was_moving(it, first, last))
     }
 
     /// Returns the callees of a workload, and those behind callees whose requests are not measured.
