@@ -116,6 +116,7 @@ replays! {
     last_client_keeps_host_incident_open,
     late_callers_and_repair_open_nothing_new,
     late_root_merges_without_page,
+    later_release_of_callee_is_no_suspect,
     leak_of_only_replica_gets_rolling_restart,
     leak_with_recreate_strategy_gets_no_restart,
     leaked_descriptors_restart_waits_in_auto,

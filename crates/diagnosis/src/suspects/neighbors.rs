@@ -8,7 +8,7 @@ use opsdeck_api::phrase;
 
 use super::{relevance::is_of_ready_pods, revert, search::Search, suspect::Suspect};
 use crate::{
-    changes::{Distance, Facts, Fit, topics::Topic, weight::PROVEN_AFTER},
+    changes::{Blame, Distance, Facts, Fit, topics::Topic, weigh, weight::PROVEN_AFTER},
     facts::{
         Workload,
         config::{config_maps, last_config_change},
@@ -44,7 +44,31 @@ impl<'a> Search<'_, 'a> {
         objects
     }
 
-    pub(super) fn around(&self, workload: &Workload<'a>) -> Vec<Suspect> {
+    /// Returns the suspects around a workload. If one of its `own` changes came just before the
+    /// first failure, a change after that failure needs evidence.
+    pub(super) fn around(&self, workload: &Workload<'a>, own: &[Suspect]) -> Vec<Suspect> {
+        let mut suspects = self.of_callees_and_neighbors(workload);
+        let is_earlier = |change: &Change| change.time.is_some_and(|time| !self.onset.is_probably_before(time));
+        let has_own_change = own
+            .iter()
+            .any(|it| it.is_own() && it.changes.iter().any(is_earlier) && is_close(it) && weigh(&it.facts).is_some());
+        if has_own_change {
+            suspects.retain(|it| !self.is_later_by_time_alone(it));
+        }
+        suspects
+    }
+
+    /// Returns whether only its time speaks for a suspect, and that follows the first failure.
+    fn is_later_by_time_alone(&self, suspect: &Suspect) -> bool {
+        let is_later = |change: &Change| change.time.is_some_and(|time| self.onset.is_probably_before(time));
+        weigh(&suspect.facts).is_some_and(|weight| weight.blame == Blame::Time)
+            // An object that was created again has been missing before its change.
+            && suspect.facts.healthy_time.is_some_and(|time| time.is_negative())
+            && !suspect.changes.is_empty()
+            && suspect.changes.iter().all(is_later)
+    }
+
+    fn of_callees_and_neighbors(&self, workload: &Workload<'a>) -> Vec<Suspect> {
         let (index, symptom) = (self.index, self.symptom);
         let is_of_load = self.topic.is_some_and(Topic::is_of_load);
         let mut suspects = Vec::new();
@@ -76,7 +100,6 @@ impl<'a> Search<'_, 'a> {
                 true => Vec::from_iter(self.run_of(other, &shared)),
                 false => Vec::from_iter(self.of_other(other).into_iter().chain(self.growth(other))),
             };
-            let is_close = |it: &Suspect| it.facts.healthy_time.is_some_and(|time| time <= MAX_COINCIDENCE);
             let found = found.into_iter().filter(|it| {
                 it.facts.fit > Fit::Possible || is_close(it) || (is_affected && symptom.cause.info().changes.has_callee)
             });
@@ -224,4 +247,8 @@ impl<'a> Search<'_, 'a> {
         let start = Change::of_object(ResourceRef::of(job), CREATED, start);
         Some(Suspect::new(facts, vec![start], remedy.into_iter().collect()))
     }
+}
+
+fn is_close(suspect: &Suspect) -> bool {
+    suspect.facts.healthy_time.is_some_and(|time| time <= MAX_COINCIDENCE)
 }

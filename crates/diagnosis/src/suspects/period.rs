@@ -12,6 +12,7 @@ use crate::{
         pod_context::needs_check,
     },
     model::{Symptom, time::TIME_TOLERANCE},
+    signals::INTERVAL,
 };
 
 /// Later pods can have replaced those of the rollout.
@@ -80,6 +81,12 @@ impl Onset {
     /// Returns whether the problem already existed at a time.
     pub(super) fn is_before(self, time: Timestamp) -> bool {
         time.duration_since(self.latest) > TIME_TOLERANCE
+    }
+
+    /// Returns whether the first failure precedes a time, if all clocks agree. A start from logs is
+    /// that of the interval with the first failure.
+    pub(super) fn is_probably_before(self, time: Timestamp) -> bool {
+        time.duration_since(self.latest) > SignedDuration::from_secs(INTERVAL)
     }
 
     /// Returns whether the problem began after a time, with at most the given delay.

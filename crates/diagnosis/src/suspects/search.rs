@@ -116,7 +116,8 @@ impl<'s, 'a> Search<'s, 'a> {
         if self.symptom.is_relevant()
             && let Some(own) = own
         {
-            suspects.extend(self.around(own));
+            let around = self.around(own, suspects);
+            suspects.extend(around);
             suspects.extend(self.near_limit(own));
             if self.symptom.cause.info().changes.has_callee || self.topic == Some(Topic::Tls) {
                 let stale = self.stale_processes(own, suspects);
