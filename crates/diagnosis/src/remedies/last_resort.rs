@@ -33,8 +33,10 @@ const NOT_HELD: &str = "attempts exhausted|disk|exhausted retries|free ip|free i
                         retry exhausted|space";
 /// "No connection became free" has this many words after "no".
 const MAX_SHORTAGE_WORDS: usize = 3;
+/// "No free seats" can be an answer to a customer. A process waits for the things that it lends.
+const LENDING: &str = "acquire|became|borrow|busy|idle|in use|pool|timed out|timeout|waited|waiting";
 /// Words in the names and paths of volumes whose files nobody needs after a restart.
-const TEMPORARY: &str = "cache|scratch|temp|temporary|tmp";
+const TEMPORARY: &str = "cache|scratch|shm|temp|temporary|tmp";
 
 /// Returns the restart of stateless pods that have worked before, if a line of a log speaks for it.
 pub(super) fn replace_pods(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> Option<Remedy> {
@@ -78,8 +80,8 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
 fn is_used_up(line: &str) -> bool {
     let all = words(line);
     let has_none_free = all.iter().enumerate().any(|(position, word)| {
-        let mut next = all.iter().skip(position + 1).take(MAX_SHORTAGE_WORDS);
-        word == "no" && next.any(|it| it == "free" || it == "idle")
+        let next = &all[position + 1..all.len().min(position + 1 + MAX_SHORTAGE_WORDS)];
+        word == "no" && has_any(next, "free|idle") && (has_any(next, POOLED) || has_any(&all, LENDING))
     });
     let is_shortage = has_none_free || (has_any(&all, POOLED) && has_any(&all, USED_UP));
     has_any(&all, LEAKS) || (is_shortage && !has_any(&all, NOT_HELD))
@@ -98,10 +100,9 @@ fn fills_temporary_volume(workload: &Workload<'_>, line: &str) -> bool {
     built_in::cause(line) == Some(Cause::DiskFull)
         && named.any(|mount| {
             let volume = volumes().find(|it| it.name == mount.name);
-            volume.and_then(|it| it.empty_dir.as_ref()).is_some_and(|it| {
-                let names = words(&format!("{} {}", mount.name, mount.mount_path));
-                it.medium.as_deref() == Some("Memory") || has_any(&names, TEMPORARY)
-            })
+            // The medium tells nothing: a volume in memory can hold the only copy of a queue.
+            let names = words(&format!("{} {}", mount.name, mount.mount_path));
+            volume.is_some_and(|it| it.empty_dir.is_some()) && has_any(&names, TEMPORARY)
         })
 }
 

@@ -45,6 +45,8 @@ fn leak_gets_restart() {
     for line in [
         "ERROR accept: too many open files",
         "ERROR no renderer became free",
+        "ERROR no free worker",
+        "ERROR no free renderer: all are busy",
         "ERROR all 8 slots are in use",
     ] {
         assert_eq!(remedies(line), restart_of("mail"), "{line}");
@@ -58,6 +60,8 @@ fn shortage_elsewhere_gets_no_restart() {
         "ERROR worker 3 cannot render the letter: retries exhausted",
         "ERROR could not handle the letter: the daily quota is used up",
         "ERROR no free IP address for the sender",
+        "ERROR no free seats",
+        "ERROR worker 3 cannot book the trip: no room is free",
     ] {
         let findings = failing("mail", line).findings();
         assert!(!findings.is_empty(), "{line}");
@@ -94,7 +98,8 @@ fn only_full_temporary_volume_gets_restart() {
         shop.only("mail", Cause::DiskFull).remedies
     };
     assert_eq!(remedies("/tmp", json!({})), restart_of("mail"));
-    assert_eq!(remedies("/work", json!({"medium": "Memory"})), restart_of("mail"));
+    assert_eq!(remedies("/dev/shm", json!({"medium": "Memory"})), restart_of("mail"));
+    assert_eq!(remedies("/outbox", json!({"medium": "Memory"})), []);
     assert_eq!(remedies("/outbox", json!({})), []);
 }
 
