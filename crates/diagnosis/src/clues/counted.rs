@@ -60,7 +60,7 @@ pub(super) fn facts(index: &Index<'_>, workload: &ResourceRef, start: Option<Tim
 
 fn novelty(counts: &ContainerCounts, pattern: &Pattern, start: Option<Timestamp>) -> Novelty {
     let is_from_start = counts
-        .start()
+        .start_of_logs_with(pattern)
         .is_none_or(|first| pattern.time.duration_since(first) < MIN_EARLIER_TIME);
     if is_long_before(
         pattern.time,

@@ -65,6 +65,9 @@ pub(crate) struct ContainerCounts {
     /// The start of the first read of each pod.
     #[serde(default)]
     pub read_from: BTreeMap<String, Timestamp>,
+    /// The start of the first read of each further pod. The intervals are those of the other pods.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    further_from: BTreeMap<String, Timestamp>,
     /// The last error or failed request of each pod.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     last_failures: BTreeMap<String, Timestamp>,
@@ -261,6 +264,7 @@ impl LogCounts {
                     counts.last_failures.retain(|_, time| keeps(*time));
                     counts.read_until.retain(|_, time| keeps(*time));
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
+                    counts.further_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.migrations.retain(|(pod, _)| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
                     counts.routes.prune(&keeps);
@@ -398,6 +402,11 @@ impl ContainerCounts {
     }
 
     fn add_clues(&mut self, further: Self) {
+        for (pod, from) in further.read_from {
+            if !self.read_until.contains_key(&pod) {
+                self.further_from.insert(pod, from);
+            }
+        }
         self.read_until.extend(further.read_until);
         self.last_failures.extend(further.last_failures);
         for (key, added) in further.patterns.into_iter().chain(further.warnings) {
@@ -448,6 +457,13 @@ impl ContainerCounts {
     /// Returns the start of the earliest interval that was read.
     pub(crate) fn start(&self) -> Option<Timestamp> {
         self.intervals.keys().next().copied().map(time_of)
+    }
+
+    /// Returns the earliest time that was read in the logs with a pattern. The read of a busy
+    /// further pod begins later than that of the other pods.
+    pub(crate) fn start_of_logs_with(&self, pattern: &Pattern) -> Option<Timestamp> {
+        let of_pod = |pod: &String| self.further_from.get(pod).copied().max(self.start());
+        pattern.pods.iter().filter_map(of_pod).min()
     }
 
     /// Returns the start of the time in which requests arrive as before, but none gets a response.

@@ -2,7 +2,7 @@
 
 use std::sync::Arc;
 
-use opsdeck_api::clue::Check;
+use opsdeck_api::clue::{Check, ClueReason};
 use opsdeck_diagnosis::{inspect, logs_to_sample};
 
 use super::*;
@@ -42,24 +42,34 @@ fn problem_adds_further_pods_of_callees() {
     }
 }
 
+/// Returns the finding of `web`. A further pod of its callee was read for some seconds, and has
+/// logged an error since the fault, with a pause of some seconds.
+fn with_further_pod(error: &str, read: i64, pause: usize) -> Finding {
+    let mut shop = with_three_pods().breaks("web", OK, FAILED).breaks("orders", OK, OK);
+    let seconds = (1..=FAULT).rev().step_by(pause);
+    let log: String = seconds.map(|second| format!("{} {error}\n", ago(second))).collect();
+    let (orders, container) = (workload("orders"), ContainerRef::new("shop", "orders-2-b", "app"));
+    let (mut further, covered) = (LogCounts::default(), ago(read)..ago(0));
+    further.add(&orders, &container, covered, &log, &Default::default(), str::to_owned);
+    shop.0.log_counts.add_clues(further);
+    shop.only("web", Cause::RequestsFail)
+}
+
+#[test]
+fn new_error_needs_earlier_log_of_its_pod() {
+    let error = "ERROR cannot verify the session";
+    let is_new = |read| {
+        let mut clues = with_further_pod(error, read, 10).clues.into_iter();
+        clues.any(|it| it.text.as_str() == error && it.reasons.contains(&ClueReason::NotInEarlierLog))
+    };
+    assert!(is_new(300));
+    assert!(!is_new(FAULT));
+}
+
 #[test]
 fn error_of_further_pod_is_a_clue() {
-    let mut shop = with_three_pods().breaks("web", OK, FAILED).breaks("orders", OK, OK);
     let error = "ERROR cannot verify the session";
-    let lines = (1..=FAULT).rev().map(|second| format!("{} {error}\n", ago(second)));
-    let (log, mut further) = (String::from_iter(lines), LogCounts::default());
-    let (orders, container) = (workload("orders"), ContainerRef::new("shop", "orders-2-b", "app"));
-    further.add(
-        &orders,
-        &container,
-        ago(300)..ago(0),
-        &log,
-        &Default::default(),
-        str::to_owned,
-    );
-    shop.0.log_counts.add_clues(further);
-
-    let finding = shop.only("web", Cause::RequestsFail);
+    let finding = with_further_pod(error, 300, 1);
     let clue = &finding.clues[0];
     assert_eq!([clue.text.as_str(), clue.object.name.as_str()], [error, "orders-2-b"]);
     assert!(finding.ruled_out.iter().all(|it| it.check != Check::Calls));
