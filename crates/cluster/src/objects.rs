@@ -43,6 +43,8 @@ const LOGS: &str = "pods/log";
 pub struct ObjectWatches {
     #[shown]
     pub context: Option<String>,
+    /// True if the findings go only to the user of the kubeconfig. See [`Cluster::is_private`].
+    pub is_private: bool,
     server: String,
     reader: Arc<Reader>,
     /// The diagnosis fails if the API server cannot list one of these kinds.
@@ -108,6 +110,7 @@ impl ObjectWatches {
         }
         Self {
             context: None,
+            is_private: false,
             server: String::new(),
             changes,
             required,
@@ -129,6 +132,7 @@ impl ObjectWatches {
         let namespaces = vec![self.context_namespace().to_owned()];
         Self {
             context: self.context,
+            is_private: self.is_private,
             server: self.server,
             lacks_other_namespaces: true,
             ..Self::start(
@@ -284,7 +288,10 @@ impl ObjectWatches {
     }
 
     fn copy(&self, only: Option<&BTreeSet<String>>) -> Cluster {
-        let mut cluster = Cluster::default();
+        let mut cluster = Cluster {
+            is_private: self.is_private,
+            ..Cluster::default()
+        };
         // A part of these objects would look like a problem. The lists that are copied later decide
         // whether a kind is known.
         let is_usable = |kind: &WatchedKind| kind.kind == "ConfigMap" || kind.state() == ListState::Listed;

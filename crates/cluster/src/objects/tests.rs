@@ -455,3 +455,12 @@ async fn prefetched_page_is_requested_once() {
     assert_eq!(server.read(&[], ReadMode::Once).await.cluster().pods.len(), 2);
     assert_eq!(server.requests("/api/v1/pods").len(), 2);
 }
+
+#[tokio::test(start_paused = true)]
+async fn cluster_is_private_only_on_request() {
+    let mut watches = ApiServer::default().read(&[], ReadMode::Watch).await;
+    assert!(!watches.cluster().is_private);
+    watches.is_private = true;
+    assert!(watches.cluster().is_private);
+    assert!(watches.part(["shop".to_owned()].into()).is_private);
+}

@@ -164,7 +164,7 @@ impl Collector {
         self.coverage.apply(&mut self.cluster);
         warnings.extend(signals::keep_recorded(&mut self.cluster));
         self.clock.add_signals(&self.cluster.signals);
-        self.cluster.is_recording = true;
+        self.cluster.is_private = true;
         self.cluster.time_is_lower_limit = self.clock.is_lower_limit();
         let time = self.clock.time();
         let end = self.cluster.signals.end();

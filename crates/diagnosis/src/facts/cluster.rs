@@ -112,8 +112,8 @@ macro_rules! kinds {
             pub observed_changes: Vec<Change>,
             /// The objects that differ from a good state, the most reliable source first.
             pub drifts: Vec<Drift>,
-            /// True if the objects come from files, so that no tenant can react to a finding.
-            pub is_recording: bool,
+            /// True if only the one who has read the objects sees the findings, and no tenant.
+            pub is_private: bool,
             /// True for recordings that do not tell when they were made. Problems in them can be
             /// older than they seem.
             pub time_is_lower_limit: bool,

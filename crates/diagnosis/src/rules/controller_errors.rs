@@ -72,7 +72,7 @@ fn is_trusted(index: &Index<'_>, controller: &Workload<'_>, subject: &ResourceRe
 /// A tenant could otherwise test names by logging them. Only an admin can register a webhook.
 fn may_learn_of_others(index: &Index<'_>, controller: &Workload<'_>) -> bool {
     let mut services = index.cluster.webhooks.iter().flat_map(|it| &it.services);
-    index.cluster.is_recording || services.any(|it| it.namespace == controller.resource.namespace)
+    index.cluster.is_private || services.any(|it| it.namespace == controller.resource.namespace)
 }
 
 fn lasts(index: &Index<'_>, subjects: &Subjects<'_, '_>, error: &Error) -> bool {

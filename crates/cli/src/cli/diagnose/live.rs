@@ -35,7 +35,8 @@ impl<'a> LiveCluster<'a> {
     ) -> Result<Self, BoxError> {
         let started = Instant::now();
         let mode = if args.watch { ReadMode::Watch } else { ReadMode::Once };
-        let watches = read_cluster(&access, &args.namespaces()?, mode).await?;
+        let mut watches = read_cluster(&access, &args.namespaces()?, mode).await?;
+        watches.is_private = true;
         let namespace = watches.namespaces().first().cloned();
         let limit = match &namespace {
             Some(_) if args.all_namespaces => {

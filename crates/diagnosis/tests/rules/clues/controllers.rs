@@ -78,8 +78,8 @@ fn log_of_stranger_stays_in_its_namespace() {
         let webhooks = Webhooks::new("ValidatingWebhookConfiguration", "edge", &webhooks);
         cluster.webhooks.push(webhooks.into());
     });
-    let recorded = of_stranger(&["11:30"], MISSING, |cluster| cluster.is_recording = true);
-    for findings in [of_admin, recorded] {
+    let private = of_stranger(&["11:30"], MISSING, |cluster| cluster.is_private = true);
+    for findings in [of_admin, private] {
         assert_eq!(findings.len(), 1, "{findings:#?}");
         assert_eq!(findings[0].resource.namespace, "edge");
         assert!(findings[0].affected.is_empty());
@@ -137,12 +137,7 @@ fn rejection_has_the_time_of_klog() {
 
 #[test]
 fn application_of_stranger_is_no_controller() {
-    let with = |line| {
-        of_stranger(&["11:40", "11:50", "11:58"], line, |cluster| {
-            cluster.is_recording = true
-        })
-        .len()
-    };
+    let with = |line| of_stranger(&["11:40", "11:50", "11:58"], line, |cluster| cluster.is_private = true).len();
     assert_eq!(with("ERROR Ingress shop/web is bad"), 0);
     assert_eq!(
         with(r#"level=error msg="sync failed" ingress=shop/web error="two rules have the same path""#),
