@@ -61,6 +61,7 @@ impl Verdicts {
             let mut objects = part(namespaces);
             objects.config_hosts.clone_from(&diagnosed.cluster.config_hosts);
             objects.log_counts = diagnosed.cluster.log_counts.clone();
+            objects.past = diagnosed.cluster.past.clone();
             self.judge(late, &Reaches::new(&objects, now), journal, diagnosed);
         }
         link_incidents(&current_verdicts(journal, diagnosed), journal, snapshot);

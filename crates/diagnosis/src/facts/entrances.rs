@@ -14,14 +14,13 @@ use k8s_openapi::api::{
 
 use super::{
     Index, Workload,
-    address::is_auxiliary,
     metadata::{created, label, name, namespace},
     node,
     past::MIN_SERVING_TIME,
     pod::{is_active, is_ready, node_name, not_ready_since, ready_since, revision},
     revisions,
     selection::selector,
-    service::offered_ports,
+    service::is_for_monitoring,
 };
 use crate::model::{ResourceRef, time::after};
 
@@ -365,9 +364,7 @@ fn entrances<'i, 'a>(index: &'i Index<'a>) -> Vec<Entrance<'i, 'a>> {
     let mut entrances = Vec::new();
     for service in cluster.services.iter() {
         let service: &Service = service;
-        let is_for_metrics = offered_ports(service).next().is_some()
-            && offered_ports(service).all(|port| port.name.as_deref().is_some_and(is_auxiliary));
-        if !is_for_metrics {
+        if !is_for_monitoring(service) {
             let object = ResourceRef::of(service);
             let key = Key::Service {
                 namespace: object.namespace.clone(),

@@ -5,8 +5,16 @@ use k8s_openapi::{
     apimachinery::pkg::util::intstr::IntOrString,
 };
 
+use super::address::is_auxiliary;
+
 pub(crate) fn offered_ports(service: &Service) -> impl Iterator<Item = &ServicePort> {
     service.spec.iter().flat_map(|spec| spec.ports.iter().flatten())
+}
+
+/// Returns whether all ports of a Service are for metrics, health checks or debugging.
+pub(crate) fn is_for_monitoring(service: &Service) -> bool {
+    offered_ports(service).next().is_some()
+        && offered_ports(service).all(|port| port.name.as_deref().is_some_and(is_auxiliary))
 }
 
 /// Returns whether clients connect to the pods or to another host, without a port of the Service.

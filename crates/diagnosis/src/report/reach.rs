@@ -10,16 +10,17 @@ use k8s_openapi::api::core::v1::Pod;
 
 pub use self::errors::NewError;
 use crate::{
-    changes::writes::{Write, WriteKind},
+    changes::writes::{Write, WriteKind, writes},
     facts::{
         Cluster, Index, Workload,
         config::is_reloadable,
-        metadata::created,
+        metadata::{controller, created},
         pod::{
             ContainerView, PERMANENT_ERRORS, containers, finished_at, is_active, is_ready, is_starting, ready_since,
-            run_time, started_at,
+            revision, run_time, started_at,
         },
         selector,
+        service::is_for_monitoring,
     },
     graph::Relation,
     model::{
@@ -117,14 +118,7 @@ impl<'a> Reaches<'a> {
         }
         callers.retain(|it| it.namespace == object.namespace || self.1.contains(&it.namespace));
         callers.retain(|it| workloads.iter().all(|own| own.resource != *it));
-        let ago = |time: SignedDuration| write.time.checked_sub(time).ok();
-        let has_new_pod = |caller: &&ResourceRef| {
-            let mut pods = index.workload(caller).into_iter().flat_map(|it| &it.pods);
-            pods.any(|pod| {
-                let created = created(&pod.metadata);
-                created >= ago(MAX_START_TIME) && created.max(ready_since(pod)) >= ago(CALLER_CHANGE_TIME)
-            })
-        };
+        let is_changed = |caller: &&ResourceRef| index.workload(caller).is_some_and(|it| has_new_pod(index, it, write));
         let (mut new_errors, mut has_unsteady_neighbor) = (Vec::<NewError>::new(), false);
         for other in index.workloads_in(&object.namespace).filter(|it| !it.is_batch()) {
             let is_own = workloads.iter().any(|own| own.resource == other.resource);
@@ -154,7 +148,7 @@ impl<'a> Reaches<'a> {
             has_unsteady_neighbor,
             callee_changes: self.callee_changes(&workloads, write),
             workloads: workloads.into_iter().map(|it| runner(it, write)).collect(),
-            changed_callers: callers.iter().filter(has_new_pod).cloned().collect(),
+            changed_callers: callers.iter().filter(is_changed).cloned().collect(),
             services,
             callers,
         }
@@ -175,11 +169,18 @@ impl<'a> Reaches<'a> {
         let is_recent = |time: &Timestamp| after(*time, TIME_TOLERANCE) >= write.time;
         let mut recent: Vec<_> = index.cluster.observed_changes.iter().collect();
         recent.retain(|it| it.time.as_ref().is_some_and(is_recent) && callees.contains(&it.resource));
+        let edits = writes(recent);
         let first_change = |callee: &ResourceRef| {
-            let pods = index.workload(callee).into_iter().flat_map(|it| &it.pods);
-            let edits = recent.iter().filter(|it| it.resource == *callee);
-            let times = (pods.filter_map(|pod| created(&pod.metadata))).chain(edits.filter_map(|it| it.time));
-            times.filter(is_recent).min()
+            let mut times: Vec<_> = edits
+                .iter()
+                .filter(|it| it.object == *callee)
+                .map(|it| it.time)
+                .collect();
+            if let Some(workload) = index.workload(callee) {
+                let pods = workload.pods.iter().filter(|pod| !is_further_replica(workload, pod));
+                times.extend(pods.filter_map(|pod| created(&pod.metadata)));
+            }
+            times.into_iter().filter(is_recent).min()
         };
         // One deploy writes its objects at about the same time.
         let times = callees.iter().filter_map(first_change);
@@ -239,6 +240,37 @@ impl Reach {
     }
 }
 
+/// Returns whether a caller has a pod whose errors can be its own, because it has only just begun
+/// to work.
+fn has_new_pod(index: &Index<'_>, caller: &Workload<'_>, write: &Write) -> bool {
+    let ago = |time: SignedDuration| write.time.checked_sub(time).ok();
+    let (start, served) = (ago(CALLER_CHANGE_TIME), index.cluster.past.served.get(&caller.resource));
+    let proven = served
+        .filter(|it| Some(it.since) < start)
+        .and_then(|it| it.revision.as_deref());
+    caller.pods.iter().any(|pod| {
+        let created = created(&pod.metadata);
+        let is_young = created >= ago(MAX_START_TIME) && created.max(ready_since(pod)) >= start;
+        // The status of a pod does not tell a recovery from a slow start, but earlier diagnoses do.
+        let is_proven = proven.is_some() && revision(pod) == proven;
+        let is_known = is_proven && (created < start || is_further_replica(caller, pod));
+        is_young && !is_known
+    })
+}
+
+/// Returns whether an equal pod has served since before a pod was created, as after a scale-up.
+/// The pods of a StatefulSet are not equal: one can be the primary of a database.
+fn is_further_replica(workload: &Workload<'_>, pod: &Pod) -> bool {
+    let Some(owner) = controller(&pod.metadata).filter(|it| it.kind == "ReplicaSet") else {
+        return false;
+    };
+    workload.pods.iter().any(|other| {
+        is_active(other)
+            && controller(&other.metadata).is_some_and(|it| it.name == owner.name)
+            && ready_since(other).is_some_and(|time| Some(time) < created(&pod.metadata))
+    })
+}
+
 fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
     let is_rollout = write.kind == WriteKind::Rollout;
     let is_later = |time: Option<Timestamp>| time.is_some_and(|time| after(time, POD_TOLERANCE) >= write.time);
@@ -251,7 +283,7 @@ fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
     let awaits_files = is_config && is_reloadable(workload, &write.object) && !pods.iter().all(has_read);
     let has_values = !is_config || awaits_files || pods.iter().any(has_read);
     // A server has no reason to end. A worker can end after its jobs, to be started again.
-    let is_server = !workload.is_batch() && !workload.services.is_empty();
+    let is_server = !workload.is_batch() && workload.services.iter().any(|it| !is_for_monitoring(it));
     let crash = |container: ContainerView<'_>| crash(container, is_server);
     let crashed = || all().filter(|it| crash(*it).is_some_and(|time| time >= write.time));
     let ends = crashed().map(|it| it.status.restart_count.saturating_add(i32::from(!it.is_running())));

@@ -48,6 +48,7 @@ mod probes;
 mod products;
 mod quotes;
 mod rank;
+mod reach;
 mod reader;
 mod rollouts;
 mod runtime;

@@ -1,0 +1,147 @@
+//! The reach of a rollout of shop/orders, which `web` calls, and which calls `stock`.
+
+use std::sync::Arc;
+
+use jiff::Timestamp;
+use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Past, Reach, Reaches, ResourceRef, Write, WriteKind};
+
+use super::{NOW, cluster};
+
+const WRITTEN: &str = "11:57:00";
+const LONG_AGO: &str = "10:00:00";
+const RUNNING: &str = "{name: app, ready: true, restartCount: 0, state: {running: {}}}";
+
+fn at(time: &str) -> Timestamp {
+    format!("2026-01-01T{time}Z").parse().unwrap()
+}
+
+fn deployment(name: &str) -> ResourceRef {
+    ResourceRef::new("Deployment", "shop", name)
+}
+
+/// Builds a Deployment and its Service, whose only port has the name `port`.
+fn application(name: &str, callee: &str, port: &str) -> String {
+    format!(
+        "
+---
+kind: Deployment
+metadata: {{name: {name}, namespace: shop}}
+spec:
+  selector: {{}}
+  template:
+    metadata: {{labels: {{app: {name}}}}}
+    spec: {{containers: [{{name: app, env: [{{name: UPSTREAM, value: 'http://{callee}:8080'}}]}}]}}
+---
+kind: Service
+metadata: {{name: {name}, namespace: shop}}
+spec: {{selector: {{app: {name}}}, ports: [{{name: {port}, port: 8080}}]}}
+"
+    )
+}
+
+/// Builds a ready pod. `created` and `ready` are times of day.
+fn pod(name: &str, hash: &str, created: &str, ready: &str) -> String {
+    let suffix = created.replace(':', "");
+    format!(
+        "
+---
+kind: Pod
+metadata:
+  name: {name}-{hash}-{suffix}
+  namespace: shop
+  creationTimestamp: '2026-01-01T{created}Z'
+  labels: {{app: {name}, pod-template-hash: {hash}}}
+  ownerReferences: [{{apiVersion: apps/v1, kind: ReplicaSet, name: {name}-{hash}, uid: a, controller: true}}]
+spec: {{containers: [{{name: app}}]}}
+status:
+  phase: Running
+  conditions: [{{type: Ready, status: 'True', lastTransitionTime: '2026-01-01T{ready}Z'}}]
+  containerStatuses: [{RUNNING}]
+"
+    )
+}
+
+fn shop(port: &str, pods: &str) -> Cluster {
+    let applications = [
+        application("web", "orders", "http"),
+        application("orders", "stock", port),
+        application("stock", "localhost", "http"),
+    ];
+    cluster(&(applications.concat() + pods))
+}
+
+fn reach(cluster: &Cluster) -> Reach {
+    Reaches::new(cluster, NOW.parse().unwrap()).of(&Write {
+        object: deployment("orders"),
+        time: at(WRITTEN),
+        kind: WriteKind::Rollout,
+    })
+}
+
+/// Returns whether `web` counts as changed, given its pods at the time of the write and now.
+fn is_caller_changed(earlier: &str, present: &str) -> bool {
+    let mut cluster = shop("http", present);
+    cluster.past = Arc::new(Past::after(&shop("http", earlier), &Diagnosis::default(), at(WRITTEN)));
+    let reach = reach(&cluster);
+    assert!(reach.callers.contains(&deployment("web")));
+    reach.changed_callers.contains(&deployment("web"))
+}
+
+#[test]
+fn further_replica_of_callee_is_no_change() {
+    let changes = |pods: &str| reach(&shop("http", pods)).callee_changes;
+    let old = pod("stock", "aa", LONG_AGO, LONG_AGO);
+    let new = |hash: &str| pod("stock", hash, "11:58:00", "11:58:05");
+    assert!(changes(&format!("{old}{}", new("aa"))).is_empty());
+    assert_eq!(changes(&format!("{old}{}", new("bb"))), [at("11:58:00")], "a rollout");
+    assert_eq!(changes(&new("aa")), [at("11:58:00")], "the only replica is replaced");
+}
+
+#[test]
+fn autoscaling_of_callee_is_no_change() {
+    let changes = |manager: &str| {
+        let mut cluster = shop("http", "");
+        cluster.observed_changes = vec![Change {
+            resource: deployment("stock"),
+            field: "spec.replicas".into(),
+            time: Some(at("11:58:00")),
+            manager: Some(manager.into()),
+            ..Change::default()
+        }];
+        reach(&cluster).callee_changes
+    };
+    assert!(changes("kube-controller-manager").is_empty());
+    assert_eq!(changes("kubectl"), [at("11:58:00")]);
+}
+
+#[test]
+fn recovered_young_caller_is_not_changed() {
+    let present = pod("web", "bb", "11:55:00", "11:58:00");
+    assert!(!is_caller_changed(&pod("web", "bb", "11:55:00", "11:55:05"), &present));
+    let old_revision = pod("web", "aa", LONG_AGO, LONG_AGO);
+    assert!(is_caller_changed(&old_revision, &present), "a slow start");
+}
+
+#[test]
+fn further_replica_of_caller_is_no_change() {
+    let old = pod("web", "aa", LONG_AGO, LONG_AGO);
+    let new = |hash: &str| pod("web", hash, "11:58:00", "11:58:05");
+    assert!(!is_caller_changed(&old, &format!("{old}{}", new("aa"))));
+    assert!(is_caller_changed(&old, &format!("{old}{}", new("bb"))), "a rollout");
+    assert!(is_caller_changed(&old, &new("aa")), "the only replica is replaced");
+}
+
+#[test]
+fn exit_of_monitored_worker_is_no_crash() {
+    let crashes = |port: &str, code: i32| {
+        let restarted = format!(
+            "{{name: app, ready: true, restartCount: 2, state: {{running: {{}}}}, lastState: {{terminated:
+            {{exitCode: {code}, startedAt: '2026-01-01T11:58:00Z', finishedAt: '2026-01-01T11:59:00Z'}}}}}}"
+        );
+        let pod = pod("orders", "bb", WRITTEN, "11:59:05").replace(RUNNING, &restarted);
+        reach(&shop(port, &pod)).workloads[0].crash_count
+    };
+    assert_eq!(crashes("http-metrics", 0), 0);
+    assert_eq!(crashes("http-metrics", 1), 2);
+    assert_eq!(crashes("http", 0), 2);
+}
