@@ -9,11 +9,13 @@ use crate::ObjectWatches;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Client;
-use opsdeck_diagnosis::{Change, Cluster, Release};
+use opsdeck_diagnosis::{Change, Cluster, Release, shares::take_turns};
 use opsdeck_macros::OpaqueDebug;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
+    hash::{DefaultHasher, Hash as _, Hasher as _},
+    time::Duration,
 };
 use tokio::time::{Instant, timeout_at};
 
@@ -21,6 +23,12 @@ use tokio::time::{Instant, timeout_at};
 const MAX_UPGRADE_TIME: SignedDuration = SignedDuration::from_mins(15);
 /// Further revisions wait for the next diagnosis.
 const MAX_READS: usize = 10;
+/// The time for the reads of one namespace in each `RETRY_INTERVAL`. A diagnosis waits for them.
+const READ_TIME_PER_NAMESPACE: Duration = Duration::from_secs(1);
+const MAX_REVISIONS_PER_NAMESPACE: usize = 200;
+const MAX_OBJECTS_PER_REVISION: usize = 2000;
+/// A removal has the time at which the watch has delivered it.
+const END_TOLERANCE: SignedDuration = SignedDuration::from_mins(1);
 /// Each change gets a copy, and a tenant can write a description of any length.
 const MAX_DESCRIPTION_BYTES: usize = 2000;
 
@@ -33,13 +41,19 @@ pub struct HelmDescriptions {
     client: Client,
     /// By namespace.
     revisions: BTreeMap<String, Revisions>,
+    read_times: ReadTimes,
 }
+
+/// The start of the present interval of each namespace, and the time that its reads have taken.
+#[derive(Default)]
+struct ReadTimes(BTreeMap<String, (Instant, Duration)>);
 
 enum Revision {
     Read {
         description: Option<String>,
-        /// The kind and the name of each object.
-        objects: BTreeSet<(String, String)>,
+        /// The [`object_id`] of each object.
+        objects: BTreeSet<u64>,
+        ended: Option<Timestamp>,
     },
     Unread(Instant),
     /// The upgrade is running or has failed, or a later diagnosis reads it.
@@ -51,24 +65,32 @@ impl HelmDescriptions {
         Self {
             client: watches.client(),
             revisions: BTreeMap::new(),
+            read_times: ReadTimes::default(),
         }
     }
 
-    /// Reads the revisions that are new, the latest first.
+    /// Reads the revisions that are new. The namespaces take turns, each with its latest first.
     pub async fn update(&mut self, cluster: &Cluster) {
         let mut earlier = std::mem::take(&mut self.revisions);
         let (now, mut reads) = (Instant::now(), 0);
+        self.read_times.expire(now);
         for (created, secret) in upgrades(cluster) {
             let key = (created, name(secret).to_owned());
             let known = earlier.get_mut(namespace(secret)).and_then(|it| it.remove(&key));
             let revision = match known {
                 Some(read @ Revision::Read { .. }) => read,
                 Some(Revision::Unread(at)) if at.elapsed() < RETRY_INTERVAL => Revision::Unread(at),
-                _ if reads == MAX_READS || !has_succeeded(secret) => Revision::Skipped,
+                _ if reads == MAX_READS || now.elapsed() >= READ_TIMEOUT => Revision::Skipped,
+                _ if !has_succeeded(secret) || self.read_times.is_used_up(namespace(secret)) => Revision::Skipped,
                 _ => {
                     reads += 1;
+                    let started = Instant::now();
                     let read = timeout_at(now + READ_TIMEOUT, read_revision(&self.client, secret)).await;
-                    read.ok().flatten().map_or(Revision::Unread(now), Revision::of)
+                    self.read_times.add(namespace(secret), started, Instant::now());
+                    match read {
+                        Ok(Some(release)) => Revision::of(&release, end_of_upgrade(secret)),
+                        Ok(None) | Err(_) => Revision::Unread(now),
+                    }
                 }
             };
             let of_namespace = self.revisions.entry(namespace(secret).to_owned()).or_default();
@@ -87,23 +109,49 @@ impl HelmDescriptions {
     }
 }
 
+impl ReadTimes {
+    fn expire(&mut self, now: Instant) {
+        self.0
+            .retain(|_, (start, _)| now.duration_since(*start) < RETRY_INTERVAL);
+    }
+
+    fn add(&mut self, namespace: &str, start: Instant, end: Instant) {
+        let (_, used) = self.0.entry(namespace.to_owned()).or_insert((start, Duration::ZERO));
+        *used += end.duration_since(start);
+    }
+
+    fn is_used_up(&self, namespace: &str) -> bool {
+        self.0
+            .get(namespace)
+            .is_some_and(|(_, used)| *used >= READ_TIME_PER_NAMESPACE)
+    }
+}
+
 impl Revision {
-    fn of(release: Release) -> Self {
+    fn of(release: &Release, ended: Option<Timestamp>) -> Self {
         let objects = release.manifests.iter().filter_map(|object| {
             let (kind, name) = (object["kind"].as_str()?, object["metadata"]["name"].as_str()?);
-            Some((kind.to_owned(), name.to_owned()))
+            Some(object_id(kind, name))
         });
         Self::Read {
-            objects: objects.collect(),
+            objects: objects.take(MAX_OBJECTS_PER_REVISION).collect(),
+            ended,
             description: release.description.as_deref().map(|text| first_words(text).to_owned()),
         }
     }
 }
 
+/// Returns a hash, because a tenant can write names of any length.
+fn object_id(kind: &str, name: &str) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    (kind, name).hash(&mut hasher);
+    hasher.finish()
+}
+
 /// Returns the description of the last revision before a change that has its object.
 fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<&'a str> {
     let time = time_of_helm(change)?;
-    let object = (change.resource.kind.clone(), change.resource.name.clone());
+    let object = object_id(&change.resource.kind, &change.resource.name);
     let mut releases = BTreeSet::new();
     for ((created, secret), revision) in revisions.iter().rev() {
         // Helm names the Secret `sh.helm.release.v1.RELEASE.vREVISION`.
@@ -112,9 +160,18 @@ fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<&'a s
         if !is_during_upgrade(time, *created) || !releases.insert(release) {
             continue;
         }
-        if let Revision::Read { description, objects } = revision
+        if let Revision::Read {
+            description,
+            objects,
+            ended,
+        } = revision
             && objects.contains(&object)
         {
+            // Without a manager, only the time tells a removal by Helm from one by somebody else.
+            let is_later = ended.is_some_and(|end| time.duration_since(end) > END_TOLERANCE);
+            if change.manager.is_none() && is_later {
+                return None;
+            }
             return description.as_deref();
         }
     }
@@ -135,6 +192,13 @@ fn has_succeeded(secret: &ObjectMeta) -> bool {
     matches!(label(secret, "status"), Some("deployed" | "superseded"))
 }
 
+/// Helm writes the Secret at the end of the upgrade, and again when it supersedes the revision.
+/// The label `modifiedAt` can be a copy from the revision before.
+fn end_of_upgrade(secret: &ObjectMeta) -> Option<Timestamp> {
+    let writes = secret.managed_fields.iter().flatten();
+    writes.filter_map(|entry| Some(entry.time.as_ref()?.0)).max()
+}
+
 /// Returns the Secrets of the revisions during which Helm has changed something.
 fn upgrades(cluster: &Cluster) -> Vec<(Timestamp, &ObjectMeta)> {
     let mut writes = BTreeMap::<&str, BTreeSet<Timestamp>>::new();
@@ -152,8 +216,19 @@ fn upgrades(cluster: &Cluster) -> Vec<(Timestamp, &ObjectMeta)> {
             found.push((created.0, secret));
         }
     }
+    in_turns(found)
+}
+
+/// Returns the latest revisions of each namespace, in the order in which they are read.
+fn in_turns(mut found: Vec<(Timestamp, &ObjectMeta)>) -> Vec<(Timestamp, &ObjectMeta)> {
     found.sort_by_key(|(created, _)| Reverse(*created));
-    found
+    let mut counts = BTreeMap::<&str, usize>::new();
+    found.retain(|&(_, secret)| {
+        let count = counts.entry(namespace(secret)).or_default();
+        *count += 1;
+        *count <= MAX_REVISIONS_PER_NAMESPACE
+    });
+    take_turns(found, |(_, secret)| namespace(secret))
 }
 
 fn time_of_helm(change: &Change) -> Option<Timestamp> {
@@ -168,9 +243,7 @@ fn is_during_upgrade(time: Timestamp, start: Timestamp) -> bool {
 
 #[cfg(test)]
 mod tests {
-    use super::{Revision, Revisions, description_of, first_words};
-    use jiff::Timestamp;
-    use opsdeck_diagnosis::Change;
+    use super::*;
     use serde_json::json;
 
     fn at(minute: u8) -> Timestamp {
@@ -181,7 +254,8 @@ mod tests {
     fn later_upgrade_gets_no_earlier_description() {
         let first = Revision::Read {
             description: Some("Do not roll back".into()),
-            objects: [("Deployment".to_owned(), "web".to_owned())].into(),
+            objects: [object_id("Deployment", "web")].into(),
+            ended: None,
         };
         let revisions = Revisions::from([
             ((at(0), "sh.helm.release.v1.shop.v1".to_owned()), first),
@@ -194,6 +268,65 @@ mod tests {
             let change: Change = serde_json::from_value(change).expect("a change");
             assert_eq!(description_of(&revisions, &change), expected, "{minute}");
         }
+    }
+
+    fn release(names: impl Iterator<Item = String>) -> Release {
+        let manifest = |name: String| json!({"kind": "Deployment", "metadata": {"name": name}});
+        Release {
+            name: "shop".into(),
+            revision: 1,
+            time: None,
+            description: Some("Do not roll back".into()),
+            manifests: names.map(manifest).collect(),
+            previous: None,
+        }
+    }
+
+    #[test]
+    fn removal_after_upgrade_gets_no_description() {
+        let secret = json!({"managedFields": [{"manager": "helm", "time": at(3).to_string()}]});
+        let secret: ObjectMeta = serde_json::from_value(secret).expect("metadata");
+        let revision = Revision::of(&release(["web".to_owned()].into_iter()), end_of_upgrade(&secret));
+        let revisions = Revisions::from([((at(0), "sh.helm.release.v1.shop.v1".to_owned()), revision)]);
+        for (minute, manager, is_described) in [(3, None, true), (5, None, false), (5, Some("helm"), true)] {
+            let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "web"});
+            let time = at(minute).to_string();
+            let change = json!({"resource": resource, "field": "spec.paused", "time": time, "manager": manager});
+            let change: Change = serde_json::from_value(change).expect("a change");
+            assert_eq!(description_of(&revisions, &change).is_some(), is_described, "{minute}");
+        }
+    }
+
+    #[test]
+    fn many_revisions_displace_no_other_namespace() {
+        let [noisy, shop] = ["noisy", "shop"].map(|name| ObjectMeta {
+            namespace: Some(name.into()),
+            ..ObjectMeta::default()
+        });
+        let mut found = vec![(at(1), &noisy); 1000];
+        found.push((at(0), &shop));
+        let turns = in_turns(found);
+        assert_eq!(namespace(turns[1].1), "shop");
+        assert_eq!(turns.len(), MAX_REVISIONS_PER_NAMESPACE + 1);
+    }
+
+    #[test]
+    fn slow_reads_pause_only_their_namespace() {
+        let (mut times, start) = (ReadTimes::default(), Instant::now());
+        for is_used_up in [false, true] {
+            times.add("noisy", start, start + READ_TIME_PER_NAMESPACE / 2);
+            assert_eq!(times.is_used_up("noisy"), is_used_up);
+        }
+        assert!(!times.is_used_up("shop"));
+        times.expire(start + RETRY_INTERVAL);
+        assert!(!times.is_used_up("noisy"));
+    }
+
+    #[test]
+    fn objects_of_revision_are_limited() {
+        let names = (0..=MAX_OBJECTS_PER_REVISION).map(|number| format!("web-{number}"));
+        let revision = Revision::of(&release(names), None);
+        assert!(matches!(revision, Revision::Read { objects, .. } if objects.len() == MAX_OBJECTS_PER_REVISION));
     }
 
     #[test]
