@@ -16,6 +16,7 @@ use opsdeck_resources::Typed as _;
 use opsdeck_store::{
     fixes::{Control, KeyState},
     source::WriteError,
+    writer::ConflictRetries,
 };
 
 /// Time between two checks whether the objects of a waiting fix have changed.
@@ -127,16 +128,17 @@ impl Worker<'_> {
     /// Stores the result of a request, also if the status of the plan has changed meanwhile. The
     /// output of a command cannot be read again.
     pub(super) async fn save_result(&self, plan: &Plan, record: FixRecord) -> Result<(), Interruption> {
-        match self.save(plan, record.clone()).await {
-            Err(Interruption::Contended) => {
-                let snapshot = self.context.catalog.snapshot();
-                let current = self.store.plan(&snapshot, plan.object.namespace(), plan.object.name());
-                let current = current.filter(|current| current.record == plan.record);
-                self.save(&current.ok_or(Interruption::Contended)?, record)
-                    .await
-                    .map(drop)
+        let (mut plan, mut retries) = (plan.clone(), ConflictRetries::start());
+        loop {
+            match self.store_if_changed(&plan, record.clone()).await {
+                Ok(_) => return Ok(()),
+                Err(WriteError::Conflict(_, stored)) if retries.try_again() => {
+                    let current = self.store.plan_after_conflict(&plan, *stored)?;
+                    let current = current.filter(|current| current.record == plan.record);
+                    plan = current.ok_or(Interruption::Contended)?;
+                }
+                Err(error) => return Err(error.into()),
             }
-            result => result.map(drop),
         }
     }
 }

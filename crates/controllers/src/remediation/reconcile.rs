@@ -122,11 +122,16 @@ impl<'a> Worker<'a> {
 
     /// Stores the record if it differs from that of the plan.
     pub(super) async fn save(&self, plan: &Plan, record: FixRecord) -> Result<Plan, Interruption> {
+        Ok(self.store_if_changed(plan, record).await?)
+    }
+
+    /// Like [`Self::save`], but a conflict keeps the stored plan.
+    pub(super) async fn store_if_changed(&self, plan: &Plan, record: FixRecord) -> Result<Plan, WriteError> {
         let is_stored = |record: &FixRecord| plan.is_intact && !plan.record.needs_rewrite && *record == *plan.record;
         if is_stored(&record) || is_stored(&record.clone().storable()) {
             return Ok(plan.clone());
         }
-        Ok(self.store.store(&self.context.writer, &plan.object, record).await?)
+        self.store.store(&self.context.writer, &plan.object, record).await
     }
 
     /// Reserves objects for a decision. `seen` are the plans that the decision was based on.

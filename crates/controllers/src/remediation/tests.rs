@@ -1,9 +1,9 @@
 //! The state machine of a fix with both of its drivers, against a cluster that loses requests and
 //! responses, with a clock that the test sets.
 
-use super::{Latest, LocalFix, Remediation, Workflow};
+use super::{Latest, LocalFix, Remediation, Workflow, reconcile::Worker};
 use crate::{
-    runtime::{Clock, Statuses},
+    runtime::{Clock, Context, Controller, Run, Statuses},
     testing::{Harness, issue},
 };
 use async_trait::async_trait;
@@ -408,6 +408,55 @@ async fn vote_needs_no_current_catalog() {
     let shown = mirror::request(&outdated).unwrap();
     workflow.vote(outdated, &shown, &vote).await.unwrap();
     assert_eq!(plan().record.approval.as_ref().unwrap().votes.len(), 1);
+}
+
+/// Stores one result, with a catalog that no write reaches.
+#[derive(Debug)]
+struct SaveResult {
+    remediation: Remediation,
+    plan: Plan,
+    is_saved: Arc<Mutex<bool>>,
+}
+
+impl Controller for SaveResult {
+    fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
+        context.catalog = Arc::new(Catalog::new(1));
+        Box::pin(async move {
+            let mut record = FixRecord::clone(&self.plan.record);
+            record.fail("Forbidden.", noon());
+            let worker = Worker::new(&self.remediation, context);
+            let is_saved = worker.save_result(&self.plan, record).await.is_ok();
+            *lock(&self.is_saved) = is_saved;
+            std::future::pending().await
+        })
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn result_needs_no_current_catalog() {
+    let mut harness = Harness::new(vec![issue("checkout-oom", "low", noon())]).await;
+    let store = Arc::new(FixStore::new(Settings::default(), Location::default()));
+    store.refresh().await.unwrap();
+    let address = Address::new(Kind::RemediationPlan, "shop", "plan");
+    let record = proposed(IncidentRef::of(&harness.get::<Issue>("checkout-oom")));
+    let writer = Writer::new(harness.store.clone());
+    let outdated = store.create(&writer, address, 1, record).await.unwrap();
+    let edit = json!({"metadata": {"annotations": {"example.com/note": "edited"}}});
+    harness.write(Kind::RemediationPlan, "plan", Verb::Patch(edit)).await;
+
+    let is_saved = Arc::new(Mutex::new(false));
+    harness.start(SaveResult {
+        remediation: Remediation {
+            store: store.clone(),
+            cluster: Arc::new(FakeCluster::new(&[], Progress::Done)),
+            latest: watch::channel(Latest::None).1,
+        },
+        plan: outdated,
+        is_saved: is_saved.clone(),
+    });
+    harness.wait_until(5, "the result is stored", || *lock(&is_saved)).await;
+    let plan = store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap();
+    assert!(plan.record.message.contains("Forbidden."), "{}", plan.record.message);
 }
 
 #[tokio::test(start_paused = true)]
