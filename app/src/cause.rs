@@ -128,7 +128,7 @@ fn form(
             </button>
             <a class="btn" href=href(&origin)>{tr("Cancel")}</a>
         </div>
-        <p class="dim">{tr("The cause also goes to the chats of this incident. A rule gives a title and advice, and never acts.")}</p>
+        <p class="dim">{tr("If chats follow this incident, they get the cause too. A rule gives a title and advice, and never acts.")}</p>
     };
     view! { {back} {page_form(action, &origin, "editor", controls)} }
 }

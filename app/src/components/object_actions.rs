@@ -63,7 +63,7 @@ fn comment_operation() -> Option<Operation> {
 pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
     let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name).in_section("note");
     let form = Form {
-        consequence: view! { <p>{tr("The note also goes to the chats of this incident.")}</p> },
+        consequence: view! { <p>{tr("If chats follow this incident, they get the note too.")}</p> },
         fields: vec![FormField::text_area(
             "text",
             "Note",

@@ -50,7 +50,11 @@ impl Clues<'_> {
         }
         let rates = Rates::new(self.diagnosis);
         let rows: Vec<_> = self.diagnosis.clues.iter().map(|clue| self.row(clue, rates)).collect();
-        let note = view! { <span class="dim">{tr("most telling first")}</span> {rates.map(Rates::axis)} };
+        let legend = match rates {
+            Some(_) => tr("most telling first; bars show averages"),
+            None => tr("most telling first"),
+        };
+        let note = view! { <span class="dim">{legend}</span> {rates.map(Rates::axis)} };
         Some(news_panel(Some(note), view! { <ol>{rows}</ol> }, footer))
     }
 

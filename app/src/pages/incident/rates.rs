@@ -1,4 +1,4 @@
-//! The bars that show when the clues of an incident have occurred, and how often.
+//! The bars that show when the clues of an incident have occurred, and their average rate.
 
 use crate::{
     components::{
@@ -43,7 +43,7 @@ impl Rates {
         let (clock, (first, last)) = (Clock::current(), span(clue)?);
         let count = plural(clue.count.into(), "occurrence", "occurrences");
         let text = tr_format!(
-            "{} from {} to {}",
+            "{} from {} to {}. The bars show the average, not bursts.",
             count,
             clock.time_of_day(first),
             clock.time_of_day(last)

@@ -85,6 +85,8 @@ async fn restart_of_dependency_ends_unknown_cause() {
         "I know the cause",
         "Add note",
         "3 occurrences from ",
+        "The bars show the average, not bursts.",
+        "bars show averages",
         "tickets-5d7b9c6f84-x7k2p&amp;kind=Deployment&amp;tab=yaml",
         "href=\"/nodes/worker-eu-02\"",
     ] {
