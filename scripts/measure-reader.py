@@ -11,11 +11,14 @@ from collections.abc import Iterator
 from pathlib import Path
 
 from drain3 import TemplateMiner
+from drain3.masking import MaskingInstruction
 from drain3.template_miner_config import TemplateMinerConfig
 
 MEGABYTES = (10, 100)
 VERBS = ["loaded", "stored", "sent", "checked", "removed", "locked", "counted", "renewed"]
 NOUNS = ["order", "cart", "invoice", "session", "shard", "lease", "token", "parcel", "price", "batch"]
+# The reader treats every word with a digit as a value. Drain3 needs a mask for that.
+SAME_VALUES = MaskingInstruction(r"(?<!\S)[^\s\d]*\d\S*", "VALUE")
 USERS = ["ana", "bo", "carla", "dev", "eli", "fay", "gus", "hana"]
 
 
@@ -47,9 +50,10 @@ def write_log(path: Path, megabytes: int) -> None:
                 return
 
 
-def time_drain(path: Path) -> float:
-    """Drain3 runs without masks, which is its default and its fastest setting."""
-    miner = TemplateMiner(config=TemplateMinerConfig())
+def time_drain(path: Path, masks: list[MaskingInstruction]) -> float:
+    config = TemplateMinerConfig()
+    config.masking_instructions = masks
+    miner = TemplateMiner(config=config)
     started = time.perf_counter()
     with path.open() as file:
         for line in file:
@@ -68,9 +72,11 @@ def main() -> None:
         path = Path(folder, "application.log")
         for megabytes in MEGABYTES:
             write_log(path, megabytes)
-            result, drain_seconds = run_reader(path), time_drain(path)
-            ratio = drain_seconds / float(result.split()[0])
-            print(f"{megabytes} MB: {result}; Drain3 {drain_seconds:.1f} s, {ratio:.1f} times as long")
+            result = run_reader(path)
+            print(f"{megabytes} MB: {result}")
+            for setting, masks in [("without masks", []), ("with a mask for values", [SAME_VALUES])]:
+                seconds = time_drain(path, masks)
+                print(f"  Drain3 {setting}: {seconds:.1f} s, {seconds / float(result.split()[0]):.1f} times as long")
 
 
 if __name__ == "__main__":

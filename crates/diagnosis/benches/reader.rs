@@ -5,13 +5,13 @@
 use std::{
     env,
     fs::{self, File},
-    io::{self, BufRead as _, BufReader},
+    io::{self, BufRead as _, BufReader, Read as _},
     time::Instant,
 };
 
 use opsdeck_diagnosis::{LogPatterns, log_records};
 
-const PART_BYTES: usize = 256 * 1024;
+const PART_BYTES: u64 = 256 * 1024;
 
 fn main() -> io::Result<()> {
     let Some(path) = env::var_os("OPSDECK_LOG_FILE") else {
@@ -21,14 +21,15 @@ fn main() -> io::Result<()> {
     let started = Instant::now();
     let mut file = BufReader::new(File::open(path)?);
     let mut patterns = LogPatterns::default();
-    let mut part = String::new();
+    let mut part = Vec::new();
     loop {
         part.clear();
-        while part.len() < PART_BYTES && file.read_line(&mut part)? > 0 {}
+        file.by_ref().take(PART_BYTES).read_to_end(&mut part)?;
+        file.read_until(b'\n', &mut part)?;
         if part.is_empty() {
             break;
         }
-        for record in log_records(part.lines()) {
+        for record in log_records(str::from_utf8(&part).map_err(io::Error::other)?.lines()) {
             patterns.add(&record, "web-0");
         }
     }

@@ -17,6 +17,7 @@ pub(crate) mod judge;
 pub(crate) mod lines;
 mod matcher;
 pub(crate) mod messages;
+mod names;
 pub(crate) mod pattern;
 mod pattern_file;
 pub(crate) mod quotes;

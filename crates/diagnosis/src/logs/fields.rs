@@ -5,8 +5,10 @@
 
 use std::borrow::Cow;
 
+use memchr::{memchr, memchr2};
+
 use super::{
-    formats::{FORMATS, Level, position_in},
+    formats::{FORMATS, Field, Level},
     times::LoggedTime,
 };
 
@@ -97,11 +99,15 @@ impl<'a> Iterator for Fields<'a> {
     fn next(&mut self) -> Option<Self::Item> {
         let text = self.rest.trim_start_matches([' ', ',']);
         let (key, rest) = if self.is_json {
-            let (key, rest) = text.strip_prefix('"')?.split_once('"')?;
+            let (key, rest) = split_at_byte(text.strip_prefix('"')?, b'"')?;
             (key, rest.trim_start().strip_prefix(':')?.trim_start())
         } else {
-            let (words, rest) = text.split_once('=')?;
-            (words.rsplit(' ').next()?, rest)
+            let (words, rest) = split_at_byte(text, b'=')?;
+            let key_start = words
+                .bytes()
+                .rposition(|byte| byte == b' ')
+                .map_or(0, |space| space + 1);
+            (words.get(key_start..)?, rest)
         };
         let (value, rest) = rest.split_at_checked(value_length(rest.as_bytes(), self.is_json))?;
         self.rest = rest;
@@ -111,27 +117,25 @@ impl<'a> Iterator for Fields<'a> {
 
 impl<'a> Found<'a> {
     fn add(&mut self, fields: Fields<'a>, depth: usize) {
-        let names = &FORMATS.fields;
         // A field of the line itself wins against one of a nested object.
         let offset = depth * 100;
         for (key, value) in fields {
             if value.starts_with('{') {
                 self.add_object(key, value, depth);
-            } else if let Some(position) = position_in(&names.message, key) {
-                self.message.offer(offset + position, value);
-            } else if let Some(position) = position_in(&names.error, key) {
-                self.error.offer(offset + position, value);
-            } else if position_in(&names.level, key).is_some() {
-                let level = level_of(value.trim_matches('"'));
-                self.level = if depth == 0 {
-                    level.or(self.level)
-                } else {
-                    self.level.or(level)
-                };
-            } else if self.time.is_none() && position_in(&names.time, key).is_some() {
-                self.time = LoggedTime::at_start(value.trim_start_matches('"'));
-            } else if depth == 0 && key.len() <= MAX_SHORT_KEY_BYTES && value.starts_with('"') {
-                self.level_of_short_key = self.level_of_short_key.or(level_named(value.trim_matches('"')));
+                continue;
+            }
+            match FORMATS.fields.get(key) {
+                Some(Field::Message { rank }) => self.message.offer(offset + rank, value),
+                Some(Field::Error { rank }) => self.error.offer(offset + rank, value),
+                Some(Field::Level) if depth == 0 => self.level = level_of(value.trim_matches('"')).or(self.level),
+                Some(Field::Level) => self.level = self.level.or(level_of(value.trim_matches('"'))),
+                Some(Field::Time) if self.time.is_none() => {
+                    self.time = LoggedTime::at_start(value.trim_start_matches('"'));
+                }
+                None if depth == 0 && key.len() <= MAX_SHORT_KEY_BYTES && value.starts_with('"') => {
+                    self.level_of_short_key = self.level_of_short_key.or(level_named(value.trim_matches('"')));
+                }
+                _ => {}
             }
         }
     }
@@ -140,14 +144,10 @@ impl<'a> Found<'a> {
         let (Some(mut members), names) = (Fields::of(object), &FORMATS.fields) else {
             return;
         };
-        if let Some(position) = position_in(&names.error, key) {
-            let is_text = |key: &str| {
-                position_in(&names.message, key)
-                    .or(position_in(&names.error, key))
-                    .is_some()
-            };
+        if let Some(Field::Error { rank }) = names.get(key) {
+            let is_text = |key: &str| matches!(names.get(key), Some(Field::Message { .. } | Field::Error { .. }));
             if let Some((_, text)) = members.find(|(key, value)| is_text(key) && value.starts_with('"')) {
-                self.error.offer(position, text);
+                self.error.offer(rank, text);
             }
         } else if depth == 0 {
             self.add(members, 1);
@@ -165,6 +165,12 @@ impl<'a> Best<'a> {
             self.0 = Some((rank, value));
         }
     }
+}
+
+/// Splits at an ASCII character. For short keys, this is faster than `split_once`.
+fn split_at_byte(text: &str, separator: u8) -> Option<(&str, &str)> {
+    let position = text.bytes().position(|byte| byte == separator)?;
+    Some((text.get(..position)?, text.get(position + 1..)?))
 }
 
 fn is_key_byte(byte: u8) -> bool {
@@ -191,21 +197,30 @@ fn level_named(value: &str) -> Option<Level> {
 /// Returns the length of a string, an object, an array or a plain value. Without its end, it has
 /// the rest of the line.
 fn value_length(bytes: &[u8], is_json: bool) -> usize {
-    let (mut depth, mut is_in_string, mut is_escaped) = (0_usize, false, false);
-    for (position, byte) in bytes.iter().enumerate() {
-        if is_in_string {
-            is_in_string = is_escaped || *byte != b'"';
-            is_escaped = !is_escaped && *byte == b'\\';
-            continue;
-        }
+    let (mut depth, mut position) = (0_usize, 0);
+    while let Some(byte) = bytes.get(position) {
         match byte {
-            b'"' => is_in_string = true,
+            b'"' => position += string_length(&bytes[position + 1..]),
             b'{' | b'[' if is_json => depth += 1,
             b'}' | b']' if depth > 0 => depth -= 1,
             b',' | b'}' if is_json && depth == 0 => return position,
             b' ' if depth == 0 => return position,
             _ => {}
         }
+        position += 1;
+    }
+    bytes.len()
+}
+
+/// Returns the length of the rest of a string, with its closing quote.
+fn string_length(bytes: &[u8]) -> usize {
+    let mut length = 0;
+    while let Some(found) = bytes.get(length..).and_then(|rest| memchr2(b'"', b'\\', rest)) {
+        length += found + 1;
+        if bytes[length - 1] == b'"' {
+            return length;
+        }
+        length += 1;
     }
     bytes.len()
 }
@@ -216,7 +231,7 @@ pub(super) fn unquote(value: &str) -> Cow<'_, str> {
         return value.into();
     };
     let text = text.strip_suffix('"').unwrap_or(text);
-    if !text.contains('\\') {
+    if memchr(b'\\', text.as_bytes()).is_none() {
         return text.into();
     }
     serde_json::from_str::<String>(value).map_or(text.into(), Cow::Owned)
@@ -225,7 +240,7 @@ pub(super) fn unquote(value: &str) -> Cow<'_, str> {
 /// Returns the lines of a value that tell what has happened. The others are a stack trace.
 fn first_lines(value: &str) -> Cow<'_, str> {
     let text = unquote(value);
-    if !text.contains('\n') {
+    if memchr(b'\n', text.as_bytes()).is_none() {
         return text;
     }
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());

@@ -1,10 +1,13 @@
 //! The formats of `log-formats.yaml`, and the matching of their layouts.
 
-use std::sync::LazyLock;
+use std::{collections::BTreeMap, iter::repeat, sync::LazyLock};
 
-use serde::Deserialize;
+use serde::{Deserialize, Deserializer};
 
-use super::times::LoggedTime;
+use super::{
+    names::Names,
+    times::{LoggedTime, TimeShapes},
+};
 
 pub(super) static FORMATS: LazyLock<Formats> = LazyLock::new(|| {
     serde_saphyr::from_str(include_str!("../../log-formats.yaml")).expect("a test reads log-formats.yaml")
@@ -23,41 +26,42 @@ pub enum Level {
 
 #[derive(Debug, Deserialize)]
 pub(super) struct Formats {
-    pub times: Vec<TimeShape>,
-    pub prefixes: Vec<Format>,
-    pub headers: Vec<Format>,
-    levels: Levels,
-    pub fields: FieldNames,
+    pub times: TimeShapes,
+    pub prefixes: FormatList,
+    pub headers: FormatList,
+    levels: Names<Level>,
+    pub fields: Names<Field>,
 }
 
-#[derive(Debug, Deserialize)]
-pub(super) struct TimeShape {
-    pub shape: String,
+/// The meaning of a field. Of two messages or errors, the one with the lower rank wins.
+#[derive(Clone, Copy, Debug)]
+pub(super) enum Field {
+    Level,
+    Time,
+    Message { rank: usize },
+    Error { rank: usize },
 }
 
+/// Formats in their order of precedence, listed under each byte with which they can start.
 #[derive(Debug, Deserialize)]
-pub(super) struct Format {
+#[serde(from = "Vec<Format>")]
+pub(super) struct FormatList(Vec<Vec<Format>>);
+
+#[derive(Clone, Debug, Deserialize)]
+struct Format {
     layout: Layout,
     level: Option<Level>,
 }
 
 #[derive(Debug, Deserialize)]
-struct Levels {
-    info: Vec<String>,
-    warning: Vec<String>,
+struct FieldNames {
+    level: Vec<String>,
+    time: Vec<String>,
+    message: Vec<String>,
     error: Vec<String>,
-    fatal: Vec<String>,
 }
 
-#[derive(Debug, Deserialize)]
-pub(super) struct FieldNames {
-    pub level: Vec<String>,
-    pub time: Vec<String>,
-    pub message: Vec<String>,
-    pub error: Vec<String>,
-}
-
-#[derive(Debug, Deserialize)]
+#[derive(Clone, Debug, Deserialize)]
 #[serde(try_from = "String")]
 struct Layout(Vec<Part>);
 
@@ -83,6 +87,42 @@ pub(super) struct Header<'a> {
     pub time: Option<LoggedTime<'a>>,
     pub level: Option<Level>,
     pub rest: &'a str,
+}
+
+impl<'de> Deserialize<'de> for Names<Level> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let lists = BTreeMap::<Level, Vec<String>>::deserialize(deserializer)?;
+        let entries = lists
+            .into_iter()
+            .flat_map(|(level, names)| names.into_iter().zip(repeat(level)));
+        Ok(entries.collect())
+    }
+}
+
+impl<'de> Deserialize<'de> for Names<Field> {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let names = FieldNames::deserialize(deserializer)?;
+        let levels = names.level.into_iter().zip(repeat(Field::Level));
+        let times = names.time.into_iter().zip(repeat(Field::Time));
+        let messages = names.message.into_iter().zip((0..).map(|rank| Field::Message { rank }));
+        let errors = names.error.into_iter().zip((0..).map(|rank| Field::Error { rank }));
+        Ok(messages.chain(errors).chain(levels).chain(times).collect())
+    }
+}
+
+impl From<Vec<Format>> for FormatList {
+    fn from(formats: Vec<Format>) -> Self {
+        let starting_with = |byte: u8| formats.iter().filter(|it| it.can_start_with(byte)).cloned().collect();
+        Self((0..=u8::MAX).map(starting_with).collect())
+    }
+}
+
+impl FormatList {
+    /// Returns the header of the first format with which the text starts.
+    pub(super) fn read<'a>(&self, text: &'a str) -> Option<Header<'a>> {
+        let formats = &self.0[usize::from(*text.as_bytes().first()?)];
+        formats.iter().find_map(|format| format.read(text))
+    }
 }
 
 impl TryFrom<String> for Layout {
@@ -112,8 +152,19 @@ impl TryFrom<String> for Layout {
 }
 
 impl Format {
+    fn can_start_with(&self, byte: u8) -> bool {
+        match self.layout.0.first() {
+            Some(Part::Byte(first)) => byte == *first,
+            Some(Part::Level) => byte.is_ascii_alphabetic(),
+            Some(Part::Letter) => Level::of_letter(byte).is_some(),
+            Some(Part::Number) => byte.is_ascii_digit(),
+            Some(Part::Name) => byte.is_ascii_lowercase(),
+            Some(Part::Time | Part::Word | Part::Text) | None => true,
+        }
+    }
+
     /// Returns the header, if the text starts with the layout.
-    pub(super) fn read<'a>(&self, text: &'a str) -> Option<Header<'a>> {
+    fn read<'a>(&self, text: &'a str) -> Option<Header<'a>> {
         let parts = &self.layout.0;
         let mut header = Header {
             time: None,
@@ -178,17 +229,7 @@ fn name_length(text: &str) -> Option<usize> {
 
 impl Level {
     pub(super) fn named(name: &str) -> Option<Self> {
-        let levels = &FORMATS.levels;
-        let lists = [
-            (Self::Info, &levels.info),
-            (Self::Warning, &levels.warning),
-            (Self::Error, &levels.error),
-            (Self::Fatal, &levels.fatal),
-        ];
-        let (level, _) = lists
-            .into_iter()
-            .find(|(_, names)| position_in(names, name).is_some())?;
-        Some(level)
+        FORMATS.levels.get(name)
     }
 
     pub(super) fn of_letter(letter: u8) -> Option<Self> {
@@ -210,9 +251,4 @@ impl Level {
             _ => Self::Info,
         }
     }
-}
-
-/// Returns the position of a name in a list, in any case.
-pub(super) fn position_in(names: &[String], name: &str) -> Option<usize> {
-    names.iter().position(|listed| listed.eq_ignore_ascii_case(name))
 }

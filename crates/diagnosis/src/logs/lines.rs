@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use jiff::Timestamp;
+use memchr::memchr;
 
 pub use super::formats::Level;
 use super::{
@@ -18,6 +19,8 @@ const MAX_WORDS_BEFORE_LEVEL: usize = 8;
 /// A longer line in logfmt is quoted without its other fields.
 const MAX_QUOTED_FIELDS_BYTES: usize = 250;
 const MAX_PREFIXES: usize = 4;
+/// Begins the code of a color.
+const ESCAPE: u8 = 0x1b;
 
 /// One line of a log.
 #[derive(Clone, Debug)]
@@ -39,7 +42,7 @@ pub(crate) struct Line<'a> {
 impl<'a> Line<'a> {
     pub(crate) fn parse(line: &'a str) -> Self {
         let line = &line[..line.floor_char_boundary(MAX_LINE_BYTES)];
-        if line.contains('\x1b') {
+        if memchr(ESCAPE, line.as_bytes()).is_some() {
             return Line::parse_plain(&without_colors(line)).into_owned();
         }
         Self::parse_plain(line)
@@ -131,7 +134,7 @@ fn strip_prefixes(mut text: &str) -> (Option<LoggedTime<'_>>, &str) {
         {
             (time, text) = (Some(own), rest);
         }
-        let Some(prefix) = FORMATS.prefixes.iter().find_map(|format| format.read(text)) else {
+        let Some(prefix) = FORMATS.prefixes.read(text) else {
             break;
         };
         (time, text) = (time.or(prefix.time), prefix.rest);
@@ -150,7 +153,7 @@ fn runtime_time(text: &str) -> Option<(LoggedTime<'_>, &str)> {
 }
 
 fn read_header(text: &str, follows_time: bool) -> Header<'_> {
-    let described = FORMATS.headers.iter().find_map(|format| format.read(text));
+    let described = FORMATS.headers.read(text);
     let mut header = described.unwrap_or_else(|| find_level(text, follows_time));
     while let Some((time, rest)) = strip_label(header.rest) {
         (header.time, header.rest) = (header.time.or(time), rest);
@@ -172,8 +175,7 @@ fn find_level(text: &str, mut follows_time: bool) -> Header<'_> {
             header.time = header.time.or(Some(time));
             (rest, follows_time) = (after.trim_start(), true);
         }
-        let length = rest.bytes().position(|byte| matches!(byte, b' ' | b'\t'));
-        let (word, after) = rest.split_at(length.unwrap_or(rest.len()));
+        let (word, after) = split_word(rest);
         let is_column = follows_time || after.starts_with('\t') || after.starts_with("  ");
         if let Some(level) = level_of_word(word, position == 0, is_column) {
             header.level = Some(level);
@@ -193,6 +195,11 @@ fn find_level(text: &str, mut follows_time: bool) -> Header<'_> {
     header
 }
 
+fn split_word(text: &str) -> (&str, &str) {
+    let length = text.bytes().position(|byte| matches!(byte, b' ' | b'\t'));
+    text.split_at(length.unwrap_or(text.len()))
+}
+
 fn strip_time(text: &str) -> Option<(LoggedTime<'_>, &str)> {
     let text = text.strip_prefix('[').unwrap_or(text);
     let time = LoggedTime::at_start(text)?;
@@ -210,11 +217,13 @@ fn strip_label(text: &str) -> Option<(Option<LoggedTime<'_>>, &str)> {
         let (_, rest) = text.split_once(']')?;
         return (rest.len() > 1).then_some((None, rest));
     }
-    let (word, rest) = text.split_once([' ', '\t'])?;
-    let is_column = text.as_bytes().get(word.len()) == Some(&b'\t');
-    let is_logger = word.contains('.') && [": ", "- ", "> "].iter().any(|it| rest.trim_start().starts_with(it));
+    let (word, rest) = split_word(text);
+    let is_column = rest.starts_with('\t');
+    let rest = rest.get(1..)?;
+    let has_dot = word.bytes().any(|byte| byte == b'.');
+    let is_logger = has_dot && matches!(rest.trim_start().as_bytes(), [b':' | b'-' | b'>', b' ', ..]);
     let has_no_letter = !word.bytes().any(|byte| byte.is_ascii_alphabetic() || !byte.is_ascii());
-    let is_source = word.contains('.')
+    let is_source = has_dot
         && word
             .rsplit_once(':')
             .is_some_and(|(_, line)| line.parse::<u32>().is_ok());

@@ -1,5 +1,7 @@
 //! Recognizes the lines of stack traces, and the exceptions between them.
 
+use memchr::memchr;
+
 use super::lines::Line;
 
 /// Lines with which Python joins two exceptions.
@@ -43,7 +45,7 @@ pub(super) fn is_frame(line: &Line<'_>) -> bool {
 
 pub(super) fn is_python_frame(line: &Line<'_>) -> bool {
     let start = &line.message[..line.message.floor_char_boundary(80)];
-    start.contains('"') && start.contains("File \"") && line.readable().contains("\", line ")
+    memchr(b'"', start.as_bytes()).is_some() && start.contains("File \"") && line.readable().contains("\", line ")
 }
 
 pub(super) fn begins_traceback(line: &Line<'_>) -> bool {
@@ -62,7 +64,7 @@ pub(super) fn is_cause(message: &str) -> bool {
 /// Recognizes `KeyError: 'id'`, `java.io.IOException`, `app.errors.BadConfig: …` and
 /// `… (NameError)`.
 pub(super) fn is_exception(message: &str) -> bool {
-    let text = message.trim_start_matches("---> ");
+    let text = message.strip_prefix("---> ").unwrap_or(message);
     let word = text.split(' ').next().unwrap_or_default();
     let name = word.trim_end_matches(':');
     if !name.chars().all(|c| c.is_ascii_alphanumeric() || "._$".contains(c)) {

@@ -1,6 +1,9 @@
 //! The times in log lines.
 
+use std::array;
+
 use jiff::Timestamp;
+use serde::Deserialize;
 
 use super::formats::FORMATS;
 
@@ -16,6 +19,65 @@ pub(super) struct LoggedTime<'a> {
     clock_end: usize,
     /// The end of the fraction, and the start of the zone.
     fraction_end: usize,
+}
+
+/// The way in which a time is written, up to its whole seconds.
+#[derive(Debug, Deserialize)]
+struct Shape {
+    shape: String,
+}
+
+/// Tries all shapes at once, because most words at the start of a line are tried.
+#[derive(Debug, Deserialize)]
+#[serde(try_from = "Vec<Shape>")]
+pub(super) struct TimeShapes(Vec<Position>);
+
+/// Sets of shapes, with one bit for each.
+#[derive(Debug)]
+struct Position {
+    /// For each byte, the shapes that allow it here.
+    allowing: [u64; 256],
+    ending: u64,
+}
+
+impl TryFrom<Vec<Shape>> for TimeShapes {
+    type Error = &'static str;
+
+    fn try_from(shapes: Vec<Shape>) -> Result<Self, Self::Error> {
+        if shapes.len() > u64::BITS as usize {
+            return Err("there are more than 64 shapes of times");
+        }
+        let set_of = |condition: &dyn Fn(&[u8]) -> bool| -> u64 {
+            let members = shapes
+                .iter()
+                .enumerate()
+                .filter(|(_, it)| condition(it.shape.as_bytes()));
+            members.map(|(bit, _)| 1 << bit).sum()
+        };
+        let position = |at: usize| Position {
+            allowing: array::from_fn(|byte| set_of(&|shape| shape.get(at).is_some_and(|it| fits(byte as u8, *it)))),
+            ending: set_of(&|shape| shape.len() == at + 1),
+        };
+        let longest = shapes.iter().map(|it| it.shape.len()).max().unwrap_or(0);
+        Ok(Self((0..longest).map(position).collect()))
+    }
+}
+
+impl TimeShapes {
+    /// Returns the length of the shortest shape with which the text starts.
+    fn length_in(&self, text: &[u8]) -> Option<usize> {
+        let mut possible = u64::MAX;
+        for (at, (position, byte)) in self.0.iter().zip(text).enumerate() {
+            possible &= position.allowing[usize::from(*byte)];
+            if possible == 0 {
+                return None;
+            }
+            if possible & position.ending != 0 {
+                return Some(at + 1);
+            }
+        }
+        None
+    }
 }
 
 /// The time of day in an unknown zone. It tells only how far two lines are apart.
@@ -39,8 +101,7 @@ impl From<Timestamp> for Clock {
 impl<'a> LoggedTime<'a> {
     pub(super) fn at_start(text: &'a str) -> Option<Self> {
         let bytes = text.as_bytes();
-        let mut shapes = FORMATS.times.iter().map(|time| time.shape.as_bytes());
-        let clock_end = shapes.find(|shape| has_shape(bytes, shape))?.len();
+        let clock_end = FORMATS.times.length_in(bytes)?;
         let fraction_end = clock_end + fraction_length(&bytes[clock_end..]);
         let end = fraction_end + zone_length(&bytes[fraction_end..]);
         Some(Self {
@@ -63,6 +124,10 @@ impl<'a> LoggedTime<'a> {
     /// Returns None without a date or a zone. A wrong time would be worse than none.
     pub(super) fn timestamp(self) -> Option<Timestamp> {
         let (local, zone) = self.text.split_at(self.fraction_end);
+        // Only a date with a month in digits can be parsed, and a failed parse is slow.
+        if !has_shape(local.as_bytes(), b"9999-") {
+            return None;
+        }
         match zone.strip_prefix(' ') {
             Some("UTC" | "GMT") => format!("{local}Z").parse().ok(),
             Some(offset) => format!("{local}{offset}").parse().ok(),
@@ -73,13 +138,16 @@ impl<'a> LoggedTime<'a> {
 }
 
 fn has_shape(bytes: &[u8], shape: &[u8]) -> bool {
-    let fits = |(byte, wanted): (&u8, &u8)| match wanted {
+    bytes.len() >= shape.len() && bytes.iter().zip(shape).all(|(byte, wanted)| fits(*byte, *wanted))
+}
+
+fn fits(byte: u8, wanted: u8) -> bool {
+    match wanted {
         b'9' => byte.is_ascii_digit(),
         b'a' => byte.is_ascii_alphabetic(),
-        b'_' => byte.is_ascii_digit() || *byte == b' ',
+        b'_' => byte.is_ascii_digit() || byte == b' ',
         _ => byte == wanted,
-    };
-    bytes.len() >= shape.len() && bytes.iter().zip(shape).all(fits)
+    }
 }
 
 fn fraction_length(bytes: &[u8]) -> usize {
