@@ -19,6 +19,9 @@ use opsdeck_api::{
     incident::IncidentItem,
 };
 
+/// The API server shortens `generateName` to this length before it adds the random suffix.
+const MAX_POD_PREFIX_BYTES: usize = 58;
+
 /// Returns the time of the recording that an incident is from. No time passes in a recording.
 pub(super) fn recorded_at(diagnosis: &IncidentDiagnosis) -> Option<i64> {
     parse_time(diagnosis.checked_at.as_ref()?).filter(|_| origin() == Origin::Recording)
@@ -187,8 +190,11 @@ pub(super) fn owner_of(
     pod: &str,
     workloads: impl Iterator<Item = ResourceRef>,
 ) -> Option<ResourceRef> {
-    let is_owner =
-        |it: &ResourceRef| is_workload(it) && it.namespace == namespace && pod.starts_with(&format!("{}-", it.name));
+    let is_owner = |it: &ResourceRef| {
+        let prefix = format!("{}-", it.name);
+        let prefix = prefix.get(..MAX_POD_PREFIX_BYTES).unwrap_or(prefix.as_str());
+        is_workload(it) && it.namespace == namespace && pod.starts_with(prefix)
+    };
     workloads.filter(is_owner).max_by_key(|it| it.name.len())
 }
 
