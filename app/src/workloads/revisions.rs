@@ -29,6 +29,7 @@ use opsdeck_api::{
 const MAX_UNFOLDED: usize = 5;
 /// The differences that the line of a folded revision names.
 const MAX_SUMMARIES: usize = 2;
+const DIGEST_CHARS: usize = 12;
 
 pub(super) fn revisions(page: Page) -> AnyView {
     let list = use_spec::<WorkloadRevisions>(move || page.api_path("revisions", &[])).reload_every(POLL_INTERVAL);
@@ -83,7 +84,7 @@ fn row(
     is_current: bool,
     workload: Option<&ResourceRef>,
 ) -> AnyView {
-    let images = revision.images.iter().filter_map(|image| image.rsplit('/').next());
+    let images = revision.images.iter().map(|image| short_image(image));
     let time = revision.time.as_deref().and_then(parse_time).map(short_time_view);
     let manager = revision.manager.as_ref().map(|name| tr_format!(", by {}", name));
     let commit = revision.commit.as_ref().map(|commit| {
@@ -111,6 +112,15 @@ fn row(
             {revision.failed_before.as_ref().map(|it| view! { <p class="failed-before">{Icon::Alert.view()} {it.text.to_string()}</p> })}
             {earlier.map(|earlier| differences(revision, earlier, is_current))}
         </li>
+    }
+}
+
+/// Omits the registry and the end of a digest. The differences show the whole reference.
+fn short_image(image: &str) -> String {
+    let name = image.rsplit('/').next().unwrap_or(image);
+    match name.split_once("@sha256:") {
+        Some((name, digest)) => format!("{name}@{}…", digest.get(..DIGEST_CHARS).unwrap_or(digest)),
+        None => name.to_owned(),
     }
 }
 
