@@ -79,7 +79,7 @@ fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<Any
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let text = match diagnosis.checked_at {
         Some(_) => tr(
-            "Opsdeck has found no new error or warning. The patterns of the logs also show new lines of other levels.",
+            "Opsdeck has found no new error or warning. If there are logs, their patterns also show new lines of other levels.",
         ),
         None => tr("Opsdeck has not looked for clues in this workload."),
     };
