@@ -20,6 +20,7 @@ use crate::{
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
+    Query,
     change::{ChangeCoverage, ChangeItem, ChangeList},
     kinds::Choice,
 };
@@ -42,6 +43,7 @@ pub(crate) fn changes() -> AnyView {
         query.get().with("pageSize", &size).on(PATH)
     };
     let list: ApiResource<ChangeList> = use_api(path).reload_every(POLL_INTERVAL);
+    let shows_all = Memo::new(move |_| query.with(is_widest));
     view! {
         <Title text=tr("Changes") />
         <div class="overview">
@@ -58,7 +60,7 @@ pub(crate) fn changes() -> AnyView {
                 </ul>
                 {period_tabs(PATH, "since", PERIODS, "1h")}
             </div>
-            {list.view_or_error(tr("the changes"), page)}
+            {list.view_or_error(tr("the changes"), move |list| page(list, shows_all))}
         </div>
     }
 }
@@ -79,12 +81,27 @@ pub(crate) fn object_filters(path: &'static str) -> AnyView {
     }
 }
 
-fn page(list: ChangeList) -> AnyView {
+/// Returns whether a query selects the first page of all changes that are kept.
+fn is_widest(query: &Query) -> bool {
+    let narrows = |(name, value): (&str, &str)| {
+        !value.is_empty() && !matches!((name, value), ("since" | "pageSize", _) | ("page", "1"))
+    };
+    query.first("since") == Some("7d") && !query.pairs().any(narrows)
+}
+
+fn advice(shows_all: bool) -> AnyView {
+    if shows_all {
+        return tr("Opsdeck keeps changes for 7 days.").into_any();
+    }
+    view! { <a class="go" href=href("/changes?since=7d")>{tr("Show all changes of the last 7 days")}</a> }
+}
+
+fn page(list: ChangeList, shows_all: Memo<bool>) -> AnyView {
     let (meta, shown) = (list.metadata, list.items.len());
     let content = match shown {
         0 => view! {
             <EmptyNotice why=tr("No recorded change matches.")>
-                <a class="go" href=href("/changes?since=7d")>{tr("Show all changes of the last 7 days")}</a>
+                {move || advice(shows_all.get())}
             </EmptyNotice>
         },
         _ => table::table(&list.items),

@@ -25,8 +25,12 @@ use std::{collections::BTreeMap, sync::Arc};
 
 #[path = "pages/access.rs"]
 mod access;
+#[path = "pages/changes.rs"]
+mod changes;
 #[path = "pages/charts.rs"]
 mod charts;
+#[path = "pages/clues.rs"]
+mod clues;
 #[path = "pages/controllers.rs"]
 mod controllers;
 #[path = "pages/diagnosis.rs"]

@@ -258,10 +258,16 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
         true => (None, clues),
         false => (clues, None),
     };
-    // The buttons lead to what a command would only show.
-    let advice = diagnosis.fix.clone().map(|fix| SuggestedFix {
-        command: fix.command.clone().filter(|_| !(lacks_cause && fix.read_only)),
-        ..fix
+    let advice = diagnosis.fix.clone().map(|mut fix: SuggestedFix| {
+        // The buttons lead to what a command would only show.
+        let has_button = lacks_cause && fix.read_only;
+        // A read-only dashboard has its own `opsdeck fix`, which also names the object.
+        let is_repeated = fixes.command.is_some()
+            && (fix.command.as_deref()).is_some_and(|command| command.starts_with("opsdeck fix"));
+        if has_button || is_repeated {
+            fix.command = None;
+        }
+        fix
     });
     view! {
         {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}

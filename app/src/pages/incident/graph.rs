@@ -12,12 +12,14 @@ use leptos::prelude::*;
 use leptos_router::hooks::use_location;
 use opsdeck_api::{
     Number, Query,
-    diagnosis::IncidentDiagnosis,
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis},
     fix::IncidentFixes,
     graph::{HEIGHT, IncidentGraph, IncidentSeries, SeriesView, WIDTH},
     incident::{IncidentItem, IncidentStatus},
 };
 use serde_json::json;
+
+const LOG_ERRORS: &str = "log_errors_per_minute";
 
 /// The class, the label and the time of a vertical line.
 pub(crate) type Mark = (&'static str, &'static str, i64);
@@ -36,7 +38,19 @@ pub(super) fn of_incident(item: &IncidentItem, diagnosis: &IncidentDiagnosis, fi
     let applied = fix_times.iter().map(|at| ("at-fix", tr("Fix"), at));
     let marks = change.map(|at| ("at-change", tr("Change"), at)).chain(applied);
     let marks = marks.filter_map(|(class, label, at)| Some((class, label, parse_time(at)?)));
-    graph(diagnosis.graph.as_ref()?, Some(item), marks.collect())
+    let shown = beside_clues(diagnosis.graph.as_ref()?, diagnosis)?;
+    graph(&shown, Some(item), marks.collect())
+}
+
+/// Omits a count of errors that stays at 0 although a clue quotes a log. Such a count lacks the
+/// failing pods. Returns None if no series remains.
+pub(super) fn beside_clues(graph: &IncidentGraph, diagnosis: &IncidentDiagnosis) -> Option<IncidentGraph> {
+    let mut graph = graph.clone();
+    if diagnosis.clues.iter().any(|clue| clue.origin == EvidenceOrigin::Log) {
+        let has_errors = |series: &IncidentSeries| series.values.iter().flatten().any(|count| count.0 > 0.0);
+        graph.series.retain(|it| it.signal != LOG_ERRORS || has_errors(it));
+    }
+    (!graph.series.is_empty()).then_some(graph)
 }
 
 /// Turns successful requests into failed ones, which the other parts of the pages name.
@@ -103,7 +117,12 @@ pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut 
         let tab = view! { <a href=href aria-current=move || (of_tab() == index).then_some("true") data-noscroll="">{capitalize(tr(&view.title))}</a> };
         let lines = Vec::from_iter(graph.series.iter().filter(|it| it.signal == first.signal));
         let plot = plot(&lines, view, period, graph.step_seconds, incident.map(|it| &it.status), &marks);
-        Some((tab, view! { <div class="plot" role="img" aria-label=numbers(view, is_open) hidden=move || of_plot() != index>{plot}</div> }))
+        // Opsdeck counts only in ready pods, but a team's own query can cover all pods.
+        let caveat = (first.signal == LOG_ERRORS).then(|| {
+            let of_caveat = selected.clone();
+            view! { <p class="caveat dim" hidden=move || of_caveat() != index>{tr("May omit the errors of pods that are not ready.")}</p> }
+        });
+        Some((tab, view! { <div class="plot" role="img" aria-label=numbers(view, is_open) hidden=move || of_plot() != index>{plot}</div> {caveat} }))
     });
     let (tabs, plots): (Vec<_>, Vec<_>) = parts.unzip();
     let rows = graph.views().map(|view| view! { <li>{numbers(view, is_open)}</li> });

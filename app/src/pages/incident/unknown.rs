@@ -38,7 +38,10 @@ pub(super) fn lacks_cause(incident: &IncidentItem, diagnosis: &IncidentDiagnosis
 
 /// `graph` is that of the incident. Until it has one, the graph of the workload takes its place.
 pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<AnyView>) -> AnyView {
-    let graph = graph.or_else(|| graph::graph(clues.workload?.graph.as_ref()?, Some(incident), Vec::new()));
+    let graph = graph.or_else(|| {
+        let shown = graph::beside_clues(clues.workload?.graph.as_ref()?, clues.diagnosis)?;
+        graph::graph(&shown, Some(incident), Vec::new())
+    });
     let connected = (clues.workload).filter(|it| !it.calls.is_empty() || !it.called_by.is_empty());
     let diagnosis = clues.diagnosis;
     let footer = || {
