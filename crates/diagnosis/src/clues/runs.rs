@@ -105,12 +105,8 @@ impl Baseline {
         if container.status.ready && container.status.restart_count == 0 {
             return None;
         }
-        // The name of a pod begins with that of its workload, which is faster to compare.
         let mut workloads = index.workloads_in(namespace(&failing.metadata));
-        let workload = workloads.find(|workload| {
-            name(&failing.metadata).starts_with(&workload.resource.name)
-                && workload.pods.iter().any(|pod| std::ptr::eq(*pod, failing))
-        })?;
+        let workload = workloads.find(|workload| workload.pods.iter().any(|pod| std::ptr::eq(*pod, failing)))?;
         let is_usual = |time: Option<Timestamp>| {
             let lead = time
                 .zip(failure_start(container))

@@ -308,6 +308,28 @@ fn with_neighbors(logs: [&[&str]; 3]) -> Finding {
     diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0)
 }
 
+/// The API server cuts the name of a workload in those of its pods.
+#[test]
+fn pods_of_long_name_are_compared() {
+    let name = format!("checkout-{}", "x".repeat(51));
+    let pod_name = |suffix: &str| format!("{}{suffix}", &name[..58]);
+    let rename = |objects: String, suffix: &str| {
+        let objects = objects.replace("checkout-7d4b-x2x7p", &pod_name(suffix));
+        objects
+            .replace("name: checkout,", &format!("name: {name},"))
+            .replace("name: checkout-7d4b,", &format!("name: {name}-7d4b,"))
+    };
+    let crashed = rename(checkout("{name: app}", &crashing("exitCode: 1")), "x2x7p");
+    let healthy = rename(checkout("{name: app}", &running("11:00:00", true)), "b9k4d");
+    let mut cluster = cluster(&format!("{crashed}\n---{}", healthy.split_once("---").unwrap().1));
+    for (suffix, line) in [("x2x7p", "ERROR shard 7 has another epoch"), ("b9k4d", "INFO booked")] {
+        let container = ContainerRef::new("shop", &pod_name(suffix), "app");
+        cluster.logs.add(container, [line.to_owned()], false);
+    }
+    let finding = diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0);
+    assert_eq!(finding.clues[0].reasons[0], ClueReason::NotInHealthyPods);
+}
+
 #[test]
 fn error_of_healthy_pod_ranks_low() {
     let (usual, own) = (
