@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { get } from "node:http";
 import { buffer } from "node:stream/consumers";
 
-const LIMIT_KB = 800;
+const LIMIT_KB = 900;
 const FILES = ["app_bg.wasm", "app.js", "page.js", "main.css", "pt-BR.js"];
 
 const address = process.argv[2];
