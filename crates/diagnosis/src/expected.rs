@@ -8,7 +8,10 @@ mod nodes;
 mod runs;
 mod starts;
 
-pub(crate) use self::{nodes::HEARTBEAT_SPREAD, starts::names_no_error};
+pub(crate) use self::{
+    nodes::HEARTBEAT_SPREAD,
+    starts::{is_within_usual_start, names_no_error},
+};
 use crate::{
     facts::Index,
     model::{Cause, Decision, Expectation, Fix, Reason, Symptom, WithholdReason},

@@ -160,6 +160,8 @@ replays! {
     relapse_after_the_alert_pages,
     relapse_resumes_escalation,
     release_beside_moving_broker_does_not_fail,
+    release_during_slow_move_is_quiet,
+    release_during_slow_move_never_ready_fails,
     release_that_never_starts_pages,
     release_with_harmless_variable_restores_image,
     release_with_migration_gets_no_rollback,

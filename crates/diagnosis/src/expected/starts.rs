@@ -24,7 +24,7 @@ use crate::{
         fallback::controller_events,
         losses::{self, MAX_LOSS_TIME},
         moves::{MOVE_TIME, is_replacement, moved, unready},
-        waiting::START_TIME,
+        waiting::{self, START_TIME},
     },
 };
 
@@ -51,12 +51,36 @@ pub(super) fn subject<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom) -> Option
     index.workload(waiting.unwrap_or(&symptom.resource))
 }
 
-/// Returns the reason that ends first, if each pod that is not ready has one.
+/// Returns the reason that ends first, if each pod that is not ready has one. A pod that is still
+/// being created needs none.
 pub(super) fn waiting_pods(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
     let workload = subject(index, symptom)?;
     let (moved, usual) = (moved(index, workload), usual_duration(index, workload));
-    let reasons = unready(workload).map(|pod| of_pod(&PodContext { index, workload, pod }, symptom, moved, usual));
+    let reasons = unready(workload).filter_map(|pod| {
+        let context = PodContext { index, workload, pod };
+        let reason = of_pod(&context, symptom, moved, usual);
+        let needs_none = reason.is_none() && names_no_error(symptom) && is_being_created(&context);
+        (!needs_none).then_some(reason)
+    });
     reasons.min_by_key(|reason| reason.map(|it| it.until))?
+}
+
+/// Returns whether no container of a pod has started, and it is too early to expect one.
+fn is_being_created(context: &PodContext<'_, '_>) -> bool {
+    let PodContext { index, pod, .. } = *context;
+    if !is_starting(pod) || started_at(pod).is_some() || waiting::has_start_error(context) {
+        return false;
+    }
+    let is_new = created(&pod.metadata).is_some_and(|time| index.age(time) < START_MARGIN);
+    // The pull of an image can take minutes.
+    is_new || (node_name(pod).is_some() && waiting::deadline(context).is_some_and(|end| index.now < end))
+}
+
+/// Returns whether a pod has not yet had the time that its workload needs to start.
+pub(crate) fn is_within_usual_start(context: &PodContext<'_, '_>) -> bool {
+    let PodContext { index, workload, pod } = *context;
+    let start = usual_start(pod, usual_duration(index, workload));
+    is_being_created(context) || (is_starting(pod) && start.is_some_and(|it| it.holds(index.now)))
 }
 
 fn of_pod(

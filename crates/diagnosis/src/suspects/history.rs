@@ -16,8 +16,9 @@ use crate::{
         weigh,
         weight::MAX_DELAY,
     },
+    expected::{is_within_usual_start, names_no_error},
     facts::{
-        Index, Workload,
+        Index, PodContext, Workload,
         pod::is_ready,
         revisions::{self, Revision},
     },
@@ -72,9 +73,13 @@ pub(super) fn compare<'a>(
         revisions: &revisions,
         timeline: Timeline::new(workload, &revisions),
     };
+    // A pod that has not had the time to start is no evidence against its revision.
+    let is_too_new =
+        |pod: &'a Pod| names_no_error(symptom) && is_within_usual_start(&PodContext { index, workload, pod });
+    let has_current_failed = !current.failing_pods.iter().copied().all(is_too_new);
     // If only pods of earlier revisions fail, the newest change is not the reason.
     let has_failing_pods = |revision: &Revision<'_>| !revision.failing_pods.is_empty();
-    if !workload.is_batch() && !has_failing_pods(current) && earlier.iter().any(has_failing_pods) {
+    if !workload.is_batch() && !has_current_failed && earlier.iter().any(has_failing_pods) {
         return None;
     }
     history.compare(current)
