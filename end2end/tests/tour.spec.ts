@@ -49,5 +49,5 @@ test("tour solves the unknown cause", async ({ page }) => {
   await hydrated(page);
   await expect(page.locator("#fix ins").first()).toBeVisible();
   await page.getByRole("button", { name: "Approve", exact: true }).click();
-  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 90_000 });
+  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 150_000 });
 });

@@ -104,7 +104,6 @@ impl LogPatterns {
         let position = self.patterns.len();
         let key = self.key(level);
         self.similar.entry(key).or_default().push(position);
-        let shorten = |word: &str| word[..word.floor_char_boundary(MAX_WORD_BYTES)].into();
         self.patterns.push(LogPattern {
             level,
             count: 0,
@@ -153,6 +152,13 @@ impl LogPattern {
 
 fn words(message: &str) -> impl Iterator<Item = &str> {
     message.split_ascii_whitespace().take(MAX_WORDS)
+}
+
+fn shorten(word: &str) -> Box<str> {
+    if word.len() <= MAX_WORD_BYTES {
+        return word.into();
+    }
+    format!("{}…", &word[..word.floor_char_boundary(MAX_WORD_BYTES)]).into()
 }
 
 /// Numbers, addresses and identifiers have a digit.

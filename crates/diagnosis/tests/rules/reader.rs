@@ -135,7 +135,9 @@ fn patterns_and_lines_are_limited() {
     let patterns = templates(&log);
     assert_eq!(patterns.len(), MAX_PATTERNS + 1);
     assert_eq!(patterns[MAX_PATTERNS], ("<*>".into(), 2 * MAX_PATTERNS as u64));
-    assert_eq!(read(&"ä".repeat(MAX_LINE_BYTES))[0].1.len(), MAX_LINE_BYTES);
+    let long_word = "ä".repeat(MAX_LINE_BYTES);
+    assert_eq!(read(&long_word)[0].1.len(), MAX_LINE_BYTES);
+    assert_eq!(templates(&long_word)[0].0, "ä".repeat(40) + "…");
 }
 
 proptest::proptest! {
