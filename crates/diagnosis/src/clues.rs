@@ -5,6 +5,7 @@ mod counted;
 mod differences;
 pub(crate) mod logs;
 pub(crate) mod objects;
+pub(crate) mod repeated;
 pub(crate) mod ruled_out;
 pub(crate) mod runs;
 mod subject;

@@ -68,6 +68,7 @@ pub use crate::{
         weight::{Blame, Certainty, Distance, Facts, Fit, Weight, weigh},
         writes::{Write, WriteKind, list_deploys, writes},
     },
+    clues::repeated::repeated_errors,
     excerpts::{
         events::{BareEvent, diagnose_events, recent_events},
         join::join_findings,

@@ -216,12 +216,11 @@ async fn diagnose_recording(
     let mut report = Report {
         origin: format!("recorded at {}", format_time(recording.time)),
         took: started.elapsed(),
-        now: recording.time,
         unrecorded: recording.missing_kinds(),
         skipped: recording.skipped,
         warnings: recording.warnings,
         has_damage: recording.has_damage,
-        ..Report::new(&scope, args.all, diagnosis, &recording.cluster)
+        ..Report::new(&scope, args.all, diagnosis, &recording.cluster, recording.time)
     };
     let has_lost_objects = recording.excerpt.has_lost_objects;
     if args.object.is_none() {

@@ -92,6 +92,38 @@ fn empty_signals_give_a_warning() {
 }
 
 #[test]
+fn repeated_error_without_effect_is_quoted() {
+    let (folder, mut pod) = (TempDir::new().unwrap(), healthy_pod("shop", "sync"));
+    pod["status"]["containerStatuses"] = json!([{
+        "name": "app", "ready": true, "restartCount": 0, "state": {"running": {"startedAt": "2026-01-01T11:09:00Z"}},
+    }]);
+    let logs = folder.path().join("cluster-resources/pods/logs/shop/sync");
+    fs::create_dir_all(&logs).unwrap();
+    fs::write(folder.path().join("cluster-resources/pods/shop.json"), pod.to_string()).unwrap();
+    let text_after = |errors: u32, namespace: &str| {
+        let round = |minute: u32| {
+            let time = format!("2026-01-01T11:1{}:{}0Z", minute / 2, minute % 2 * 3);
+            let error = format!("ts={time} level=error msg=\"cannot store the zone: password=hunter2222 is old\"\n");
+            format!(
+                "ts={time} level=info msg=round\n{}",
+                if minute < errors { &error } else { "" }
+            )
+        };
+        fs::write(logs.join("app.log"), (0..8).map(round).collect::<String>()).unwrap();
+        diagnose(folder.path(), &["-n", namespace], &[])
+    };
+    let (code, text) = text_after(8, "shop");
+    assert_eq!(code, Some(0), "{text}");
+    assert!(
+        text.contains("sees no effect") && text.contains("cannot store the zone"),
+        "{text}"
+    );
+    assert!(!text.contains("hunter2222"), "{text}");
+    assert!(!text_after(8, "other").1.contains("cannot store"));
+    assert!(!text_after(2, "shop").1.contains("cannot store"));
+}
+
+#[test]
 fn archive_cut_before_pods_is_unchecked() {
     let mut archive = tar::Builder::new(Vec::new());
     for (name, content) in [

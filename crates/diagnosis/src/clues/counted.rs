@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
-    facts::Index,
+    facts::Cluster,
     logs::judge,
     model::{
         Evidence, ResourceRef,
@@ -22,9 +22,9 @@ const MIN_HEALTHY_TIME: SignedDuration = SignedDuration::from_secs(45);
 const MIN_LINES_OF_ONE_POD: u32 = 10;
 
 /// Returns the errors and warnings of a workload. `start` is that of the problem.
-pub(super) fn facts(index: &Index<'_>, workload: &ResourceRef, start: Option<Timestamp>) -> Vec<Fact> {
+pub(super) fn facts(cluster: &Cluster, workload: &ResourceRef, start: Option<Timestamp>) -> Vec<Fact> {
     let mut facts = Vec::new();
-    for (container, counts) in index.cluster.log_counts.containers(workload) {
+    for (container, counts) in cluster.log_counts.containers(workload) {
         for pattern in counts.patterns.values().chain(counts.warnings.values()) {
             let Some(pod) = pattern.pods.first() else { continue };
             // A short read counts a warning without keeping its text.

@@ -123,7 +123,7 @@ fn of_workload(index: &Index<'_>, workload: &Workload<'_>, start: Option<Timesta
         facts.extend(of_container(&container, &runs::log(index, &container, run).summary));
     }
     if facts.is_empty() {
-        facts = counted::facts(index, &workload.resource, start);
+        facts = counted::facts(index.cluster, &workload.resource, start);
     }
     // A recording can have the whole logs of ready pods, and lines without times are not counted.
     if facts.is_empty() {
@@ -229,7 +229,7 @@ fn of_neighbors(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]
     });
     let mut facts = Vec::new();
     for neighbor in neighbors.into_iter().take(MAX_NEIGHBORS) {
-        for mut fact in counted::facts(index, neighbor, symptom.start()) {
+        for mut fact in counted::facts(index.cluster, neighbor, symptom.start()) {
             let text = &fact.evidence.text;
             let is_news = fact.traits.is_new() && fact.traits.order != Order::Passed;
             if is_news && !is_incidental(text) && !is_failed_call(text) {

@@ -2,11 +2,11 @@
 
 use std::borrow::Cow;
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 
 use super::{
     fields::{Fields, unquote},
-    lines::{Level, Line, is_usage},
+    lines::{Level, Line, is_usage, split_time},
     stacks,
 };
 
@@ -61,6 +61,24 @@ pub fn records<'a, I: IntoIterator<Item = &'a str>>(lines: I) -> Records<'a, I::
         traceback: Traceback::Outside,
         is_in_chain: false,
     }
+}
+
+/// Returns a log as `kubectl logs --timestamps` prints it. Without those times, it takes the ones
+/// that the program has written, and leaves out the lines before the first.
+pub(crate) fn with_times(lines: &[String]) -> String {
+    if lines.iter().any(|line| split_time(line).0.is_some()) {
+        return lines.join("\n");
+    }
+    let (mut timed, mut latest) = (Vec::new(), None::<Timestamp>);
+    for record in records(lines.iter().map(String::as_str)) {
+        // Records of the same second keep their order.
+        let next = latest.and_then(|time| time.checked_add(SignedDuration::from_nanos(1)).ok());
+        latest = record.time().max(next);
+        let Some(time) = latest else { continue };
+        let own = &lines[record.position..=record.position + record.continuation.len()];
+        timed.extend(own.iter().map(|line| format!("{time} {line}")));
+    }
+    timed.join("\n")
 }
 
 impl<'a, I: Iterator<Item = &'a str>> Iterator for Records<'a, I> {
@@ -165,7 +183,8 @@ impl<'a> Record<'a> {
         if stacks::is_cause(&line.message) || (stacks::is_exception(&line.message) && !self.lacks_message()) {
             return false;
         }
-        is_indented || (self.lacks_message() && !is_usage(&self.line.text))
+        let is_listed = line.indentation() > self.line.indentation() && line.text.trim_start().starts_with("- ");
+        is_indented || is_listed || (self.lacks_message() && !is_usage(&self.line.text))
     }
 
     /// Returns whether the record is a heading whose message has not come yet.

@@ -13,7 +13,7 @@ use crate::{
         pod::{containers, is_ready, revision},
         workload::workloads,
     },
-    logs::lines::split_time,
+    logs::{lines::split_time, records::with_times},
     model::{ContainerRef, ResourceRef},
     signals::SIGNAL_WINDOW,
 };
@@ -187,9 +187,10 @@ impl Cluster {
         for workload in workloads(self).iter().filter(|workload| !workload.is_batch()) {
             for (container, _) in sampled_containers(workload) {
                 let [_, lines] = self.logs.runs(&container).unwrap_or_default();
+                let log = with_times(lines);
                 // The recording does not tell whether earlier lines were left out.
-                if let Some(first) = lines.iter().find_map(|line| split_time(line).0) {
-                    let (covered, log) = (first.max(earliest)..now, lines.join("\n"));
+                if let Some(first) = log.lines().find_map(|line| split_time(line).0) {
+                    let covered = first.max(earliest)..now;
                     // Findings are masked as a whole.
                     counts.add(
                         &workload.resource,

@@ -100,6 +100,12 @@ fn stack_trace_continues_its_record() {
 }
 
 #[test]
+fn list_continues_its_record() {
+    let log = "ERROR cannot load the module\n - needs version 2\nINFO next";
+    assert_eq!(read(log).iter().map(|it| it.2).collect::<Vec<_>>(), [2, 1]);
+}
+
+#[test]
 fn indentation_is_relative() {
     let log = "2026-01-01T11:58:40Z     one\n2026-01-01T11:58:41Z     two\n2026-01-01T11:58:41Z       below two";
     assert_eq!(read(log).iter().map(|it| it.2).collect::<Vec<_>>(), [1, 2]);

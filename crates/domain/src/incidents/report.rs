@@ -13,11 +13,11 @@ mod phrases;
 
 pub use self::{
     additions::{Additions, Told, headline},
-    clues::{checks, clues},
+    clues::{checks, clues, stored_clue},
     phrases::phrases,
 };
 pub(crate) use self::{
-    clues::{stored_check, stored_clue},
+    clues::stored_check,
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
 };

@@ -114,6 +114,7 @@ fn headline_keeps_messages_of_stack_trace() {
             "2 errors occurred:\n\t* no key\n\t* no disk",
             "2 errors occurred: … * no key",
         ),
+        ("cannot load a\n- needs b", "cannot load a … - needs b"),
     ] {
         assert_eq!(headline(text), expected);
     }

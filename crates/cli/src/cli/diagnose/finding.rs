@@ -142,10 +142,14 @@ fn write_clues(text: &mut Text, finding: &Finding, printed: &[String], now: Time
 
 pub(crate) fn write_additions(text: &mut Text, additions: &Additions<'_>, now: Timestamp) {
     for clue in &additions.clues {
-        let quote = shorten_middle(&report::headline(&clue.text), MAX_EVIDENCE_LINE_LENGTH);
-        text.entry("Clue: ", [quote, clue_remarks(clue, now)]);
+        write_clue(text, clue, now);
     }
     text.entry("Ruled out: ", [additions.ruled_out_line()]);
+}
+
+pub(super) fn write_clue(text: &mut Text, clue: &IncidentClue, now: Timestamp) {
+    let quote = shorten_middle(&report::headline(&clue.text), MAX_EVIDENCE_LINE_LENGTH);
+    text.entry("Clue: ", [quote, clue_remarks(clue, now)]);
 }
 
 /// For example `(log of container app, 38 times since 14:25 UTC; not in healthy pods, error)`.

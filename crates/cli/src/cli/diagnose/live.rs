@@ -76,11 +76,10 @@ impl<'a> LiveCluster<'a> {
             access: Some(self.access.clone()),
             origin: self.origin.clone(),
             took: self.started.elapsed(),
-            now,
             unchecked: watches.refused(),
             unavailable: watches.unavailable(),
             warnings: self.diagnoser.prometheus_warning().into_iter().collect(),
-            ..Report::new(&self.scope, self.args.all, diagnosis, &cluster)
+            ..Report::new(&self.scope, self.args.all, diagnosis, &cluster, now)
         };
         report.add_context_to_commands(&self.access);
         Ok((report, cluster))

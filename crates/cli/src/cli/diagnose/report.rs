@@ -2,7 +2,7 @@
 
 use super::{
     DiagnoseFormat, document,
-    finding::{add_context_to_advice, join, write_advice, write_problem},
+    finding::{add_context_to_advice, join, write_advice, write_clue, write_problem},
 };
 use crate::cli::{
     print,
@@ -14,8 +14,8 @@ use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::Basis;
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, ResourceRef};
-use opsdeck_domain::incidents::basis::basis;
+use opsdeck_diagnosis::{Clue, Cluster, Diagnosis, Finding, ResourceRef, repeated_errors};
+use opsdeck_domain::incidents::{basis::basis, report::stored_clue};
 use opsdeck_remediation::propose::proposals;
 use opsdeck_store::fixes::commands::{fix_command, fix_command_for};
 use std::{collections::BTreeMap, io, time::Duration};
@@ -40,6 +40,8 @@ pub(super) struct Report {
     pub(super) unsettled: usize,
     pub(super) healthy_workloads: usize,
     pub(super) basis: Basis,
+    /// Printed only without findings.
+    pub(super) repeated_errors: Vec<Clue>,
     /// Workloads that lack replicas, but still have time to start.
     pub(super) starting: Vec<ResourceRef>,
     /// The context of the kubeconfig, or the time of the recording.
@@ -63,7 +65,7 @@ pub(super) struct Report {
 
 impl Report {
     /// Selects the findings to print. Those of a named object need not settle.
-    pub(super) fn new(scope: &Scope, shows_all: bool, diagnosis: Diagnosis, cluster: &Cluster) -> Self {
+    pub(super) fn new(scope: &Scope, shows_all: bool, diagnosis: Diagnosis, cluster: &Cluster, now: Timestamp) -> Self {
         let is_selected = |finding: &Finding| {
             let is_affected = scope.is_affected_by(finding) || scope.is_behind_service(finding, cluster);
             ((shows_all || finding.is_relevant()) && is_affected) || scope.covers(finding, cluster)
@@ -90,6 +92,8 @@ impl Report {
             shows_all,
             healthy_workloads: diagnosis.healthy_workloads,
             basis: basis(cluster, scope.namespace.as_deref()),
+            repeated_errors: repeated_errors(cluster, now, |workload| scope.contains(workload)),
+            now,
             starting: diagnosis.starting.into_iter().filter(|it| scope.contains(it)).collect(),
             ..Self::default()
         }
@@ -176,6 +180,7 @@ impl Report {
         );
         if self.findings.is_empty() {
             text.line(&self.basis);
+            self.write_repeated_errors(text);
         }
         for finding in &self.findings {
             text.line("");
@@ -220,6 +225,15 @@ impl Report {
         if !self.skipped.is_empty() {
             let kinds = self.skipped.iter().map(|(kind, count)| format!("{kind} ({count})"));
             text.line(format!("\nSkipped objects of other kinds: {}", join(kinds)));
+        }
+    }
+
+    fn write_repeated_errors(&self, text: &mut Text) {
+        if !self.repeated_errors.is_empty() {
+            text.line("\nThese errors repeat, but Opsdeck sees no effect:");
+        }
+        for clue in &self.repeated_errors {
+            write_clue(text, &stored_clue(clue), self.now);
         }
     }
 }

@@ -92,7 +92,9 @@ pub fn headline(text: &str) -> String {
     let is_message = |line: &&str| !line.starts_with(char::is_whitespace) && line.contains(": ");
     match (lines.clone().rfind(is_message), lines.next()) {
         (Some(last), _) => format!("{first}{GAP}{}", last.trim()),
-        (None, Some(second)) if first.ends_with(':') => format!("{first}{GAP}{}", second.trim()),
+        (None, Some(second)) if first.ends_with(':') || second.starts_with("- ") => {
+            format!("{first}{GAP}{}", second.trim())
+        }
         (None, _) => first.to_owned(),
     }
 }

@@ -35,7 +35,8 @@ pub fn checks(finding: &Finding) -> Vec<IncidentCheck> {
     kept_checks(finding).map(stored_check).collect()
 }
 
-pub(crate) fn stored_clue(clue: &Clue) -> IncidentClue {
+/// Returns a clue, masked and of limited size.
+pub fn stored_clue(clue: &Clue) -> IncidentClue {
     IncidentClue {
         source: line(&clue.source),
         text: shorten_middle(&clean(&clue.text), MAX_CLUE_CHARS),
