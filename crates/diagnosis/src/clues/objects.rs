@@ -130,12 +130,16 @@ fn walk<'a>(index: &Index<'a>, mut steps: Vec<Step<'a>>, start: Option<Timestamp
             all[number].mark_as_summary();
         }
     }
+    let waits = |it: &Message| it.detail < Detail::Cause && wording::only_waits(&it.fact.evidence.text);
+    if all.iter().any(|it| it.detail >= Detail::Plain && !waits(it)) {
+        all.iter_mut().filter(|it| waits(it)).for_each(Message::mark_as_summary);
+    }
     all.sort_by_key(|message| (Reverse(message.detail), message.fact.traits.order == Order::Follows));
     all
 }
 
 impl Message {
-    /// Lowers a message that only points to another object, which has a message of its own.
+    /// Lowers a message that only points to another object or step, which has a message of its own.
     fn mark_as_summary(&mut self) {
         let traits = &mut self.fact.traits;
         traits.order = Order::Follows;

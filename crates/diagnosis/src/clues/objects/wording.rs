@@ -70,6 +70,12 @@ pub(crate) fn detail(message: &str, subject: &str) -> Detail {
     }
 }
 
+/// Returns whether a message says what its object waits for, and passes on no error.
+pub(super) fn only_waits(text: &str) -> bool {
+    let message = text.rsplit(": ").next().unwrap_or(text).to_lowercase();
+    message.starts_with("waiting ") || message.starts_with("awaiting ")
+}
+
 /// Judges the message of a fact. That of a status follows the state, as in "Ready is False: …".
 pub(crate) fn detail_of(fact: &Evidence) -> Detail {
     let text = fact.text.as_str();
@@ -96,7 +102,8 @@ fn own_words(message: &str, subject: &str) -> usize {
         let word = token.trim_matches(|c: char| !c.is_alphanumeric());
         let is_enclosed = token.starts_with(['"', '\'', '[']) && token[1..].contains(['"', '\'', ']']);
         let is_name = word.contains(|c: char| c.is_ascii_digit() || "-/.".contains(c)) || word == subject;
-        word.is_empty() || is_enclosed || is_name || WORDS.contains(word.to_lowercase().as_str())
+        let is_condition = word.ends_with("=False") || word.ends_with("=Unknown");
+        word.is_empty() || is_enclosed || is_name || is_condition || WORDS.contains(word.to_lowercase().as_str())
     };
     message.split_whitespace().filter(|token| !is_general(token)).count()
 }

@@ -38,6 +38,28 @@ fn event_with_reason_beats_summaries() {
 }
 
 #[test]
+fn step_that_waits_yields_to_step_that_fails() {
+    let conditions = [
+        condition("Ready", "False", "Dependents", "Valid=False, BrokersReady=False"),
+        condition(
+            "Valid",
+            "False",
+            "Dependents",
+            "Awaiting broker, schema and quota resolution",
+        ),
+        condition(
+            "BrokersReady",
+            "False",
+            "BrokersNotFound",
+            "Selector did not match any brokers",
+        ),
+    ];
+    let finding = only(&topic(&format!("status: {{conditions: [{}]}}", conditions.join(", "))));
+    assert!(finding.evidence[0].text.ends_with("did not match any brokers"));
+    assert_eq!(clues(&finding)[0], finding.evidence[0].text);
+}
+
+#[test]
 fn old_or_ended_warning_is_no_clue() {
     let failing = topic(&not_ready("ReconcileFailed", "failed to reconcile the resource"));
     let error = |times| warning("KafkaTopic", "orders", "ApplyFailed", times, "connection refused");
