@@ -53,7 +53,7 @@ impl Excerpt {
                 None => other_lines.push(line.clone()),
             }
         }
-        other_lines
+        without_older_revisions(other_lines)
     }
 
     fn add_row(&mut self, table: &Table, line: &str, namespace: &str) {
@@ -107,6 +107,18 @@ impl Excerpt {
             self.collected.push(finding);
         }
     }
+}
+
+/// Keeps only the last row of `helm history`, because it has replaced the others.
+fn without_older_revisions(mut lines: Vec<String>) -> Vec<String> {
+    let is_header = |line: &String| line.starts_with("REVISION") && line.trim_end().ends_with("DESCRIPTION");
+    if let Some(header) = lines.iter().position(is_header) {
+        let below = lines[header + 1..].iter();
+        let rows = below.take_while(|line| line.starts_with(|c: char| c.is_ascii_digit()));
+        let last_row = header + rows.count();
+        lines.drain(header..last_row);
+    }
+    lines
 }
 
 fn masked_finding(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {

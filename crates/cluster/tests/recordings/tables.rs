@@ -46,13 +46,32 @@ argo/web    local    shop       default  OutOfSync  Healthy",
         (
             "NAME  REFERENCE        TARGETS        MINPODS  MAXPODS  REPLICAS  AGE
 cart  Deployment/cart  cpu: 190%/50%  1        4        4         9d
-web   Deployment/web   cpu: 40%/50%   1        4        4         9d",
+web   Deployment/web   cpu: 40%/50%   1        4        4         9d
+idle  Deployment/idle  <unknown>/5    1        4        0         9d",
             "HorizontalPodAutoscaler cart: autoscaler at its maximum",
+        ),
+        (
+            "NAME         SERVICE   AVAILABLE                 AGE\nv1.a.test    ops/api   False (MissingEndpoints)  9d",
+            "Resource v1.a.test: not available",
         ),
         ("cart 0/1 OOMKilled 137", "Pod cart: OOMKilled, 0 of 1 ready"),
     ] {
         assert_eq!(summaries(text), [expected]);
     }
+}
+
+#[test]
+fn only_last_revision_of_helm_counts() {
+    let history = |first: &str, second: &str| {
+        let pods = "$ kubectl get pods\nNAME  READY  STATUS  RESTARTS  AGE\ncart  1/1  Running  0  9d";
+        format!("$ helm history cart\nREVISION\tSTATUS\tDESCRIPTION\n1\t{first}\n2\t{second}\n{pods}")
+    };
+    let (bad, good) = (
+        "failed\tUpgrade \"cart\" failed: context deadline exceeded",
+        "deployed\tUpgrade complete",
+    );
+    assert_eq!(summaries(&history(bad, good)), [""; 0]);
+    assert_eq!(summaries(&history(good, bad)).len(), 1);
 }
 
 #[test]

@@ -142,7 +142,8 @@ impl Row {
 
     fn of_autoscaler(&self) -> Option<Problem> {
         let targets = self.cell("TARGETS")?;
-        if targets.contains("<unknown>") {
+        // A workload that is scaled to zero has no pods to measure.
+        if targets.contains("<unknown>") && self.cell("REPLICAS") != Some("0") {
             let (cause, detail) = (Cause::AutoscalerMetricsUnavailable, "The value of a metric is unknown.");
             return Some(Problem::new(cause.title(), cause, detail).waiting(true));
         }
@@ -157,7 +158,9 @@ impl Row {
     }
 
     fn of_any_kind(&self) -> Option<Problem> {
-        let is = |column: &str, value: &str| self.cell(column).is_some_and(|text| text.eq_ignore_ascii_case(value));
+        // A reason can follow, as in `False (ServiceNotFound)`.
+        let first_word = |column: &str| self.cell(column)?.split(' ').next();
+        let is = |column: &str, value: &str| first_word(column).is_some_and(|word| word.eq_ignore_ascii_case(value));
         if is("SUSPENDED", "True") {
             return None;
         }
