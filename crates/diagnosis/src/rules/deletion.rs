@@ -9,6 +9,7 @@ use k8s_openapi::{
 };
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
+use super::settle::mark_undated;
 use crate::{
     facts::{Index, Workload, event::event_evidence, metadata::name, node, objects::find_objects, pod::node_name},
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
@@ -139,10 +140,16 @@ fn finalizer_fix(resource: &ResourceRef, finalizer: &str) -> Fix {
 }
 
 fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObject<'_>]) -> Option<Symptom> {
-    let since = stuck_since(index, &namespace.metadata, MAX_DELETION_TIME)?;
+    let since = namespace.metadata.deletion_timestamp.as_ref()?.0;
     let resource = ResourceRef::of(namespace);
     let conditions = namespace.status.iter().flat_map(|status| &status.conditions).flatten();
     let mut problems: Vec<_> = conditions.filter(|condition| condition.status == "True").collect();
+    let is_young = index.age(since) <= MAX_DELETION_TIME;
+    // A routine deletion has remaining content, but no failure.
+    let has_failure = problems.iter().any(|condition| condition.type_.ends_with("Failure"));
+    if is_young && !(has_failure && index.may_be_older(since)) {
+        return None;
+    }
     // Later conditions are more specific, but nothing is deleted without the list of APIs.
     problems.reverse();
     problems.sort_by_key(|condition| condition.type_ != "NamespaceDeletionDiscoveryFailure");
@@ -166,10 +173,13 @@ fn check_namespace(index: &Index<'_>, namespace: &Namespace, content: &[StuckObj
         ("some of its objects remain".into(), fix.describe(&resource))
     };
     let detail = phrase!("The namespace cannot be deleted, because {reason}.");
-    let symptom = stuck(resource, Severity::Medium, detail, since)
+    let mut symptom = stuck(resource, Severity::Medium, detail, since)
         .evidence(messages().map(|message| Evidence::status(ResourceRef::of(namespace), message)))
         .affects(content.iter().map(|object| object.resource.clone()))
         .fix(fix);
+    if is_young {
+        mark_undated(&mut symptom);
+    }
     Some(symptom.consequence_of(api_services))
 }
 

@@ -6,7 +6,10 @@ use k8s_openapi::api::networking::v1::{Ingress, IngressBackend};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
-use super::services::{check_sync, meant_service, similar_service};
+use super::{
+    services::{check_sync, meant_service, similar_service},
+    settle::unless_new,
+};
 use crate::{
     facts::{
         Index,
@@ -22,13 +25,14 @@ const MIN_FAILED_REQUESTS: u32 = 5;
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let all = &index.cluster.ingresses;
     let controller_works = all.iter().any(|ingress| has_address(ingress));
-    let ingresses = all.iter().filter(|ingress| !index.is_new(&ingress.metadata));
-    let mut symptoms: Vec<Symptom> = ingresses
-        .filter_map(|ingress| {
-            check_class(index, ingress, controller_works)
-                .or_else(|| check_backends(index, ingress))
-                .or_else(|| check_sync(index, ResourceRef::of(&**ingress), has_address(ingress)))
-        })
+    let check_ingress = |ingress: &Ingress| {
+        check_class(index, ingress, controller_works)
+            .or_else(|| check_backends(index, ingress))
+            .or_else(|| check_sync(index, ResourceRef::of(ingress), has_address(ingress)))
+    };
+    let mut symptoms: Vec<Symptom> = all
+        .iter()
+        .filter_map(|ingress| unless_new(index, &ingress.metadata, || check_ingress(ingress)))
         .collect();
     symptoms.extend(check_access_logs(index));
     symptoms

@@ -32,14 +32,14 @@ use crate::{
     },
     graph::{Relation, claims},
     model::{ResourceRef, Severity, Symptom},
+    rules::settle::unless_new,
 };
 
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let clients = clients::by_service(index);
     let services = index.cluster.services.iter();
     // Controllers correct the Services that they own.
-    let services =
-        services.filter(|service| !index.is_new(&service.metadata) && controller(&service.metadata).is_none());
+    let services = services.filter(|service| controller(&service.metadata).is_none());
     let mut symptoms: Vec<Symptom> = services
         .filter_map(|service| {
             let clients = clients.get(&key(service)).map(Vec::as_slice).unwrap_or_default();
@@ -49,7 +49,7 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
                 routes.any(|route| route.namespace.is_empty())
                     || claims::are_enough(clients.iter().map(|it| &it.workload.resource), &resource)
             };
-            let symptom = check_service(index, service, is_needed)?;
+            let symptom = unless_new(index, &service.metadata, || check_service(index, service, is_needed))?;
             Some(symptom.affects(clients.iter().map(|client| client.workload.resource.clone())))
         })
         .collect();

@@ -1,10 +1,11 @@
 //! Decides whether a problem has lasted long enough to be reported.
 
 use jiff::SignedDuration;
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
 use crate::{
-    facts::Index,
+    facts::{Index, metadata::created},
     model::{Severity, Symptom},
 };
 
@@ -29,6 +30,23 @@ pub(crate) fn reveal_undated(index: &Index<'_>, symptoms: &mut [Symptom]) {
             mark_undated(symptom);
         }
     }
+}
+
+/// Checks an object unless it is new, because the objects that it needs can still be missing.
+pub(crate) fn unless_new(
+    index: &Index<'_>,
+    metadata: &ObjectMeta,
+    check: impl FnOnce() -> Option<Symptom>,
+) -> Option<Symptom> {
+    if !index.is_new(metadata) {
+        return check();
+    }
+    if !index.may_be_older(created(metadata)?) {
+        return None;
+    }
+    let mut symptom = check()?;
+    mark_undated(&mut symptom);
+    Some(symptom)
 }
 
 /// Reports a problem that can be seconds or days old. It may be harmless, so it is never severe.

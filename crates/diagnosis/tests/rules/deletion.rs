@@ -1,4 +1,4 @@
-use crate::{assert_cause, assert_healthy, assert_says, findings, fixtures::event};
+use crate::{assert_cause, assert_healthy, assert_says, findings, fixtures::event, undated};
 use opsdeck_diagnosis::{Cause, Severity};
 
 /// A namespace that somebody deleted at a time of day.
@@ -23,6 +23,15 @@ fn stuck_namespace_names_its_finalizer() {
     assert_eq!(finding.summary, "Namespace old: deletion is stuck");
     assert!(finding.evidence[0].text.contains("example.com/cleanup"));
     assert_healthy(&namespace("11:58:00"));
+}
+
+#[test]
+fn failed_deletion_is_shown_without_time() {
+    let routine = namespace("11:59:50");
+    let failed = routine.replace("Failure, status: 'False'", "Failure, status: 'True'");
+    assert_eq!(undated(&routine).findings, []);
+    assert_healthy(&failed);
+    assert_says(&undated(&failed).findings[0], &["does not tell how long"]);
 }
 
 /// A pod of the StatefulSet shop/db that should have ended at a time of day.

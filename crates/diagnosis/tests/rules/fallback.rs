@@ -3,8 +3,9 @@
 use crate::{
     NOW, assert_cause, assert_healthy, assert_says, cluster, diagnose, findings,
     fixtures::{checkout, event, running, waiting},
+    undated,
 };
-use opsdeck_diagnosis::{Cause, Diagnosis, Finding, Severity};
+use opsdeck_diagnosis::{Cause, Finding, Severity};
 
 const SANDBOX_TIMEOUT: &str =
     "Failed to create pod sandbox: rpc error: code = DeadlineExceeded desc = context deadline exceeded";
@@ -16,13 +17,6 @@ fn creating(since: &str) -> String {
 
 fn normal_event(reason: &str, time: &str, message: &str) -> String {
     event(reason, time, message).replace("Warning", "Normal")
-}
-
-/// Diagnoses a recording that does not tell when it was made.
-fn undated(yaml: &str) -> Diagnosis {
-    let mut cluster = cluster(yaml);
-    cluster.time_is_lower_limit = true;
-    diagnose(&cluster, NOW.parse().unwrap())
 }
 
 #[test]

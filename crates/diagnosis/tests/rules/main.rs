@@ -77,6 +77,13 @@ fn findings(yaml: &str) -> Vec<Finding> {
     findings
 }
 
+/// Diagnoses a recording that does not tell when it was made.
+fn undated(yaml: &str) -> Diagnosis {
+    let mut cluster = cluster(yaml);
+    cluster.time_is_lower_limit = true;
+    diagnose(&cluster, NOW.parse().unwrap())
+}
+
 #[track_caller]
 fn cluster(yaml: &str) -> Cluster {
     let mut cluster = Cluster::default();

@@ -1,7 +1,7 @@
 use crate::{
     assert_cause, assert_healthy,
     fixtures::{checkout, crashing},
-    patch_of,
+    patch_of, undated,
 };
 use opsdeck_diagnosis::{Cause, Severity};
 use serde_json::json;
@@ -430,4 +430,18 @@ spec: {{{settings} selector: {{component: kube-scheduler}}, ports: [{{port: 1025
     };
     assert_eq!(crate::findings(&yaml("clusterIP: None,")), []);
     assert_eq!(crate::findings(&yaml(""))[0].severity, Severity::Low);
+}
+
+#[test]
+fn newest_service_is_checked_without_time() {
+    let yaml = cart("image: cart", "selector: {app: carts}, ports: [{port: 80}]").replace(
+        "Service\nmetadata: {",
+        "Service\nmetadata: {creationTimestamp: '2026-01-01T11:59:50Z', ",
+    );
+    assert_healthy(&yaml);
+    let finding = &undated(&yaml).findings[0];
+    assert_eq!(
+        (finding.cause, finding.severity),
+        (Cause::ServiceSelectorMismatch, Severity::Medium)
+    );
 }
