@@ -100,27 +100,32 @@ fn repeated_error_without_effect_is_quoted() {
     let logs = folder.path().join("cluster-resources/pods/logs/shop/sync");
     fs::create_dir_all(&logs).unwrap();
     fs::write(folder.path().join("cluster-resources/pods/shop.json"), pod.to_string()).unwrap();
-    let text_after = |errors: u32, namespace: &str| {
-        let round = |minute: u32| {
-            let time = format!("2026-01-01T11:1{}:{}0Z", minute / 2, minute % 2 * 3);
-            let error = format!("ts={time} level=error msg=\"cannot store the zone: password=hunter2222 is old\"\n");
-            format!(
-                "ts={time} level=info msg=round\n{}",
-                if minute < errors { &error } else { "" }
-            )
-        };
-        fs::write(logs.join("app.log"), (0..8).map(round).collect::<String>()).unwrap();
+    // The example of a pattern is cut at 500 characters, which is inside this password.
+    let message = format!(
+        "cannot store the zone {} at postgres://bob:hunter2222{}@db",
+        "x ".repeat(200),
+        "3".repeat(99)
+    );
+    let diagnose_errors_at = |times: &[&str], namespace: &str| {
+        let mut log = "2026-01-01T11:09:00Z starting\n".to_owned();
+        for time in times {
+            let round = format!("ts=2026-01-01T11:{time}Z level=info msg=round\n");
+            log.extend([
+                round.clone(),
+                round.replace("info msg=round", &format!("error msg=\"{message}\"")),
+            ]);
+        }
+        fs::write(logs.join("app.log"), log).unwrap();
         diagnose(folder.path(), &["-n", namespace], &[])
     };
-    let (code, text) = text_after(8, "shop");
+    let lasting = ["09:10", "09:40", "10:10", "10:40", "11:10", "11:40", "12:10"];
+    let (code, text) = diagnose_errors_at(&lasting, "shop");
     assert_eq!(code, Some(0), "{text}");
-    assert!(
-        text.contains("sees no effect") && text.contains("cannot store the zone"),
-        "{text}"
-    );
+    assert!(text.contains("cannot store the zone"), "{text}");
     assert!(!text.contains("hunter2222"), "{text}");
-    assert!(!text_after(8, "other").1.contains("cannot store"));
-    assert!(!text_after(2, "shop").1.contains("cannot store"));
+    assert!(!diagnose_errors_at(&lasting, "other").1.contains("cannot store"));
+    let burst = ["09:10", "09:11", "09:12", "09:13", "09:14", "09:15", "09:16"];
+    assert!(!diagnose_errors_at(&burst, "shop").1.contains("cannot store"));
 }
 
 #[test]

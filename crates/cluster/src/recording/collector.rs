@@ -178,7 +178,9 @@ impl Collector {
         }
         match self.log_counts {
             Some(counts) => self.cluster.log_counts = counts,
-            None => self.cluster.count_logs(time),
+            None => self
+                .cluster
+                .count_logs(time, |text| opsdeck_masking::text(text).into_owned()),
         }
         Recording {
             name,

@@ -110,15 +110,18 @@ impl Excerpt {
 }
 
 /// Keeps only the last row of `helm history`, because it has replaced the others.
-fn without_older_revisions(mut lines: Vec<String>) -> Vec<String> {
-    let is_header = |line: &String| line.starts_with("REVISION") && line.trim_end().ends_with("DESCRIPTION");
-    if let Some(header) = lines.iter().position(is_header) {
-        let below = lines[header + 1..].iter();
-        let rows = below.take_while(|line| line.starts_with(|c: char| c.is_ascii_digit()));
-        let last_row = header + rows.count();
-        lines.drain(header..last_row);
+fn without_older_revisions(lines: Vec<String>) -> Vec<String> {
+    let (mut kept, mut is_in_history) = (Vec::new(), false);
+    for line in lines {
+        let first_word = line.split_whitespace().next().unwrap_or_default();
+        let is_row = is_in_history && first_word.parse::<u32>().is_ok();
+        is_in_history = is_row || (first_word == "REVISION" && line.trim_end().ends_with("DESCRIPTION"));
+        if is_row {
+            kept.pop();
+        }
+        kept.push(line);
     }
-    lines
+    kept
 }
 
 fn masked_finding(resource: ResourceRef, lines: &[String], rules: &LogRules) -> Option<Finding> {

@@ -72,6 +72,8 @@ fn only_last_revision_of_helm_counts() {
     );
     assert_eq!(summaries(&history(bad, good)), [""; 0]);
     assert_eq!(summaries(&history(good, bad)).len(), 1);
+    let with_log = format!("{good}\n2026-01-01T11:00:00Z ERROR no shards\n2026-01-01T11:00:01Z INFO stop");
+    assert_eq!(summaries(&history(bad, &with_log)).len(), 1);
 }
 
 #[test]

@@ -14,6 +14,8 @@ use crate::{
 };
 
 const MIN_COUNT: u32 = 5;
+/// A shorter burst is no repetition.
+const MIN_DURATION: SignedDuration = SignedDuration::from_secs(30);
 /// A controller can wait some minutes before its next attempt.
 const MAX_PAUSE: SignedDuration = SignedDuration::from_mins(5);
 
@@ -21,9 +23,13 @@ const MAX_PAUSE: SignedDuration = SignedDuration::from_mins(5);
 /// are no problem, but a person who asks for a diagnosis can know of one.
 pub fn repeated_errors(cluster: &Cluster, now: Timestamp, is_wanted: impl Fn(&ResourceRef) -> bool) -> Vec<Clue> {
     let is_repeated = |fact: &Fact| {
+        let Some((first, last)) = fact.evidence.time.zip(fact.last_time) else {
+            return false;
+        };
         fact.traits.weight >= Weight::Error
             && fact.count >= MIN_COUNT
-            && fact.last_time.is_some_and(|time| now.duration_since(time) <= MAX_PAUSE)
+            && last.duration_since(first) >= MIN_DURATION
+            && now.duration_since(last) <= MAX_PAUSE
             && !is_incidental(&fact.evidence.text)
     };
     let workloads = cluster.log_counts.workloads().filter(|workload| is_wanted(workload));

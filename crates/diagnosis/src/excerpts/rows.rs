@@ -142,8 +142,9 @@ impl Row {
 
     fn of_autoscaler(&self) -> Option<Problem> {
         let targets = self.cell("TARGETS")?;
-        // A workload that is scaled to zero has no pods to measure.
-        if targets.contains("<unknown>") && self.cell("REPLICAS") != Some("0") {
+        // Only an external metric, which has no percentage, scales a workload to zero.
+        let is_idle = self.cell("REPLICAS") == Some("0") && !targets.contains('%');
+        if targets.contains("<unknown>") && !is_idle {
             let (cause, detail) = (Cause::AutoscalerMetricsUnavailable, "The value of a metric is unknown.");
             return Some(Problem::new(cause.title(), cause, detail).waiting(true));
         }

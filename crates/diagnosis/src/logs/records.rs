@@ -66,14 +66,16 @@ pub fn records<'a, I: IntoIterator<Item = &'a str>>(lines: I) -> Records<'a, I::
 /// Returns a log as `kubectl logs --timestamps` prints it. Without those times, it takes the ones
 /// that the program has written, and leaves out the lines before the first.
 pub(crate) fn with_times(lines: &[String]) -> String {
-    if lines.iter().any(|line| split_time(line).0.is_some()) {
+    let stamped = lines.iter().filter(|line| split_time(line).0.is_some());
+    if stamped.count() * 2 > lines.len() {
         return lines.join("\n");
     }
     let (mut timed, mut latest) = (Vec::new(), None::<Timestamp>);
     for record in records(lines.iter().map(String::as_str)) {
         // Records of the same second keep their order.
         let next = latest.and_then(|time| time.checked_add(SignedDuration::from_nanos(1)).ok());
-        latest = record.time().max(next);
+        let is_other_second = |time: &Timestamp| next.is_none_or(|next| next.as_second() != time.as_second());
+        latest = record.time().filter(is_other_second).or(next);
         let Some(time) = latest else { continue };
         let own = &lines[record.position..=record.position + record.continuation.len()];
         timed.extend(own.iter().map(|line| format!("{time} {line}")));

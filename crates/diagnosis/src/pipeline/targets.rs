@@ -178,7 +178,7 @@ impl Cluster {
     }
 
     /// Fills [`Cluster::log_counts`] from those recorded logs of ready pods whose lines have times.
-    pub fn count_logs(&mut self, now: Timestamp) {
+    pub fn count_logs(&mut self, now: Timestamp, mask: impl Fn(&str) -> String) {
         if self.logs.pods().next().is_none() {
             return;
         }
@@ -191,15 +191,7 @@ impl Cluster {
                 // The recording does not tell whether earlier lines were left out.
                 if let Some(first) = log.lines().find_map(|line| split_time(line).0) {
                     let covered = first.max(earliest)..now;
-                    // Findings are masked as a whole.
-                    counts.add(
-                        &workload.resource,
-                        &container,
-                        covered,
-                        &log,
-                        &self.log_rules,
-                        str::to_owned,
-                    );
+                    counts.add(&workload.resource, &container, covered, &log, &self.log_rules, &mask);
                 }
             }
         }

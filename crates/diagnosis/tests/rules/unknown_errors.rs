@@ -304,7 +304,7 @@ fn with_neighbors(logs: [&[&str]; 3]) -> Finding {
         let lines = lines.iter().map(|line| (*line).to_owned());
         cluster.logs.add(ContainerRef::new("shop", pod, "app"), lines, false);
     }
-    cluster.count_logs(NOW.parse().unwrap());
+    cluster.count_logs(NOW.parse().unwrap(), str::to_owned);
     diagnose(&cluster, NOW.parse().unwrap()).findings.remove(0)
 }
 
