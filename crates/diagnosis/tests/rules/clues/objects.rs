@@ -56,7 +56,7 @@ fn step_that_waits_yields_to_step_that_fails() {
     ];
     let finding = only(&topic(&format!("status: {{conditions: [{}]}}", conditions.join(", "))));
     assert!(finding.evidence[0].text.ends_with("did not match any brokers"));
-    assert_eq!(clues(&finding)[0], finding.evidence[0].text);
+    assert_eq!(finding.clues[0].text, finding.evidence[0].text);
 }
 
 #[test]
