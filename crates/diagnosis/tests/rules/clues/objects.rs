@@ -45,7 +45,7 @@ fn step_that_waits_yields_to_step_that_fails() {
             "Valid",
             "False",
             "Dependents",
-            "Awaiting broker, schema and quota resolution",
+            "Awaiting broker, schema and topic resolution",
         ),
         condition(
             "BrokersReady",
