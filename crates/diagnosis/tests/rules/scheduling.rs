@@ -301,6 +301,12 @@ fn unknown_node_name_is_reported() {
 }
 
 #[test]
+fn pod_of_deleted_node_waits_for_replacement() {
+    let scheduled = "{type: PodScheduled, status: 'True', lastTransitionTime: '2026-01-01T11:58:00Z'}";
+    assert_eq!(findings(&(pending_with("nodeName: three", scheduled) + &nodes())), []);
+}
+
+#[test]
 fn pod_refused_by_node_is_reported() {
     let pod = |reason: &str, since: &str| {
         let condition = format!("{{type: Ready, status: 'False', lastTransitionTime: '2026-01-01T{since}Z'}}");

@@ -8,7 +8,7 @@ use opsdeck_api::{Phrase, phrase};
 use crate::{
     facts::{
         PodContext,
-        pod::{failure_reason, node_name, not_ready_since, phase},
+        pod::{condition, failure_reason, node_name, not_ready_since, phase},
     },
     model::{Cause, Evidence, Fix, ResourceRef, Symptom, Verb},
     rules::{
@@ -52,7 +52,9 @@ fn remove_node_name(pod: &PodContext<'_, '_>) -> Fix {
 /// Reports a pod that is assigned to a node by name, although the node does not exist.
 pub(super) fn check_node_name(pod: &PodContext<'_, '_>, node: &str) -> Option<Symptom> {
     let is_new = pod.containers().next().is_none() && phase(pod.pod) == "Pending";
-    if !is_new || pod.index.cluster.nodes.is_empty() || pod.index.node(node).is_some() {
+    // The scheduler chose a node that has since been deleted. Kubernetes replaces such a pod.
+    let is_scheduled = condition(pod.pod, "PodScheduled").is_some_and(|it| it.status == "True");
+    if !is_new || is_scheduled || pod.index.cluster.nodes.is_empty() || pod.index.node(node).is_some() {
         return None;
     }
     let detail = phrase!("The pod is assigned to the node {node}, which does not exist.");
