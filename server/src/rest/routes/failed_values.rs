@@ -12,13 +12,6 @@ use opsdeck_domain::fixes::failed_values::has_secret;
 #[utoipa::path(
     get,
     path = "/failed-values",
-    params(
-        ("namespace" = Option<String>, Query, description = "Selects a namespace. Can be repeated."),
-        ("kind" = Option<String>, Query, description = "Selects a kind, such as `Deployment`. Can be repeated."),
-        ("name" = Option<String>, Query, description = "Selects the objects with this name. Can be repeated."),
-        ("page" = Option<u64>, Query, description = "The number of the page, from 1."),
-        ("pageSize" = Option<u64>, Query, description = "The number of items on a page."),
-    ),
     responses((status = 200, body = List<FailedValue>)),
 )]
 pub(crate) async fn list_failed_values(request: ApiRequest) -> Result<Response, Error> {

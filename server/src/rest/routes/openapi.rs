@@ -142,7 +142,7 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
         }
         add_paging(operation);
     }
-    if matches!(path, "/changes" | "/drills" | "/workloads") {
+    if matches!(path, "/changes" | "/drills" | "/failed-values" | "/workloads") {
         for name in ["namespace", "kind", "name"] {
             add_parameter(operation, name, "", filter_schema(&NAMESPACE));
         }
