@@ -18,7 +18,7 @@ help: ## List all targets
 # compiled dependencies.
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
 	@echo "== Builds the dashboard and the server, then serves sample data."
-	@echo "== The first time takes about 10 minutes on 2 cores, and nearly twice as long on a slow machine."
+	@echo "== The first time takes about 12 minutes on 2 cores, and nearly twice as long on a slow machine."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
