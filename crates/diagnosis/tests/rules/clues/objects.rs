@@ -38,7 +38,7 @@ fn event_with_reason_beats_summaries() {
 }
 
 #[test]
-fn step_that_waits_yields_to_step_that_fails() {
+fn failed_step_beats_waiting_step() {
     let conditions = [
         condition("Ready", "False", "Dependents", "Valid=False, BrokersReady=False"),
         condition(
