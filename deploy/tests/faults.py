@@ -49,6 +49,7 @@ def container(**fields: object) -> str:
 
 ROLLING = ("rolling",)
 RESTART = "rollout restart deployment/web"
+# Each test sets another mode, because workloads that fail alike after one edit share an incident.
 BAD_MODE = "set env deployment/web MODE=demo"
 # Opsdeck keeps no values of Secrets, so it cannot set this one back.
 BAD_SECRET = """patch secret/web --patch '{"stringData": {"user": "guest"}}'"""
@@ -59,7 +60,7 @@ SELECTOR = "ServiceSelectorMismatch"
 # One of each outcome and of each way to repair.
 FAULTS = {
     "variable": Fault([BAD_MODE], "ApplicationCrash", "env[MODE]"),
-    "stateful": Fault(["set env statefulset/web MODE=demo"], "ApplicationCrash", "env[MODE]", ("statefulset",)),
+    "stateful": Fault(["set env statefulset/web MODE=idle"], "ApplicationCrash", "env[MODE]", ("statefulset",)),
     "service": Fault([WRONG_SELECTOR], SELECTOR, reported="service", broken="service"),
     "quota": Fault(
         [

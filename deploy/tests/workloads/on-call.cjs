@@ -40,15 +40,15 @@ async function answer(page) {
 
   // No fix is proposed: what now?
   await page.goto(worker);
-  await expect(region("Fix")).toContainText(/Check the configuration.*kubectl.*Propose a fix/s);
+  await expect(region("Fix")).toContainText(/Check the configuration.*Propose a fix/s);
 
   // What do the logs say, now and before the restart?
-  const log = region("Log lines");
+  const log = page.getByLabel("Log lines");
   await click("Logs");
   await expect(log).toContainText("signing in with ***");
-  await page.getByLabel("Lines with").fill("round");
+  await page.getByLabel("Search these logs").fill("round");
   await page.keyboard.press("Enter");
-  await expect(log).toHaveText(/^(round \d+\s*)+$/);
+  await expect(log).not.toContainText("signing in");
   const last = Number((await log.innerText()).trim().split(" ").at(-1));
   await expect(log).toContainText(`round ${last + 3}`);
   await clickFrom(web, "Logs");

@@ -33,7 +33,7 @@ def break_workload():
     create_namespace(NAMESPACE)
     run(f"kubectl -n {NAMESPACE} apply --filename deploy/tests/shop.yaml --selector 'part in (config,recreate)'")
     run(f"kubectl -n {NAMESPACE} rollout status deployment/web")
-    run(f"kubectl -n {NAMESPACE} set env deployment/web MODE=demo")
+    run(f"kubectl -n {NAMESPACE} set env deployment/web MODE=sandbox")
 
 
 def test_fix_of_agent_is_approved_and_proven(release):
@@ -44,13 +44,13 @@ def test_fix_of_agent_is_approved_and_proven(release):
     [found] = agent.call("list_problems")["problems"]
     assert found["object"] == f"Deployment {NAMESPACE}/web"
     problem = found["problem"]
-    wait_for(lambda: "MODE set to demo" in str(agent.call("get_problem", problem=problem)), True)
-    wait_for(lambda: "fatal: unknown mode demo" in str(agent.call("read_logs", problem=problem)["lines"]), True)
+    wait_for(lambda: "MODE set to sandbox" in str(agent.call("get_problem", problem=problem)), True)
+    wait_for(lambda: "fatal: unknown mode sandbox" in str(agent.call("read_logs", problem=problem)["lines"]), True)
 
     reason = "The log names the new mode."
     fix = agent.call("propose_fix", problem=problem, reason=reason, actions=[{"type": "RollbackDeployment"}])
     assert fix["outcome"] == "waiting_for_approval", fix
-    assert any(line.startswith("-") and "demo" in line for line in fix["diff"]), fix
+    assert any(line.startswith("-") and "sandbox" in line for line in fix["diff"]), fix
     [request] = [item for item in objects(f"approvalrequests -n {NAMESPACE}") if fix["fix"] in item["spec"].values()]
     vote = f"{release.url}/api/v1/approvals/{request['metadata']['name']}/approve?namespace={NAMESPACE}"
     assert requests.post(vote, json={}, headers={"X-API-Key": agent.key}, timeout=REQUEST_TIMEOUT).status_code == 403
@@ -64,5 +64,5 @@ def test_fix_of_agent_is_approved_and_proven(release):
 
     wait_for(lambda: outcome() in ("waiting_for_approval", "in_progress"), False)
     assert outcome() == "proven"
-    assert "demo" not in run(f"kubectl -n {NAMESPACE} set env deployment/web --list")
+    assert "sandbox" not in run(f"kubectl -n {NAMESPACE} set env deployment/web --list")
     assert objects(f"deployments -n {NAMESPACE}")[0]["status"]["readyReplicas"] == 1

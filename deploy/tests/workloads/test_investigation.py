@@ -46,7 +46,7 @@ def test_second_fix_of_model_is_proven(release: Release, model: ScriptedModel) -
     create_namespace(NAMESPACE)
     run(f"kubectl -n {NAMESPACE} apply --filename deploy/tests/shop.yaml --selector 'part in (config,recreate)'")
     run(f"kubectl -n {NAMESPACE} rollout status deployment/web")
-    run(f"kubectl -n {NAMESPACE} set env deployment/web MODE=demo")
+    run(f"kubectl -n {NAMESPACE} set env deployment/web MODE=preview")
     wait_for(lambda: browser.open_incidents(NAMESPACE), {("Deployment/web", "ApplicationCrash")})
     [issue] = objects(f"issues -n {NAMESPACE}")
     incident = f"/incidents/{issue['metadata']['name']}"
@@ -59,7 +59,7 @@ def test_second_fix_of_model_is_proven(release: Release, model: ScriptedModel) -
 
     _, wrong, manifest, right = model.results
     assert "The change was undone." in wrong
-    assert "demo" in manifest
+    assert "preview" in manifest
     assert "proven" in right
     wait_for(approve_waiting_fix, "Fixed")
     [investigation] = send("GET", f"{incident}/investigations")["items"]

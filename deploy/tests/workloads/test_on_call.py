@@ -51,7 +51,7 @@ def approve_in_slack(slack: SlackApp) -> None:
     wait_for(lambda: len(slack.with_button("team", "Approve")), 1)
     [message] = slack.with_button("team", "Approve")
     [diff] = [block for block in message["blocks"] if block.get("block_id") == "diff"]
-    assert re.search(r"^ *-.*demo", diff["elements"][0]["elements"][0]["text"], re.MULTILINE)
+    assert re.search(r"^ *-.*offline", diff["elements"][0]["elements"][0]["text"], re.MULTILINE)
     assert slack.click(message, "Approve").startswith("mira has approved the fix.")
     wait_for(lambda: slack.with_button("team", "Approve"), [])
 
@@ -72,7 +72,7 @@ def test_next_questions_are_answered(release: Release, slack_app: SlackApp) -> N
     kubectl("apply --filename deploy/tests/shop.yaml --selector 'part in (config,recreate)'")
     kubectl("rollout status deployment/web")
     register_member()
-    kubectl("set env deployment/web MODE=demo")
+    kubectl("set env deployment/web MODE=offline")
 
     wait_for(lambda: stage("web"), "FixReady")
     first = incidents()["web"]["name"]
