@@ -22,11 +22,13 @@ type Check = fn(&Index<'_>, &Symptom) -> Option<Expectation>;
 /// Each check also returns a reason that has ended. The first one that holds counts.
 const CHECKS: &[Check] = &[
     runs::single_run,
+    runs::interrupted_run,
     nodes::of_symptom,
     bounds::switchover,
     starts::waiting_pods,
     starts::starting_dependency,
     starts::new_application,
+    nodes::silent_server,
 ];
 
 /// A symptom, and the reason for which it is no incident.

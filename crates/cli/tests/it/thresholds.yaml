@@ -8,6 +8,7 @@ files:
   nodes: crates/diagnosis/src/expected/nodes.rs
   node: crates/diagnosis/src/facts/node.rs
   rounds: crates/cluster/src/signals.rs
+  runs: crates/diagnosis/src/expected/runs.rs
   shift: crates/diagnosis/src/rules/signals/shift.rs
   signals: crates/diagnosis/src/rules/signals.rs
   starts: crates/diagnosis/src/expected/starts.rs
@@ -84,6 +85,7 @@ pages:
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |
       | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
       | Another node is not ready | after {nodes::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |
+      | A client cannot connect to ready pods whose logs cannot be read, as on a dead node | after {nodes::MARKING_TIME} |
       | A node joins | after {node::START_TIME} |
       | The agents of a node start after a reboot | after {nodes::AGENT_START_TIME} |
       | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
@@ -91,5 +93,7 @@ pages:
       | That pod is ready, and its clients reconnect | after {starts::MIN_RECONNECT_TIME} to {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
       | A pod starts | after 1.5 times the workload's earlier starts, plus {starts::START_MARGIN} |
       | A new application has never served | after {waiting::START_TIME}, or {starts::NEW_APPLICATION_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |
-      | A standalone Job or pod fails | if it is a hook of Helm or Argo CD, or an init container names it. A CronJob always does. |
+      | A standalone Job or pod fails | if it is a hook of Helm or Argo CD, or an init container names it |
+      | A run of a CronJob fails | at once |
+      | A drain or a node takes the pod of that run, and the next run is due soon | {runs::MAX_INTERRUPTION} after the last success |
       | A namespace is being deleted | if the deletion is stuck |

@@ -135,6 +135,10 @@ impl Cluster {
                 self.write(object, now)?;
             }
             Action::NotReady {} => self.set_node(target, Some(false), None, now)?,
+            Action::Unreachable {} => {
+                self.objects.find(&format!("Node/{target}"))?;
+                self.nodes.unreachable.insert(target.into());
+            }
             Action::Drain {} => {
                 self.set_node(target, None, Some(true), now)?;
                 let pods = self.deployments.values_mut().flat_map(|it| &mut it.pods);
@@ -232,6 +236,7 @@ impl Cluster {
         let is_ready = is_ready.unwrap_or(node["status"]["conditions"][0]["status"] == "True");
         let is_cordoned = is_cordoned.unwrap_or(node["spec"]["unschedulable"] == true);
         nodes::set_state(&mut node, is_ready, is_cordoned, now);
+        self.nodes.unreachable.remove(name);
         self.write(node, now)
     }
 

@@ -17,7 +17,8 @@ pub(super) type Lines = BTreeMap<String, Vec<(Timestamp, String)>>;
 pub(super) fn read(cluster: &Cluster, pod: &Value, query: &Texts, now: Timestamp) -> (StatusCode, String) {
     let parameter = |name: &str| query.get(name).map_or("", String::as_str);
     let limit = |name: &str| parameter(name).parse().unwrap_or(usize::MAX);
-    if cluster.nodes.is_down(text(&pod["spec"]["nodeName"])) {
+    let node = text(&pod["spec"]["nodeName"]);
+    if cluster.nodes.is_down(node) || cluster.nodes.unreachable.contains(node) {
         return (StatusCode::INTERNAL_SERVER_ERROR, "no route to host".into());
     }
     let Some(run) = run(pod, parameter("container"), parameter("previous") == "true") else {

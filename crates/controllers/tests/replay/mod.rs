@@ -84,6 +84,7 @@ replays! {
     ended_traffic_after_release_is_quiet,
     errors_beside_successful_callers_are_quiet,
     errors_outlasting_moved_broker_open_incidents,
+    errors_unread_since_a_move_are_quiet,
     exceptions_without_earlier_level_propose_rollback,
     exporter_errors_after_release_are_quiet,
     external_database_with_fifty_callers_pages_once,
@@ -191,6 +192,7 @@ replays! {
     selector_without_pods_pages,
     served_application_ignores_slow_neighbor,
     server_ending_without_error_fails_release,
+    server_on_living_node_refusing_is_reported_early,
     sidecar_reaching_pods_through_drain_pages_once,
     silenced_label_stops_automatic_fix,
     silenced_node_pages_only_for_outage,
@@ -221,6 +223,7 @@ replays! {
     webhook_without_pods_then_repaired_pages_once,
     working_caller_is_not_failed_by_later_release,
     wrong_client_password_is_set_back,
+    zone_failing_before_its_nodes_are_marked_pages_once,
     zone_with_healthy_nodes_is_not_blamed,
     zone_with_ten_dead_nodes_pages_once,
 }

@@ -6,7 +6,7 @@ use super::{
 };
 use jiff::Timestamp;
 use serde_json::{Value, json};
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const NODES: &str = "/api/v1/nodes";
 
@@ -15,6 +15,8 @@ pub(super) const NODES: &str = "/api/v1/nodes";
 pub(super) struct Nodes {
     nodes: BTreeMap<String, Node>,
     scheduled: BTreeMap<String, usize>,
+    /// The nodes that send no logs, although they count as ready.
+    pub unreachable: BTreeSet<String>,
 }
 
 struct Node {

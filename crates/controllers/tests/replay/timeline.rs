@@ -10,12 +10,13 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 14] = [
+const ACTIONS: [&str; 15] = [
     "node",
     "deployment",
     "silence",
     "rollout",
     "not-ready",
+    "unreachable",
     "drain",
     "recover",
     "apply",
@@ -69,6 +70,7 @@ pub(super) enum Action {
         replicas: Option<usize>,
     },
     NotReady {},
+    Unreachable {},
     Drain {},
     Recover {},
     Apply(Value),

@@ -3,19 +3,22 @@
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Node;
 
+use super::starts::dependencies;
 use crate::{
     facts::{
-        Index, PodContext,
+        Index, PodContext, Workload,
         event::event_time,
         metadata::{created, name},
         node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
     },
     graph::{Relation, claims},
+    logs::built_in::connection_fault,
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom},
     rules::{
         moves::{MOVE_TIME, is_joining},
         usable_nodes,
     },
+    signals::INTERVAL,
 };
 
 const MAINTENANCE_TIME: SignedDuration = SignedDuration::from_mins(30);
@@ -25,6 +28,8 @@ const RECLAIM_TIME: SignedDuration = SignedDuration::from_mins(5);
 const RETURN_TIME: SignedDuration = SignedDuration::from_secs(90);
 /// Nodes that stop at once are marked within this time, because their heartbeats differ.
 pub(crate) const HEARTBEAT_SPREAD: SignedDuration = SignedDuration::from_secs(15);
+/// Kubernetes marks a dead node after 50 seconds, and the other nodes of its zone a little later.
+const MARKING_TIME: SignedDuration = SignedDuration::from_secs(75);
 /// The agents of a node need this long after the node has become ready.
 const AGENT_START_TIME: SignedDuration = SignedDuration::from_mins(2);
 
@@ -70,6 +75,34 @@ pub(super) fn stopped(index: &Index<'_>, node: &Node, is_service_lost: bool) -> 
         (Reason::Unconfirmed, RETURN_TIME)
     };
     Some(reason.lasts(since, if is_service_lost { MOVE_TIME } else { time }))
+}
+
+/// Delays a client that cannot connect to ready pods, until their node shows a sign of life. The
+/// pods of a dead node stay ready for a while, and the clients of a whole zone would each page.
+pub(super) fn silent_server(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let (cluster, began) = (index.cluster, symptom.start()?);
+    let reads_logs = cluster.log_counts.workloads().next().is_some();
+    let cannot_connect = (symptom.evidence.iter()).any(|it| it.is_from_log() && connection_fault(&it.text).is_some());
+    if !reads_logs || !cannot_connect || cluster.nodes.len() < 2 {
+        return None;
+    }
+    let is_silent = |server: &&Workload<'_>| {
+        let own = &server.resource;
+        // Only a node that runs can send a log.
+        let mut reads = cluster
+            .log_counts
+            .containers(own)
+            .flat_map(|(_, it)| it.read_until.values());
+        server.ready > 0
+            && cluster.past.served.contains_key(own)
+            && !cluster.refused_logs.contains(&own.namespace)
+            && reads.all(|time| time.duration_since(began).as_secs() < INTERVAL)
+    };
+    let workload = index.workload(&symptom.resource)?;
+    let mut servers = dependencies(index, symptom, workload);
+    // The signals of a client can lead to a symptom of its server.
+    servers.extend(symptom.cause.is_measured().then_some(workload));
+    (servers.iter().any(is_silent)).then(|| Reason::Unconfirmed.lasts(began, MARKING_TIME))
 }
 
 pub(super) fn just_started(node: &Node) -> Option<Expectation> {

@@ -18,7 +18,7 @@ use crate::{
         },
     },
     graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
-    model::{Cause, Expectation, Reason, Sight, Symptom, time::after},
+    model::{Cause, Expectation, Reason, Sight, Signal, Symptom, time::after},
     rules::{
         CERTAIN, MAX_BACK_OFF,
         fallback::controller_events,
@@ -26,6 +26,7 @@ use crate::{
         moves::{MOVE_TIME, is_replacement, moved, unready},
         waiting::{self, START_TIME},
     },
+    signals::MAX_SIGNAL_AGE,
 };
 
 /// A start may take half as long again as the earlier ones, and this time more.
@@ -188,9 +189,21 @@ pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Optio
         let is_innocent = is_replacement(index, server, pod) || after(began, ENDPOINT_DELAY) <= ready;
         let was_moved = !has_restarted(pod) && is_innocent && start_duration(pod).is_some();
         let is_of_move = began <= after(ready, START_MARGIN) && ready.duration_since(began) <= MOVE_TIME;
-        (was_moved && is_of_move).then(|| next_try(client, began, ready))
+        let unread = outdated_signals(index, symptom, ready).unwrap_or_default();
+        (was_moved && is_of_move).then(|| next_try(client, began, ready).max(unread))
     });
     Some(Reason::DependencyStarting.until(ends.max()?))
+}
+
+/// Returns when the signals of a symptom expire, if they end about when its server became ready.
+/// They do not tell that the client still fails.
+fn outdated_signals(index: &Index<'_>, symptom: &Symptom, ready: Timestamp) -> Option<Timestamp> {
+    // Each read of a log continues the errors, also if it has no requests.
+    let signals =
+        (symptom.signals.iter()).flat_map(|(object, signal)| [(object, *signal), (object, Signal::LogErrors)]);
+    let ends = signals.filter_map(|(object, signal)| Some(index.cluster.series(object, signal).last()?.time));
+    let end = ends.max().filter(|end| *end <= after(ready, START_MARGIN))?;
+    Some(after(end, MAX_SIGNAL_AGE + ENDPOINT_DELAY))
 }
 
 /// Returns when a controller tries again whose last error is from before `ready`. Its back-off

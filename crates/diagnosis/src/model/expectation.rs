@@ -18,6 +18,7 @@ opsdeck_api::words! {
         NewApplication = "the application is new",
         DependencyStarting = "a workload that it needs is starting, or has just started",
         SingleRun = "it is a single run that nothing is known to need",
+        Interrupted = "its pod was removed, and the next run is due soon",
         Unconfirmed = "it is too new to tell what else it concerns",
     }
 }

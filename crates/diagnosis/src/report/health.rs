@@ -154,7 +154,7 @@ fn concerns(index: &Index<'_>, diagnosis: &Diagnosis) -> HashMap<ResourceRef, Ve
     }
     for finding in diagnosis.unsettled.iter().filter(|it| it.is_relevant()) {
         let health = match finding.expected.map(|it| it.reason) {
-            None | Some(Reason::Unconfirmed) => Health::Unknown,
+            None | Some(Reason::Interrupted | Reason::Unconfirmed) => Health::Unknown,
             Some(Reason::SingleRun) => Health::Failing,
             Some(Reason::DependencyStarting) => Health::Affected,
             Some(_) => Health::RollingOut,

@@ -1,5 +1,5 @@
 use crate::{
-    NOW, assert_cause, assert_healthy, assert_says, cluster, findings,
+    NOW, assert_cause, assert_healthy, assert_says, cluster, diagnose, findings,
     fixtures::{crashing, event, waiting},
 };
 use opsdeck_diagnosis::{Cause, Severity, containers_to_explain};
@@ -49,6 +49,25 @@ fn failed_job_is_reported() {
     let finding = assert_cause(&yaml, "report", Cause::JobFailed);
     assert_eq!(finding.severity, Severity::Medium);
     assert_eq!(finding.evidence[0].text, "Job has reached the specified backoff limit");
+}
+
+#[test]
+fn run_without_its_pod_waits_for_the_next_one() {
+    let until = |schedule: &str, success: &str, policy: &str| {
+        let status = format!("lastSuccessfulTime: '2026-01-01T{success}Z'");
+        let run = job("11:55:00", &failed(BACKOFF, "2026-01-01T11:57:00Z"));
+        let run = run.replace("{containers:", &format!("{{restartPolicy: {policy}, containers:"));
+        let mut cluster = cluster(&(cron_job(schedule, "11:55:00", &status) + &run));
+        cluster.add("Pod", Vec::new()).unwrap();
+        let findings = diagnose(&cluster, NOW.parse().unwrap()).findings;
+        assert_eq!(findings[0].cause, Cause::JobFailed);
+        findings[0].expected.map(|it| it.until.unwrap().to_string())
+    };
+    let frequent = "schedule: '*/5 * * * *'";
+    assert_eq!(until(frequent, "11:51:00", "Never").unwrap(), "2026-01-01T12:06:00Z");
+    assert_eq!(until(frequent, "11:41:00", "Never"), None);
+    assert_eq!(until(frequent, "11:51:00", "OnFailure"), None);
+    assert_eq!(until("schedule: '55 * * * *'", "11:51:00", "Never"), None);
 }
 
 #[test]
