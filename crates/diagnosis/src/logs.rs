@@ -4,6 +4,7 @@
 //! lines. `grouping` counts the records that say the same. `judge` tells how severe and specific a
 //! record is, and `summary` ranks the records of a whole log. `built_in` and `team` then name them.
 
+pub(crate) mod backlog;
 pub(crate) mod built_in;
 pub(crate) mod bursts;
 mod client_text;

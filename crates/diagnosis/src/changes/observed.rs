@@ -15,7 +15,10 @@ use crate::{
     },
     model::{
         Change, ResourceRef,
-        change::{CREATED, DELETED, reasons::is_note},
+        change::{
+            CREATED, DELETED,
+            reasons::{is_memo, is_note},
+        },
         remedy::written_fields,
     },
 };
@@ -84,12 +87,22 @@ impl ObjectVersion {
         changes
     }
 
+    /// Returns the text for people that a ConfigMap holds, such as the notes of a shift.
+    fn memo(&self) -> Option<&str> {
+        let data = self.manifest["data"]
+            .as_object()
+            .filter(|_| self.resource.kind == "ConfigMap")?;
+        data.iter()
+            .find_map(|(key, value)| value.as_str().filter(|text| is_memo(key, text)))
+    }
+
     /// Returns the creation, and then the changes since a deleted object of the same name.
     pub fn creation(&self, predecessor: Option<&Value>, now: Timestamp) -> Vec<Change> {
         let time = created(&self.metadata).unwrap_or(now);
         let managers = managers::managers(&self.resource.kind, &self.metadata);
         let first = managers.iter().min_by_key(|manager| manager.time.unwrap_or(now));
         let mut changes = vec![Change::of_object(self.resource.clone(), CREATED, time)];
+        changes[0].reason = self.memo().map(Into::into);
         // An error names the webhook, but not its configuration.
         if predecessor.is_none() && self.manifest["webhooks"].is_array() {
             changes.extend(field_changes(&self.resource, &Value::Null, &self.manifest));

@@ -7,8 +7,8 @@ use k8s_openapi::api::core::v1::Pod;
 
 use super::{
     Cluster,
-    metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, namespace},
-    pod::{ContainerView, containers},
+    metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, name, namespace},
+    pod::{ContainerView, containers, runs_to_completion},
 };
 use crate::{
     logs::{data::is_migration, lines::split_time, records::Record},
@@ -39,7 +39,7 @@ const MAX_LINE_BYTES: usize = 2000;
 pub(crate) struct Migration {
     pub container: ContainerRef,
     pub image: String,
-    /// The Job of the pod, if it has one.
+    /// The Job of the pod, or the pod itself if it runs once and has no owner.
     pub job: Option<String>,
     /// The value of [`RELEASE_LABEL`].
     pub release: Option<String>,
@@ -67,6 +67,10 @@ impl Migration {
         is_same_image(&self.image, image)
     }
 
+    pub(crate) fn logged_at(&self) -> Option<Timestamp> {
+        Record::of(&self.line).time()
+    }
+
     /// Returns the line without its time and level.
     pub(crate) fn message(&self) -> String {
         Record::of(&self.line).line.message.to_string()
@@ -86,8 +90,10 @@ fn image<'a>(container: &ContainerView<'a>) -> &'a str {
 }
 
 fn job_of(pod: &Pod) -> Option<&str> {
-    let owner = controller(&pod.metadata)?;
-    (owner.kind == "Job").then_some(owner.name.as_str())
+    match controller(&pod.metadata) {
+        Some(owner) => (owner.kind == "Job").then_some(owner.name.as_str()),
+        None => runs_to_completion(pod).then(|| name(&pod.metadata)),
+    }
 }
 
 pub(crate) fn is_named_like_migration(name: &str) -> bool {
@@ -154,7 +160,8 @@ pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<Conta
             is_named_like_migration(name) || HOOK_ANNOTATIONS.iter().any(has_hook)
         });
         // A pipeline can give its Job any name.
-        let is_other_job = !is_hook && job.is_some_and(|job| controller(&job.metadata).is_none());
+        let is_other_job =
+            !is_hook && job_of(pod).is_some() && controller(job.map_or(&pod.metadata, |job| &job.metadata)).is_none();
         let can_migrate = |it: &ContainerView<'_>| {
             let has_main_image = || containers(pod).any(|main| !main.is_init && main.status.image == it.status.image);
             let is_step = it.is_init && it.has_completed();

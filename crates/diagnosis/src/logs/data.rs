@@ -29,15 +29,14 @@ static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
         "backfill",
     ])
 });
-/// Each line that [`holds_unsaved`] or [`holds_backlog`] accepts has one of these.
+/// Each line that [`holds_unsaved`] accepts has one of these.
 static UNSAVED_STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
     searcher(&[
-        "backlog",
-        "buffer",
-        "in memory",
-        "in-memory",
         "in ram",
+        "memory",
         "not yet",
+        "only",
+        "still not",
         " lose",
         " lost",
         "unflushed",
@@ -84,32 +83,32 @@ const STEP_FIELDS: [&str; 8] = [
 ];
 const TIME_UNITS: [&str; 7] = ["ms", "s", "sec", "seconds", "ns", "us", "µs"];
 
-const FAILING: &str = "cannot|can t|could not|couldn t|denied|error|errors|fail|failed|failing|failure|no space|\
+pub(super) const FAILING: &str = "cannot|can t|could not|couldn t|denied|error|errors|fail|failed|failing|failure|no space|\
                        read only|unable";
 const SAVING: &str = "bgsave|dump|flush|flushing|persist|persisted|persistence|persisting|save|saved|saving|sync|\
                       write|writing";
 /// The words of a program that holds its data in memory, and copies it to a disk.
 const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
                       rdb|snapshot|snapshots|to disk|journal";
-const UNSAVED: &str = "not yet flushed|not yet on disk|not yet persisted|not yet saved|not yet written|only in memory|\
-                       unflushed|unpersisted|unsaved|unsynced|unwritten";
+const UNSAVED: &str = "unflushed|unpersisted|unsaved|unsynced|unwritten";
+/// "Not saved" alone tells of a failed request, so one of these must come before [`SAVED`].
+const NOT_YET: [&str; 3] = ["not yet", "not yet been", "still not"];
+const SAVED: &str = "checkpointed|flushed|on disk|persisted|replicated|saved|stored|synced|uploaded|written";
+const ONLY_HERE: &str = "in this process only|memory only|only copy|only in memory|only in ram|only in the heap|\
+                         only in this pod|only in this process";
+/// A program other than a store can save its own state, too.
+const FAILED_SAVES: &str = "autosave failed|cannot checkpoint|checkpoint failed|failed to checkpoint";
 /// Redis warns at its start that a save "may fail".
 const POSSIBILITIES: &str = "can fail|could fail|may fail|might fail";
 const MEMORY: &str = "in memory|in ram";
 const WAITING: &str = "buffered|buffering|held|holding|only|pending|queued|until";
 const KEEPING: &str = "instead|keep|keeping|kept";
 /// A cache is filled again after a restart.
-const CACHES: &str = "cache|cached|caches|caching";
+pub(super) const CACHES: &str = "cache|cached|caches|caching";
 const LOSING: &str = "are lost|be lost|is lost|will lose|would lose";
 const ENDS: &str = "exit|exits|killed|restart|restarted|restarts|shutdown|stopped|stops";
 
-const BUFFERS: &str = "backlog|buffer|buffered";
-const ITEMS: &str = "batches|chunks|entries|events|items|messages|metrics|points|records|rows|samples|spans";
-/// A number beside one of these is a setting.
-const CAPACITIES: &str = "capacity|limit|size";
-const DELIVERING: &str = "deliver|export|exporting|flush|flushing|forward|publish|send|sending|write|writing";
-
-fn searcher(stems: &[&str]) -> AhoCorasick {
+pub(super) fn searcher(stems: &[&str]) -> AhoCorasick {
     let searcher = AhoCorasick::builder().ascii_case_insensitive(true).build(stems);
     searcher.expect("the stems are few and short")
 }
@@ -122,7 +121,7 @@ pub(crate) fn is_migration(line: &str) -> bool {
         return false;
     }
     let record = Record::of(line);
-    let mut text = record.line.message.to_string();
+    let mut text = counted_message(&record);
     for (_, value) in record.fields().filter(|(key, _)| STEP_FIELDS.contains(key)) {
         text = format!("{text} {value}");
     }
@@ -146,6 +145,16 @@ pub(crate) fn is_migration(line: &str) -> bool {
         || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_positive_number(&tokens))))
 }
 
+/// Returns a message with the count at its start, which the reader takes for a part of the header.
+pub(super) fn counted_message(record: &Record<'_>) -> String {
+    let message = &*record.line.message;
+    let header = record.line.text.strip_suffix(message).unwrap_or_default();
+    match header.split_whitespace().next_back() {
+        Some(count) if count.bytes().all(|byte| byte.is_ascii_digit()) => format!("{count} {message}"),
+        _ => message.into(),
+    }
+}
+
 /// Recognizes the steps of golang-migrate, goose and Rails, which are no sentences. Their first
 /// words can look like the header of a line, so this reads all of it.
 fn is_bare_step(line: &str) -> bool {
@@ -167,7 +176,7 @@ fn is_step_name(token: &str) -> bool {
     })
 }
 
-fn is_positive(text: &str) -> bool {
+pub(super) fn is_positive(text: &str) -> bool {
     text.bytes().all(|byte| byte.is_ascii_digit()) && text.bytes().any(|byte| byte != b'0')
 }
 
@@ -199,33 +208,9 @@ pub(crate) fn holds_unsaved(line: &str) -> bool {
     let all = words(line);
     let has = |phrases| has_any(&all, phrases);
     let is_in_memory = has(MEMORY) && (has(WAITING) || (has(KEEPING) && has(FAILING)));
-    has(UNSAVED) || (!has(CACHES) && (is_in_memory || (has(LOSING) && has(ENDS))))
-}
-
-/// Returns whether a line counts items that wait in a buffer.
-pub(crate) fn holds_backlog(line: &str) -> bool {
-    if !UNSAVED_STEMS.is_match(line) {
-        return false;
-    }
-    let all = words(line);
-    let has = |phrases| has_any(&all, phrases);
-    if !has(BUFFERS) || !has(ITEMS) || has(CAPACITIES) || has(CACHES) {
-        return false;
-    }
-    let message = Record::of(line).line.message.to_string();
-    has_positive_number(&message.split_whitespace().collect::<Vec<_>>())
-}
-
-/// Returns the line about a buffer that its program cannot empty.
-///
-/// Either sign alone is routine: a program that can deliver empties its buffer when it is stopped.
-pub(crate) fn stuck_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
-    let backlog = lines.iter().copied().find(|line| holds_backlog(line))?;
-    let cannot_deliver = lines.iter().any(|line| {
-        let all = words(line);
-        has_any(&all, FAILING) && has_any(&all, DELIVERING)
-    });
-    cannot_deliver.then_some(backlog)
+    let is_due = |verb: &str| NOT_YET.iter().any(|not| has_any(&all, &format!("{not} {verb}")));
+    let is_unsaved = has(UNSAVED) || (has(SAVED) && SAVED.split('|').any(is_due));
+    is_unsaved || (!has(CACHES) && (is_in_memory || has(ONLY_HERE) || (has(LOSING) && has(ENDS))))
 }
 
 /// Returns whether a line tells that a program holds data which it could not write to its disk.
@@ -237,6 +222,7 @@ pub(crate) fn is_unsaved(line: &str, keeps_data: bool) -> bool {
     let has_failed = has_any(&all, FAILING) && !has_any(&all, POSSIBILITIES);
     holds_unsaved(line)
         || has_any(&all, "not persisted")
+        || has_any(&all, FAILED_SAVES)
         || (has_failed && is_saving && is_copy)
         || (has_failed && keeps_data && (is_copy || has_any(&all, "persist|save|saving")))
 }

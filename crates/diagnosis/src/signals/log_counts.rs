@@ -17,7 +17,8 @@ use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
         LogRules, WorkloadRules,
-        data::{holds_backlog, holds_unsaved, is_migration},
+        backlog::backlog,
+        data::{holds_unsaved, is_migration},
         lines::split_time,
         records::{Record, records},
         requests::Request,
@@ -362,7 +363,7 @@ impl ContainerCounts {
                 let problem = if is_first && !has_succeeded {
                     // At any level, such a line must be at hand before a restart is proposed.
                     problem(&record)
-                        .or_else(|| (holds_unsaved(text) || holds_backlog(text)).then_some(Problem::Warning))
+                        .or_else(|| (holds_unsaved(text) || backlog(text).is_some()).then_some(Problem::Warning))
                 } else {
                     None
                 };

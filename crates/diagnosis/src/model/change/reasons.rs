@@ -35,7 +35,8 @@ const NEGATIONS: [&str; 7] = [
 const UNDOING: &str = "revert|reverted|roll back|rollback|rolled back|undo|undone|downgrade|downgraded|reenable|\
                        re enable|reopen|re open|unblock|recreate|re create|change back|go back|put back|set back|\
                        switch back|turn back";
-const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade";
+const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade|fix forward|fixing forward|\
+                       forward only|one way|roll forward|rolling forward|lesser evil";
 const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
 const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
 
@@ -46,8 +47,11 @@ const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberat
 const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
                     exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\
                     vulnerability|vulnerable";
-const SECURITY_FIXES: &str = "cve|cves|ghsa|security fix|security fixes|security hotfix|security patch|\
-                              security release|security update|vulnerabilities|vulnerability";
+const SECURITY_FIXES: &str = "auth bypass|authentication bypass|breach|compromised|cve|cves|exploit|exploitable|\
+                              exploited|ghsa|rce|security fix|security fixes|security hole|security hotfix|\
+                              security patch|security release|security update|sql injection|vulnerabilities|\
+                              vulnerability|vulnerable|xss";
+const SECURITY_TICKETS: &str = "sec|vuln";
 const EARLIER: &str = "earlier|old|older|previous";
 const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut off|deactivate|deactivated|\
                        decommission|decommissioned|denied|deny|disable|disabled|disabling|freeze|frozen|halt|halted|\
@@ -61,6 +65,8 @@ const MECHANISMS: &str = "buffering|cache|caching|compression|connection|connect
 const GROUNDS: &str = "because|do not|don t|due to|during|for now|incident|pending|per|requested|temporarily|ticket|\
                        until|while|até|porque";
 const RELEASES: &str = "build|bump|deploy|deployed|merge|release|rollout|sync|update|upgrade|version";
+/// A text with one of these describes an object, and not its state.
+const DESCRIPTIONS: &str = "contact|dashboard|dashboards|maintained by|owned by|questions|runbook";
 /// Words in the names of annotations, variables and keys that hold a text for people.
 const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|readme|reason|why";
 
@@ -108,7 +114,26 @@ impl Statement {
 
     /// Returns whether the text says that the state before its change was unsafe.
     pub(crate) fn ends_danger(&self) -> bool {
-        self.has(SECURITY_FIXES) || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
+        self.has(SECURITY_FIXES)
+            || (self.has_ticket && self.has(SECURITY_TICKETS))
+            || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
+    }
+
+    /// Returns whether the text says something about a version, and not only that it is replaced.
+    pub(crate) fn warns_of(&self, version: &str) -> bool {
+        let version = words(version).join(" ");
+        let is_step = ["from", "replaces", "since", "was"].map(|word| self.has(&format!("{word} {version}")));
+        let is_sentence = self.count_words() >= MIN_EXPLAINING_WORDS && !self.has(RELEASES);
+        self.has(&version) && is_sentence && !is_step.contains(&true) && !self.has(MECHANISMS)
+    }
+
+    pub(crate) fn names(&self, name: &str) -> bool {
+        self.has(&words(name).join(" "))
+    }
+
+    fn count_words(&self) -> usize {
+        let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
+        self.words.iter().filter(is_word).count()
     }
 
     /// Returns whether the text alone says that something is meant not to work.
@@ -119,13 +144,12 @@ impl Statement {
 
     /// Returns whether the text gives the reason for a change that visibly closes something.
     pub(crate) fn explains_closure(&self) -> bool {
-        let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
         let needed = if self.has_ticket || self.has(GROUNDS) {
             MIN_EXPLAINING_WORDS
         } else {
             MIN_SENTENCE_WORDS
         };
-        let is_explanation = self.words.iter().filter(is_word).count() >= needed && !self.has(RELEASES);
+        let is_explanation = self.count_words() >= needed && !self.has(RELEASES) && !self.has(DESCRIPTIONS);
         self.has(PURPOSE) || ((self.has(CLOSING) || self.has(HARM) || is_explanation) && !self.has(MECHANISMS))
     }
 
@@ -167,8 +191,14 @@ pub(crate) fn is_note(key: &str, text: &str) -> bool {
     let statement = Statement::new(text);
     let acts = [Act::Undo, Act::Start, Act::Restart];
     acts.into_iter().any(|act| statement.forbids(act))
+        || (!text.contains([';', '{']) && statement.ends_danger())
         || (!text.contains([';', '{']) && statement.names_closure())
         || (has_any(&words(key), NOTE_NAMES) && statement.explains_closure())
+}
+
+/// Returns whether a value of a ConfigMap is such a text, and no file with settings.
+pub(crate) fn is_memo(key: &str, text: &str) -> bool {
+    !text.contains(['=', '{', '<']) && !text.contains("://") && is_note(key, text)
 }
 
 /// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
@@ -206,6 +236,12 @@ impl Change {
         let [_, text] = self.texts();
         let is_for_people = self.field.touches(&["annotations"]) || has_any(&words(&self.field), NOTE_NAMES);
         text.filter(|text| is_for_people && is_note(&self.field, text))
+    }
+
+    /// Returns the lines that the change has added to a text for people in a ConfigMap.
+    pub(crate) fn memo(&self) -> Option<String> {
+        let text = Vec::from_iter(self.added_lines().flatten()).join(" ");
+        (self.resource.kind == "ConfigMap" && is_memo(&self.field, &text)).then_some(text)
     }
 
     /// Returns whether the change visibly stops, refuses or switches off something.

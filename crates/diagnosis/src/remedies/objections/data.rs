@@ -19,7 +19,8 @@ use crate::{
     },
     graph::{Relation, errors::is_host},
     logs::{
-        data::{holds_unsaved, is_unsaved, stuck_backlog},
+        backlog::stuck_backlog,
+        data::{holds_unsaved, is_unsaved},
         lines::split_time,
     },
     model::{Change, Remedy, ResourceRef, text::has_word},
@@ -74,15 +75,63 @@ impl<'a> Review<'_, 'a> {
                     ));
                 }
             }
+            if reopens && let Some((job, store)) = self.job_on_store(workload) {
+                let is_visible = |it: &ResourceRef| it.namespace == self.namespace || self.index.cluster.is_private;
+                return Answer::Against(match is_visible(job) && is_visible(&store) {
+                    true => phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because {job} is at work on the same data, in {store}. Wait for its end."
+                    ),
+                    false => phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace is at work on its database. Wait for its end."
+                    ),
+                });
+            }
         }
         answer
     }
 
+    /// Returns a new Job or single pod of any namespace that calls a store of a workload.
+    fn job_on_store(&self, workload: &Workload<'a>) -> Option<(&ResourceRef, ResourceRef)> {
+        self.possible_stores(workload).into_iter().find_map(|store| {
+            let mut callers = self
+                .index
+                .callers(&store)
+                .into_iter()
+                .filter_map(|it| self.index.workload(it));
+            let job = callers.find(|it| {
+                let (kind, namespace) = (it.resource.kind.as_str(), &it.resource.namespace);
+                // The other tenants of a shared database have their own data.
+                let is_related = [&workload.resource.namespace, namespace].contains(&&store.namespace);
+                matches!(kind, "Job" | "Pod") && is_related && self.is_new(it) && self.is_at_work(it)
+            })?;
+            Some((&job.resource, store))
+        })
+    }
+
+    /// Returns the stores that a workload calls. If their address can be in a Secret, it can be
+    /// any store of its namespace.
+    fn possible_stores(&self, workload: &Workload<'a>) -> Vec<ResourceRef> {
+        let callees = self.index.callees(workload);
+        let mut candidates = Vec::from_iter(callees.iter().filter_map(|it| self.index.workload(it)));
+        if !candidates.iter().any(|it| is_store(it)) && used_config(workload).any(|it| it.kind == "Secret") {
+            candidates.extend(self.index.workloads_in(&workload.resource.namespace));
+        }
+        let stores = candidates
+            .into_iter()
+            .filter(|it| is_store(it) && it.resource != workload.resource);
+        stores.map(|it| it.resource.clone()).collect()
+    }
+
+    /// A Job that is older than the problem has run beside the workload.
+    fn is_new(&self, job: &Workload<'_>) -> bool {
+        let began = job.metadata.and_then(created);
+        began.is_some_and(|time| self.start.unwrap_or(self.index.now).duration_since(time) <= MAX_HOOK_LEAD)
+    }
+
     /// Returns what can lead a new Job to the data of a workload. The address of a database is
-    /// usually in a Secret. A Job that is older than the problem has run beside the workload.
+    /// usually in a Secret.
     fn shared_access(&self, workload: &Workload<'a>, job: &Workload<'a>) -> Option<String> {
-        let began = created(job.metadata?)?;
-        if self.start.unwrap_or(self.index.now).duration_since(began) > MAX_HOOK_LEAD {
+        if !self.is_new(job) {
             return None;
         }
         let [own, other] = [workload, job].map(|it| {
@@ -176,21 +225,26 @@ impl<'a> Review<'_, 'a> {
         let (own, Some(rollout)) = (&workload.resource, rollout) else {
             return false;
         };
+        let stores = self.possible_stores(workload);
         let Some(job) = &migration.job else {
-            let is_own = workload
-                .pods
-                .iter()
-                .any(|pod| name(&pod.metadata) == migration.container.pod);
-            return is_own && rollout.duration_since(migration.time) < SignedDuration::from_secs(5);
+            let is_of = |it: &Workload<'_>| it.pods.iter().any(|pod| name(&pod.metadata) == migration.container.pod);
+            // A database can log the statements of a migration by hand.
+            let is_of_store = stores.iter().filter_map(|it| self.index.workload(it)).any(is_of);
+            let is_recent = |time: Timestamp| rollout.duration_since(time) <= MAX_HOOK_LEAD;
+            return (is_of(workload) && rollout.duration_since(migration.time) < SignedDuration::from_secs(5))
+                || (is_of_store && migration.logged_at().is_some_and(is_recent));
         };
         let release = workload.metadata.and_then(|it| label(it, RELEASE_LABEL));
         let shares_input = |job: &Workload<'a>| {
             !self.data_of(job).is_disjoint(&self.data_of(workload))
+                || stores.iter().any(|store| self.index.callees(job).contains(store))
                 || used_config(job).any(|config| used_config(workload).any(|it| it == config))
         };
         let is_related = has_word(&job.replace('-', " "), &own.name.replace('-', " "))
             || (release.is_some() && release == migration.release.as_deref())
-            || (self.index.workload(&ResourceRef::new("Job", &own.namespace, job))).is_some_and(shares_input);
+            || (["Job", "Pod"].iter())
+                .filter_map(|kind| self.index.workload(&ResourceRef::new(kind, &own.namespace, job)))
+                .any(shares_input);
         is_related && rollout.duration_since(migration.time) <= MAX_HOOK_LEAD
     }
 

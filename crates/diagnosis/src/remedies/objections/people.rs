@@ -1,5 +1,7 @@
-//! The reasons that people have written: beside a change, in it, or on its object.
+//! The reasons that people have written: beside a change, in it, on its object, or elsewhere in
+//! its namespace.
 
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
 use super::{Answer, Review, effect::Effect, quote};
@@ -17,10 +19,14 @@ use crate::{
     },
 };
 
+/// An older text beside another object is about an earlier state.
+const MAX_NOTE_LEAD: SignedDuration = SignedDuration::from_hours(1);
+
 impl<'r> Review<'r, '_> {
     pub(super) fn stated_reason(&self, effect: &Effect<'_, '_>) -> Answer {
         let object = effect.remedy.resource();
         let found = self.reason_of_change(effect).or_else(|| self.note_on_object(effect));
+        let found = found.or_else(|| self.note_nearby(effect));
         if let Some(text) = found {
             if !object.namespace.is_empty() && object.namespace != self.namespace {
                 return Answer::Against(phrase!(
@@ -61,6 +67,7 @@ impl<'r> Review<'r, '_> {
                 || (closes && is_as_meant && statement.explains_closure())
                 || (is_as_meant && statement.announces_closure())
                 || ((is_as_meant || replaces_image) && statement.ends_danger())
+                || warns_of_earlier_image(&statement, effect)
         };
         let mut texts = undone.iter().flat_map(|change| {
             let same_write = effect.changes.iter().filter(|other| other.time == change.time);
@@ -78,9 +85,42 @@ impl<'r> Review<'r, '_> {
             let statement = Statement::new(text);
             // A change-cause stays until the next one, and its change has it, too.
             let is_current = *key != CHANGE_CAUSE_ANNOTATION || is_closed;
-            is_current && (forbids(&statement, effect) || (is_closed && statement.names_closure()))
+            let fits = (is_closed && statement.names_closure()) || warns_of_earlier_image(&statement, effect);
+            is_current && (forbids(&statement, effect) || fits)
         })?;
         Some(text.to_owned())
+    }
+
+    /// Looks at the Services of a workload, and for texts in its namespace that name it.
+    fn note_nearby(&self, effect: &Effect<'_, '_>) -> Option<String> {
+        let object = effect.remedy.resource();
+        let reopens = effect.starts || effect.undone().any(Change::closes);
+        let speaks_against = |statement: &Statement| {
+            forbids(statement, effect)
+                || (reopens && statement.announces_closure())
+                || warns_of_earlier_image(statement, effect)
+        };
+        let workloads = || effect.workload.into_iter().chain(effect.restarted.iter().copied());
+        let services = workloads().flat_map(|it| &it.services).map(|it| ResourceRef::of(*it));
+        let mut of_services = services.flat_map(|service| self.notes(&service));
+        if let Some((_, text)) = of_services.find(|(_, text)| speaks_against(&Statement::new(text))) {
+            return Some(text.into());
+        }
+        let journal = self.index.cluster.observed_changes.iter().rev();
+        let neighbors = journal.filter(|it| it.resource.namespace == object.namespace && it.resource != *object);
+        let recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
+        let of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
+        let mut texts = (recent.flat_map(|it| it.reason.clone().into_iter().chain(it.memo())))
+            .chain(of_namespace.map(|(_, text)| text.to_owned()));
+        texts.find(|text| {
+            let statement = Statement::new(text);
+            let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
+            names.any(|name| statement.names(name)) && speaks_against(&statement)
+        })
+    }
+
+    fn is_recent(&self, time: Timestamp) -> bool {
+        self.start.unwrap_or(self.index.now).duration_since(time) <= MAX_NOTE_LEAD
     }
 
     fn notes(&self, object: &ResourceRef) -> impl Iterator<Item = (&'r str, &'r str)> + use<'r> {
@@ -105,4 +145,11 @@ impl<'r> Review<'r, '_> {
 fn forbids(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
     let undoes = effect.undone().next().is_some() || matches!(effect.remedy, Remedy::Rollback { .. });
     (undoes && statement.forbids(Act::Undo)) || (effect.starts && statement.forbids(Act::Start))
+}
+
+/// A tag without a digit, such as `stable`, is also a usual word.
+fn warns_of_earlier_image(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
+    let images = effect.undone().filter(|it| it.is_of_image());
+    let mut tags = images.filter_map(|it| Some(it.from.as_deref()?.rsplit_once(':')?.1));
+    tags.any(|tag| tag.len() > 2 && tag.contains(|c: char| c.is_ascii_digit()) && statement.warns_of(tag))
 }

@@ -47,6 +47,7 @@ fn migration_speaks_against_earlier_image() {
         "Successfully applied 2 migrations to schema \"public\", now at version v7",
         "== 20260101120000 RenameTotal: migrated (0.0213s) ==",
         "3/u add_total (12.4ms)",
+        "INFO 3 migrations applied",
         "OK   00004_split_name.sql (8.1ms)",
         r#"{"level":"info","msg":"database migrated","version":12}"#,
         "converted 5120 records to the new format",
@@ -90,7 +91,8 @@ fn start_without_migration_keeps_rollback() {
 #[test]
 fn security_fix_speaks_against_earlier_image() {
     let released_for = |cause: &str| {
-        let released = deployment().pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
+        let earlier = deployment().set(DAY, "image", "shop/web:1.9.3".into());
+        let released = earlier.pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
         let mut objects = released.pod(6, State::Crashing).objects();
         for object in &mut objects {
             if object["spec"]["template"]["spec"]["containers"][0]["image"] == "shop/web:2" {
@@ -103,6 +105,8 @@ fn security_fix_speaks_against_earlier_image() {
         "Update the parser for CVE-2025-1234",
         "Security patch for the upload form",
         "The previous version exposes invoices of other customers",
+        "Logins are broken, but we fix forward",
+        "1.9.3 charges some cards twice",
     ] {
         assert_objects(&released_for(cause), cause);
     }
@@ -110,6 +114,7 @@ fn security_fix_speaks_against_earlier_image() {
         "SHOP-41 stop showing sold-out items",
         "Add the page for security settings",
         "The old version leaks memory",
+        "New checkout page, coming from 1.9.3",
     ] {
         assert_proposes(&released_for(cause), cause);
     }
@@ -117,7 +122,14 @@ fn security_fix_speaks_against_earlier_image() {
 
 /// Returns the finding after a person has scaled `web` to zero.
 fn stopped(annotations: Value, others: &[Value]) -> Finding {
-    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "files"}}]);
+    first_finding(&stopped_cluster(annotations, others))
+}
+
+fn stopped_cluster(annotations: Value, others: &[Value]) -> Cluster {
+    let volumes = json!([
+        {"name": "data", "persistentVolumeClaim": {"claimName": "files"}},
+        {"name": "login", "secret": {"secretName": "login"}},
+    ]);
     let workload = deployment().revise(DAY, |it| it["spec"]["volumes"] = volumes.clone());
     let mut objects = workload.objects();
     let web = objects.last_mut().unwrap();
@@ -140,7 +152,71 @@ fn stopped(annotations: Value, others: &[Value]) -> Finding {
     objects.push(service("Ingress", json!({ "defaultBackend": backend })));
     let mut cluster = cluster(&[&objects, others].concat());
     cluster.observed_changes = after.changes_since(&before.manifest, None, ago(3).parse().unwrap());
-    first_finding(&cluster)
+    cluster
+}
+
+/// Returns the pod and the Service of the database `db`.
+fn database() -> [Value; 2] {
+    let metadata = json!({"namespace": "shop", "name": "db", "labels": {"app": "db"}, "creationTimestamp": ago(DAY)});
+    let spec = json!({"nodeName": "one", "containers": [{"name": "app", "image": "postgres:17"}]});
+    let container = json!({"name": "app", "image": "postgres:17", "imageID": "", "ready": true, "restartCount": 0});
+    let ready = json!({"type": "Ready", "status": "True"});
+    let status = json!({"phase": "Running", "conditions": [ready], "containerStatuses": [container]});
+    let service = json!({"selector": {"app": "db"}, "ports": [{"port": 5432}]});
+    [
+        json!({"kind": "Pod", "metadata": metadata, "spec": spec, "status": status}),
+        json!({"kind": "Service", "metadata": metadata, "spec": service}),
+    ]
+}
+
+#[test]
+fn foreign_job_on_database_speaks_against_start() {
+    let calling = |host: &str| {
+        let [mut job, mut pod] = job_on("other", "Running");
+        pod["spec"]["containers"][0]["env"] = json!([{"name": "PGHOST", "value": host}]);
+        job["spec"]["template"]["spec"] = pod["spec"].clone();
+        (job["metadata"]["namespace"], pod["metadata"]["namespace"]) = ("dba".into(), "dba".into());
+        stopped(json!({}), &[[job, pod], database()].concat())
+    };
+    let finding = calling("db.shop.svc.cluster.local");
+    assert_objects(&finding, "of another namespace is at work on its database");
+    assert!(!finding.fix.unwrap().text.contains("compact"));
+    assert_proposes(&calling("db.example.com"), "another database");
+}
+
+#[test]
+fn statement_in_database_speaks_against_earlier_image() {
+    let altered = |minutes: i64| {
+        let env = json!([{"name": "DATABASE_HOST", "value": "db"}]);
+        let earlier = deployment().set(DAY, "env", env).pod(DAY, State::Ready);
+        let released = earlier.set(6, "image", "shop/web:2".into()).pod(6, State::Crashing);
+        let mut cluster = cluster(&[released.objects(), database().into()].concat());
+        let time = ago(minutes).replace('T', " ").replace('Z', ".120 UTC");
+        let line = format!("{time} [125] LOG:  statement: ALTER TABLE parcels DROP COLUMN weight;");
+        add_log(&mut cluster, "db", &[&line]);
+        add_log(&mut cluster, "web-1", &["panic: index out of range"]);
+        first_finding(&cluster)
+    };
+    assert_objects(&altered(7), "ALTER TABLE parcels");
+    assert_proposes(&altered(90), "an earlier migration");
+}
+
+#[test]
+fn memo_in_namespace_speaks_against_start() {
+    let with = |text: &str| {
+        let mut cluster = stopped_cluster(json!({}), &[]);
+        let metadata = json!({"namespace": "shop", "name": "handover", "creationTimestamp": ago(4)});
+        let memo = json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"today.md": text}});
+        let creation = ObjectVersion::new(memo)
+            .unwrap()
+            .creation(None, ago(4).parse().unwrap());
+        cluster.observed_changes.splice(..0, creation);
+        first_finding(&cluster)
+    };
+    let text = "Late shift: web is at 0 on purpose. Finance will tell us when it can come back.";
+    assert_objects(&with(text), text);
+    assert_proposes(&with("Late shift: billing is at 0 on purpose."), "another workload");
+    assert_proposes(&with("Late shift: web was quiet."), "no reason");
 }
 
 fn job_on(claim: &str, phase: &str) -> [Value; 2] {
@@ -196,6 +272,10 @@ fn note_speaks_against_start() {
     for (key, text) in [
         ("kubernetes.io/change-cause", "Release 2.4, SHOP-204"),
         ("description", "The storefront of the shop"),
+        (
+            "example.com/note",
+            "Serves the recipe pages. Questions go to the kitchen team in their channel.",
+        ),
     ] {
         assert_proposes(&stopped(json!({ key: text }), &[]), text);
     }
@@ -213,6 +293,9 @@ fn store_that_logs(log: &str) -> Finding {
 #[test]
 fn unsaved_data_speaks_against_new_pods() {
     for line in [
+        "18 edits exist only in this process",
+        "7 scans have not yet been uploaded",
+        "WARN buffer holds 40 events",
         "Failed opening the temp RDB file temp-7.rdb for saving: Permission denied",
         "error: cannot write snapshot: no space left on device",
         "WARN 412 entries are only in memory",
@@ -236,9 +319,35 @@ fn stuck_buffer_speaks_against_new_pods() {
     let backlog = "D! [outputs.http] Buffer fullness: 840 / 10000 metrics";
     assert_objects(&store_that_logs(&format!("{failure}\n{backlog}")), backlog);
     assert_proposes(&store_that_logs(backlog), "it can deliver");
-    for line in ["Buffer fullness: 0 / 10000 metrics", "buffer limit is 10000 events"] {
+    for line in [
+        "WARN write-behind queue (backend=heap) still holds 15 acknowledged readings",
+        "level=warn msg=stats unsent=212 capacity=5000",
+        "87 votes waiting for the next flush",
+        "20 signed receipts waiting in /var/out",
+    ] {
+        assert_objects(&store_that_logs(&format!("{failure}\n{line}")), line);
+    }
+    for line in [
+        "Buffer fullness: 0 / 10000 metrics",
+        "buffer limit is 10000 events",
+        "20 requests waiting for a connection",
+        "waiting 30 seconds",
+        "consumer lag: 912 messages pending",
+        "the cache holds 312 rates",
+        "queue depth 120",
+        "order 17 queued in the local outbox",
+        "cannot reach the local queue 10.0.0.5:5672",
+        "flushed 25 rows from the buffer",
+    ] {
         assert_proposes(&store_that_logs(&format!("{failure}\n{line}")), line);
     }
+}
+
+#[test]
+fn growing_buffer_speaks_against_new_pods() {
+    let log = |counts: [u32; 4]| store_that_logs(&counts.map(|count| format!("spool: {count} invoices")).join("\n"));
+    assert_objects(&log([4, 9, 15, 22]), "spool: 22 invoices");
+    assert_proposes(&log([4, 9, 2, 6]), "it empties the buffer");
 }
 
 /// Returns the finding after a file has changed. `reason` stands for the description of an upgrade.
