@@ -6,7 +6,7 @@ const DISABLED = "opsdeck_shortcuts_off";
 
 /** Shortcuts of one key, which do not work while the user types. */
 const KEYS = {
-  "/": [tr("Search incidents"), focusSearch],
+  "/": [tr("Search"), focusSearch],
   j: [tr("Next row"), () => moveFocus(1)],
   k: [tr("Previous row"), () => moveFocus(-1)],
   x: [tr("Select the row; with Shift, also the rows since the last selected one"), selectRow],

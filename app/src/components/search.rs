@@ -24,14 +24,14 @@ pub(crate) fn Search(
     });
     view! {
         <form class="search" role="search" action=href(PATH) method="get" on:submit=navigate_on_submit(PATH)>
-            <label class="vh" for=id>{tr("Search incidents by name, resource or text")}</label>
+            <label class="vh" for=id>{tr("Search incidents, workloads and nodes")}</label>
             <input
                 id=id
                 type="search"
                 name="q"
                 value=value.get_untracked()
                 prop:value=move || value.get()
-                placeholder=tr("Search incidents")
+                placeholder=tr("Search")
                 autocomplete="off"
                 spellcheck="false"
                 enterkeyhint="search"
