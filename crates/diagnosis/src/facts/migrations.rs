@@ -71,9 +71,10 @@ impl Migration {
         Record::of(&self.line).time()
     }
 
-    /// Returns the line without its time and level.
-    pub(crate) fn message(&self) -> String {
-        Record::of(&self.line).line.message.to_string()
+    /// Returns whether the same container has logged the same step, apart from its time.
+    pub(crate) fn repeats(&self, other: &Self) -> bool {
+        let [own, earlier] = [self, other].map(|it| Record::of(&it.line).line.message);
+        self.container.container == other.container.container && own == earlier
     }
 }
 

@@ -27,6 +27,10 @@ static STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
         " revision ",
         "rewr",
         "backfill",
+        "encrypted",
+        "encoded",
+        "rehash",
+        "reshard",
     ])
 });
 /// Each line that [`holds_unsaved`] accepts has one of these.
@@ -49,12 +53,13 @@ static UNSAVED_STEMS: LazyLock<AhoCorasick> = LazyLock::new(|| {
 
 const MIGRATING: &str = "applied|applying|converted|converting|executed|executing|migrated|migrating|ran|running|run|\
                          upgraded|upgrading|performed|completed|complete|done|finished|ok|backfilled|backfilling|\
-                         rewriting|rewritten|rewrote";
+                         rewriting|rewritten|rewrote|re encoded|re encrypted|reencoded|reencrypted|rehashed|\
+                         resharded";
 const DATA: &str = "changeset|changesets|data|database|db|migrate|migrated|migrating|migration|migrations|records|\
-                    rows|schema|sql|storage|store|table|tables";
+                    rows|schema|sql|storage|store|table|tables|entries|keys|passwords";
 /// Verbs that tell of a migration without the word for it.
 const REWRITING: &str = "backfilled|backfilling|converted|converting|migrated|migrating|rewriting|rewritten|rewrote|\
-                         upgraded|upgrading";
+                         upgraded|upgrading|re encoded|re encrypted|reencoded|reencrypted|rehashed|resharded";
 const MIGRATIONS: &str = "changeset|changesets|migrate|migration|migrations|sql";
 /// Phrases that tell of one certain step, without a number.
 const STEPS: &str = "added column|alter table|applied migration|applying migration|column dropped|column renamed|\

@@ -36,7 +36,11 @@ const UNDOING: &str = "revert|reverted|roll back|rollback|rolled back|undo|undon
                        re enable|reopen|re open|unblock|recreate|re create|change back|go back|put back|set back|\
                        switch back|turn back";
 const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade|fix forward|fixing forward|\
-                       forward only|one way|roll forward|rolling forward|lesser evil";
+                       forward only|one way|roll forward|rolling forward";
+/// The author knows of the failure, or wants to be asked.
+const FORESEEN: &str = "are expected|before changing back|before reverting|before rolling back|before undoing|\
+                        by design|is expected|lesser evil|not a mistake|not a typo|not an outage|rather have|\
+                        we accept|we know|will break|will fail|would rather";
 const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
 const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
 
@@ -112,9 +116,10 @@ impl Statement {
         self.has(verbs) && verbs.split('|').any(is_forbidden)
     }
 
-    /// Returns whether the text says that the state before its change was unsafe.
+    /// Returns whether the text says that the state before its change was unsafe, or worse.
     pub(crate) fn ends_danger(&self) -> bool {
         self.has(SECURITY_FIXES)
+            || self.has(FORESEEN)
             || (self.has_ticket && self.has(SECURITY_TICKETS))
             || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
     }

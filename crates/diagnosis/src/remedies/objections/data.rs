@@ -28,6 +28,8 @@ use crate::{
 
 /// A hook migrates the data up to this long before the rollout.
 const MAX_HOOK_LEAD: SignedDuration = SignedDuration::from_mins(10);
+/// A person or a pipeline creates the objects of one step within this time.
+const SAME_STEP: SignedDuration = SignedDuration::from_mins(1);
 /// A store tries to save again within this time, so an older error has ended.
 const MAX_SAVE_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 /// The last lines of a log tell whether a program can save at present.
@@ -50,6 +52,7 @@ impl<'a> Review<'_, 'a> {
             for other in others.filter(|it| self.is_at_work(it)) {
                 let is_one_off = matches!(other.resource.kind.as_str(), "Job" | "Pod");
                 let rewrites = is_one_off && is_named_like_migration(&other.resource.name);
+                let is_one_off = is_one_off || (effect.starts && self.came_with_stop(other, workload));
                 let is_in_the_way = |shared: &&ResourceRef| match shared.kind.as_str() {
                     "PersistentVolumeClaim" if effect.starts => {
                         is_one_off || other.is_batch() || !self.is_for_many(shared)
@@ -122,6 +125,15 @@ impl<'a> Review<'_, 'a> {
         stores.map(|it| it.resource.clone()).collect()
     }
 
+    /// Somebody can also do a single piece of work with a Deployment.
+    fn came_with_stop(&self, other: &Workload<'_>, stopped: &Workload<'_>) -> bool {
+        let [Some(other), Some(own)] = [other, stopped].map(|it| it.metadata.and_then(created)) else {
+            return false;
+        };
+        let stop = self.start.unwrap_or(self.index.now);
+        stop.duration_since(other) <= SAME_STEP && other.duration_since(own) > SAME_STEP
+    }
+
     /// A Job that is older than the problem has run beside the workload.
     fn is_new(&self, job: &Workload<'_>) -> bool {
         let began = job.metadata.and_then(created);
@@ -189,7 +201,7 @@ impl<'a> Review<'_, 'a> {
     pub(super) fn migration(&self, effect: &Effect<'_, 'a>) -> Answer {
         let images = effect.replaced_images();
         let Some(workload) = effect.workload.filter(|_| !images.is_empty()) else {
-            return Answer::Open;
+            return self.migration_by_setting(effect);
         };
         let (cluster, own) = (self.index.cluster, &workload.resource);
         let changed = effect.undone().filter(|it| it.is_of_image()).filter_map(|it| it.time);
@@ -200,7 +212,7 @@ impl<'a> Review<'_, 'a> {
         // A program that builds its database anew at each start has logged the same before.
         let is_usual = |it: &Migration| {
             let mut earlier = all.iter().filter(|other| other.time < it.time && !is_of_release(other));
-            earlier.any(|other| other.container.container == it.container.container && other.message() == it.message())
+            earlier.any(|other| it.repeats(other))
         };
         if let Some(migration) = all.iter().find(|it| is_of_release(it) && !is_usual(it)) {
             if own.namespace != self.namespace {
@@ -218,6 +230,31 @@ impl<'a> Review<'_, 'a> {
         } else {
             Answer::Open
         }
+    }
+
+    /// Looks for a migration that a setting has started, such as that of a storage format.
+    fn migration_by_setting(&self, effect: &Effect<'_, 'a>) -> Answer {
+        let changed = effect.undone().filter_map(|it| it.time).min();
+        // Beside a new image, the migration is that of the image, which stays.
+        let Some(changed) = changed.filter(|_| !self.changes.iter().any(|it| it.is_of_image())) else {
+            return Answer::Open;
+        };
+        let all = migrations::find(self.index.cluster, |namespace| namespace == self.namespace);
+        let mut own = all.iter().filter(|it| {
+            let mut pods = effect.restarted.iter().flat_map(|workload| &workload.pods);
+            it.time >= changed && pods.any(|pod| name(&pod.metadata) == it.container.pod)
+        });
+        let Some(migration) = own.find(|it| !all.iter().any(|other| other.time < changed && it.repeats(other))) else {
+            return Answer::Open;
+        };
+        let (object, pod, line) = (
+            effect.remedy.resource(),
+            &migration.container.pod,
+            quote(&migration.line),
+        );
+        Answer::Against(phrase!(
+            "Opsdeck does not propose the earlier settings of {object}, because data was migrated after their change. The pod {pod} has logged: “{line}”."
+        ))
     }
 
     /// Returns whether a migration by another image belongs to the rollout of a workload.

@@ -39,7 +39,8 @@ impl<'r> Review<'r, '_> {
             ));
         }
         for workload in effect.restarted.iter().filter(|it| self.runs(it)) {
-            let mut notes = self.notes(&workload.resource);
+            let pods = workload.pods.iter().map(|pod| ResourceRef::of(*pod));
+            let mut notes = pods.chain([workload.resource.clone()]).flat_map(|it| self.notes(&it));
             if let Some((_, text)) = notes.find(|(_, text)| Statement::new(text).forbids(Act::Restart)) {
                 let (workload, text) = (&workload.resource, quote(text));
                 return Answer::Against(phrase!(

@@ -57,6 +57,7 @@ fn migration_speaks_against_earlier_image() {
         "database layout is now at revision 15",
         "bumped the schema from 7 to 8",
         "rewrote 5120 rows",
+        "re-encrypted 310 records with the new key",
         "column total was renamed to amount",
         "converted 5120 records, older versions cannot read them",
     ] {
@@ -64,6 +65,19 @@ fn migration_speaks_against_earlier_image() {
         let quote = line.split_whitespace().collect::<Vec<_>>().join(" ");
         assert_objects(&broken_release(line), &quote);
     }
+}
+
+#[test]
+fn migration_speaks_against_earlier_setting() {
+    let with = |first_line: &str| {
+        let format = |value: &str| json!([{"name": "STORE_FORMAT", "value": value}]);
+        let earlier = deployment().set(DAY, "env", format("v1")).pod(DAY, State::Ready);
+        let mut cluster = cluster(&earlier.set(7, "env", format("v2")).pod(6, State::Crashing).objects());
+        add_log(&mut cluster, "web-1", &[first_line, "panic: index out of range"]);
+        first_finding(&cluster)
+    };
+    assert_objects(&with("converted 5120 records"), "converted 5120 records");
+    assert_proposes(&with("listening on :8080"), "no migration");
 }
 
 #[test]
@@ -107,6 +121,7 @@ fn security_fix_speaks_against_earlier_image() {
         "The previous version exposes invoices of other customers",
         "Logins are broken, but we fix forward",
         "1.9.3 charges some cards twice",
+        "Failed exports are expected",
     ] {
         assert_objects(&released_for(cause), cause);
     }
