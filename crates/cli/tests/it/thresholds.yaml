@@ -90,7 +90,7 @@ pages:
       | The agents of a node start after a reboot | after {nodes::AGENT_START_TIME} |
       | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
       | There is no node for that pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
-      | That pod is ready, and its clients reconnect | after {starts::MIN_RECONNECT_TIME} to {starts::RECONNECT_TIME}, plus the back-off of a crashed container |
+      | That pod is ready, and its clients reconnect | after {starts::MIN_RECONNECT_TIME} to {starts::RECONNECT_TIME}, plus the back-off of a crashed container. A client whose log cannot be read gets {moves::MOVE_TIME}. |
       | A pod starts | after 1.5 times the workload's earlier starts, plus {starts::START_MARGIN} |
       | A new application has never served | after {waiting::START_TIME}, or {starts::NEW_APPLICATION_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |
       | A standalone Job or pod fails | if it is a hook of Helm or Argo CD, or an init container names it |

@@ -11,8 +11,8 @@ use crate::{
         metadata::{created, name},
         node::{MAX_REMOVAL_TIME, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot, taints},
     },
-    graph::{Relation, claims},
-    logs::built_in::connection_fault,
+    graph::{Relation, claims, errors::has_own_error},
+    logs::{built_in::connection_fault, pattern::ConnectionFault},
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom},
     rules::{
         moves::{MOVE_TIME, is_joining},
@@ -82,7 +82,9 @@ pub(super) fn stopped(index: &Index<'_>, node: &Node, is_service_lost: bool) -> 
 pub(super) fn silent_server(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
     let (cluster, began) = (index.cluster, symptom.start()?);
     let reads_logs = cluster.log_counts.workloads().next().is_some();
-    let cannot_connect = (symptom.evidence.iter()).any(|it| it.is_from_log() && connection_fault(&it.text).is_some());
+    let lines = symptom.evidence.iter().filter(|it| it.is_from_log());
+    let mut faults = lines.filter_map(|it| connection_fault(&it.text));
+    let cannot_connect = faults.any(ConnectionFault::is_of_silent_server) && !has_own_error(symptom);
     if !reads_logs || !cannot_connect || cluster.nodes.len() < 2 {
         return None;
     }

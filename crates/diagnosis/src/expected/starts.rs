@@ -26,7 +26,6 @@ use crate::{
         moves::{MOVE_TIME, is_replacement, moved, unready},
         waiting::{self, START_TIME},
     },
-    signals::MAX_SIGNAL_AGE,
 };
 
 /// A start may take half as long again as the earlier ones, and this time more.
@@ -195,15 +194,15 @@ pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Optio
     Some(Reason::DependencyStarting.until(ends.max()?))
 }
 
-/// Returns when the signals of a symptom expire, if they end about when its server became ready.
-/// They do not tell that the client still fails.
+/// Returns how long to wait for newer signals, if those of a symptom end about when its server became
+/// ready. The wait ends before they expire, so that a client whose log stays unread is reported.
 fn outdated_signals(index: &Index<'_>, symptom: &Symptom, ready: Timestamp) -> Option<Timestamp> {
     // Each read of a log continues the errors, also if it has no requests.
     let signals =
         (symptom.signals.iter()).flat_map(|(object, signal)| [(object, *signal), (object, Signal::LogErrors)]);
     let ends = signals.filter_map(|(object, signal)| Some(index.cluster.series(object, signal).last()?.time));
     let end = ends.max().filter(|end| *end <= after(ready, START_MARGIN))?;
-    Some(after(end, MAX_SIGNAL_AGE + ENDPOINT_DELAY))
+    Some(after(end, MOVE_TIME))
 }
 
 /// Returns when a controller tries again whose last error is from before `ready`. Its back-off

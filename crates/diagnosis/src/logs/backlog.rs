@@ -27,7 +27,8 @@ const AMOUNTS: &str = "count|depth|fullness|items|len|length|now|size|total";
 const NO_COUNT_AFTER: &str = "buffer size|capacity|consumed|delivered|errno|flushed|limit|max|maximum|processed|sent|\
                               wrote";
 /// A number before one of these is a time, or counts callers, which try again.
-const NO_COUNT_BEFORE: &str = "attempts|clients|connections|locks|minutes|ms|requests|retries|s|seconds|threads";
+const NO_COUNT_BEFORE: &str =
+    "attempts|bytes|clients|connections|lock|locks|minutes|ms|requests|retries|s|seconds|threads";
 /// These outlast the process, or hold no data.
 const ELSEWHERE: &str = "consumer|durable|lag|persistent|pool";
 const UNWRITTEN_CACHES: &str = "dirty|write back|write behind";
@@ -62,15 +63,18 @@ fn count(all: &[String], names_buffer: impl Fn(&[String]) -> bool) -> Option<u64
     let is_count = |at: &usize| {
         let before = |distance: usize| &all[at.saturating_sub(distance)..*at];
         let after = |distance: usize| &all[at + 1..all.len().min(at + 1 + distance)];
-        let has_plural = after(2).iter().any(|word| word.len() > 3 && word.ends_with('s'));
+        let has_plural = after(2)
+            .iter()
+            .any(|word| word.len() > 3 && word.ends_with('s') && word != "holds");
         let is_near = names_buffer(before(MAX_DISTANCE)) || names_buffer(after(MAX_DISTANCE));
         let follows_buffer = names_buffer(before(1 + usize::from(has_any(before(1), AMOUNTS))));
         // In "0 / 10000", the second number is the capacity.
         let is_other =
             has_any(before(2), NO_COUNT_AFTER) || has_any(before(2), "0") || has_any(after(2), NO_COUNT_BEFORE);
-        is_positive(&all[*at]) && !is_other && (follows_buffer || (has_plural && is_near))
+        !is_other && (follows_buffer || (has_plural && is_near))
     };
-    all[(0..all.len()).find(is_count)?].parse().ok()
+    let mut numbers = (0..all.len()).filter(|at| is_positive(&all[*at]));
+    all[numbers.find(is_count)?].parse().ok()
 }
 
 /// Leaves out the digits of addresses, times and names.

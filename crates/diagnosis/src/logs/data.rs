@@ -122,7 +122,8 @@ pub(super) fn searcher(stems: &[&str]) -> AhoCorasick {
 ///
 /// Tools print "Running migrations" at each start, so a line counts only if it names a step.
 pub(crate) fn is_migration(line: &str) -> bool {
-    if !STEMS.is_match(line) {
+    // With this label, PostgreSQL quotes a statement that has failed.
+    if !STEMS.is_match(line) || line.contains("STATEMENT: ") {
         return false;
     }
     let record = Record::of(line);

@@ -1,7 +1,8 @@
 //! Asks of each remedy what speaks against it.
 //!
 //! A remedy with an objection is not proposed, and the advice quotes the sign. A person can still
-//! request it. Every sign comes from the namespace of the changed object, or from its node.
+//! request it. Every sign comes from the namespace of the changed object, or from its node. The one
+//! exception is a Job that calls its database, which any tenant can start. Such a Job is not named.
 
 mod data;
 mod effect;

@@ -224,7 +224,7 @@ impl<'s, 'a> Search<'s, 'a> {
         // Not everybody who sees an incident may read these objects.
         let (kind, namespace, _) = change.resource.key();
         let is_foreign = kind != "Node" && !namespaces(self.symptom).contains(namespace);
-        if is_foreign {
+        if is_foreign || change.quotes_config_map() {
             change.reason = None;
         }
         if kind == "ConfigMap" || is_foreign {

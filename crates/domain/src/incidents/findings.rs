@@ -86,6 +86,9 @@ pub(crate) fn without_secrets(change: &Change) -> Change {
     let is_secret_part = |part: &str| part == "secrets" || masking::is_sensitive_name(part);
     let is_masked = (is_custom && key.split(['.', '[', ']']).any(is_secret_part))
         || ((is_custom || object.kind == "ConfigMap") && change.from.iter().chain(&change.to).any(is_secret_key));
+    if change.quotes_config_map() {
+        change.reason = None;
+    }
     if is_secret || change.is_of_whole_object() {
         (change.from, change.to) = (None, None);
     } else if is_masked {

@@ -6,7 +6,7 @@
 
 use std::collections::BTreeSet;
 
-use super::{Change, DELETED};
+use super::{CREATED, Change, DELETED};
 use crate::model::{
     settings::{Setting, words},
     text::has_any,
@@ -36,11 +36,11 @@ const UNDOING: &str = "revert|reverted|roll back|rollback|rolled back|undo|undon
                        re enable|reopen|re open|unblock|recreate|re create|change back|go back|put back|set back|\
                        switch back|turn back";
 const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no downgrade|fix forward|fixing forward|\
-                       forward only|one way|roll forward|rolling forward";
+                       roll forward|rolling forward";
 /// The author knows of the failure, or wants to be asked.
-const FORESEEN: &str = "are expected|before changing back|before reverting|before rolling back|before undoing|\
-                        by design|is expected|lesser evil|not a mistake|not a typo|not an outage|rather have|\
-                        we accept|we know|will break|will fail|would rather";
+const FORESEEN: &str = "before changing back|before reverting|before rolling back|before undoing|errors are expected|\
+                        failures are expected|lesser evil|not a mistake|not a typo|not an outage|outage is expected|\
+                        rather have|we accept|would rather";
 const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
 const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
 
@@ -55,7 +55,7 @@ const SECURITY_FIXES: &str = "auth bypass|authentication bypass|breach|compromis
                               exploited|ghsa|rce|security fix|security fixes|security hole|security hotfix|\
                               security patch|security release|security update|sql injection|vulnerabilities|\
                               vulnerability|vulnerable|xss";
-const SECURITY_TICKETS: &str = "sec|vuln";
+const SECURITY_TICKETS: [&str; 2] = ["SEC-", "VULN-"];
 const EARLIER: &str = "earlier|old|older|previous";
 const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut off|deactivate|deactivated|\
                        decommission|decommissioned|denied|deny|disable|disabled|disabling|freeze|frozen|halt|halted|\
@@ -73,6 +73,8 @@ const RELEASES: &str = "build|bump|deploy|deployed|merge|release|rollout|sync|up
 const DESCRIPTIONS: &str = "contact|dashboard|dashboards|maintained by|owned by|questions|runbook";
 /// Words in the names of annotations, variables and keys that hold a text for people.
 const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|readme|reason|why";
+/// The key of a ConfigMap can also have one of these.
+const PROSE_NAMES: &str = "handover|md|memo|message|status|txt";
 
 const OPEN_SWITCHES: &str = "accept|active|allow|allowed|enable|enabled|feature|open";
 const CLOSED_SWITCHES: &str = "block|blocked|closed|deny|disable|disabled|maintenance|paused|read only|readonly";
@@ -88,6 +90,7 @@ pub(crate) enum Act {
 
 /// A text by a person.
 pub(crate) struct Statement {
+    text: String,
     words: Vec<String>,
     has_ticket: bool,
 }
@@ -100,6 +103,7 @@ impl Statement {
         let mut words = words(text);
         words.retain(|word| !PRONOUNS.contains(&word.as_str()));
         Self {
+            text: text.into(),
             words,
             has_ticket: has_ticket(text),
         }
@@ -120,20 +124,20 @@ impl Statement {
     pub(crate) fn ends_danger(&self) -> bool {
         self.has(SECURITY_FIXES)
             || self.has(FORESEEN)
-            || (self.has_ticket && self.has(SECURITY_TICKETS))
+            || SECURITY_TICKETS.iter().any(|project| self.text.contains(project))
             || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
     }
 
     /// Returns whether the text says something about a version, and not only that it is replaced.
-    pub(crate) fn warns_of(&self, version: &str) -> bool {
-        let version = words(version).join(" ");
-        let is_step = ["from", "replaces", "since", "was"].map(|word| self.has(&format!("{word} {version}")));
+    pub(crate) fn warns_of(&self, earlier: &str, later: &str) -> bool {
+        let tokens = self
+            .text
+            .split([' ', ':', ',', '(', ')'])
+            .map(|it| it.trim_end_matches(['.', ';', '!']));
+        let tokens = Vec::from_iter(tokens);
+        let is_step = tokens.contains(&later) || self.has(&format!("from {}", words(earlier).join(" ")));
         let is_sentence = self.count_words() >= MIN_EXPLAINING_WORDS && !self.has(RELEASES);
-        self.has(&version) && is_sentence && !is_step.contains(&true) && !self.has(MECHANISMS)
-    }
-
-    pub(crate) fn names(&self, name: &str) -> bool {
-        self.has(&words(name).join(" "))
+        tokens.contains(&earlier) && is_sentence && !is_step && !self.has(MECHANISMS)
     }
 
     fn count_words(&self) -> usize {
@@ -203,7 +207,8 @@ pub(crate) fn is_note(key: &str, text: &str) -> bool {
 
 /// Returns whether a value of a ConfigMap is such a text, and no file with settings.
 pub(crate) fn is_memo(key: &str, text: &str) -> bool {
-    !text.contains(['=', '{', '<']) && !text.contains("://") && is_note(key, text)
+    let is_prose = has_any(&words(key), NOTE_NAMES) || has_any(&words(key), PROSE_NAMES);
+    is_prose && !text.contains(['=', '{', '<']) && is_note(key, text)
 }
 
 /// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
@@ -243,8 +248,16 @@ impl Change {
         text.filter(|text| is_for_people && is_note(&self.field, text))
     }
 
+    /// Returns whether the reason is the content of a new ConfigMap, which not everybody may read.
+    pub fn quotes_config_map(&self) -> bool {
+        self.resource.kind == "ConfigMap" && self.field == CREATED
+    }
+
     /// Returns the lines that the change has added to a text for people in a ConfigMap.
     pub(crate) fn memo(&self) -> Option<String> {
+        if self.quotes_config_map() {
+            return self.reason.clone();
+        }
         let text = Vec::from_iter(self.added_lines().flatten()).join(" ");
         (self.resource.kind == "ConfigMap" && is_memo(&self.field, &text)).then_some(text)
     }

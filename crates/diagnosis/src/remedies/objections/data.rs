@@ -85,7 +85,7 @@ impl<'a> Review<'_, 'a> {
                         "Opsdeck does not propose to start pods of {own}, because {job} is at work on the same data, in {store}. Wait for its end."
                     ),
                     false => phrase!(
-                        "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace is at work on its database. Wait for its end."
+                        "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace calls its database. Wait for its end."
                     ),
                 });
             }

@@ -16,6 +16,7 @@ use crate::{
     model::{
         Change, Remedy, ResourceRef,
         change::reasons::{Act, Statement, is_note},
+        text::has_word,
     },
 };
 
@@ -111,12 +112,12 @@ impl<'r> Review<'r, '_> {
         let neighbors = journal.filter(|it| it.resource.namespace == object.namespace && it.resource != *object);
         let recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
         let of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
-        let mut texts = (recent.flat_map(|it| it.reason.clone().into_iter().chain(it.memo())))
+        let mut texts = recent
+            .filter_map(Change::memo)
             .chain(of_namespace.map(|(_, text)| text.to_owned()));
         texts.find(|text| {
-            let statement = Statement::new(text);
             let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
-            names.any(|name| statement.names(name)) && speaks_against(&statement)
+            names.any(|name| has_word(&text.to_lowercase(), name)) && speaks_against(&Statement::new(text))
         })
     }
 
@@ -151,6 +152,16 @@ fn forbids(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
 /// A tag without a digit, such as `stable`, is also a usual word.
 fn warns_of_earlier_image(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
     let images = effect.undone().filter(|it| it.is_of_image());
-    let mut tags = images.filter_map(|it| Some(it.from.as_deref()?.rsplit_once(':')?.1));
-    tags.any(|tag| tag.len() > 2 && tag.contains(|c: char| c.is_ascii_digit()) && statement.warns_of(tag))
+    let mut tags = images.map(|it| {
+        [&it.from, &it.to]
+            .map(|image| image.as_deref().unwrap_or_default())
+            .map(tag)
+    });
+    tags.any(|[earlier, later]| {
+        earlier.len() > 2 && earlier.contains(|c: char| c.is_ascii_digit()) && statement.warns_of(earlier, later)
+    })
+}
+
+fn tag(image: &str) -> &str {
+    image.rsplit(':').next().unwrap_or(image)
 }

@@ -89,6 +89,7 @@ fn start_without_migration_keeps_rollback() {
         "Schema \"public\" is up to date. No migration necessary.",
         "applied 0 migrations in 12 ms",
         "migrations complete",
+        "STATEMENT:  ALTER TABLE orders ADD COLUMN total int",
         "applied 14 settings from the environment",
         "upgrading connection 7 to websocket",
         "database layout is at revision 14",
@@ -121,7 +122,7 @@ fn security_fix_speaks_against_earlier_image() {
         "The previous version exposes invoices of other customers",
         "Logins are broken, but we fix forward",
         "1.9.3 charges some cards twice",
-        "Failed exports are expected",
+        "Some errors are expected",
     ] {
         assert_objects(&released_for(cause), cause);
     }
@@ -130,6 +131,8 @@ fn security_fix_speaks_against_earlier_image() {
         "Add the page for security settings",
         "The old version leaks memory",
         "New checkout page, coming from 1.9.3",
+        "Changed the image shop/web:1.9.3 to shop/web:2",
+        "OPS-412 lower the timeout to 2 sec",
     ] {
         assert_proposes(&released_for(cause), cause);
     }
@@ -194,7 +197,7 @@ fn foreign_job_on_database_speaks_against_start() {
         stopped(json!({}), &[[job, pod], database()].concat())
     };
     let finding = calling("db.shop.svc.cluster.local");
-    assert_objects(&finding, "of another namespace is at work on its database");
+    assert_objects(&finding, "of another namespace calls its database");
     assert!(!finding.fix.unwrap().text.contains("compact"));
     assert_proposes(&calling("db.example.com"), "another database");
 }
@@ -231,6 +234,7 @@ fn memo_in_namespace_speaks_against_start() {
     let text = "Late shift: web is at 0 on purpose. Finance will tell us when it can come back.";
     assert_objects(&with(text), text);
     assert_proposes(&with("Late shift: billing is at 0 on purpose."), "another workload");
+    assert_proposes(&with("Late shift: web-legacy is at 0 on purpose."), "a longer name");
     assert_proposes(&with("Late shift: web was quiet."), "no reason");
 }
 
@@ -350,6 +354,8 @@ fn stuck_buffer_speaks_against_new_pods() {
         "consumer lag: 912 messages pending",
         "the cache holds 312 rates",
         "queue depth 120",
+        "ERROR Cannot reserve 4194304 bytes of direct buffer memory",
+        "WARN worker 3 holds the lease",
         "order 17 queued in the local outbox",
         "cannot reach the local queue 10.0.0.5:5672",
         "flushed 25 rows from the buffer",
