@@ -93,7 +93,7 @@ impl ObjectVersion {
             .as_object()
             .filter(|_| self.resource.kind == "ConfigMap")?;
         data.iter()
-            .find_map(|(key, value)| value.as_str().filter(|text| is_memo(key, text)))
+            .find_map(|(key, value)| value.as_str().filter(|text| is_memo(&self.resource.name, key, text)))
     }
 
     /// Returns the creation, and then the changes since a deleted object of the same name.

@@ -11,7 +11,11 @@ use super::{
     pod::{ContainerView, containers, runs_to_completion},
 };
 use crate::{
-    logs::{data::is_migration, lines::split_time, records::Record},
+    logs::{
+        data::{changes_data, is_migration, leaves_data},
+        lines::split_time,
+        records::Record,
+    },
     model::{ContainerRef, ResourceRef, shares, text::contains_any},
 };
 
@@ -47,10 +51,12 @@ pub(crate) struct Migration {
     pub time: Timestamp,
     /// Not masked.
     pub line: String,
+    /// False if the line only tells of some change of data, which counts for the release's own image.
+    pub is_explicit: bool,
 }
 
 impl Migration {
-    fn new(cluster: &Cluster, container: ContainerRef, line: &str) -> Option<Self> {
+    fn new(cluster: &Cluster, container: ContainerRef, line: &str, is_explicit: bool) -> Option<Self> {
         let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod))?;
         let view = containers(pod).find(|it| it.status.name == container.container)?;
         Some(Self {
@@ -59,6 +65,7 @@ impl Migration {
             release: label(&pod.metadata, RELEASE_LABEL).map(Into::into),
             time: created(&pod.metadata).unwrap_or_default(),
             line: line.to_owned(),
+            is_explicit,
             container,
         })
     }
@@ -97,6 +104,14 @@ fn job_of(pod: &Pod) -> Option<&str> {
     }
 }
 
+fn is_completed_step(cluster: &Cluster, container: &ContainerRef) -> bool {
+    let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod));
+    pod.is_some_and(|pod| {
+        let mut own = containers(pod).filter(|it| it.status.name == container.container);
+        own.any(|it| it.has_completed() && (it.is_init || job_of(pod).is_some()))
+    })
+}
+
 pub(crate) fn is_named_like_migration(name: &str) -> bool {
     contains_any(name, &NAMES)
 }
@@ -108,19 +123,27 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
         .filter(|it| is_selected(&it.container.namespace))
         .cloned()
         .collect();
-    let is_step = |line: &&str| line.len() <= MAX_LINE_BYTES && is_migration(line);
     let read = cluster.logs.containers().filter(|it| is_selected(&it.namespace));
     let read = read.filter_map(|container| {
-        let mut lines = cluster.logs.lines(container).map(|line| split_time(line).1);
-        Some((container.clone(), lines.rfind(is_step)?))
+        let lines = || {
+            let all = cluster.logs.lines(container).map(|line| split_time(line).1);
+            all.filter(|line| line.len() <= MAX_LINE_BYTES)
+        };
+        if let Some(line) = lines().rfind(|line| is_migration(line)) {
+            return Some((container.clone(), line, true));
+        }
+        // Each tool has its own words, so less is enough in the log of a completed step.
+        let has_worked = is_completed_step(cluster, container) && !lines().any(leaves_data);
+        let line = has_worked.then(|| lines().find(|line| changes_data(line)))??;
+        Some((container.clone(), line, false))
     });
     let sampled = cluster
         .log_counts
         .migrations()
         .filter(|(it, _)| is_selected(&it.namespace));
     for migration in read
-        .chain(sampled)
-        .filter_map(|(it, line)| Migration::new(cluster, it, line))
+        .chain(sampled.map(|(it, line)| (it, line, true)))
+        .filter_map(|(it, line, is_explicit)| Migration::new(cluster, it, line, is_explicit))
     {
         // All replicas of a release can log the same step.
         let is_known = |known: &Migration| {

@@ -1,6 +1,6 @@
 //! Recognizes the lines in which any program counts the data that waits in its process.
 
-use std::sync::LazyLock;
+use std::{slice, sync::LazyLock};
 
 use aho_corasick::AhoCorasick;
 
@@ -13,7 +13,7 @@ use crate::model::{settings::words, text::has_any};
 
 const BUFFERS: &str = "backlog|buffer|buffered|buffering|dirty|held|holding|holds|spool|spooled|undelivered|unsent";
 /// A queue is often that of a broker, so these count only in a line with one of [`IN_PROCESS`].
-const QUEUES: &str = "outbox|pending|queue|queued|waiting";
+const QUEUES: &str = "awaiting|outbox|pending|queue|queued|remain|waiting";
 const IN_PROCESS: &str = "flush|heap|in process|internal|local|memory|ram|retry queue|send queue|sending queue|\
                           write back|write behind";
 /// The search is cheap enough for every line.
@@ -26,9 +26,16 @@ const AMOUNTS: &str = "count|depth|fullness|items|len|length|now|size|total";
 /// A number after one of these is a setting, a code, or work that is done.
 const NO_COUNT_AFTER: &str = "buffer size|capacity|consumed|delivered|errno|flushed|limit|max|maximum|processed|sent|\
                               wrote";
-/// A number before one of these is a time, or counts callers, which try again.
-const NO_COUNT_BEFORE: &str =
-    "attempts|bytes|clients|connections|lock|locks|minutes|ms|requests|retries|s|seconds|threads";
+/// A number before one of these counts no data. Unlike the names of data, these are few.
+const NO_COUNT_BEFORE: &str = "arguments|attempts|backends|brokers|bytes|calls|checks|clients|connections|days|descriptors|\
+                               endpoints|errors|failures|goroutines|handles|hosts|hours|lock|locks|millis|milliseconds|\
+                               minutes|ms|nodes|open files|options|peers|pods|queries|replicas|requests|retries|s|seconds|\
+                               secs|servers|settings|slots|sockets|threads|timeouts|times|tries|upstreams|warnings|workers";
+/// These end with an s, and are no plurals.
+const SINGULARS: &str = "as|does|has|holds|is|its|process|status|this|was";
+/// The items of such a line are gone, or have never been accepted.
+const GIVEN_UP: &str = "deprecated|discarded|discarding|dropped|dropping|expired|ignored|ignoring|rejected|returned|\
+                        skipped|skipping|slow";
 /// These outlast the process, or hold no data.
 const ELSEWHERE: &str = "consumer|durable|lag|persistent|pool";
 const UNWRITTEN_CACHES: &str = "dirty|write back|write behind";
@@ -54,24 +61,33 @@ pub(crate) fn backlog(line: &str) -> Option<u64> {
     let record = Record::of(line);
     let fields = record.fields().map(|(key, value)| format!("{key}={value}"));
     let mut texts = [counted_message(&record)].into_iter().chain(fields);
-    texts.find_map(|text| count(&words_and_numbers(&text), names_buffer))
+    texts.find_map(|text| count(&words_and_numbers(&text), names_buffer, false))
+}
+
+/// Returns whether a warning counts any items of data.
+fn warns_of_items(line: &str) -> bool {
+    let (record, all) = (Record::of(line), words(line));
+    let is_relevant = [ELSEWHERE, CACHES, GIVEN_UP]
+        .iter()
+        .all(|phrases| !has_any(&all, phrases));
+    let text = words_and_numbers(&counted_message(&record));
+    record.level() == Some(Level::Warning) && is_relevant && count(&text, |_| false, true).is_some()
 }
 
 /// Each program has its own name for its items. So a count is a number before a plural or right
 /// after its buffer, which the number of an order is not.
-fn count(all: &[String], names_buffer: impl Fn(&[String]) -> bool) -> Option<u64> {
+fn count(all: &[String], names_buffer: impl Fn(&[String]) -> bool, is_any_plural: bool) -> Option<u64> {
     let is_count = |at: &usize| {
         let before = |distance: usize| &all[at.saturating_sub(distance)..*at];
         let after = |distance: usize| &all[at + 1..all.len().min(at + 1 + distance)];
-        let has_plural = after(2)
-            .iter()
-            .any(|word| word.len() > 3 && word.ends_with('s') && word != "holds");
+        let is_plural = |word: &String| word.ends_with('s') && !has_any(slice::from_ref(word), SINGULARS);
+        let has_plural = after(2).iter().any(is_plural);
         let is_near = names_buffer(before(MAX_DISTANCE)) || names_buffer(after(MAX_DISTANCE));
         let follows_buffer = names_buffer(before(1 + usize::from(has_any(before(1), AMOUNTS))));
         // In "0 / 10000", the second number is the capacity.
         let is_other =
             has_any(before(2), NO_COUNT_AFTER) || has_any(before(2), "0") || has_any(after(2), NO_COUNT_BEFORE);
-        !is_other && (follows_buffer || (has_plural && is_near))
+        !is_other && (follows_buffer || (has_plural && (is_near || is_any_plural)))
     };
     let mut numbers = (0..all.len()).filter(|at| is_positive(&all[*at]));
     all[numbers.find(is_count)?].parse().ok()
@@ -99,14 +115,20 @@ fn words_and_numbers(text: &str) -> Vec<String> {
 ///
 /// A buffer alone is routine: a program that can deliver empties it when it is stopped.
 pub(crate) fn stuck_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
-    let counts = Vec::from_iter(lines.iter().filter_map(|line| Some((*line, backlog(line)?))));
-    let (newest, _) = counts.first()?;
-    let recent = counts.first_chunk::<MIN_RISING_COUNTS>();
-    let grows = recent.is_some_and(|it| it.is_sorted_by(|later, earlier| later.1 > earlier.1));
     let cannot_deliver = lines.iter().any(|line| {
         let all = words(line);
         (has_any(&all, FAILING) && has_any(&all, DELIVERING)) || has_any(&all, RETRYING)
     });
+    let counts = Vec::from_iter(lines.iter().filter_map(|line| Some((*line, backlog(line)?))));
+    let Some((newest, _)) = counts.first() else {
+        // The items of which such a program warns are those that it still has, whatever it calls them.
+        return lines
+            .iter()
+            .copied()
+            .find(|line| cannot_deliver && warns_of_items(line));
+    };
+    let recent = counts.first_chunk::<MIN_RISING_COUNTS>();
+    let grows = recent.is_some_and(|it| it.is_sorted_by(|later, earlier| later.1 > earlier.1));
     let warns = Record::of(newest).level() >= Some(Level::Warning);
     (grows || warns || cannot_deliver).then_some(newest)
 }

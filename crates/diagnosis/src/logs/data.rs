@@ -75,6 +75,29 @@ const WAY_BACK: &str = "downgrade|earlier|older|previous|reversible|roll back|ro
 const NOTHING: &str = "already|cannot|could not|current version|disabled|dry run|failed|no change|no changes|\
                        no migration|no migrations|no new|no pending|not|nothing|skip|skipping|unapplied|up to date|\
                        waiting|would";
+const STORED: &str =
+    "collection|collections|column|columns|database|db|documents|index|records|rows|schema|table|tables";
+const CHANGE_STEMS: [&str; 17] = [
+    "added",
+    "alter",
+    "backfill",
+    "changed",
+    "convert",
+    "delet",
+    "drop",
+    "merg",
+    "moved",
+    "remov",
+    "renam",
+    "rewr",
+    "split",
+    "sync",
+    "transform",
+    "truncat",
+    "updated",
+];
+const UNCHANGED: &str = "0 applied|0 changes|0 migrations|0 rows|already|applied 0|dry run|is current|no change|no changes|\
+                         no migration|no migrations|no new|no pending|nothing|unchanged|up to date";
 /// The fields of a structured line that hold the version or the number of steps.
 const STEP_FIELDS: [&str; 8] = [
     "applied",
@@ -149,6 +172,18 @@ pub(crate) fn is_migration(line: &str) -> bool {
         || (has_any(&all, "column") && has_any(&all, COLUMN_CHANGES))
         || has_any(&all, STEPS)
         || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_positive_number(&tokens))))
+}
+
+/// Returns whether a line tells of any change of stored data.
+pub(crate) fn changes_data(line: &str) -> bool {
+    let all = words(line);
+    let is_change = |word: &String| CHANGE_STEMS.iter().any(|stem| word.starts_with(stem));
+    has_any(&all, STORED) && all.iter().any(is_change) && !has_any(&all, NOTHING)
+}
+
+/// Returns whether a line tells that a step has found nothing to change.
+pub(crate) fn leaves_data(line: &str) -> bool {
+    has_any(&words(line), UNCHANGED)
 }
 
 /// Returns a message with the count at its start, which the reader takes for a part of the header.

@@ -13,6 +13,7 @@ use crate::model::{
 };
 
 const MAX_NOTE_BYTES: usize = 1000;
+const MAX_MEMO_BYTES: usize = 4000;
 /// Bounds the work for a ConfigMap that holds a dashboard or a script.
 const MAX_COMMENTS: usize = 50;
 /// A ticket alone, as in "config OPS-12", tells no reason.
@@ -73,8 +74,8 @@ const RELEASES: &str = "build|bump|deploy|deployed|merge|release|rollout|sync|up
 const DESCRIPTIONS: &str = "contact|dashboard|dashboards|maintained by|owned by|questions|runbook";
 /// Words in the names of annotations, variables and keys that hold a text for people.
 const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|readme|reason|why";
-/// The key of a ConfigMap can also have one of these.
-const PROSE_NAMES: &str = "handover|md|memo|message|status|txt";
+/// A ConfigMap or its key can also have one of these.
+const PROSE_NAMES: &str = "changelog|decisions|handoff|handover|incident|logbook|maintenance|md|memo|oncall|txt";
 
 const OPEN_SWITCHES: &str = "accept|active|allow|allowed|enable|enabled|feature|open";
 const CLOSED_SWITCHES: &str = "block|blocked|closed|deny|disable|disabled|maintenance|paused|read only|readonly";
@@ -202,13 +203,14 @@ pub(crate) fn is_note(key: &str, text: &str) -> bool {
     acts.into_iter().any(|act| statement.forbids(act))
         || (!text.contains([';', '{']) && statement.ends_danger())
         || (!text.contains([';', '{']) && statement.names_closure())
-        || (has_any(&words(key), NOTE_NAMES) && statement.explains_closure())
+        || ((has_any(&words(key), NOTE_NAMES) || !text.contains(['{', '=', '\n'])) && statement.explains_closure())
 }
 
-/// Returns whether a value of a ConfigMap is such a text, and no file with settings.
-pub(crate) fn is_memo(key: &str, text: &str) -> bool {
-    let is_prose = has_any(&words(key), NOTE_NAMES) || has_any(&words(key), PROSE_NAMES);
-    is_prose && !text.contains(['=', '{', '<']) && is_note(key, text)
+/// Returns whether a value of a ConfigMap is a text for people, and no file with settings.
+pub(crate) fn is_memo(config_map: &str, key: &str, text: &str) -> bool {
+    let names = words(&format!("{config_map} {key}"));
+    let is_prose = has_any(&names, NOTE_NAMES) || has_any(&names, PROSE_NAMES);
+    is_prose && text.len() <= MAX_MEMO_BYTES && text.contains(' ') && !text.contains(['{', '<'])
 }
 
 /// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
@@ -258,8 +260,8 @@ impl Change {
         if self.quotes_config_map() {
             return self.reason.clone();
         }
-        let text = Vec::from_iter(self.added_lines().flatten()).join(" ");
-        (self.resource.kind == "ConfigMap" && is_memo(&self.field, &text)).then_some(text)
+        let text = Vec::from_iter(self.added_lines().flatten()).join("\n");
+        (self.resource.kind == "ConfigMap" && is_memo(&self.resource.name, &self.field, &text)).then_some(text)
     }
 
     /// Returns whether the change visibly stops, refuses or switches off something.

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
 use super::{Answer, Review, effect::Effect, quote};
@@ -23,13 +24,18 @@ use crate::{
         data::{holds_unsaved, is_unsaved},
         lines::split_time,
     },
-    model::{Change, Remedy, ResourceRef, text::has_word},
+    model::{
+        Change, Remedy, ResourceRef,
+        text::{contains_any, has_word},
+    },
 };
 
 /// A hook migrates the data up to this long before the rollout.
 const MAX_HOOK_LEAD: SignedDuration = SignedDuration::from_mins(10);
 /// A person or a pipeline creates the objects of one step within this time.
 const SAME_STEP: SignedDuration = SignedDuration::from_mins(1);
+/// Parts of the names of Jobs that change no data.
+const READING_JOBS: [&str; 7] = ["backup", "check", "dump", "export", "report", "smoke", "test"];
 /// A store tries to save again within this time, so an older error has ended.
 const MAX_SAVE_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
 /// The last lines of a log tell whether a program can save at present.
@@ -51,8 +57,9 @@ impl<'a> Review<'_, 'a> {
             let others = self.index.workloads_in(&own.namespace).filter(|it| it.resource != *own);
             for other in others.filter(|it| self.is_at_work(it)) {
                 let is_one_off = matches!(other.resource.kind.as_str(), "Job" | "Pod");
-                let rewrites = is_one_off && is_named_like_migration(&other.resource.name);
-                let is_one_off = is_one_off || (effect.starts && self.came_with_stop(other, workload));
+                let rewrites = is_one_off && self.may_rewrite(other, workload);
+                // Somebody can also do a single piece of work with a Deployment.
+                let is_one_off = is_one_off || (effect.starts && self.came_with_problem(other, workload));
                 let is_in_the_way = |shared: &&ResourceRef| match shared.kind.as_str() {
                     "PersistentVolumeClaim" if effect.starts => {
                         is_one_off || other.is_batch() || !self.is_for_many(shared)
@@ -125,13 +132,19 @@ impl<'a> Review<'_, 'a> {
         stores.map(|it| it.resource.clone()).collect()
     }
 
-    /// Somebody can also do a single piece of work with a Deployment.
-    fn came_with_stop(&self, other: &Workload<'_>, stopped: &Workload<'_>) -> bool {
-        let [Some(other), Some(own)] = [other, stopped].map(|it| it.metadata.and_then(created)) else {
+    /// A Job that has begun with a problem is part of somebody's plan. A hook often just waits for
+    /// the release, and a backup only reads.
+    fn may_rewrite(&self, job: &Workload<'_>, workload: &Workload<'_>) -> bool {
+        let is_harmless = is_hook(job.metadata) || contains_any(&job.resource.name, &READING_JOBS);
+        is_named_like_migration(&job.resource.name) || (self.came_with_problem(job, workload) && !is_harmless)
+    }
+
+    fn came_with_problem(&self, other: &Workload<'_>, workload: &Workload<'_>) -> bool {
+        let [Some(other), Some(own)] = [other, workload].map(|it| it.metadata.and_then(created)) else {
             return false;
         };
-        let stop = self.start.unwrap_or(self.index.now);
-        stop.duration_since(other) <= SAME_STEP && other.duration_since(own) > SAME_STEP
+        let start = self.start.unwrap_or(self.index.now);
+        start.duration_since(other) <= SAME_STEP && other.duration_since(own) > SAME_STEP
     }
 
     /// A Job that is older than the problem has run beside the workload.
@@ -207,8 +220,9 @@ impl<'a> Review<'_, 'a> {
         let changed = effect.undone().filter(|it| it.is_of_image()).filter_map(|it| it.time);
         let rollout = (changed.min()).or_else(|| revisions::of(self.index, workload).first()?.rolled_out());
         let all = migrations::find(cluster, |namespace| namespace == own.namespace);
-        let is_of_release =
-            |it: &Migration| images.iter().any(|image| it.is_by(image)) || self.came_with(it, workload, rollout);
+        let is_of_release = |it: &Migration| {
+            images.iter().any(|image| it.is_by(image)) || (it.is_explicit && self.came_with(it, workload, rollout))
+        };
         // A program that builds its database anew at each start has logged the same before.
         let is_usual = |it: &Migration| {
             let mut earlier = all.iter().filter(|other| other.time < it.time && !is_of_release(other));
@@ -242,7 +256,7 @@ impl<'a> Review<'_, 'a> {
         let all = migrations::find(self.index.cluster, |namespace| namespace == self.namespace);
         let mut own = all.iter().filter(|it| {
             let mut pods = effect.restarted.iter().flat_map(|workload| &workload.pods);
-            it.time >= changed && pods.any(|pod| name(&pod.metadata) == it.container.pod)
+            it.is_explicit && it.time >= changed && pods.any(|pod| name(&pod.metadata) == it.container.pod)
         });
         let Some(migration) = own.find(|it| !all.iter().any(|other| other.time < changed && it.repeats(other))) else {
             return Answer::Open;
@@ -372,9 +386,7 @@ impl<'a> Review<'_, 'a> {
         let Remedy::SuspendJob { job } = remedy else {
             return Answer::Open;
         };
-        let metadata = self.index.cluster.find_metadata(job);
-        let is_hook = |key: &&str| metadata.is_some_and(|it| annotation(it, key).is_some());
-        let must_finish = HOOK_ANNOTATIONS.iter().any(is_hook)
+        let must_finish = is_hook(self.index.cluster.find_metadata(job))
             || is_named_like_migration(&job.name)
             || !self.index.users(job, Relation::WaitsFor).is_empty();
         if must_finish {
@@ -385,4 +397,8 @@ impl<'a> Review<'_, 'a> {
             Answer::Open
         }
     }
+}
+
+fn is_hook(metadata: Option<&ObjectMeta>) -> bool {
+    metadata.is_some_and(|it| HOOK_ANNOTATIONS.iter().any(|key| annotation(it, key).is_some()))
 }

@@ -108,16 +108,24 @@ impl<'r> Review<'r, '_> {
         if let Some((_, text)) = of_services.find(|(_, text)| speaks_against(&Statement::new(text))) {
             return Some(text.into());
         }
+        let names_it = |text: &str| {
+            let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
+            names.any(|name| has_word(&text.to_lowercase(), name))
+        };
+        let mut of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
+        if let Some((_, text)) = of_namespace.find(|(_, text)| names_it(text) && speaks_against(&Statement::new(text)))
+        {
+            return Some(text.into());
+        }
         let journal = self.index.cluster.observed_changes.iter().rev();
         let neighbors = journal.filter(|it| it.resource.namespace == object.namespace && it.resource != *object);
         let recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
-        let of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
-        let mut texts = recent
-            .filter_map(Change::memo)
-            .chain(of_namespace.map(|(_, text)| text.to_owned()));
-        texts.find(|text| {
-            let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
-            names.any(|name| has_word(&text.to_lowercase(), name)) && speaks_against(&Statement::new(text))
+        let mut items = recent.filter_map(Change::memo).flat_map(|memo| paragraphs(&memo));
+        // Whoever writes about a workload when it is stopped knows of that, in any words.
+        items.find(|text| {
+            let statement = Statement::new(text);
+            let explains = (reopens && statement.explains_closure()) || statement.ends_danger();
+            names_it(text) && (explains || speaks_against(&statement))
         })
     }
 
@@ -164,4 +172,10 @@ fn warns_of_earlier_image(statement: &Statement, effect: &Effect<'_, '_>) -> boo
 
 fn tag(image: &str) -> &str {
     image.rsplit(':').next().unwrap_or(image)
+}
+
+/// Splits a text at its empty lines, and at the items of its lists.
+fn paragraphs(text: &str) -> Vec<String> {
+    let text = text.replace("\n- ", "\n\n").replace("\n* ", "\n\n");
+    text.split("\n\n").map(Into::into).collect()
 }

@@ -219,6 +219,44 @@ fn statement_in_database_speaks_against_earlier_image() {
     assert_proposes(&altered(90), "an earlier migration");
 }
 
+/// Returns the finding after a bad release, beside a Job that has begun with it.
+fn released_beside(job: [Value; 2], log: &[&str]) -> Finding {
+    let volumes = json!([{"name": "data", "persistentVolumeClaim": {"claimName": "files"}}]);
+    let earlier = deployment().revise(DAY, |it| it["spec"]["volumes"] = volumes.clone());
+    let released = earlier.pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
+    let mut objects = released.pod(6, State::Crashing).objects();
+    let web = objects.iter_mut().find(|it| it["kind"] == "Deployment").unwrap();
+    web["metadata"]["creationTimestamp"] = ago(3 * DAY).into();
+    let mut cluster = cluster(&[objects, job.into()].concat());
+    add_log(&mut cluster, "compact", log);
+    add_log(&mut cluster, "web-1", &["panic: index out of range"]);
+    first_finding(&cluster)
+}
+
+#[test]
+fn new_job_on_same_claim_speaks_against_new_pods() {
+    let finding = released_beside(job_on("files", "Running"), &[]);
+    assert_objects(&finding, "Job shop/compact is at work on the same data");
+    assert_proposes(&released_beside(job_on("other", "Running"), &[]), "other claim");
+}
+
+#[test]
+fn any_change_of_data_by_the_new_image_speaks_against_the_earlier_one() {
+    let with = |image: &str, log: &[&str]| {
+        let [job, mut pod] = job_on("files", "Succeeded");
+        let state = json!({"terminated": {"exitCode": 0, "reason": "Completed"}});
+        pod["spec"]["containers"][0]["image"] = image.into();
+        pod["status"]["containerStatuses"] =
+            json!([{"name": "app", "image": image, "imageID": "", "ready": false, "restartCount": 0, "state": state}]);
+        released_beside([job, pod], log)
+    };
+    let line = "Your database is now in sync with your schema.";
+    assert_objects(&with("shop/web:2", &[line]), line);
+    assert_proposes(&with("tools:1", &[line]), "another image");
+    assert_proposes(&with("shop/web:2", &["No changes were found.", line]), "nothing to do");
+    assert_proposes(&with("shop/web:2", &["uploaded 40 assets"]), "no data");
+}
+
 #[test]
 fn memo_in_namespace_speaks_against_start() {
     let with = |text: &str| {
@@ -233,6 +271,8 @@ fn memo_in_namespace_speaks_against_start() {
     };
     let text = "Late shift: web is at 0 on purpose. Finance will tell us when it can come back.";
     assert_objects(&with(text), text);
+    let item = "web: gift codes can be redeemed twice, and every minute costs us money.";
+    assert_objects(&with(&format!("- The logs are slow again.\n- {item}\n")), item);
     assert_proposes(&with("Late shift: billing is at 0 on purpose."), "another workload");
     assert_proposes(&with("Late shift: web-legacy is at 0 on purpose."), "a longer name");
     assert_proposes(&with("Late shift: web was quiet."), "no reason");
@@ -343,6 +383,7 @@ fn stuck_buffer_speaks_against_new_pods() {
         "level=warn msg=stats unsent=212 capacity=5000",
         "87 votes waiting for the next flush",
         "20 signed receipts waiting in /var/out",
+        "WARN still carrying 20 clock-ins",
     ] {
         assert_objects(&store_that_logs(&format!("{failure}\n{line}")), line);
     }
@@ -354,6 +395,8 @@ fn stuck_buffer_speaks_against_new_pods() {
         "consumer lag: 912 messages pending",
         "the cache holds 312 rates",
         "queue depth 120",
+        "WARN 2 upstreams are down",
+        "WARN skipped 3 orders",
         "ERROR Cannot reserve 4194304 bytes of direct buffer memory",
         "WARN worker 3 holds the lease",
         "order 17 queued in the local outbox",
