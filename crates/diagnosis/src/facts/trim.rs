@@ -29,7 +29,7 @@ pub(crate) fn trim_metadata_of(kind: &str, metadata: &mut ObjectMeta) {
     let managers = trim_managers(kind, metadata.managed_fields.take());
     let uid = metadata.uid.take();
     let mut notes = Vec::new();
-    if tracked_fields(kind).is_some() {
+    if tracked_fields(kind).is_some() || kind == "PersistentVolumeClaim" {
         let found = metadata
             .annotations
             .iter()

@@ -72,6 +72,7 @@ const GROUNDS: &str = "because|do not|don t|due to|during|for now|incident|pendi
 const RELEASES: &str = "build|bump|deploy|deployed|merge|release|rollout|sync|update|upgrade|version";
 /// A text with one of these describes an object, and not its state.
 const DESCRIPTIONS: &str = "contact|dashboard|dashboards|maintained by|owned by|questions|runbook";
+const FIRST_PERSON: &str = "i|me|we";
 /// Words in the names of annotations, variables and keys that hold a text for people.
 const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|readme|reason|why";
 /// A ConfigMap or its key can also have one of these.
@@ -139,6 +140,11 @@ impl Statement {
         let is_step = tokens.contains(&later) || self.has(&format!("from {}", words(earlier).join(" ")));
         let is_sentence = self.count_words() >= MIN_EXPLAINING_WORDS && !self.has(RELEASES);
         tokens.contains(&earlier) && is_sentence && !is_step && !self.has(MECHANISMS)
+    }
+
+    /// Returns whether somebody explains in their own name. A description of an object does not.
+    pub(crate) fn is_personal(&self) -> bool {
+        self.has(FIRST_PERSON) && self.explains_closure()
     }
 
     fn count_words(&self) -> usize {

@@ -87,25 +87,25 @@ impl<'r> Review<'r, '_> {
             let statement = Statement::new(text);
             // A change-cause stays until the next one, and its change has it, too.
             let is_current = *key != CHANGE_CAUSE_ANNOTATION || is_closed;
-            let fits = (is_closed && statement.names_closure()) || warns_of_earlier_image(&statement, effect);
+            let fits = (is_closed && (statement.names_closure() || statement.is_personal()))
+                || warns_of_earlier_image(&statement, effect);
             is_current && (forbids(&statement, effect) || fits)
         })?;
         Some(text.to_owned())
     }
 
-    /// Looks at the Services of a workload, and for texts in its namespace that name it.
+    /// Looks at the objects that belong to a workload, and for texts in its namespace that name it.
     fn note_nearby(&self, effect: &Effect<'_, '_>) -> Option<String> {
         let object = effect.remedy.resource();
         let reopens = effect.starts || effect.undone().any(Change::closes);
         let speaks_against = |statement: &Statement| {
             forbids(statement, effect)
-                || (reopens && statement.announces_closure())
+                || (reopens && (statement.announces_closure() || statement.is_personal()))
                 || warns_of_earlier_image(statement, effect)
         };
         let workloads = || effect.workload.into_iter().chain(effect.restarted.iter().copied());
-        let services = workloads().flat_map(|it| &it.services).map(|it| ResourceRef::of(*it));
-        let mut of_services = services.flat_map(|service| self.notes(&service));
-        if let Some((_, text)) = of_services.find(|(_, text)| speaks_against(&Statement::new(text))) {
+        let mut of_parts = workloads().flat_map(|it| self.parts(it)).flat_map(|it| self.notes(&it));
+        if let Some((_, text)) = of_parts.find(|(_, text)| speaks_against(&Statement::new(text))) {
             return Some(text.into());
         }
         let names_it = |text: &str| {
@@ -127,6 +127,23 @@ impl<'r> Review<'r, '_> {
             let explains = (reopens && statement.explains_closure()) || statement.ends_danger();
             names_it(text) && (explains || speaks_against(&statement))
         })
+    }
+
+    /// Returns the Services of a workload with their routes, its claims and its autoscalers.
+    fn parts(&self, workload: &Workload<'_>) -> Vec<ResourceRef> {
+        let services = workload.services.iter().map(|it| ResourceRef::of(*it));
+        let routes = (services.clone()).flat_map(|it| self.index.users(&it, Relation::RoutesTo).to_vec());
+        let volumes = workload.spec().into_iter().flat_map(|it| it.volumes.iter().flatten());
+        let claims = volumes.filter_map(|it| it.persistent_volume_claim.as_ref());
+        let claims =
+            claims.map(|it| ResourceRef::new("PersistentVolumeClaim", &workload.resource.namespace, &it.claim_name));
+        let autoscalers = self
+            .index
+            .cluster
+            .autoscalers_of(&workload.resource)
+            .map(ResourceRef::of);
+        let all = services.chain(routes).chain(claims).chain(autoscalers);
+        all.filter(|it| it.namespace == workload.resource.namespace).collect()
     }
 
     fn is_recent(&self, time: Timestamp) -> bool {

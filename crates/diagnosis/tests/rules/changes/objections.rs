@@ -258,6 +258,24 @@ fn any_change_of_data_by_the_new_image_speaks_against_the_earlier_one() {
 }
 
 #[test]
+fn personal_note_on_service_speaks_against_start() {
+    let with = |text: &str| {
+        let metadata = json!({"namespace": "shop", "name": "admin", "annotations": {"note": text}});
+        let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 81}]});
+        stopped(
+            json!({}),
+            &[json!({"kind": "Service", "metadata": metadata, "spec": spec})],
+        )
+    };
+    let text = "One code can be redeemed over and over. Talk to me before this comes back.";
+    assert_objects(&with(text), text);
+    assert_proposes(
+        &with("The entrance for the staff of all shops, with their own sign-in."),
+        "a description",
+    );
+}
+
+#[test]
 fn memo_in_namespace_speaks_against_start() {
     let with = |text: &str| {
         let mut cluster = stopped_cluster(json!({}), &[]);
