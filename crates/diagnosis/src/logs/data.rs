@@ -72,9 +72,10 @@ const CHANGED: &str = "advanced|bumped|changed|moved|now|raised|updated";
 const COLUMN_CHANGES: &str = "dropped|dropping|removed|renamed|renaming";
 /// A clause with one of these warns against the way back, and does not deny the step before it.
 const WAY_BACK: &str = "downgrade|earlier|older|previous|reversible|roll back|rollback|rolled back|undone";
-const NOTHING: &str = "already|cannot|could not|current version|disabled|dry run|failed|no change|no changes|\
-                       no migration|no migrations|no new|no pending|not|nothing|skip|skipping|unapplied|up to date|\
-                       waiting|would";
+const NEGATIONS: &str = "cannot|not";
+const NOTHING: &str = "already|could not|current version|disabled|dry run|failed|no change|no changes|no migration|\
+                       no migrations|no new|no pending|not applied|not needed|nothing|skip|skipping|unapplied|\
+                       up to date|waiting|would";
 const STORED: &str =
     "collection|collections|column|columns|database|db|documents|index|records|rows|schema|table|tables";
 const CHANGE_STEMS: [&str; 17] = [
@@ -155,9 +156,10 @@ pub(crate) fn is_migration(line: &str) -> bool {
         text = format!("{text} {value}");
     }
     let all = words(&text);
-    let warned = text.split_once([';', ',']);
-    let warned = warned.filter(|(_, rest)| has_any(&words(rest), WAY_BACK));
-    if has_any(&words(warned.map_or(text.as_str(), |(step, _)| step)), NOTHING) {
+    let (step, rest) = text.split_once([';', ',']).unwrap_or((&text, ""));
+    let (step, rest) = (words(step), words(rest));
+    // In "converted 12 rows, originals not kept", the second clause denies something else.
+    if has_any(&step, NEGATIONS) || has_any(&step, NOTHING) || (has_any(&rest, NOTHING) && !has_any(&rest, WAY_BACK)) {
         return false;
     }
     let tokens: Vec<&str> = text.split_whitespace().collect();
@@ -178,7 +180,7 @@ pub(crate) fn is_migration(line: &str) -> bool {
 pub(crate) fn changes_data(line: &str) -> bool {
     let all = words(line);
     let is_change = |word: &String| CHANGE_STEMS.iter().any(|stem| word.starts_with(stem));
-    has_any(&all, STORED) && all.iter().any(is_change) && !has_any(&all, NOTHING)
+    has_any(&all, STORED) && all.iter().any(is_change) && !has_any(&all, NEGATIONS) && !has_any(&all, NOTHING)
 }
 
 /// Returns whether a line tells that a step has found nothing to change.

@@ -47,7 +47,8 @@ const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|red
 
 const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberately|until further notice|must stay|\
                        must remain|kill switch|keep closed|keep disabled|keep off|leave closed|leave disabled|\
-                       leave off|stays closed|stays disabled|stays off|de propósito";
+                       leave off|stays closed|stays disabled|stays off|\
+                       stays down|keep down|leave down|de propósito";
 /// The earlier state has done harm.
 const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
                     exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\

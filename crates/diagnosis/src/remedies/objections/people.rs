@@ -112,15 +112,14 @@ impl<'r> Review<'r, '_> {
             let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
             names.any(|name| has_word(&text.to_lowercase(), name))
         };
-        let mut of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
-        if let Some((_, text)) = of_namespace.find(|(_, text)| names_it(text) && speaks_against(&Statement::new(text)))
-        {
-            return Some(text.into());
-        }
         let journal = self.index.cluster.observed_changes.iter().rev();
         let neighbors = journal.filter(|it| it.resource.namespace == object.namespace && it.resource != *object);
         let recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
-        let mut items = recent.filter_map(Change::memo).flat_map(|memo| paragraphs(&memo));
+        let of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
+        let memos = recent
+            .filter_map(Change::memo)
+            .chain(of_namespace.map(|(_, text)| text.into()));
+        let mut items = memos.flat_map(|memo| paragraphs(&memo));
         // Whoever writes about a workload when it is stopped knows of that, in any words.
         items.find(|text| {
             let statement = Statement::new(text);

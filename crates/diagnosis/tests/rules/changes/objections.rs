@@ -57,6 +57,7 @@ fn migration_speaks_against_earlier_image() {
         "database layout is now at revision 15",
         "bumped the schema from 7 to 8",
         "rewrote 5120 rows",
+        "converted 5120 records to CBOR, originals not kept",
         "re-encrypted 310 records with the new key",
         "column total was renamed to amount",
         "converted 5120 records, older versions cannot read them",
@@ -271,6 +272,20 @@ fn personal_note_on_service_speaks_against_start() {
     assert_objects(&with(text), text);
     assert_proposes(
         &with("The entrance for the staff of all shops, with their own sign-in."),
+        "a description",
+    );
+}
+
+#[test]
+fn note_on_namespace_speaks_against_start() {
+    let with = |text: &str| {
+        let metadata = json!({"name": "shop", "annotations": {"notice": text}});
+        stopped(json!({}), &[json!({"kind": "Namespace", "metadata": metadata})])
+    };
+    let text = "Codes can be redeemed twice, so web is dark until finance has counted the damage.";
+    assert_objects(&with(text), text);
+    assert_proposes(
+        &with("The programs web and billing are owned by the team for payments."),
         "a description",
     );
 }
