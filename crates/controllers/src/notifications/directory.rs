@@ -171,11 +171,14 @@ impl Directory {
         definitions.into_iter().filter_map(route).collect()
     }
 
-    /// Returns when Opsdeck first ran in this cluster. None if a restart could pass for that time.
+    /// Returns when Opsdeck first ran in this cluster. None for the embedded store.
+    ///
+    /// The start of this process stands in for a time that cannot be read, because the API server is
+    /// often slow during the first lists. The stored incidents then tell a restart.
     pub(crate) async fn installed_at(&self) -> Option<Timestamp> {
-        let (state, failure) = self.store.read().await;
+        let (state, _) = self.store.read().await;
         let started_at = lock(&self.activity.able_since).map(whole_second);
-        (state.acting_since.or(started_at)).filter(|_| failure.is_none() && !self.installation.is_embedded)
+        (state.acting_since.or(started_at)).filter(|_| !self.installation.is_embedded)
     }
 
     /// Notes that the ChatCLI operator sends. Each channel starts again when Opsdeck takes over.

@@ -10,6 +10,7 @@ use opsdeck_domain::{
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{Kind, issue::CAUSE_LABEL};
+use opsdeck_store::{document::Location, notifications::ChannelStore};
 use opsdeck_testkit::{
     fixtures::noon,
     receivers::{Mode, Receiver, Vendor},
@@ -159,6 +160,18 @@ async fn restart_keeps_time_of_installation() {
         assert_eq!(directory.installed_at().await, Some(noon()));
         directory.destinations(&harness.catalog.snapshot(), started_at).await;
     }
+}
+
+#[tokio::test]
+async fn unreadable_state_keeps_time_of_installation() {
+    let folder = tempfile::tempdir().unwrap();
+    let directory = Directory {
+        store: ChannelStore::new(Location::file(folder.path().into())),
+        activity: Activity::since(noon()),
+        ..Directory::default()
+    };
+    assert!(directory.store.read().await.1.is_some());
+    assert_eq!(directory.installed_at().await, Some(noon()));
 }
 
 #[tokio::test(start_paused = true)]
