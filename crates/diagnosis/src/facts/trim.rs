@@ -195,7 +195,7 @@ fn trim_pod_status(status: &mut PodStatus, spec: Option<&PodSpec>) {
     if let Some(conditions) = &mut status.conditions {
         conditions.retain(|condition| {
             let is_gate = gates.iter().any(|gate| gate.condition_type == condition.type_);
-            matches!(condition.type_.as_str(), "Ready" | "PodScheduled")
+            matches!(condition.type_.as_str(), "Ready" | "PodScheduled" | "DisruptionTarget")
                 || RESIZE_CONDITIONS.contains(&condition.type_.as_str())
                 || (is_gate && condition.status != "True")
         });

@@ -25,7 +25,7 @@ const MAX_DISTANCE: usize = 5;
 const AMOUNTS: &str = "count|depth|fullness|items|len|length|now|size|total";
 /// A number after one of these is a setting, a code, or work that is done.
 const NO_COUNT_AFTER: &str = "buffer size|capacity|consumed|delivered|errno|flushed|limit|max|maximum|processed|sent|\
-                              wrote";
+                              wrote|code|id|offset|partition|port|status";
 /// A number before one of these counts no data. Unlike the names of data, these are few.
 const NO_COUNT_BEFORE: &str = "arguments|attempts|backends|brokers|bytes|calls|checks|clients|connections|days|descriptors|\
                                endpoints|errors|failures|goroutines|handles|hosts|hours|lock|locks|millis|milliseconds|\

@@ -64,7 +64,7 @@ const MIGRATIONS: &str = "changeset|changesets|migrate|migration|migrations|sql"
 /// Phrases that tell of one certain step, without a number.
 const STEPS: &str = "added column|alter table|applied migration|applying migration|column dropped|column renamed|\
                      drop column|dropped column|executing migration|new format|new layout|new schema|rename column|\
-                     renamed column|running upgrade";
+                     renamed column|running changeset|running upgrade";
 /// The names of the structure of stored data. Its version rises only with a migration.
 const STRUCTURE: &str = "data format|data version|database format|database revision|database version|db revision|\
                          db version|disk format|file format|format version|layout|schema|storage format|store format";
@@ -78,7 +78,8 @@ const NOTHING: &str = "already|could not|current version|disabled|dry run|failed
                        up to date|waiting|would";
 const STORED: &str =
     "collection|collections|column|columns|database|db|documents|index|records|rows|schema|table|tables";
-const CHANGE_STEMS: [&str; 17] = [
+const CHANGE_STEMS: [&str; 18] = [
+    "affected",
     "added",
     "alter",
     "backfill",
@@ -120,6 +121,8 @@ const SAVING: &str = "bgsave|dump|flush|flushing|persist|persisted|persistence|p
 const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
                       rdb|snapshot|snapshots|to disk|journal";
 const UNSAVED: &str = "unflushed|unpersisted|unsaved|unsynced|unwritten";
+/// Object-relational mappers name a bug of the program with these.
+const OF_MAPPERS: &str = "unsaved related|unsaved transient|unsaved value";
 /// "Not saved" alone tells of a failed request, so one of these must come before [`SAVED`].
 const NOT_YET: [&str; 3] = ["not yet", "not yet been", "still not"];
 const SAVED: &str = "checkpointed|flushed|on disk|persisted|replicated|saved|stored|synced|uploaded|written";
@@ -252,7 +255,7 @@ pub(crate) fn holds_unsaved(line: &str) -> bool {
     let has = |phrases| has_any(&all, phrases);
     let is_in_memory = has(MEMORY) && (has(WAITING) || (has(KEEPING) && has(FAILING)));
     let is_due = |verb: &str| NOT_YET.iter().any(|not| has_any(&all, &format!("{not} {verb}")));
-    let is_unsaved = has(UNSAVED) || (has(SAVED) && SAVED.split('|').any(is_due));
+    let is_unsaved = (has(UNSAVED) && !has(OF_MAPPERS)) || (has(SAVED) && SAVED.split('|').any(is_due));
     is_unsaved || (!has(CACHES) && (is_in_memory || has(ONLY_HERE) || (has(LOSING) && has(ENDS))))
 }
 

@@ -4,10 +4,12 @@
 //! request it. Every sign comes from the namespace of the changed object, or from its node. The one
 //! exception is a Job that calls its database, which any tenant can start. Such a Job is not named.
 
-mod data;
 mod effect;
 mod history;
+mod migration;
 mod people;
+mod unsaved;
+mod work;
 
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};

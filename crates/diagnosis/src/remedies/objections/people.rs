@@ -30,9 +30,7 @@ impl<'r> Review<'r, '_> {
         let found = found.or_else(|| self.note_nearby(effect));
         if let Some(text) = found {
             if !object.namespace.is_empty() && object.namespace != self.namespace {
-                return Answer::Against(phrase!(
-                    "Opsdeck does not propose to change {object}, because somebody has given a reason for its state."
-                ));
+                return without_quote(object);
             }
             let text = quote(&text);
             return Answer::Against(phrase!(
@@ -44,6 +42,9 @@ impl<'r> Review<'r, '_> {
             let mut notes = pods.chain([workload.resource.clone()]).flat_map(|it| self.notes(&it));
             if let Some((_, text)) = notes.find(|(_, text)| Statement::new(text).forbids(Act::Restart)) {
                 let (workload, text) = (&workload.resource, quote(text));
+                if workload.namespace != self.namespace {
+                    return without_quote(workload);
+                }
                 return Answer::Against(phrase!(
                     "Opsdeck does not propose to restart {workload}, because a note on it says: “{text}”."
                 ));
@@ -166,6 +167,12 @@ impl<'r> Review<'r, '_> {
         let mut pods = workload.pods.iter().filter(|pod| is_active(pod));
         pods.all(|pod| phase(pod) == "Running" && !(has_restarted(pod) && needs_check(self.index, pod)))
     }
+}
+
+fn without_quote(object: &ResourceRef) -> Answer {
+    Answer::Against(phrase!(
+        "Opsdeck does not propose to change {object}, because somebody has given a reason for its state."
+    ))
 }
 
 fn forbids(statement: &Statement, effect: &Effect<'_, '_>) -> bool {

@@ -47,6 +47,7 @@ fn migration_speaks_against_earlier_image() {
         "Successfully applied 2 migrations to schema \"public\", now at version v7",
         "== 20260101120000 RenameTotal: migrated (0.0213s) ==",
         "3/u add_total (12.4ms)",
+        "Running Changeset: db/changelog.xml::weight-in-grams::dev",
         "INFO 3 migrations applied",
         "OK   00004_split_name.sql (8.1ms)",
         r#"{"level":"info","msg":"database migrated","version":12}"#,
@@ -201,6 +202,41 @@ fn foreign_job_on_database_speaks_against_start() {
     assert_objects(&finding, "of another namespace calls its database");
     assert!(!finding.fix.unwrap().text.contains("compact"));
     assert_proposes(&calling("db.example.com"), "another database");
+}
+
+#[test]
+fn run_of_cron_job_on_database_speaks_against_start() {
+    let running_since = |minutes: i64| {
+        let [mut job, mut pod] = job_on("other", "Running");
+        pod["spec"]["containers"][0]["env"] = json!([{"name": "PGHOST", "value": "db"}]);
+        pod["metadata"]["creationTimestamp"] = ago(minutes).into();
+        job["spec"]["template"]["spec"] = pod["spec"].clone();
+        job["metadata"]["ownerReferences"] = owner("CronJob", "merge");
+        job["metadata"]["ownerReferences"][0]["apiVersion"] = "batch/v1".into();
+        let spec = json!({"schedule": "0 0 1 1 *", "suspend": true, "jobTemplate": {"spec": job["spec"]}});
+        let cron_job = json!({"kind": "CronJob", "metadata": {"namespace": "shop", "name": "merge"}, "spec": spec});
+        stopped(json!({}), &[&[cron_job, job, pod][..], &database()].concat())
+    };
+    assert_objects(&running_since(2), "CronJob shop/merge is at work on the same data");
+    assert_proposes(&running_since(90), "it has run beside the workload");
+}
+
+#[test]
+fn warning_about_empty_dir_speaks_against_new_pods() {
+    let with = |path: &str| {
+        let app = deployment().revise(DAY, |it| {
+            it["spec"]["volumes"] = json!([{"name": "own", "emptyDir": {}}]);
+            it["spec"]["containers"][0]["volumeMounts"] = json!([{"name": "own", "mountPath": path}]);
+        });
+        let mut cluster = cluster(&app.pod(DAY, State::Ready).pod(6, State::OutOfMemory).objects());
+        let line = format!("WARN {path} is nearly full");
+        cluster
+            .logs
+            .add(ContainerRef::new("shop", "web-0", "app"), [line], false);
+        first_finding(&cluster)
+    };
+    assert_objects(&with("/var/ballots"), "/var/ballots is nearly full");
+    assert_proposes(&with("/var/cache/pages"), "a cache");
 }
 
 #[test]
@@ -428,6 +464,8 @@ fn stuck_buffer_speaks_against_new_pods() {
         "consumer lag: 912 messages pending",
         "the cache holds 312 rates",
         "queue depth 120",
+        "WARN Error while fetching metadata with correlation id 42 : {orders=UNKNOWN_TOPIC}",
+        "object references an unsaved transient instance",
         "WARN 2 upstreams are down",
         "WARN skipped 3 orders",
         "ERROR Cannot reserve 4194304 bytes of direct buffer memory",

@@ -1,0 +1,248 @@
+//! The signs that something else works on the data of a workload.
+
+use std::collections::BTreeSet;
+
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::phrase;
+
+use super::{Answer, Review, effect::Effect};
+use crate::{
+    facts::{
+        Workload,
+        config::used_config,
+        job::wants_pods,
+        metadata::{HOOK_ANNOTATIONS, annotation, created, name},
+        migrations::is_named_like_migration,
+        pod::is_active,
+        stores::is_store,
+    },
+    graph::{Relation, errors::is_host},
+    model::{Change, Remedy, ResourceRef, text::contains_any},
+};
+
+/// A Job that has begun this close to a problem can belong to it.
+const MAX_JOB_LEAD: SignedDuration = SignedDuration::from_mins(10);
+/// A person or a pipeline creates the objects of one step within this time.
+const SAME_STEP: SignedDuration = SignedDuration::from_mins(1);
+/// Parts of the names of Jobs that change no data.
+const READING_JOBS: [&str; 7] = ["backup", "check", "dump", "export", "report", "smoke", "test"];
+
+impl<'a> Review<'_, 'a> {
+    /// Looks for something else that works on the data of a workload which would get new pods.
+    pub(super) fn other_work(&self, effect: &Effect<'_, 'a>) -> Answer {
+        let object = effect.remedy.resource();
+        let is_foreign = !object.namespace.is_empty() && object.namespace != self.namespace;
+        match self.find_work(effect) {
+            Answer::Against(_) if is_foreign => Answer::Against(phrase!(
+                "Opsdeck does not propose to change {object}, because something else is at work on the same data."
+            )),
+            answer => answer,
+        }
+    }
+
+    fn find_work(&self, effect: &Effect<'_, 'a>) -> Answer {
+        let started = effect.workload.filter(|_| effect.starts);
+        let reopens = effect.starts || effect.undone().any(Change::closes);
+        let mut answer = Answer::Open;
+        for workload in started.into_iter().chain(effect.restarted.iter().copied()) {
+            let (own, data) = (&workload.resource, self.data_of(workload));
+            if !data.is_empty() {
+                answer = Answer::Clear("the other users of its data");
+            } else if !reopens {
+                continue;
+            }
+            let others = self.index.workloads_in(&own.namespace).filter(|it| it.resource != *own);
+            for other in others.filter(|it| self.is_at_work(it)) {
+                let is_one_off = self.is_one_off(other);
+                let rewrites = is_one_off && self.may_rewrite(other, workload);
+                // Somebody can also do a single piece of work with a Deployment.
+                let is_one_off = is_one_off || (effect.starts && self.came_with_problem(other, workload));
+                let is_in_the_way = |shared: &&ResourceRef| match shared.kind.as_str() {
+                    "PersistentVolumeClaim" if effect.starts => {
+                        is_one_off || other.is_batch() || !self.is_for_many(shared)
+                    }
+                    // Databases always have other clients.
+                    _ if reopens => is_one_off,
+                    // A backup does not mind new pods.
+                    _ => rewrites,
+                };
+                if let Some(shared) = data.intersection(&self.data_of(other)).find(is_in_the_way) {
+                    let other = &other.resource;
+                    return Answer::Against(phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because {other} is at work on the same data, in {shared}. Wait for its end."
+                    ));
+                }
+                if reopens
+                    && is_one_off
+                    && let Some(shared) = self.shared_access(workload, other)
+                {
+                    let other = &other.resource;
+                    return Answer::Against(phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because {other} has not finished, and can be at work on the same data: both use {shared}. Wait for its end."
+                    ));
+                }
+            }
+            if reopens && let Some((job, store)) = self.job_on_store(workload) {
+                let is_visible = |it: &ResourceRef| it.namespace == self.namespace || self.index.cluster.is_private;
+                return Answer::Against(match is_visible(job) && is_visible(&store) {
+                    true => phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because {job} is at work on the same data, in {store}. Wait for its end."
+                    ),
+                    false => phrase!(
+                        "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace calls its database. Wait for its end."
+                    ),
+                });
+            }
+        }
+        answer
+    }
+
+    /// Returns a new Job or single pod of any namespace that calls a store of a workload.
+    fn job_on_store(&self, workload: &Workload<'a>) -> Option<(&ResourceRef, ResourceRef)> {
+        self.possible_stores(workload).into_iter().find_map(|store| {
+            let mut callers = self
+                .index
+                .callers(&store)
+                .into_iter()
+                .filter_map(|it| self.index.workload(it));
+            let job = callers.find(|it| {
+                // The other tenants of a shared database have their own data.
+                let is_related = [&workload.resource.namespace, &it.resource.namespace].contains(&&store.namespace);
+                self.is_one_off(it) && is_related && self.is_new(it) && self.is_at_work(it)
+            })?;
+            Some((&job.resource, store))
+        })
+    }
+
+    /// Returns the stores that a workload calls. If their address can be in a Secret, it can be
+    /// any store of its namespace.
+    pub(super) fn possible_stores(&self, workload: &Workload<'a>) -> Vec<ResourceRef> {
+        let callees = self.index.callees(workload);
+        let mut candidates = Vec::from_iter(callees.iter().filter_map(|it| self.index.workload(it)));
+        if !candidates.iter().any(|it| is_store(it)) && used_config(workload).any(|it| it.kind == "Secret") {
+            candidates.extend(self.index.workloads_in(&workload.resource.namespace));
+        }
+        let stores = candidates
+            .into_iter()
+            .filter(|it| is_store(it) && it.resource != workload.resource);
+        stores.map(|it| it.resource.clone()).collect()
+    }
+
+    /// A Job that has begun with a problem is part of somebody's plan. A hook often just waits for
+    /// the release, a backup only reads, and a single pod is usually for debugging.
+    fn may_rewrite(&self, job: &Workload<'_>, workload: &Workload<'_>) -> bool {
+        let is_harmless =
+            job.resource.kind == "Pod" || is_hook(job.metadata) || contains_any(&job.resource.name, &READING_JOBS);
+        is_named_like_migration(&job.resource.name) || (self.came_with_problem(job, workload) && !is_harmless)
+    }
+
+    fn came_with_problem(&self, other: &Workload<'_>, workload: &Workload<'_>) -> bool {
+        let [Some(other), Some(own)] = [other, workload].map(|it| it.metadata.and_then(created)) else {
+            return false;
+        };
+        let start = self.start.unwrap_or(self.index.now);
+        start.duration_since(other) <= SAME_STEP && other.duration_since(own) > SAME_STEP
+    }
+
+    /// A CronJob counts only for its runs around the start of a problem, because it keeps running.
+    fn is_one_off(&self, other: &Workload<'_>) -> bool {
+        let start = self.start.unwrap_or(self.index.now);
+        match other.resource.kind.as_str() {
+            "CronJob" => began(other).is_some_and(|time| time.duration_since(start).abs() <= MAX_JOB_LEAD),
+            kind => matches!(kind, "Job" | "Pod"),
+        }
+    }
+
+    /// A Job that is older than the problem has run beside the workload.
+    fn is_new(&self, job: &Workload<'_>) -> bool {
+        began(job).is_some_and(|time| self.start.unwrap_or(self.index.now).duration_since(time) <= MAX_JOB_LEAD)
+    }
+
+    /// Returns what can lead a new Job to the data of a workload. The address of a database is
+    /// usually in a Secret.
+    fn shared_access(&self, workload: &Workload<'a>, job: &Workload<'a>) -> Option<String> {
+        if !self.is_new(job) {
+            return None;
+        }
+        let [own, other] = [workload, job].map(|it| {
+            let called = self.index.needs(&it.resource, Relation::Calls).into_iter();
+            let objects = called.map(|edge| edge.to).filter(is_host).chain(used_config(it));
+            let volumes = it.spec().into_iter().flat_map(|spec| spec.volumes.iter().flatten());
+            let paths = volumes.filter_map(|volume| {
+                let of_node = volume.host_path.as_ref().map(|source| &source.path);
+                of_node.or(volume.nfs.as_ref().map(|source| &source.path)).cloned()
+            });
+            BTreeSet::from_iter(objects.map(|object| object.to_string()).chain(paths))
+        });
+        own.intersection(&other).next().cloned()
+    }
+
+    fn is_at_work(&self, workload: &Workload<'_>) -> bool {
+        let awaits_pod = || self.index.jobs(&workload.resource).iter().any(|job| wants_pods(job));
+        workload.pods.iter().any(|pod| is_active(pod)) || (workload.resource.kind == "Job" && awaits_pod())
+    }
+
+    fn is_for_many(&self, claim: &ResourceRef) -> bool {
+        let spec = self.index.claim_of(claim).and_then(|claim| claim.spec.as_ref());
+        let mut modes = spec.into_iter().flat_map(|spec| spec.access_modes.iter().flatten());
+        modes.any(|mode| mode.ends_with("Many"))
+    }
+
+    /// Returns the claims and the data stores of a workload. A stopped one has no pods to tell.
+    pub(super) fn data_of(&self, workload: &Workload<'a>) -> BTreeSet<ResourceRef> {
+        let (index, own) = (self.index, &workload.resource);
+        let claim = |name: &str| ResourceRef::new("PersistentVolumeClaim", &own.namespace, name);
+        let mut data: BTreeSet<_> = index.needs(own, Relation::Mounts).into_iter().map(|it| it.to).collect();
+        let volumes = workload
+            .spec()
+            .into_iter()
+            .flat_map(|spec| spec.volumes.iter().flatten());
+        data.extend(volumes.filter_map(|it| Some(claim(&it.persistent_volume_claim.as_ref()?.claim_name))));
+
+        let set = index.cluster.stateful_sets.find(own).and_then(|set| set.spec.as_ref());
+        for template in set
+            .into_iter()
+            .flat_map(|it| it.volume_claim_templates.iter().flatten())
+        {
+            let prefix = format!("{}-{}-", name(&template.metadata), own.name);
+            let is_own = |name: &&str| name.strip_prefix(&prefix).is_some_and(|it| it.parse::<u32>().is_ok());
+            let claims = index.cluster.persistent_volume_claims.in_namespace(&own.namespace);
+            data.extend(claims.map(|it| name(&it.metadata)).filter(is_own).map(claim));
+            data.insert(claim(&format!("{prefix}0")));
+        }
+        let is_own_store = |it: &ResourceRef| it.namespace == own.namespace && index.workload(it).is_some_and(is_store);
+        data.extend(index.callees(workload).into_iter().filter(is_own_store));
+        data
+    }
+
+    /// A migration that is stopped halfway is worse than a slow one.
+    pub(super) fn unfinished_work(&self, remedy: &Remedy) -> Answer {
+        let Remedy::SuspendJob { job } = remedy else {
+            return Answer::Open;
+        };
+        let must_finish = is_hook(self.index.cluster.find_metadata(job))
+            || is_named_like_migration(&job.name)
+            || !self.index.users(job, Relation::WaitsFor).is_empty();
+        if must_finish {
+            Answer::Against(phrase!(
+                "Opsdeck does not propose to suspend {job}, because it is a migration or a step of a release, which must finish."
+            ))
+        } else {
+            Answer::Open
+        }
+    }
+}
+
+fn is_hook(metadata: Option<&ObjectMeta>) -> bool {
+    metadata.is_some_and(|it| HOOK_ANNOTATIONS.iter().any(|key| annotation(it, key).is_some()))
+}
+
+/// Returns the creation of a workload, or the start of the present run of a CronJob.
+fn began(job: &Workload<'_>) -> Option<Timestamp> {
+    if job.resource.kind != "CronJob" {
+        return job.metadata.and_then(created);
+    }
+    let running = job.pods.iter().filter(|pod| is_active(pod));
+    running.filter_map(|pod| created(&pod.metadata)).max()
+}
