@@ -173,8 +173,8 @@ impl Directory {
 
     /// Returns when Opsdeck first ran in this cluster. None for the embedded store.
     ///
-    /// The start of this process stands in for a time that cannot be read, because the API server is
-    /// often slow during the first lists. The stored incidents then tell a restart.
+    /// If the stored time cannot be read, this is the start of the process. The API server is often
+    /// slow at that moment, and earlier incidents still show that it is only a restart.
     pub(crate) async fn installed_at(&self) -> Option<Timestamp> {
         let (state, _) = self.store.read().await;
         let started_at = lock(&self.activity.able_since).map(whole_second);

@@ -89,9 +89,10 @@ impl ObjectVersion {
 
     /// Returns the text for people that a ConfigMap holds, such as the notes of a shift.
     fn memo(&self) -> Option<&str> {
-        let data = self.manifest["data"]
-            .as_object()
-            .filter(|_| self.resource.kind == "ConfigMap")?;
+        if self.resource.kind != "ConfigMap" {
+            return None;
+        }
+        let data = self.manifest["data"].as_object()?;
         data.iter()
             .find_map(|(key, value)| value.as_str().filter(|text| is_memo(&self.resource.name, key, text)))
     }

@@ -194,8 +194,9 @@ pub(super) fn starting_dependency(index: &Index<'_>, symptom: &Symptom) -> Optio
     Some(Reason::DependencyStarting.until(ends.max()?))
 }
 
-/// Returns how long to wait for newer signals, if those of a symptom end about when its server became
-/// ready. The wait ends before they expire, so that a client whose log stays unread is reported.
+/// Returns the end of the wait for a client whose signals stop when its server is ready again.
+///
+/// The wait ends before the signals expire, so a client whose log stays unread is still reported.
 fn outdated_signals(index: &Index<'_>, symptom: &Symptom, ready: Timestamp) -> Option<Timestamp> {
     // Each read of a log continues the errors, also if it has no requests.
     let signals =

@@ -51,7 +51,8 @@ pub(crate) struct Migration {
     pub time: Timestamp,
     /// Not masked.
     pub line: String,
-    /// False if the line only tells of some change of data, which counts for the release's own image.
+    /// False if the line names no migration, only a change of data. It then counts only if the
+    /// container has the image of the release.
     pub is_explicit: bool,
 }
 

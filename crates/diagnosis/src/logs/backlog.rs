@@ -121,7 +121,7 @@ pub(crate) fn stuck_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
     });
     let counts = Vec::from_iter(lines.iter().filter_map(|line| Some((*line, backlog(line)?))));
     let Some((newest, _)) = counts.first() else {
-        // The items of which such a program warns are those that it still has, whatever it calls them.
+        // A program that cannot deliver, and warns of some items, probably still holds them.
         return lines
             .iter()
             .copied()

@@ -52,7 +52,7 @@ fn failed_job_is_reported() {
 }
 
 #[test]
-fn run_without_its_pod_waits_for_the_next_one() {
+fn interrupted_run_awaits_the_next() {
     let until = |schedule: &str, success: &str, policy: &str| {
         let status = format!("lastSuccessfulTime: '2026-01-01T{success}Z'");
         let run = job("11:55:00", &failed(BACKOFF, "2026-01-01T11:57:00Z"));

@@ -68,10 +68,7 @@ impl<'a> Review<'_, 'a> {
                     _ => rewrites,
                 };
                 if let Some(shared) = data.intersection(&self.data_of(other)).find(is_in_the_way) {
-                    let other = &other.resource;
-                    return Answer::Against(phrase!(
-                        "Opsdeck does not propose to start pods of {own}, because {other} is at work on the same data, in {shared}. Wait for its end."
-                    ));
+                    return same_data(own, &other.resource, shared);
                 }
                 if reopens
                     && is_one_off
@@ -85,14 +82,12 @@ impl<'a> Review<'_, 'a> {
             }
             if reopens && let Some((job, store)) = self.job_on_store(workload) {
                 let is_visible = |it: &ResourceRef| it.namespace == self.namespace || self.index.cluster.is_private;
-                return Answer::Against(match is_visible(job) && is_visible(&store) {
-                    true => phrase!(
-                        "Opsdeck does not propose to start pods of {own}, because {job} is at work on the same data, in {store}. Wait for its end."
-                    ),
-                    false => phrase!(
-                        "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace calls its database. Wait for its end."
-                    ),
-                });
+                if is_visible(job) && is_visible(&store) {
+                    return same_data(own, job, &store);
+                }
+                return Answer::Against(phrase!(
+                    "Opsdeck does not propose to start pods of {own}, because a new Job or pod of another namespace calls its database. Wait for its end."
+                ));
             }
         }
         answer
@@ -232,6 +227,12 @@ impl<'a> Review<'_, 'a> {
             Answer::Open
         }
     }
+}
+
+fn same_data(own: &ResourceRef, other: &ResourceRef, shared: &ResourceRef) -> Answer {
+    Answer::Against(phrase!(
+        "Opsdeck does not propose to start pods of {own}, because {other} is at work on the same data, in {shared}. Wait for its end."
+    ))
 }
 
 fn is_hook(metadata: Option<&ObjectMeta>) -> bool {

@@ -205,7 +205,7 @@ fn foreign_job_on_database_speaks_against_start() {
 }
 
 #[test]
-fn run_of_cron_job_on_database_speaks_against_start() {
+fn running_cron_job_speaks_against_start() {
     let running_since = |minutes: i64| {
         let [mut job, mut pod] = job_on("other", "Running");
         pod["spec"]["containers"][0]["env"] = json!([{"name": "PGHOST", "value": "db"}]);
@@ -222,7 +222,7 @@ fn run_of_cron_job_on_database_speaks_against_start() {
 }
 
 #[test]
-fn warning_about_empty_dir_speaks_against_new_pods() {
+fn empty_dir_warning_speaks_against_restart() {
     let with = |path: &str| {
         let app = deployment().revise(DAY, |it| {
             it["spec"]["volumes"] = json!([{"name": "own", "emptyDir": {}}]);
@@ -271,14 +271,14 @@ fn released_beside(job: [Value; 2], log: &[&str]) -> Finding {
 }
 
 #[test]
-fn new_job_on_same_claim_speaks_against_new_pods() {
+fn new_job_speaks_against_rollback() {
     let finding = released_beside(job_on("files", "Running"), &[]);
     assert_objects(&finding, "Job shop/compact is at work on the same data");
     assert_proposes(&released_beside(job_on("other", "Running"), &[]), "other claim");
 }
 
 #[test]
-fn any_change_of_data_by_the_new_image_speaks_against_the_earlier_one() {
+fn data_changed_by_release_speaks_against_rollback() {
     let with = |image: &str, log: &[&str]| {
         let [job, mut pod] = job_on("files", "Succeeded");
         let state = json!({"terminated": {"exitCode": 0, "reason": "Completed"}});
