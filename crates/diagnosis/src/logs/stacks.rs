@@ -14,6 +14,8 @@ const FRAME_STARTS: &[&str] = &[
     "stack backtrace:",
 ];
 const INDENTED_FRAME_STARTS: &[&str] = &["at ", "... ", "from ", "/"];
+/// An address, and the frames of PHP that have no file.
+const CODE_STARTS: &[&str] = &["0x", "[internal", "{main}"];
 
 /// Returns whether a line is part of a stack trace.
 pub(crate) fn is_stack_frame(line: &str) -> bool {
@@ -32,8 +34,7 @@ pub(super) fn is_frame(line: &Line<'_>) -> bool {
         let text = line.text.trim_start();
         return INDENTED_FRAME_STARTS.iter().any(|start| text.starts_with(start));
     }
-    let is_numbered = message.starts_with('#') && message[1..].starts_with(|c: char| c.is_ascii_digit());
-    if is_numbered || (message.starts_with("at ") && message.ends_with(')')) {
+    if is_numbered_frame(line) || (message.starts_with("at ") && message.ends_with(')')) {
         return true;
     }
     let is_ruby_call = message.ends_with('\'') && message.contains(":in ");
@@ -41,6 +42,14 @@ pub(super) fn is_frame(line: &Line<'_>) -> bool {
     let is_go_source = message.starts_with('/') && message.contains(".go:");
     // "mkdir() failed (13: Permission denied)" is a message.
     !line.has_header && (is_go_call || is_ruby_call || is_go_source) && !message.contains(": ")
+}
+
+/// Fluentd also begins a message with `#0`, which is the number of its worker.
+fn is_numbered_frame(line: &Line<'_>) -> bool {
+    let message = &*line.message;
+    let is_numbered = message.starts_with('#') && message[1..].starts_with(|c: char| c.is_ascii_digit());
+    let is_code = |word: &str| word.contains(['(', '/', '\\']) || CODE_STARTS.iter().any(|it| word.starts_with(it));
+    is_numbered && (!line.has_header || message.split_whitespace().nth(1).is_some_and(is_code))
 }
 
 pub(super) fn is_python_frame(line: &Line<'_>) -> bool {

@@ -100,6 +100,15 @@ fn stack_trace_continues_its_record() {
 }
 
 #[test]
+fn numbered_line_is_a_frame_only_with_code() {
+    let records = |next: &str| read(&format!("ERROR sync failed\n{next}")).len();
+    assert_eq!(records("ERROR #0 /srv/sync.php(12): run()"), 1);
+    assert_eq!(records("ERROR #1 0x4f2a in main"), 1);
+    assert_eq!(records("#2 main"), 1);
+    assert_eq!(records("2026-01-01 11:58:40 +0000 [warn]: #0 [out] cannot flush"), 2);
+}
+
+#[test]
 fn list_continues_its_record() {
     let log = "ERROR cannot load the module\n - needs version 2\nINFO next";
     assert_eq!(read(log).iter().map(|it| it.2).collect::<Vec<_>>(), [2, 1]);
