@@ -18,8 +18,8 @@ pub struct Proposal {
     pub reason: Phrase,
     /// Nothing but its time speaks against the change that the actions undo, so a person decides.
     pub is_by_time_alone: bool,
-    /// One of these edits can be deliberate, so a person decides.
-    pub undoes_several_edits: bool,
+    /// The actions undo several edits, or one that its author has explained, so a person decides.
+    pub may_be_deliberate: bool,
 }
 
 impl Proposal {
@@ -29,7 +29,7 @@ impl Proposal {
             actions: vec![action(kind, params)],
             reason,
             is_by_time_alone: false,
-            undoes_several_edits: false,
+            may_be_deliberate: false,
         }
     }
 
@@ -63,7 +63,7 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
         if let Some((_, checked)) = finding.checked.iter().find(|(it, _)| it == remedy) {
             proposal.reason = Phrase::join([proposal.reason, checked.clone()], " ");
         }
-        proposal.undoes_several_edits = edits::undoes_several(remedy, finding);
+        proposal.may_be_deliberate = edits::undoes_several(remedy, finding) || edits::undoes_explained(remedy, finding);
         Some(proposal)
     };
     finding.remedies.iter().filter_map(proposal).collect()
@@ -216,7 +216,7 @@ fn set_fields(
         actions,
         reason,
         is_by_time_alone: false,
-        undoes_several_edits: false,
+        may_be_deliberate: false,
     }
 }
 

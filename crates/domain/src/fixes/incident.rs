@@ -354,9 +354,9 @@ impl<'a> Incident<'a> {
     }
 
     /// Returns whether the fix can undo an innocent change: one that is suspected by its time
-    /// alone, or one of several edits.
+    /// alone, one of several edits, or one that its author has explained.
     pub(super) fn may_undo_innocent_change(&self, record: &FixRecord) -> bool {
-        (self.proposal_of_rules(record)).is_some_and(|it| it.is_by_time_alone || it.undoes_several_edits)
+        (self.proposal_of_rules(record)).is_some_and(|it| it.is_by_time_alone || it.may_be_deliberate)
     }
 
     /// Returns the proposal of the latest diagnosis that has the actions of a fix.

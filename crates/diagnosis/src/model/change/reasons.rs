@@ -42,6 +42,13 @@ const ONE_WAY: &str = "irreversible|not reversible|no rollback|no way back|no do
 const FORESEEN: &str = "before changing back|before reverting|before rolling back|before undoing|errors are expected|\
                         failures are expected|lesser evil|not a mistake|not a typo|not an outage|outage is expected|\
                         rather have|we accept|would rather";
+/// With a later "before" or "first", these ask the reader to wait for the author.
+const ASKING: &str = "ask|call|check with|clear with|contact|ping|speak to|speak with|talk to|talk with";
+const WAITING: [&str; 2] = ["before", "first"];
+/// "No invoices until Monday" has at most this many words before "until".
+const MAX_OUTAGE_WORDS: usize = 4;
+/// "No effect until the next release" announces no outage.
+const NO_EFFECT: &str = "change|changes|deploys|effect|impact|op|releases";
 const STARTING: &str = "scale|scaled|start|started|restart|resume|resumed|uncordon|bring up|bring back|turn on";
 const RESTARTING: &str = "restart|restarted|evict|evicted|kill|killed|reboot|redeploy";
 
@@ -50,9 +57,11 @@ const PURPOSE: &str = "on purpose|intentional|intentionally|deliberate|deliberat
                        leave off|stays closed|stays disabled|stays off|\
                        stays down|keep down|leave down|de propósito";
 /// The earlier state has done harm.
-const HARM: &str = "abuse|abused|attack|attacker|breach|compromised|corrupting|corruption|corrupts|court|embargo|\
-                    exploit|exploited|exposed|exposes|fraud|gdpr|leak|leaked|leaking|leaks|legal|takedown|\
-                    vulnerability|vulnerable";
+const HARM: &str = "abuse|abused|anybody can|anyone can|attack|attacker|breach|charged twice|compromised|corrupting|\
+                    corruption|corrupts|court|data loss|double charged|double charges|double charging|embargo|exploit|\
+                    exploited|exposed|exposes|forensic|forensics|fraud|gdpr|hacked|hijacked|leak|leaked|leaking|leaks|\
+                    legal|malicious|malware|other customers|other people s|other users|phishing|ransomware|stolen|\
+                    takedown|vulnerability|vulnerable";
 const SECURITY_FIXES: &str = "auth bypass|authentication bypass|breach|compromised|cve|cves|exploit|exploitable|\
                               exploited|ghsa|rce|security fix|security fixes|security hole|security hotfix|\
                               security patch|security release|security update|sql injection|vulnerabilities|\
@@ -60,8 +69,9 @@ const SECURITY_FIXES: &str = "auth bypass|authentication bypass|breach|compromis
 const SECURITY_TICKETS: [&str; 2] = ["SEC-", "VULN-"];
 const EARLIER: &str = "earlier|old|older|previous";
 const CLOSING: &str = "block|blocked|blocking|close|closed|closing|cordoned|cut off|deactivate|deactivated|\
-                       decommission|decommissioned|denied|deny|disable|disabled|disabling|freeze|frozen|halt|halted|\
-                       isolate|isolated|locked down|maintenance|off|offline|on hold|pause|paused|quarantine|\
+                       decommission|decommissioned|denied|deny|disable|disabled|disabling|disconnected|freeze|\
+                       frozen|halt|halted|isolate|isolated|locked down|maintenance|off|offline|on hold|\
+                       out of rotation|out of service|out of traffic|pause|paused|quarantine|\
                        quarantined|retire|retired|scale down|scaled down|shut|stop|stopped|sunset|suspend|suspended|\
                        take down|taken down|withdrawn|bloqueado|desativado|desligado|fechado|manutenção|parado|\
                        pausado";
@@ -126,9 +136,20 @@ impl Statement {
     /// Returns whether the text says that the state before its change was unsafe, or worse.
     pub(crate) fn ends_danger(&self) -> bool {
         self.has(SECURITY_FIXES)
-            || self.has(FORESEEN)
+            || self.foresees_failure()
             || SECURITY_TICKETS.iter().any(|project| self.text.contains(project))
             || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
+    }
+
+    /// Returns whether the author knows of the failure, or wants to be asked.
+    fn foresees_failure(&self) -> bool {
+        let positions = || self.words.iter().enumerate();
+        let wants_call = positions().any(|(at, word)| WAITING.contains(&&**word) && has_any(&self.words[..at], ASKING));
+        let announces_outage = positions().any(|(at, word)| {
+            let subject = &self.words[at.saturating_sub(MAX_OUTAGE_WORDS)..at];
+            word == "until" && has_any(subject, "no|nobody|nothing") && !has_any(subject, NO_EFFECT)
+        });
+        self.has(FORESEEN) || wants_call || (announces_outage && !self.has(MECHANISMS))
     }
 
     /// Returns whether the text says something about a version, and not only that it is replaced.
@@ -161,13 +182,18 @@ impl Statement {
 
     /// Returns whether the text gives the reason for a change that visibly closes something.
     pub(crate) fn explains_closure(&self) -> bool {
+        let explains = self.has(CLOSING) || self.has(HARM) || self.is_explanation();
+        self.has(PURPOSE) || (explains && !self.has(MECHANISMS))
+    }
+
+    /// Returns whether the text is a sentence about something other than a release or an owner.
+    fn is_explanation(&self) -> bool {
         let needed = if self.has_ticket || self.has(GROUNDS) {
             MIN_EXPLAINING_WORDS
         } else {
             MIN_SENTENCE_WORDS
         };
-        let is_explanation = self.count_words() >= needed && !self.has(RELEASES) && !self.has(DESCRIPTIONS);
-        self.has(PURPOSE) || ((self.has(CLOSING) || self.has(HARM) || is_explanation) && !self.has(MECHANISMS))
+        self.count_words() >= needed && !self.has(RELEASES) && !self.has(DESCRIPTIONS)
     }
 
     /// Returns whether the text names a closure, so that its age does not matter much.
@@ -250,6 +276,13 @@ impl Change {
         joined.take(MAX_COMMENTS).collect()
     }
 
+    /// Returns whether a person has written a sentence beside the change. Nearly every new image
+    /// has one, which tells what the release brings.
+    pub fn is_explained(&self) -> bool {
+        let mut texts = self.comments().into_iter().chain(self.reason.clone());
+        !self.is_of_image() && !self.is_by_opsdeck() && texts.any(|text| Statement::new(&text).is_explanation())
+    }
+
     /// Returns the new value, if the field holds a text for people.
     pub(crate) fn note(&self) -> Option<&str> {
         let [_, text] = self.texts();
@@ -278,6 +311,7 @@ impl Change {
             ("spec.suspend" | "spec.unschedulable", to) => return to == Some("true"),
             (DELETED, _) => return true,
             _ if self.resource.kind == "NetworkPolicy" => return true,
+            (_, Some(label)) if self.field.starts_with("spec.selector") => return has_any(&words(label), CLOSING),
             _ if !self.field.touches(&["args", "command", "data", "env"]) => return false,
             _ => {}
         }

@@ -167,6 +167,50 @@ fn change_at_opening_is_no_repair() {
     });
 }
 
+fn is_automatic(expected: bool) -> impl Fn(&Incident<'_>) {
+    move |incident| {
+        let mut record = record(Origin::Rules);
+        record.proposal = incident.next_proposals().unwrap().remove(0);
+        let mut fix = fix(Risk::Low);
+        fix.target.clone_from(&record.proposal.target);
+        assert_eq!(incident.terms(&record, &fix).allows_automatic, expected);
+    }
+}
+
+#[test]
+fn undo_of_explained_edit_needs_person() {
+    let revert = |file: &'static str, reason: Option<&'static str>| {
+        move |it: &mut Finding| {
+            let field = "data[gateway.ini]";
+            it.changes = vec![Change {
+                resource: settings(),
+                field: field.into(),
+                from: Some("host = a".into()),
+                to: Some(file.into()),
+                time: Some(ago(11)),
+                reason: reason.map(Into::into),
+                ..Change::default()
+            }];
+            it.remedies = vec![Remedy::Revert {
+                resource: settings(),
+                fields: [(field.into(), json!("host = a"))].into(),
+                subject: "keys".into(),
+                restarts: Vec::new(),
+            }];
+        }
+    };
+    let commented = "# The former gateway sends every message to the wrong country\nhost = b";
+    let reason = "Our contract with the former gateway has ended today";
+    with_finding(revert(commented, None), &[], is_automatic(false));
+    with_finding(revert("host = b", Some(reason)), &[], is_automatic(false));
+    with_finding(revert("# The gateway\nhost = b", None), &[], is_automatic(true));
+    with_finding(
+        revert("host = b", Some("Release 2.4, SHOP-204")),
+        &[],
+        is_automatic(true),
+    );
+}
+
 #[test]
 fn undo_of_several_edits_needs_person() {
     let revert = |minutes: [i64; 2]| {
@@ -195,15 +239,6 @@ fn undo_of_several_edits_needs_person() {
                 revision,
                 subject: "image".into(),
             }];
-        }
-    };
-    let is_automatic = |expected| {
-        move |incident: &Incident<'_>| {
-            let mut record = record(Origin::Rules);
-            record.proposal = incident.next_proposals().unwrap().remove(0);
-            let mut fix = fix(Risk::Low);
-            fix.target.clone_from(&record.proposal.target);
-            assert_eq!(incident.terms(&record, &fix).allows_automatic, expected);
         }
     };
     with_finding(revert([11, 11]), &[], is_automatic(true));

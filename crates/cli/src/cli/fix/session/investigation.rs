@@ -183,6 +183,6 @@ fn proposal(finding: &Finding, prompt: &Prompt, call: &Call) -> Result<Proposal,
         actions,
         reason: "A model suggests this fix. Read the diff, not only its reason.".into(),
         is_by_time_alone: false,
-        undoes_several_edits: false,
+        may_be_deliberate: false,
     })
 }
