@@ -16,8 +16,8 @@ use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{
-    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states, leaving_logs,
-    logs_to_sample, nodes_to_sample,
+    Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states,
+    config_maps_of_maintenance, leaving_logs, logs_to_sample, nodes_to_sample,
 };
 use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
@@ -248,7 +248,11 @@ impl Sampler {
             self.logs.read(client, cut, deadline, now).await;
         }
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
-        self.config_hosts.read(client, cluster, &targets, limit / 3).await;
+        let mut maps = Vec::from_iter(targets.into_iter().flat_map(|target| target.config_maps));
+        if rate > 0 {
+            maps.extend(config_maps_of_maintenance(cluster));
+        }
+        self.config_hosts.read(client, cluster, &maps, limit / 3).await;
     }
 
     /// Returns the longest wait of a log. During the first pass, the budget tells its length.

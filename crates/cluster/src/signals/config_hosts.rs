@@ -4,7 +4,7 @@ use super::get_json;
 use futures_util::future::join_all;
 use k8s_openapi::{List, api::core::v1::ConfigMap};
 use kube::Client;
-use opsdeck_diagnosis::{Cluster, LogTarget, ResourceRef, named_hosts};
+use opsdeck_diagnosis::{Cluster, ResourceRef, named_hosts};
 use std::{
     collections::{BTreeMap, BTreeSet},
     time::Duration,
@@ -24,14 +24,14 @@ impl ConfigHosts {
         (with_hosts.map(|(map, (_, hosts))| (map.clone(), hosts.clone()))).collect()
     }
 
-    /// Reads the new and changed ConfigMaps of the targets. Without the right to list ConfigMaps,
+    /// Reads the new and changed ones among `maps`. Without the right to list ConfigMaps,
     /// the cluster has none, and nothing is requested.
-    pub(super) async fn read(&mut self, client: &Client, cluster: &Cluster, targets: &[LogTarget], limit: Duration) {
-        if targets.is_empty() && self.0.is_empty() {
+    pub(super) async fn read(&mut self, client: &Client, cluster: &Cluster, maps: &[ResourceRef], limit: Duration) {
+        if maps.is_empty() && self.0.is_empty() {
             return;
         }
         let mut reads = Vec::new();
-        for (map, version) in self.outdated(cluster, targets) {
+        for (map, version) in self.outdated(cluster, maps) {
             reads.push(async move {
                 // The chart grants `list`, but not `get`.
                 let ResourceRef { namespace, name, .. } = &map;
@@ -45,7 +45,7 @@ impl ConfigHosts {
     }
 
     /// Returns the ConfigMaps to read with their versions, and forgets the deleted ones.
-    fn outdated(&mut self, cluster: &Cluster, targets: &[LogTarget]) -> Vec<(ResourceRef, Option<String>)> {
+    fn outdated(&mut self, cluster: &Cluster, maps: &[ResourceRef]) -> Vec<(ResourceRef, Option<String>)> {
         let mut versions = BTreeMap::new();
         for map in cluster.config_maps.iter() {
             let [namespace, name] = [&map.namespace, &map.name].map(|text| text.as_deref().unwrap_or_default());
@@ -53,8 +53,7 @@ impl ConfigHosts {
         }
         self.0.retain(|map, _| versions.contains_key(map));
         let mut seen = BTreeSet::new();
-        let maps = targets.iter().flat_map(|target| &target.config_maps);
-        let outdated = maps.filter(|map| seen.insert(*map)).filter_map(|map| {
+        let outdated = maps.iter().filter(|map| seen.insert(*map)).filter_map(|map| {
             let version = *versions.get(map)?;
             let is_current = self.0.get(map).is_some_and(|(known, _)| known == version);
             (!is_current).then(|| (map.clone(), version.clone()))

@@ -1,4 +1,4 @@
-//! Chooses the workloads whose logs are sampled first.
+//! Chooses the workloads whose logs and ConfigMaps are sampled first.
 
 use std::collections::{BTreeSet, HashMap};
 
@@ -10,7 +10,7 @@ use crate::{
         Cluster, Index, Workload,
         config::{config_maps, last_config_change},
         metadata::{created, name, namespaced_name},
-        pod::{containers, is_ready, revision},
+        pod::{containers, is_active, is_ready, revision},
         workload::workloads,
     },
     logs::{lines::split_time, records::with_times},
@@ -102,6 +102,23 @@ pub fn logs_to_sample(
     let mut targets: Vec<_> = targets.filter(|target| !target.containers.is_empty()).collect();
     targets.sort_by_key(|target| (target.priority, !suspects.contains(&target.workload)));
     targets
+}
+
+/// Returns the ConfigMaps of the stopped workloads and the running Jobs that share a namespace.
+/// Their addresses tell whether a Job works on the data of a stopped workload.
+pub fn config_maps_of_maintenance(cluster: &Cluster) -> Vec<ResourceRef> {
+    let all = workloads(cluster);
+    let runs = |workload: &Workload<'_>| workload.pods.iter().any(|pod| is_active(pod));
+    let jobs = Vec::from_iter(all.iter().filter(|it| it.is_batch() && runs(it)));
+    let stopped = Vec::from_iter(all.iter().filter(|it| !it.is_batch() && !runs(it)));
+    let [with_jobs, with_stopped] =
+        [&jobs, &stopped].map(|group| BTreeSet::from_iter(group.iter().map(|it| it.resource.namespace.as_str())));
+    let is_shared = |namespace: &str| with_jobs.contains(namespace) && with_stopped.contains(namespace);
+    let related = jobs
+        .iter()
+        .chain(&stopped)
+        .filter(|it| is_shared(&it.resource.namespace));
+    related.flat_map(|it| config_maps(it)).collect()
 }
 
 /// Returns the oldest pod first.

@@ -3,7 +3,8 @@
 use std::sync::Arc;
 
 use opsdeck_diagnosis::{
-    Cluster, ContainerRef, Drift, Finding, GoodState, ObjectVersion, Remedy, ResourceRef, manifest_changes,
+    Cluster, ContainerRef, Drift, Finding, GoodState, ObjectVersion, Remedy, ResourceRef, config_maps_of_maintenance,
+    manifest_changes,
 };
 use serde_json::{Value, json};
 
@@ -388,6 +389,23 @@ fn new_job_with_same_settings_speaks_against_start() {
 }
 
 #[test]
+fn addresses_in_files_speak_against_start() {
+    let file = |name: &str| ResourceRef::new("ConfigMap", "shop", name);
+    let beside_job = |phase: &str| {
+        let [mut job, mut pod] = job_on("other", phase);
+        pod["spec"]["containers"][0]["envFrom"] = json!([{"configMapRef": {"name": "copy"}}]);
+        job["spec"]["template"]["spec"] = pod["spec"].clone();
+        stopped_cluster(json!({}), &[[job, pod], database()].concat())
+    };
+    assert_eq!(config_maps_of_maintenance(&beside_job("Succeeded")), []);
+    let mut cluster = beside_job("Running");
+    assert_proposes(&first_finding(&cluster), "the files are not read yet");
+    assert_eq!(config_maps_of_maintenance(&cluster), [file("copy"), file("settings")]);
+    cluster.config_hosts = ["copy", "settings"].map(|name| (file(name), vec!["db".into()])).into();
+    assert_objects(&first_finding(&cluster), "Job shop/compact is at work on the same data");
+}
+
+#[test]
 fn note_speaks_against_start() {
     for (key, text) in [
         ("kubernetes.io/change-cause", "stopped for the storage move, OPS-311"),
@@ -447,6 +465,9 @@ fn stuck_buffer_speaks_against_new_pods() {
     let backlog = "D! [outputs.http] Buffer fullness: 840 / 10000 metrics";
     assert_objects(&store_that_logs(&format!("{failure}\n{backlog}")), backlog);
     assert_proposes(&store_that_logs(backlog), "it can deliver");
+    let of_fluentd = "#0 [out] failed to flush the buffer. retry_times=6 buffer_queue_length=25";
+    let log = format!("2026-03-01 10:00:00 +0000 [warn]: {of_fluentd}");
+    assert_objects(&store_that_logs(&log), of_fluentd);
     for line in [
         "WARN write-behind queue (backend=heap) still holds 15 acknowledged readings",
         "level=warn msg=stats unsent=212 capacity=5000",
