@@ -25,6 +25,8 @@ pub(crate) struct Remedies {
     pub proposed: Result<Vec<Remedy>, NoRemedyReason>,
     /// The remedies that undo a change for which nothing but its time speaks.
     pub by_time_alone: Vec<Remedy>,
+    /// The remedies that undo a change which its author has explained.
+    pub explained: Vec<Remedy>,
     pub objections: Vec<Objection>,
     /// The sentence about the signs that were searched, for each proposed remedy that has one.
     pub checked: Vec<(Remedy, Phrase)>,
@@ -48,6 +50,7 @@ pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Rem
             by_time_alone: choice.by_time_alone,
             objections: choice.objections,
             checked: choice.checked,
+            explained: choice.explained,
         }
     };
     remedies.fit_to_object(index, root);
@@ -65,6 +68,7 @@ impl Remedies {
             by_time_alone: Vec::new(),
             objections: Vec::new(),
             checked: Vec::new(),
+            explained: Vec::new(),
         }
     }
 

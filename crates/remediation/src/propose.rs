@@ -63,7 +63,7 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
         if let Some((_, checked)) = finding.checked.iter().find(|(it, _)| it == remedy) {
             proposal.reason = Phrase::join([proposal.reason, checked.clone()], " ");
         }
-        proposal.may_be_deliberate = edits::undoes_several(remedy, finding) || edits::undoes_explained(remedy, finding);
+        proposal.may_be_deliberate = edits::undoes_several(remedy, finding) || finding.explained.contains(remedy);
         Some(proposal)
     };
     finding.remedies.iter().filter_map(proposal).collect()

@@ -26,6 +26,7 @@ pub(super) struct Choice<'s> {
     /// The remedies of the rule, which the text of the rule describes.
     pub suggested: &'s [Remedy],
     pub by_time_alone: Vec<Remedy>,
+    pub explained: Vec<Remedy>,
     /// In the order that the remedies had.
     pub objections: Vec<Objection>,
     pub checked: Vec<(Remedy, Phrase)>,
@@ -47,6 +48,7 @@ impl<'s> Choice<'s> {
             outcome,
             suggested,
             by_time_alone,
+            explained: Vec::new(),
             objections: Vec::new(),
             checked: Vec::new(),
         };
@@ -86,6 +88,9 @@ impl<'s> Choice<'s> {
                 Ok(checked) => {
                     if !checked.is_empty() {
                         self.checked.push((remedy.clone(), checked));
+                    }
+                    if review.undoes_explained(&remedy) {
+                        self.explained.push(remedy.clone());
                     }
                     remedies.push(remedy);
                 }

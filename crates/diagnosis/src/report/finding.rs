@@ -79,6 +79,9 @@ pub struct Finding {
     /// The sentence about the signs that were searched, for each remedy that has one.
     #[serde(skip)]
     pub checked: Vec<(Remedy, Phrase)>,
+    /// The remedies that undo a change which its author has explained.
+    #[serde(skip)]
+    pub explained: Vec<Remedy>,
     /// The signals on which the finding rests, the deciding one first.
     #[serde(skip)]
     pub signals: Vec<(ResourceRef, Signal)>,
@@ -159,6 +162,7 @@ impl Finding {
             by_time_alone: remedies.by_time_alone,
             objections: remedies.objections,
             checked: remedies.checked,
+            explained: remedies.explained,
             situation,
             path,
             ..Self::of_symptom(symptom, certainty, confidence)
@@ -205,6 +209,7 @@ impl Finding {
             by_time_alone: Vec::new(),
             objections: Vec::new(),
             checked: Vec::new(),
+            explained: Vec::new(),
             situation: Situation::default(),
             path: Vec::new(),
         }

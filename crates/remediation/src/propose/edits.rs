@@ -1,4 +1,4 @@
-//! Tells whether a remedy can undo an edit that somebody has meant.
+//! Tells whether a remedy undoes one edit or several.
 
 use opsdeck_diagnosis::{Change, Finding, Remedy};
 use std::collections::BTreeSet;
@@ -26,14 +26,6 @@ pub(super) fn undoes_several(remedy: &Remedy, finding: &Finding) -> bool {
         },
         _ => false,
     }
-}
-
-/// Returns whether a remedy undoes a change beside which somebody has written an explanation.
-///
-/// The rules object only to reasons whose words they know, so a person reads the other ones.
-pub(super) fn undoes_explained(remedy: &Remedy, finding: &Finding) -> bool {
-    let mut changes = finding.changes.iter().filter(|it| it.resource == *remedy.resource());
-    changes.any(Change::is_explained)
 }
 
 fn has_several_times<'a>(changes: impl IntoIterator<Item = &'a Change>) -> bool {

@@ -43,7 +43,7 @@ const FORESEEN: &str = "before changing back|before reverting|before rolling bac
                         failures are expected|lesser evil|not a mistake|not a typo|not an outage|outage is expected|\
                         rather have|we accept|would rather";
 /// With a later "before" or "first", these ask the reader to wait for the author.
-const ASKING: &str = "ask|call|check with|clear with|contact|ping|speak to|speak with|talk to|talk with";
+const ASKING: &str = "ask|call me|check with|contact me|ping me|speak to|speak with|talk to|talk with";
 const WAITING: [&str; 2] = ["before", "first"];
 /// "No invoices until Monday" has at most this many words before "until".
 const MAX_OUTAGE_WORDS: usize = 4;
@@ -136,20 +136,20 @@ impl Statement {
     /// Returns whether the text says that the state before its change was unsafe, or worse.
     pub(crate) fn ends_danger(&self) -> bool {
         self.has(SECURITY_FIXES)
-            || self.foresees_failure()
+            || self.has(FORESEEN)
             || SECURITY_TICKETS.iter().any(|project| self.text.contains(project))
             || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
     }
 
-    /// Returns whether the author knows of the failure, or wants to be asked.
-    fn foresees_failure(&self) -> bool {
+    /// Returns whether the author wants to be asked, or announces an outage.
+    fn asks_to_wait(&self) -> bool {
         let positions = || self.words.iter().enumerate();
         let wants_call = positions().any(|(at, word)| WAITING.contains(&&**word) && has_any(&self.words[..at], ASKING));
         let announces_outage = positions().any(|(at, word)| {
             let subject = &self.words[at.saturating_sub(MAX_OUTAGE_WORDS)..at];
             word == "until" && has_any(subject, "no|nobody|nothing") && !has_any(subject, NO_EFFECT)
         });
-        self.has(FORESEEN) || wants_call || (announces_outage && !self.has(MECHANISMS))
+        (wants_call && !self.has("ask for")) || announces_outage
     }
 
     /// Returns whether the text says something about a version, and not only that it is replaced.
@@ -177,7 +177,7 @@ impl Statement {
     /// Returns whether the text alone says that something is meant not to work.
     pub(crate) fn announces_closure(&self) -> bool {
         let is_grounded = self.has(CLOSING) && (self.has_ticket || self.has(GROUNDS));
-        self.has(PURPOSE) || ((is_grounded || self.has(HARM)) && !self.has(MECHANISMS))
+        self.has(PURPOSE) || ((is_grounded || self.has(HARM) || self.asks_to_wait()) && !self.has(MECHANISMS))
     }
 
     /// Returns whether the text gives the reason for a change that visibly closes something.
@@ -278,7 +278,7 @@ impl Change {
 
     /// Returns whether a person has written a sentence beside the change. Nearly every new image
     /// has one, which tells what the release brings.
-    pub fn is_explained(&self) -> bool {
+    pub(crate) fn is_explained(&self) -> bool {
         let mut texts = self.comments().into_iter().chain(self.reason.clone());
         !self.is_of_image() && !self.is_by_opsdeck() && texts.any(|text| Statement::new(&text).is_explanation())
     }

@@ -57,6 +57,13 @@ impl<'r> Review<'r, '_> {
         }
     }
 
+    /// Returns whether a remedy undoes a change beside which somebody has written an explanation.
+    ///
+    /// An objection needs words that the rules know, so a person must read the other reasons.
+    pub(crate) fn undoes_explained(&self, remedy: &Remedy) -> bool {
+        Effect::of(self, remedy).undone().any(Change::is_explained)
+    }
+
     fn reason_of_change(&self, effect: &Effect<'_, '_>) -> Option<String> {
         let undone: Vec<&Change> = effect.undone().filter(|it| !it.is_by_opsdeck()).collect();
         let closes = undone.iter().any(|change| change.closes());

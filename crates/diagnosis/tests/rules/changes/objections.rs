@@ -533,6 +533,19 @@ fn comment_speaks_against_undo() {
 }
 
 #[test]
+fn explained_edit_is_marked() {
+    let is_explained = |comment: &str, reason: Option<&str>| {
+        let finding = after_edit(&format!("listen 81;\n# {comment}\nreturn 200;\n"), reason);
+        assert_proposes(&finding, comment);
+        finding.explained.contains(&finding.remedies[0])
+    };
+    let sentence = "The former gateway sends every message to the wrong country";
+    assert!(is_explained(sentence, None));
+    assert!(is_explained("The gateway", Some(sentence)));
+    assert!(!is_explained("The gateway", Some("Release 2.4, SHOP-204")));
+}
+
+#[test]
 fn helm_description_speaks_against_undo() {
     let with = |description: &str| after_edit("listen 80;\nreturn 503;\n", Some(description));
     let description = "Sending stays off for tonight";

@@ -111,6 +111,8 @@ fn reason_speaks_against_earlier_selector() {
         "Labels now follow the style guide, without a functional change",
         "No effect until the next release",
         "Before this, nobody knew whom to ask",
+        "Ask for consent before the first mail",
+        "Add contact form with first name",
     ] {
         assert!(is_proposed("wbe", reason), "{reason}");
     }
