@@ -1,4 +1,5 @@
 # An edit is [file, old text, new text]. `Case` in repository.rs explains the other members.
+# Three cases with the same bad value in their pod templates would be one incident, of a shared change.
 - service: cart
   summary: "Argo CD: image in a manifest"
   layouts: [manifest, application]
@@ -39,7 +40,7 @@
               path: /spec/template/spec/containers/0/resources/limits/memory
               value: 512Mi
   title: "chore(payments): lower the limit after the sale"
-  bad: [[apps/payments/production/kustomization.yaml, 512Mi, 16Mi]]
+  bad: [[apps/payments/production/kustomization.yaml, 512Mi, 24Mi]]
   after: [[apps/payments/production/kustomization.yaml, "mailer\n  newTag: 1.4.0", "mailer\n  newTag: 1.5.0"]]
 
 - service: orders
@@ -65,8 +66,8 @@
   summary: "Argo CD: defaults of two charts"
   layouts: [chart, helm-application]
   title: Reduce the memory of small services
-  bad: [[charts/reviews/values.yaml, 256Mi, 16Mi]]
-  beside: [[charts/mailer/values.yaml, 256Mi, 16Mi]]
+  bad: [[charts/reviews/values.yaml, 256Mi, 32Mi]]
+  beside: [[charts/mailer/values.yaml, 256Mi, 32Mi]]
   after: [[charts/reviews/values.yaml, "image:\n", "# Owned by the content team.\nimage:\n"]]
 
 - service: accounts
