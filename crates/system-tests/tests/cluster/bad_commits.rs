@@ -26,7 +26,13 @@ use repository::{Case, Edit, Repository, Twist};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use stand_in::{StandIn, apply_server_side};
-use std::{process::Command, time::Instant};
+use std::{
+    process::Command,
+    time::{Duration, Instant},
+};
+
+/// Opsdeck counts a pod as serving when it has been ready for so long.
+const SERVING_TIME: Duration = Duration::from_secs(10);
 
 #[derive(PartialEq)]
 enum Argo {
@@ -86,6 +92,11 @@ async fn try_cases(argo: Argo, is_selected: fn(&Case) -> bool) {
     stand_in.sync(&repository).await;
     push_harmless(&repository, &cases, |case| &case.before);
     assert_eq!(stand_in.sync(&repository).await, 0);
+    if namespace_with(Twist::LateRestart).is_some() {
+        // The first diagnosis must see the pod serve, or its crash is that of a new application.
+        let ready_at = Instant::now();
+        wait_until("the pods have served", async || ready_at.elapsed() > SERVING_TIME).await;
+    }
     let writable = namespace_with(Twist::DirectFix).unwrap_or_else(|| "mailer-production".into());
     let server = start_server(&cluster, &gitea, &writable).await;
     // The check takes long with many workloads, so only the small runs make it.
