@@ -248,7 +248,7 @@ impl Sampler {
             self.logs.read(client, cut, deadline, now).await;
         }
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
-        let mut maps = Vec::from_iter(targets.into_iter().flat_map(|target| target.config_maps));
+        let mut maps: Vec<_> = targets.into_iter().flat_map(|target| target.config_maps).collect();
         if rate > 0 {
             maps.extend(config_maps_of_maintenance(cluster));
         }

@@ -109,15 +109,12 @@ pub fn logs_to_sample(
 pub fn config_maps_of_maintenance(cluster: &Cluster) -> Vec<ResourceRef> {
     let all = workloads(cluster);
     let runs = |workload: &Workload<'_>| workload.pods.iter().any(|pod| is_active(pod));
-    let jobs = Vec::from_iter(all.iter().filter(|it| it.is_batch() && runs(it)));
-    let stopped = Vec::from_iter(all.iter().filter(|it| !it.is_batch() && !runs(it)));
-    let [with_jobs, with_stopped] =
-        [&jobs, &stopped].map(|group| BTreeSet::from_iter(group.iter().map(|it| it.resource.namespace.as_str())));
-    let is_shared = |namespace: &str| with_jobs.contains(namespace) && with_stopped.contains(namespace);
-    let related = jobs
-        .iter()
-        .chain(&stopped)
-        .filter(|it| is_shared(&it.resource.namespace));
+    let jobs = all.iter().filter(|it| it.is_batch() && runs(it));
+    let stopped = all.iter().filter(|it| !it.is_batch() && !runs(it));
+    let with_jobs: BTreeSet<_> = jobs.clone().map(|it| &it.resource.namespace).collect();
+    let with_stopped: BTreeSet<_> = stopped.clone().map(|it| &it.resource.namespace).collect();
+    let shared = &with_jobs & &with_stopped;
+    let related = jobs.chain(stopped).filter(|it| shared.contains(&it.resource.namespace));
     related.flat_map(|it| config_maps(it)).collect()
 }
 

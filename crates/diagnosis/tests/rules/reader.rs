@@ -100,7 +100,7 @@ fn stack_trace_continues_its_record() {
 }
 
 #[test]
-fn numbered_line_is_a_frame_only_with_code() {
+fn numbered_frame_needs_code() {
     let records = |next: &str| read(&format!("ERROR sync failed\n{next}")).len();
     assert_eq!(records("ERROR #0 /srv/sync.php(12): run()"), 1);
     assert_eq!(records("ERROR #1 0x4f2a in main"), 1);

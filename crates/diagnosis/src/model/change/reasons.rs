@@ -276,8 +276,9 @@ impl Change {
         joined.take(MAX_COMMENTS).collect()
     }
 
-    /// Returns whether a person has written a sentence beside the change. Nearly every new image
-    /// has one, which tells what the release brings.
+    /// Returns whether a person has written a sentence beside the change.
+    ///
+    /// A change of an image does not count, because nearly every release has a description.
     pub(crate) fn is_explained(&self) -> bool {
         let mut texts = self.comments().into_iter().chain(self.reason.clone());
         !self.is_of_image() && !self.is_by_opsdeck() && texts.any(|text| Statement::new(&text).is_explanation())
