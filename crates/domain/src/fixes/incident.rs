@@ -21,7 +21,7 @@ use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_diagnosis::{Finding, Remedy, ResourceRef};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{
-    ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
+    ActionType, ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
 };
 
 /// Bounds the plans of an incident whose object changes all the time.
@@ -153,7 +153,8 @@ impl<'a> Incident<'a> {
                 proposals.push(candidate);
             }
         }
-        proposals.extend(self.runbook_proposals());
+        let of_runbooks = self.runbook_proposals().into_iter();
+        proposals.extend(of_runbooks.filter(|it| self.objection_to(it).is_none()));
         match reasons.into_iter().next() {
             Some(reason) if proposals.is_empty() => Err(reason),
             _ => Ok(proposals),
@@ -334,9 +335,15 @@ impl<'a> Incident<'a> {
         }
     }
 
-    /// Returns the sign that speaks against a proposal of the rules.
+    /// Returns the sign that speaks against a proposal of the rules, or of a matching runbook.
     pub(super) fn objection_to(&self, proposal: &Proposed) -> Option<&'a Phrase> {
         let (finding, cluster) = (self.finding()?, &self.observed?.cluster);
+        if proposal.runbook.is_some() {
+            // Other actions can do the same harm: more memory also replaces the pods.
+            let objection = finding.objections.iter().find(|it| it.does_harm)?;
+            let only_reads = (proposal.actions.iter()).all(|it| it.action == ActionType::ExecDiagnostic);
+            return (!only_reads).then_some(&objection.text);
+        }
         let objection = finding.objections.iter().find(|objection| {
             // A revert in Git takes back whole commits, so it includes each smaller undo.
             let is_undo = !matches!(objection.remedy, Remedy::ReplacePods { .. } | Remedy::SuspendJob { .. });

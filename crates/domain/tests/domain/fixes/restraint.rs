@@ -3,10 +3,10 @@
 use super::{applied, fix, mira, record, stored, with_incident};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Suggester;
-use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Remedy, ResourceRef, diagnose};
+use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Objection, Remedy, ResourceRef, diagnose};
 use opsdeck_domain::fixes::{FixState, NoFix, Observed, Origin, Plan, incident::Incident, repair, waiting};
 use opsdeck_remediation::{PreparedFix, Risk};
-use opsdeck_resources::{IssueState, issue::CAUSE_LABEL};
+use opsdeck_resources::{IssueState, Runbook, issue::CAUSE_LABEL};
 use opsdeck_testkit::fixtures::{self, noon};
 use serde_json::json;
 
@@ -217,4 +217,38 @@ fn undo_of_several_edits_needs_person() {
     with_finding(revert([12, 11]), &[], is_automatic(false));
     with_finding(rollback(2), &[], is_automatic(true));
     with_finding(rollback(1), &[], is_automatic(false));
+}
+
+#[test]
+fn sign_of_harm_holds_back_runbook() {
+    for (does_harm, step, expected) in [
+        (true, json!({"action": "RestartDeployment"}), 0),
+        (false, json!({"action": "RestartDeployment"}), 1),
+        (
+            true,
+            json!({"action": "ExecDiagnostic", "params": {"command": "df -h"}}),
+            1,
+        ),
+    ] {
+        let object = |finding: &mut Finding| {
+            finding.objections = vec![Objection {
+                remedy: finding.remedies.remove(0),
+                text: "It would lose unsaved data.".into(),
+                does_harm,
+            }];
+        };
+        with_finding(object, &[], |incident| {
+            let signal = &incident.issue.unwrap().spec.signal_type;
+            let spec = json!({"trigger": {"signalType": signal}, "steps": [step]});
+            let mut runbook = Runbook::new("usual", serde_json::from_value(spec).unwrap());
+            runbook.metadata.namespace = Some("shop".into());
+            let incident = Incident {
+                runbooks: &[&runbook],
+                policies: Vec::new(),
+                freezes: Vec::new(),
+                ..*incident
+            };
+            assert_eq!(incident.next_proposals().unwrap_or_default().len(), expected, "{step}");
+        });
+    }
 }
