@@ -5,7 +5,7 @@ use std::{slice, sync::LazyLock};
 use aho_corasick::AhoCorasick;
 
 use super::{
-    data::{CACHES, FAILING, counted_message, is_positive, searcher},
+    data::{CACHES, FAILING, RETRYING, counted_message, is_positive, searcher},
     lines::Level,
     records::Record,
 };
@@ -44,7 +44,6 @@ const UNWRITTEN_CACHES: &str = "dirty|write back|write behind";
 const MIN_RISING_COUNTS: usize = 4;
 const DELIVERING: &str = "commit|deliver|delivery|export|exporting|flush|flushing|forward|insert|persist|publish|push|\
                           save|send|sending|ship|store|submit|sync|upload|write|writing";
-const RETRYING: &str = "next attempt|next retry|retry in|retrying|will retry";
 
 /// Returns the number of items that wait in a process, if a line has one above zero.
 pub(crate) fn backlog(line: &str) -> Option<u64> {

@@ -4,7 +4,7 @@ use std::sync::LazyLock;
 
 use aho_corasick::AhoCorasick;
 
-use super::records::Record;
+use super::{lines::Level, records::Record};
 use crate::model::{settings::words, text::has_any};
 
 /// Each line about a migration has one of these. The search is cheap enough for every line.
@@ -117,6 +117,14 @@ pub(super) const FAILING: &str = "cannot|can t|could not|couldn t|denied|error|e
                        read only|unable";
 const SAVING: &str = "bgsave|dump|flush|flushing|persist|persisted|persistence|persisting|save|saved|saving|sync|\
                       write|writing";
+pub(super) const RETRYING: &str = "next attempt|next retry|retry in|retrying|will retry";
+/// A program does this with data that it has accepted earlier.
+const FLUSHING: &str = "flush|flushing|memtable|memtables|write back|write behind";
+/// A program flushes these too, and nobody misses them after a restart.
+const OUTPUTS: &str = "broken pipe|connection reset|flush logs|flushing logs|metrics|no buffer|response|socket|spans|\
+                       stderr|stdout|tcp|telemetry|traces";
+const WRITING: &str = "commit|persist|persisting|save|saving|write|writing";
+const ERROR_FIELDS: [&str; 2] = ["err", "error"];
 /// The words of a program that holds its data in memory, and copies it to a disk.
 const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
                       rdb|snapshot|snapshots|to disk|journal";
@@ -271,4 +279,28 @@ pub(crate) fn is_unsaved(line: &str, keeps_data: bool) -> bool {
         || has_any(&all, FAILED_SAVES)
         || (has_failed && is_saving && is_copy)
         || (has_failed && keeps_data && (is_copy || has_any(&all, "persist|save|saving")))
+}
+
+/// Returns whether a line tells of a failed write whose data the program still has.
+pub(crate) fn is_failed_flush(line: &str) -> bool {
+    let record = Record::of(line);
+    // The names of fields, loggers and settings say nothing about what has happened.
+    let errors = record.fields().filter(|(key, _)| ERROR_FIELDS.contains(key));
+    let texts: Vec<_> = [record.message()]
+        .into_iter()
+        .chain(errors.map(|(_, text)| text))
+        .collect();
+    let tokens = texts.iter().flat_map(|text| text.split_whitespace());
+    let all: Vec<String> = tokens
+        .filter(|it| !it.contains(['_', '=', '(']))
+        .flat_map(words)
+        .collect();
+    let has = |phrases| has_any(&all, phrases);
+    let has_failed = match record.level() {
+        Some(Level::Info) => false,
+        Some(Level::Error | Level::Fatal) => true,
+        Some(Level::Warning) | None => has(FAILING) && !has(POSSIBILITIES),
+    };
+    let keeps_trying = has(WRITING) && has(RETRYING);
+    has_failed && (has(FLUSHING) || keeps_trying) && !has(OUTPUTS) && !has(CACHES)
 }

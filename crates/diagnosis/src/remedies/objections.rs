@@ -69,6 +69,7 @@ impl Review<'_, '_> {
             self.migration(&effect),
             self.unsaved_data(&effect),
             self.stated_reason(&effect),
+            self.recent_stop(&effect),
             self.unfinished_work(remedy),
             self.only_replica(remedy),
             self.missing_nodes(&effect),

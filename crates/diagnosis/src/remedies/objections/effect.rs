@@ -12,7 +12,7 @@ use crate::{
     },
 };
 
-const REPLICAS: &str = "spec.replicas";
+pub(super) const REPLICAS: &str = "spec.replicas";
 
 pub(super) struct Effect<'r, 'a> {
     pub remedy: &'r Remedy,

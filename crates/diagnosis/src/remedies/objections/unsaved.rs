@@ -12,7 +12,7 @@ use crate::{
     },
     logs::{
         backlog::stuck_backlog,
-        data::{holds_unsaved, is_unsaved},
+        data::{holds_unsaved, is_failed_flush, is_unsaved},
         lines::{Level, split_time},
         records::Record,
     },
@@ -27,6 +27,8 @@ use crate::{
 const SCRATCH_FOLDERS: &str = "app|cache|conf|config|etc|html|log|logs|run|secrets|shm|static|temp|tmp|www";
 /// A store tries to save again within this time, so an older error has ended.
 const MAX_SAVE_INTERVAL: SignedDuration = SignedDuration::from_mins(5);
+/// A program that still cannot flush says so again within this time.
+const MAX_FLUSH_INTERVAL: SignedDuration = SignedDuration::from_mins(2);
 /// The last lines of a log tell whether a program can save at present.
 const RECENT_LINES: usize = 50;
 
@@ -37,7 +39,7 @@ impl<'a> Review<'_, 'a> {
         for workload in &effect.restarted {
             let own = &workload.resource;
             let keeps_data = is_store(workload);
-            let lines = self.present_lines(workload);
+            let lines = self.present_lines(workload, self.start.unwrap_or(self.index.now), MAX_SAVE_INTERVAL);
             // The clients of a store get its error, too.
             let is_called = |fact: &ResourceRef| {
                 let mut callers = self
@@ -59,6 +61,7 @@ impl<'a> Review<'_, 'a> {
             let own_line = lines.iter().copied().find(|line| is_unsaved(line, keeps_data));
             let own_line = own_line.filter(|_| keeps_data || !has_store());
             let own_line = lines.iter().copied().find(|line| holds_unsaved(line)).or(own_line);
+            let own_line = own_line.or_else(|| self.failed_flush(workload));
             let own_line = own_line.or_else(|| stuck_backlog(&lines));
             let own_line = own_line.or_else(|| warning_about_pod_volume(workload, &lines));
             if let Some(line) = own_line.or(of_clients.map(|it| it.text.as_str()).next()) {
@@ -80,11 +83,22 @@ impl<'a> Review<'_, 'a> {
         answer
     }
 
-    /// Returns the recent lines of the processes that still run. An ended one has lost its data.
-    fn present_lines(&self, workload: &Workload<'a>) -> Vec<&'a str> {
+    /// No list has all stores, so this also asks each program whose only data is in its claims.
+    fn failed_flush(&self, workload: &Workload<'a>) -> Option<&'a str> {
+        let data = self.data_of(workload);
+        let has_only_claims = !data.is_empty() && data.iter().all(|it| it.kind == "PersistentVolumeClaim");
+        if !has_only_claims && !is_store(workload) {
+            return None;
+        }
+        let lines = self.present_lines(workload, self.index.now, MAX_FLUSH_INTERVAL);
+        lines.into_iter().find(|line| is_failed_flush(line))
+    }
+
+    /// Returns the lines from `lead` before `moment` on, of the processes that still run. An ended
+    /// one has lost its data.
+    fn present_lines(&self, workload: &Workload<'a>, moment: Timestamp, lead: SignedDuration) -> Vec<&'a str> {
         let cluster = self.index.cluster;
-        let since = self.start.unwrap_or(self.index.now);
-        let is_recent = |time: Timestamp| since.duration_since(time) <= MAX_SAVE_INTERVAL;
+        let is_recent = |time: Timestamp| moment.duration_since(time) <= lead;
         let mut lines = Vec::new();
         let pods = workload.pods.iter().filter(|pod| is_active(pod));
         for container in pods.flat_map(|pod| containers(pod)).filter(|it| it.is_running()) {

@@ -6,7 +6,10 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
-use super::{Answer, Review, effect::Effect};
+use super::{
+    Answer, Review,
+    effect::{Effect, REPLICAS},
+};
 use crate::{
     facts::{
         Workload,
@@ -209,6 +212,28 @@ impl<'a> Review<'_, 'a> {
         let is_own_store = |it: &ResourceRef| it.namespace == own.namespace && index.workload(it).is_some_and(is_store);
         data.extend(index.callees(workload).into_iter().filter(is_own_store));
         data
+    }
+
+    /// A person stops a workload first, and then starts the work on its data. A proposal between
+    /// the two could be applied before there is a sign against it.
+    pub(super) fn recent_stop(&self, effect: &Effect<'_, 'a>) -> Answer {
+        let Some(workload) = effect.workload else {
+            return Answer::Open;
+        };
+        let own = &workload.resource;
+        // Only a server has a journal, and only a server looks again after the wait.
+        let mut journal = self.index.cluster.observed_changes.iter();
+        let is_recent_stop = |change: &Change| {
+            let is_recent = |time| self.index.now.duration_since(time) < SAME_STEP;
+            let is_stop = change.resource == *own && change.field == REPLICAS && change.closes();
+            is_stop && !change.is_by_opsdeck() && change.time.is_some_and(is_recent)
+        };
+        if !effect.starts || !journal.any(is_recent_stop) || self.data_of(workload).is_empty() {
+            return Answer::Open;
+        }
+        Answer::Against(phrase!(
+            "Opsdeck does not propose to start pods of {own} in the first minute after its stop, because work on its data often follows. It checks again after that minute."
+        ))
     }
 
     /// A migration that is stopped halfway is worse than a slow one.

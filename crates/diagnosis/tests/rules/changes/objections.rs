@@ -376,6 +376,21 @@ fn job_on_same_claim_speaks_against_start() {
 }
 
 #[test]
+fn start_waits_for_work_after_stop() {
+    let just_stopped = |others: &[Value]| {
+        let mut cluster = stopped_cluster(json!({}), others);
+        for change in &mut cluster.observed_changes {
+            change.time = ago(0).parse().ok();
+        }
+        cluster
+    };
+    assert_objects(&first_finding(&just_stopped(&[])), "in the first minute after its stop");
+    let with_job = just_stopped(&job_on("files", "Running"));
+    assert_objects(&first_finding(&with_job), "Job shop/compact is at work");
+    assert_proposes(&stopped(json!({}), &[]), "after the wait");
+}
+
+#[test]
 fn new_job_with_same_settings_speaks_against_start() {
     let job_with = |config_map: &str| {
         let [mut job, mut pod] = job_on("other", "Running");
@@ -457,6 +472,47 @@ fn unsaved_data_speaks_against_new_pods() {
     ] {
         assert_proposes(&store_that_logs(line), line);
     }
+}
+
+#[test]
+fn failed_flush_of_unknown_store_speaks_against_new_pods() {
+    let logs = |volume: &Value, minutes, line: &str| {
+        let store = deployment().revise(DAY, |it| it["spec"]["volumes"] = json!([volume]));
+        let mut cluster = cluster(&store.pod(DAY, State::Ready).pod(6, State::OutOfMemory).objects());
+        let reference = ContainerRef::new("shop", "web-0", "app");
+        cluster.logs.add(reference, [format!("{} {line}", ago(minutes))], false);
+        first_finding(&cluster)
+    };
+    let claim = json!({"name": "data", "persistentVolumeClaim": {"claimName": "files"}});
+    let failed_flush = "ERROR flush of segment 12 failed: input/output error";
+    for line in [
+        failed_flush,
+        "level=error msg=\"memtable is stuck\" err=\"disk quota exceeded\"",
+        "could not write state.json, retrying in 5s",
+        "WARN cannot flush /var/lib/queue-logs/7.seg",
+    ] {
+        assert_objects(&logs(&claim, 0, line), line);
+    }
+    for line in [
+        "ERROR cannot save the upload: permission denied",
+        "ERROR failed to flush metrics",
+        "cache flush failed",
+        "flush of segment 12 took 3ms",
+        "flush completed, errors=0",
+        r#"{"level":"info","msg":"flush done","error":null}"#,
+        "ERROR ServletOutputStream failed to flush: java.io.IOException: Broken pipe",
+        "ob_flush(): Failed to flush buffer. No buffer to flush",
+        "failed to sync repository, will retry",
+        "error: write tcp 10.0.0.1:80: i/o timeout, retrying",
+        "cannot parse FLUSH_INTERVAL_MS, using default",
+    ] {
+        assert_proposes(&logs(&claim, 0, line), line);
+    }
+    let of_json = r#"{"level":"error","logger":"tsm","msg":"flush failed"}"#;
+    assert_objects(&logs(&claim, 0, of_json), "flush failed");
+    assert_proposes(&logs(&claim, 3, failed_flush), "the error has ended");
+    let settings = json!({"name": "settings", "downwardAPI": {}});
+    assert_proposes(&logs(&settings, 0, failed_flush), "no data of its own");
 }
 
 #[test]
