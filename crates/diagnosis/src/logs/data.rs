@@ -101,16 +101,8 @@ const CHANGE_STEMS: [&str; 18] = [
 const UNCHANGED: &str = "0 applied|0 changes|0 migrations|0 rows|already|applied 0|dry run|is current|no change|no changes|\
                          no migration|no migrations|no new|no pending|nothing|unchanged|up to date";
 /// The fields of a structured line that hold the version or the number of steps.
-const STEP_FIELDS: [&str; 8] = [
-    "applied",
-    "count",
-    "file",
-    "migration",
-    "name",
-    "performed",
-    "to",
-    "version",
-];
+const STEP_FIELDS: &str =
+    "applied|converted|count|file|id|migrated|migration|name|performed|revision|rows|step|to|version";
 const TIME_UNITS: [&str; 7] = ["ms", "s", "sec", "seconds", "ns", "us", "µs"];
 
 pub(super) const FAILING: &str = "cannot|can t|could not|couldn t|denied|error|errors|fail|failed|failing|failure|no space|\
@@ -124,6 +116,7 @@ const FLUSHING: &str = "flush|flushing|memtable|memtables|write back|write behin
 const OUTPUTS: &str = "broken pipe|connection reset|flush logs|flushing logs|metrics|no buffer|response|socket|spans|\
                        stderr|stdout|tcp|telemetry|traces";
 const WRITING: &str = "commit|persist|persisting|save|saving|write|writing";
+const DISK: &str = "block|blocks|disk|file|files|i o|input output|no space|page|pages|quota|segment|wal";
 const ERROR_FIELDS: [&str; 2] = ["err", "error"];
 /// The words of a program that holds its data in memory, and copies it to a disk.
 const COPIES: &str = "aof|append only|background saving|bgsave|checkpoint|fsync|in memory|only in memory|persistence|\
@@ -163,7 +156,8 @@ pub(crate) fn is_migration(line: &str) -> bool {
     }
     let record = Record::of(line);
     let mut text = counted_message(&record);
-    for (_, value) in record.fields().filter(|(key, _)| STEP_FIELDS.contains(key)) {
+    let is_step_field = |key: &str| STEP_FIELDS.split('|').any(|it| it == key);
+    for (_, value) in record.fields().filter(|(key, _)| is_step_field(key)) {
         text = format!("{text} {value}");
     }
     let all = words(&text);
@@ -174,7 +168,7 @@ pub(crate) fn is_migration(line: &str) -> bool {
         return false;
     }
     let tokens: Vec<&str> = text.split_whitespace().collect();
-    let names_file = tokens.iter().any(|token| is_step_name(token));
+    let names_step = tokens.iter().any(|token| is_step_name(token)) || names_migration(&tokens);
     let is_of_data = has_any(&all, MIGRATIONS) || (has_any(&all, REWRITING) && has_any(&all, DATA));
     let has_changed = has_any(&all, CHANGED)
         || has_any(&all, REWRITING)
@@ -184,7 +178,7 @@ pub(crate) fn is_migration(line: &str) -> bool {
         || (has_any(&all, STRUCTURE) && has_changed && has_positive_number(&tokens))
         || (has_any(&all, "column") && has_any(&all, COLUMN_CHANGES))
         || has_any(&all, STEPS)
-        || (has_any(&all, MIGRATING) && (names_file || (is_of_data && has_positive_number(&tokens))))
+        || (has_any(&all, MIGRATING) && (names_step || (is_of_data && has_positive_number(&tokens))))
 }
 
 /// Returns whether a line tells of any change of stored data.
@@ -228,6 +222,12 @@ fn is_step_name(token: &str) -> bool {
         let is_number = is_positive(number.trim_start_matches('V')) && (number.len() > 2 || number.starts_with('V'));
         is_number && name.trim_start_matches('_').starts_with(char::is_alphabetic)
     })
+}
+
+/// Recognizes "migration split_names", whose step has no number.
+fn names_migration(tokens: &[&str]) -> bool {
+    let is_name = |token: &str| token.contains(['_', '-']) && !token.contains('=') && words(token).len() > 1;
+    (tokens.windows(2)).any(|pair| pair[0].eq_ignore_ascii_case("migration") && is_name(pair[1]))
 }
 
 pub(super) fn is_positive(text: &str) -> bool {
@@ -282,7 +282,9 @@ pub(crate) fn is_unsaved(line: &str, keeps_data: bool) -> bool {
 }
 
 /// Returns whether a line tells of a failed write whose data the program still has.
-pub(crate) fn is_failed_flush(line: &str) -> bool {
+///
+/// Any program can fail to write an uploaded file, so `keeps_data` is true only for a data store.
+pub(crate) fn is_failed_flush(line: &str, keeps_data: bool) -> bool {
     let record = Record::of(line);
     // The names of fields, loggers and settings say nothing about what has happened.
     let errors = record.fields().filter(|(key, _)| ERROR_FIELDS.contains(key));
@@ -301,6 +303,6 @@ pub(crate) fn is_failed_flush(line: &str) -> bool {
         Some(Level::Error | Level::Fatal) => true,
         Some(Level::Warning) | None => has(FAILING) && !has(POSSIBILITIES),
     };
-    let keeps_trying = has(WRITING) && has(RETRYING);
-    has_failed && (has(FLUSHING) || keeps_trying) && !has(OUTPUTS) && !has(CACHES)
+    let is_pending_write = has(WRITING) && (has(RETRYING) || (keeps_data && has(DISK)));
+    has_failed && (has(FLUSHING) || is_pending_write) && !has(OUTPUTS) && !has(CACHES)
 }

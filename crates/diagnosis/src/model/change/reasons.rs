@@ -89,6 +89,8 @@ const NOTE_NAMES: &str = "comment|description|justification|note|notes|notice|re
 /// A ConfigMap or its key can also have one of these.
 const PROSE_NAMES: &str = "changelog|decisions|handoff|handover|incident|logbook|maintenance|md|memo|oncall|txt";
 
+const COMMENT_MARKS: [&str; 6] = ["#", "//", ";", "-- ", "/*", "<!--"];
+
 const OPEN_SWITCHES: &str = "accept|active|allow|allowed|enable|enabled|feature|open";
 const CLOSED_SWITCHES: &str = "block|blocked|closed|deny|disable|disabled|maintenance|paused|read only|readonly";
 const REFUSALS: &str = "deny|403|410|451|503";
@@ -249,9 +251,13 @@ pub(crate) fn is_memo(config_map: &str, key: &str, text: &str) -> bool {
 /// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
 fn comment(line: &str) -> Option<&str> {
     let line = line.trim();
-    let starts = ["#", "//", ";", "-- ", "/*", "* ", "<!--"];
-    let whole = starts.iter().find_map(|start| line.strip_prefix(start));
-    let trailing = || [" # ", " // "].iter().find_map(|mark| Some(line.split_once(mark)?.1));
+    let after_mark = |text| COMMENT_MARKS.iter().find_map(|mark| str::strip_prefix(text, mark));
+    let whole = after_mark(line).or_else(|| line.strip_prefix("* "));
+    let trailing = || {
+        let rests = line.match_indices([' ', '\t']).map(|(at, _)| &line[at + 1..]);
+        // "#123" is a ticket.
+        (rests.filter_map(after_mark)).find(|text| !text.starts_with(|c: char| c.is_ascii_digit()))
+    };
     let value = || {
         let (key, value) = line.split_once([':', '='])?;
         has_any(&words(key), NOTE_NAMES).then_some(value)

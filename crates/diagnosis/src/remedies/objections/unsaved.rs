@@ -87,11 +87,12 @@ impl<'a> Review<'_, 'a> {
     fn failed_flush(&self, workload: &Workload<'a>) -> Option<&'a str> {
         let data = self.data_of(workload);
         let has_only_claims = !data.is_empty() && data.iter().all(|it| it.kind == "PersistentVolumeClaim");
-        if !has_only_claims && !is_store(workload) {
+        let keeps_data = is_store(workload);
+        if !has_only_claims && !keeps_data {
             return None;
         }
         let lines = self.present_lines(workload, self.index.now, MAX_FLUSH_INTERVAL);
-        lines.into_iter().find(|line| is_failed_flush(line))
+        lines.into_iter().find(|line| is_failed_flush(line, keeps_data))
     }
 
     /// Returns the lines from `lead` before `moment` on, of the processes that still run. An ended

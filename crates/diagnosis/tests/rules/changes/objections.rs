@@ -71,6 +71,24 @@ fn migration_speaks_against_earlier_image() {
 }
 
 #[test]
+fn migration_in_fields_or_by_name_speaks_against_earlier_image() {
+    for line in [
+        r#"level=info msg="migration done" id=9"#,
+        r#"{"level":"info","msg":"migration completed","rows":310}"#,
+        "Finished migration split_names",
+    ] {
+        assert_objects(&broken_release(line), "has migrated data");
+    }
+    for line in [
+        r#"level=info msg="migration done" rows=0 pid=7"#,
+        "Running migration check",
+        "Finished migration - took 3 ms",
+    ] {
+        assert_proposes(&broken_release(line), line);
+    }
+}
+
+#[test]
 fn migration_speaks_against_earlier_setting() {
     let with = |first_line: &str| {
         let format = |value: &str| json!([{"name": "STORE_FORMAT", "value": value}]);
@@ -475,6 +493,27 @@ fn unsaved_data_speaks_against_new_pods() {
 }
 
 #[test]
+fn failed_disk_write_of_store_speaks_against_new_pods() {
+    let logs = |image: &str, line: &str| {
+        let store = deployment().set(DAY, "image", image.into());
+        let mut cluster = cluster(&store.pod(DAY, State::Ready).pod(6, State::OutOfMemory).objects());
+        cluster
+            .logs
+            .add(ContainerRef::new("shop", "web-0", "app"), [line.to_owned()], false);
+        first_finding(&cluster)
+    };
+    for line in [
+        "WARNING:  could not write block 7 of base/5/16400",
+        "ERROR write to the data file failed: input/output error",
+    ] {
+        assert_objects(&logs("etcd:3", line), "would lose unsaved data");
+        assert_proposes(&logs("web:3", line), "no store");
+    }
+    let of_client = "[Warning] Aborted connection 12: got an error writing communication packets";
+    assert_proposes(&logs("etcd:3", of_client), of_client);
+}
+
+#[test]
 fn failed_flush_of_unknown_store_speaks_against_new_pods() {
     let logs = |volume: &Value, minutes, line: &str| {
         let store = deployment().revise(DAY, |it| it["spec"]["volumes"] = json!([volume]));
@@ -586,6 +625,20 @@ fn comment_speaks_against_undo() {
         assert_objects(&with(comment), comment);
     }
     assert_proposes(&with("The default route"), "no reason");
+}
+
+#[test]
+fn trailing_comment_speaks_against_undo() {
+    let reason = "closed until legal has reviewed it, see #4711";
+    for [start, end] in [
+        ["  ; ", ""],
+        ["\t#", ""],
+        [" -- ", ""],
+        [" /* ", " */"],
+        [" <!-- ", " -->"],
+    ] {
+        assert_objects(&after_edit(&format!("return 503{start}{reason}{end}"), None), reason);
+    }
 }
 
 #[test]
