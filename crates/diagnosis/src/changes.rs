@@ -13,6 +13,7 @@ pub(crate) mod listing;
 pub(crate) mod objects;
 pub(crate) mod observed;
 pub(crate) mod recent;
+pub(crate) mod releases;
 pub(crate) mod timeline;
 pub(crate) mod topics;
 pub(crate) mod weight;

@@ -2,7 +2,6 @@
 
 mod autoscalers;
 mod fold;
-mod releases;
 mod shared;
 mod shared_root;
 mod waves;

@@ -164,6 +164,9 @@ impl LogSampler {
         };
         let (rules, mut trial) = (&self.rules, LogCounts::default());
         trial.add(workload, container, covered.clone(), &text, rules, |_| String::new());
+        if query.read.started == Some(covered.start) {
+            trial.add_start(workload, container, &text, |_| String::new());
+        }
         if !trial.has_errors(workload) && !trial.has_migration(workload) {
             (self.counts).add(workload, container, covered, &text, rules, |_| String::new());
         } else if let Some(progress) = self.containers.get_mut(container) {
@@ -197,7 +200,11 @@ impl LogSampler {
             further.add(workload, container, covered, text, &self.rules, mask);
             self.counts.add_clues(further);
         } else {
+            let has_start = query.read.started == Some(covered.start);
             self.counts.add(workload, container, covered, text, &self.rules, mask);
+            if has_start {
+                self.counts.add_start(workload, container, text, mask);
+            }
         }
     }
 }

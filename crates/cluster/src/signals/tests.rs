@@ -182,6 +182,26 @@ async fn logs_are_counted_masked_and_continued() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn only_a_start_tells_of_changed_data() {
+    for (started, is_start) in [("11:50:00", true), ("10:00:00", false)] {
+        let mut lab = Lab::new(0, SERVER, |uri, elapsed| {
+            if uri.contains("/log?") {
+                return Some((200, "2026-01-01T11:50:01Z repacked 412 parcels with swordfish\n".into()));
+            }
+            with_logs(uri, elapsed)
+        });
+        let [deployment, mut pod] = workload("web0");
+        pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] =
+            format!("2026-01-01T{started}Z").into();
+        lab.cluster.add("Deployment", vec![deployment]).unwrap();
+        lab.cluster.add("Pod", vec![pod]).unwrap();
+        let counts = lab.sample().await.log_counts;
+        assert_eq!(counts.has_migration(&web()), is_start);
+        assert!(!format!("{counts:?}").contains("swordfish"));
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn server_reads_all_within_its_rate() {
     let mut lab = Lab::new(50, SERVER, with_logs);
     for second in 0..60 {

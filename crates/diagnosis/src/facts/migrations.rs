@@ -6,14 +6,16 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
 
 use super::{
-    Cluster,
+    Cluster, Workload,
     metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, name, namespace},
     pod::{ContainerView, containers, runs_to_completion},
 };
 use crate::{
     logs::{
-        data::{changes_data, is_migration, leaves_data},
+        data_changes::{change_at_start, change_in_step},
+        grouping::signature,
         lines::split_time,
+        migrations::{Sign, is_migration},
         records::Record,
     },
     model::{ContainerRef, ResourceRef, shares, text::contains_any},
@@ -33,6 +35,7 @@ const NAMES: [&str; 8] = [
 ];
 /// The logs of Jobs and init containers are read for this long. A hook's pod is soon deleted.
 const READ_TIME: SignedDuration = SignedDuration::from_mins(15);
+const MAX_FIRST_LINE_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const MAX_READS: usize = 10;
 const RETENTION: SignedDuration = SignedDuration::from_hours(24);
 const MAX_KEPT: usize = 500;
@@ -51,28 +54,32 @@ pub(crate) struct Migration {
     pub time: Timestamp,
     /// Not masked.
     pub line: String,
-    /// False if the line names no migration, only a change of data. It then counts only if the
-    /// container has the image of the release.
-    pub is_explicit: bool,
+    pub sign: Sign,
 }
 
 impl Migration {
-    fn new(cluster: &Cluster, container: ContainerRef, line: &str, is_explicit: bool) -> Option<Self> {
-        let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod))?;
-        let view = containers(pod).find(|it| it.status.name == container.container)?;
+    fn new(cluster: &Cluster, container: ContainerRef, line: &str, sign: Sign) -> Option<Self> {
+        let (pod, view) = find_container(cluster, &container)?;
         Some(Self {
             image: image(&view).to_owned(),
             job: job_of(pod).map(Into::into),
             release: label(&pod.metadata, RELEASE_LABEL).map(Into::into),
             time: created(&pod.metadata).unwrap_or_default(),
             line: line.to_owned(),
-            is_explicit,
+            sign,
             container,
         })
     }
 
     pub(crate) fn is_by(&self, image: &str) -> bool {
         is_same_image(&self.image, image)
+    }
+
+    pub(crate) fn is_of(&self, workload: &Workload<'_>) -> bool {
+        workload
+            .pods
+            .iter()
+            .any(|pod| name(&pod.metadata) == self.container.pod)
     }
 
     pub(crate) fn logged_at(&self) -> Option<Timestamp> {
@@ -82,7 +89,9 @@ impl Migration {
     /// Returns whether the same container has logged the same step, apart from its time.
     pub(crate) fn repeats(&self, other: &Self) -> bool {
         let [own, earlier] = [self, other].map(|it| Record::of(&it.line).line.message);
-        self.container.container == other.container.container && own == earlier
+        // The number of a step tells it from the last one, but a usual start can count anything.
+        let is_same = own == earlier || (self.sign == Sign::ChangeAtStart && signature(&own) == signature(&earlier));
+        self.container.container == other.container.container && is_same
     }
 }
 
@@ -105,12 +114,14 @@ fn job_of(pod: &Pod) -> Option<&str> {
     }
 }
 
+fn find_container<'a>(cluster: &'a Cluster, container: &ContainerRef) -> Option<(&'a Pod, ContainerView<'a>)> {
+    let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod))?;
+    Some((pod, containers(pod).find(|it| it.status.name == container.container)?))
+}
+
 fn is_completed_step(cluster: &Cluster, container: &ContainerRef) -> bool {
-    let pod = (cluster.pods).find(&ResourceRef::new("Pod", &container.namespace, &container.pod));
-    pod.is_some_and(|pod| {
-        let mut own = containers(pod).filter(|it| it.status.name == container.container);
-        own.any(|it| it.has_completed() && (it.is_init || job_of(pod).is_some()))
-    })
+    find_container(cluster, container)
+        .is_some_and(|(pod, it)| it.has_completed() && (it.is_init || job_of(pod).is_some()))
 }
 
 pub(crate) fn is_named_like_migration(name: &str) -> bool {
@@ -126,32 +137,22 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
         .collect();
     let read = cluster.logs.containers().filter(|it| is_selected(&it.namespace));
     let read = read.filter_map(|container| {
-        let lines = || {
-            let all = cluster.logs.lines(container).map(|line| split_time(line).1);
-            all.filter(|line| line.len() <= MAX_LINE_BYTES)
-        };
-        if let Some(line) = lines().rfind(|line| is_migration(line)) {
-            return Some((container.clone(), line, true));
-        }
-        // Each tool has its own words, so less is enough in the log of a completed step.
-        let has_worked = is_completed_step(cluster, container) && !lines().any(leaves_data);
-        let line = has_worked.then(|| lines().find(|line| changes_data(line)))??;
-        Some((container.clone(), line, false))
+        let (line, sign) = sign_in_log(cluster, container)?;
+        Migration::new(cluster, container.clone(), line, sign)
     });
     let sampled = cluster
         .log_counts
         .migrations()
-        .filter(|(it, _)| is_selected(&it.namespace));
-    for migration in read
-        .chain(sampled.map(|(it, line)| (it, line, true)))
-        .filter_map(|(it, line, is_explicit)| Migration::new(cluster, it, line, is_explicit))
-    {
+        .filter(|(it, ..)| is_selected(&it.namespace));
+    let sampled = sampled.filter_map(|(it, line, sign)| Migration::new(cluster, it, line, sign));
+    for migration in read.chain(sampled) {
         // All replicas of a release can log the same step.
         let is_known = |known: &Migration| {
             known.container.namespace == migration.container.namespace
                 && known.container.container == migration.container.container
                 && (&known.image, &known.job) == (&migration.image, &migration.job)
                 && (known.container == migration.container || known.line == migration.line)
+                && known.sign <= migration.sign
         };
         if !found.iter().any(is_known) {
             found.push(migration);
@@ -160,12 +161,48 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
     found
 }
 
+fn sign_in_log<'a>(cluster: &'a Cluster, container: &ContainerRef) -> Option<(&'a str, Sign)> {
+    let runs: [Vec<&str>; 2] = cluster.logs.runs(container)?.map(|run| {
+        let lines = run.iter().map(|line| split_time(line).1);
+        lines.filter(|line| line.len() <= MAX_LINE_BYTES).collect()
+    });
+    if let Some(line) = runs.iter().flatten().rfind(|line| is_migration(line)) {
+        return Some((line, Sign::Explicit));
+    }
+    if is_completed_step(cluster, container) {
+        return Some((change_in_step(&runs.concat())?, Sign::ChangeInStep));
+    }
+    let [previous, current] = &runs;
+    let line = [(previous, true), (current, false)]
+        .into_iter()
+        .filter(|(_, is_previous)| has_start(cluster, container, *is_previous))
+        .find_map(|(run, _)| change_at_start(run))?;
+    Some((line, Sign::ChangeAtStart))
+}
+
+/// Of a long log, only the end is read.
+fn has_start(cluster: &Cluster, container: &ContainerRef, is_previous: bool) -> bool {
+    let Some(Some(first)) = cluster.logs.times(container, is_previous).first() else {
+        return true;
+    };
+    let Some((_, view)) = find_container(cluster, container) else {
+        return false;
+    };
+    let of_ended = view.terminated().and_then(|it| it.started_at.as_ref()).map(|it| it.0);
+    let start = if is_previous {
+        of_ended
+    } else {
+        view.started_at().or(of_ended)
+    };
+    start.is_none_or(|start| first.duration_since(start) <= MAX_FIRST_LINE_DELAY)
+}
+
 /// Returns the migrations that the next diagnosis must know. The next run of a crashing container
 /// finds nothing left to migrate.
 pub(crate) fn to_keep(cluster: &Cluster, now: Timestamp) -> Vec<Migration> {
     let mut all = find(cluster, |_| true);
     all.retain(|it| now.duration_since(it.time) < RETENTION);
-    all.sort_by_key(|it| Reverse(it.time));
+    all.sort_by_key(|it| (it.sign == Sign::ChangeAtStart, Reverse(it.time)));
     shares::remove_excess(&mut all, MAX_KEPT, |it| (&it.container.namespace, 1));
     all
 }
@@ -214,7 +251,10 @@ impl Cluster {
     /// log of that image was read.
     pub fn has_migrated(&self, workload: &ResourceRef, image: &str) -> Option<bool> {
         let migrations = find(self, |namespace| namespace == workload.namespace);
-        if migrations.iter().any(|it| it.is_by(image)) {
+        if migrations
+            .iter()
+            .any(|it| it.is_by(image) && it.sign != Sign::ChangeAtStart)
+        {
             return Some(true);
         }
         let mut all = self.pods.in_namespace(&workload.namespace).flat_map(containers);

@@ -1,13 +1,17 @@
 //! Recognizes the lines in which any program counts the data that waits in its process.
 
-use std::{slice, sync::LazyLock};
+use std::{cmp::Ordering, collections::BTreeMap, sync::LazyLock};
 
 use aho_corasick::AhoCorasick;
+use serde::{Deserialize, Serialize};
 
 use super::{
-    data::{CACHES, FAILING, RETRYING, counted_message, is_positive, searcher},
+    counts::{counted_message, is_plural, is_positive, searcher, words_and_numbers},
+    grouping::signature,
     lines::Level,
     records::Record,
+    sampled::problem,
+    unsaved::{CACHES, FAILING, KEEPING, RETRYING},
 };
 use crate::model::{settings::words, text::has_any};
 
@@ -24,15 +28,15 @@ const MAX_DISTANCE: usize = 5;
 /// One of these can stand between a buffer and its count.
 const AMOUNTS: &str = "count|depth|fullness|items|len|length|now|size|total";
 /// A number after one of these is a setting, a code, or work that is done.
-const NO_COUNT_AFTER: &str = "buffer size|capacity|consumed|delivered|errno|flushed|limit|max|maximum|processed|sent|\
-                              wrote|code|id|offset|partition|port|status";
+const NO_COUNT_AFTER: &str = "attempt|buffer size|capacity|code|consumed|delivered|errno|flushed|http|id|limit|line|\
+                              max|maximum|offset|partition|port|processed|retry|sent|status|try|wrote";
 /// A number before one of these counts no data. Unlike the names of data, these are few.
 const NO_COUNT_BEFORE: &str = "arguments|attempts|backends|brokers|bytes|calls|checks|clients|connections|days|descriptors|\
                                endpoints|errors|failures|goroutines|handles|hosts|hours|lock|locks|millis|milliseconds|\
                                minutes|ms|nodes|open files|options|peers|pods|queries|replicas|requests|retries|s|seconds|\
                                secs|servers|settings|slots|sockets|threads|timeouts|times|tries|upstreams|warnings|workers";
-/// These end with an s, and are no plurals.
-const SINGULARS: &str = "as|does|has|holds|is|its|process|status|this|was";
+/// In "404 from payments", the plural is not what the number counts.
+const PREPOSITIONS: &str = "at|by|for|from|in|on|to";
 /// The items of such a line are gone, or have never been accepted.
 const GIVEN_UP: &str = "deprecated|discarded|discarding|dropped|dropping|expired|ignored|ignoring|rejected|returned|\
                         skipped|skipping|slow";
@@ -40,8 +44,8 @@ const GIVEN_UP: &str = "deprecated|discarded|discarding|dropped|dropping|expired
 const ELSEWHERE: &str = "consumer|durable|lag|persistent|pool";
 const UNWRITTEN_CACHES: &str = "dirty|write back|write behind";
 
-/// Fewer rising counts can be chance.
-const MIN_RISING_COUNTS: usize = 4;
+/// Fewer rises in a row can be chance.
+const MIN_RISES: u8 = 3;
 const DELIVERING: &str = "commit|deliver|delivery|export|exporting|flush|flushing|forward|insert|persist|publish|push|\
                           save|send|sending|ship|store|submit|sync|upload|write|writing";
 
@@ -63,14 +67,63 @@ pub(crate) fn backlog(line: &str) -> Option<u64> {
     texts.find_map(|text| count(&words_and_numbers(&text), names_buffer, false))
 }
 
-/// Returns whether a warning counts any items of data.
-fn warns_of_items(line: &str) -> bool {
-    let (record, all) = (Record::of(line), words(line));
-    let is_relevant = [ELSEWHERE, CACHES, GIVEN_UP]
+/// Returns the number of any items of data that a line does not give up.
+fn any_items(line: &str) -> Option<u64> {
+    let items = count(&words_and_numbers(&counted_message(&Record::of(line))), |_| false, true)?;
+    let all = words(line);
+    let is_gone = [ELSEWHERE, CACHES, GIVEN_UP]
         .iter()
-        .all(|phrases| !has_any(&all, phrases));
-    let text = words_and_numbers(&counted_message(&record));
-    record.level() == Some(Level::Warning) && is_relevant && count(&text, |_| false, true).is_some()
+        .any(|phrases| has_any(&all, phrases));
+    (!is_gone).then_some(items)
+}
+
+/// Returns whether a warning counts any items of data, or an error those that it tries again.
+fn warns_of_items(line: &str) -> bool {
+    let all = words(line);
+    let is_warning = Record::of(line).level() == Some(Level::Warning);
+    (is_warning || has_any(&all, RETRYING) || has_any(&all, KEEPING)) && any_items(line).is_some()
+}
+
+/// Follows the count in a line that a program repeats. If it rises in an error, the items pile up,
+/// whatever the program calls them.
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
+pub(crate) struct Growth {
+    items: u64,
+    rises: u8,
+}
+
+impl Growth {
+    /// Takes the next error, warning or line with a [`backlog`].
+    pub(crate) fn add(&mut self, line: &str) {
+        let items = backlog(line).or_else(|| any_items(line)).unwrap_or(0);
+        self.rises = match items.cmp(&self.items) {
+            Ordering::Greater if self.items > 0 => self.rises.saturating_add(1),
+            // A full buffer stays at its limit.
+            Ordering::Equal => self.rises,
+            _ => 0,
+        };
+        self.items = items;
+    }
+
+    pub(crate) fn is_rising(self) -> bool {
+        self.rises >= MIN_RISES
+    }
+
+    pub(crate) fn is_empty(self) -> bool {
+        self.items == 0
+    }
+}
+
+/// Returns the newest line of those whose count rises. `lines` begin with the newest.
+pub(crate) fn growing_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
+    let mut patterns = BTreeMap::<u64, Growth>::new();
+    for line in lines.iter().rev() {
+        if backlog(line).is_some() || problem(&Record::of(line)).is_some() {
+            patterns.entry(signature(line)).or_default().add(line);
+        }
+    }
+    let is_rising = |line: &&str| patterns.get(&signature(line)).is_some_and(|it| it.is_rising());
+    lines.iter().copied().find(is_rising)
 }
 
 /// Each program has its own name for its items. So a count is a number before a plural or right
@@ -79,8 +132,7 @@ fn count(all: &[String], names_buffer: impl Fn(&[String]) -> bool, is_any_plural
     let is_count = |at: &usize| {
         let before = |distance: usize| &all[at.saturating_sub(distance)..*at];
         let after = |distance: usize| &all[at + 1..all.len().min(at + 1 + distance)];
-        let is_plural = |word: &String| word.ends_with('s') && !has_any(slice::from_ref(word), SINGULARS);
-        let has_plural = after(2).iter().any(is_plural);
+        let has_plural = after(2).iter().any(|word| is_plural(word)) && !has_any(after(1), PREPOSITIONS);
         let is_near = names_buffer(before(MAX_DISTANCE)) || names_buffer(after(MAX_DISTANCE));
         let follows_buffer = names_buffer(before(1 + usize::from(has_any(before(1), AMOUNTS))));
         // In "0 / 10000", the second number is the capacity.
@@ -92,24 +144,7 @@ fn count(all: &[String], names_buffer: impl Fn(&[String]) -> bool, is_any_plural
     all[numbers.find(is_count)?].parse().ok()
 }
 
-/// Leaves out the digits of addresses, times and names.
-fn words_and_numbers(text: &str) -> Vec<String> {
-    let is_number = |word: &str| word.bytes().all(|byte| byte.is_ascii_digit());
-    let tokens = text.split([' ', '=']).flat_map(|token| {
-        let mut parts = words(token);
-        if !token
-            .trim_matches(|c: char| !c.is_alphanumeric())
-            .split('/')
-            .all(is_number)
-        {
-            parts.retain(|part| !is_number(part));
-        }
-        parts
-    });
-    tokens.collect()
-}
-
-/// Returns the line about a buffer that grows, of which its program warns, or that it cannot empty.
+/// Returns the line about a buffer of which its program warns, or that it cannot empty.
 /// `lines` begin with the newest.
 ///
 /// A buffer alone is routine: a program that can deliver empties it when it is stopped.
@@ -118,16 +153,13 @@ pub(crate) fn stuck_backlog<'a>(lines: &[&'a str]) -> Option<&'a str> {
         let all = words(line);
         (has_any(&all, FAILING) && has_any(&all, DELIVERING)) || has_any(&all, RETRYING)
     });
-    let counts = Vec::from_iter(lines.iter().filter_map(|line| Some((*line, backlog(line)?))));
-    let Some((newest, _)) = counts.first() else {
+    let Some(newest) = lines.iter().copied().find(|line| backlog(line).is_some()) else {
         // A program that cannot deliver, and warns of some items, probably still holds them.
         return lines
             .iter()
             .copied()
             .find(|line| cannot_deliver && warns_of_items(line));
     };
-    let recent = counts.first_chunk::<MIN_RISING_COUNTS>();
-    let grows = recent.is_some_and(|it| it.is_sorted_by(|later, earlier| later.1 > earlier.1));
     let warns = Record::of(newest).level() >= Some(Level::Warning);
-    (grows || warns || cannot_deliver).then_some(newest)
+    (warns || cannot_deliver).then_some(newest)
 }

@@ -2,11 +2,11 @@
 
 use std::collections::BTreeSet;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 
-use super::releases::Release;
 use crate::{
+    changes::releases::fails_after_own_change,
     facts::{
         Index,
         event::event_message,
@@ -14,12 +14,9 @@ use crate::{
         node,
         pod::{is_starting, started_at},
     },
-    graph::{Relation, claims, errors},
+    graph::{Relation, errors},
     model::{Infrastructure, ResourceRef},
 };
-
-/// A client that fails within this time after its own change does so because of it.
-const OWN_CHANGE_LEAD: SignedDuration = SignedDuration::from_mins(5);
 
 pub(super) struct Witnesses {
     pub failing: BTreeSet<ResourceRef>,
@@ -87,15 +84,7 @@ pub(super) fn in_logs<'i>(index: &'i Index<'_>, thing: &ResourceRef) -> Vec<(Tim
 pub(super) fn follows_own_change(index: &Index<'_>, thing: &ResourceRef, user: &ResourceRef, start: Timestamp) -> bool {
     // Only a new pod pulls an image, so each witness against a registry has just changed.
     let is_server = thing.kind == "Service" || errors::is_host(thing);
-    let (true, Some(client)) = (is_server, index.workload(user)) else {
-        return false;
-    };
-    let is_just_before = |time: Timestamp| time <= start && start.duration_since(time) <= OWN_CHANGE_LEAD;
-    let has_new_settings = index.needs(user, Relation::Reads).iter().any(|edge| {
-        let mut changes = claims::changes_of(index, &edge.to);
-        changes.any(|change| change.time.is_some_and(is_just_before))
-    });
-    has_new_settings || Release::before(index, client, start, OWN_CHANGE_LEAD).is_some()
+    is_server && fails_after_own_change(index, user, start)
 }
 
 /// Returns whether a Service should have pods, and has none that is ready or starting.

@@ -7,6 +7,7 @@ use opsdeck_api::phrase;
 
 use super::services::{containers, use_cluster_dns};
 use crate::{
+    changes::releases::fails_after_own_change,
     facts::{
         Index, Workload,
         config::{config_maps, last_config_change},
@@ -35,6 +36,8 @@ const UNPRIVILEGED_PORTS: [i32; 3] = [5353, 1053, 8053];
 /// Number of failing workloads that points to the cluster DNS. One workload alone can be blocked by
 /// a network policy.
 const MIN_WORKLOADS: usize = 2;
+/// So many teams do not mistype a name at the same time.
+const MANY_WORKLOADS: usize = 5;
 /// Number of errors in the log of a DNS pod that points to its upstream. Single packets get lost.
 const MIN_UPSTREAM_ERRORS: usize = 5;
 
@@ -98,8 +101,16 @@ pub(crate) fn merge(index: &Index<'_>, symptoms: Vec<Symptom>) -> Vec<Symptom> {
     let causes = || workload.map(|workload| workload.resource.clone());
     let affected: BTreeSet<&ResourceRef> = failed.iter().map(|symptom| &symptom.resource).collect();
     let is_confirmed = || {
-        claims::are_enough(affected.iter().copied(), &reference(index))
+        let dns = reference(index);
+        let witnesses = failed
+            .iter()
+            .filter(|it| affected.len() >= MANY_WORKLOADS || !can_be_typo(index, it));
+        claims::are_enough(witnesses.map(|it| &it.resource), &dns)
             || workload.map_or(service.is_some(), |it| is_suspect(index, it))
+            || index
+                .cluster
+                .past
+                .has_reported(&causes().unwrap_or(dns), Cause::DNSResolutionFailed)
     };
     if affected.len() < MIN_WORKLOADS || !is_confirmed() {
         others.extend(failed.into_iter().map(|symptom| symptom.consequence_of(causes())));
@@ -137,6 +148,14 @@ pub(crate) fn merge(index: &Index<'_>, symptoms: Vec<Symptom>) -> Vec<Symptom> {
         .fix(fix);
     others.push(symptom);
     others
+}
+
+/// A resolver whose upstream is silent also fails to answer for a mistyped name.
+fn can_be_typo(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let client = &symptom.resource;
+    let mut names = symptom.evidence.iter().filter_map(|it| unresolved_name(&it.text));
+    !names.any(|name| hosts::by_name(index, &client.namespace, &name).is_some())
+        && fails_after_own_change(index, client, symptom.start().unwrap_or(index.now))
 }
 
 /// Returns the fix for a name outside of the cluster for which the cluster DNS gets no answer.

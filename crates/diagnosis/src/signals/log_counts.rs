@@ -1,9 +1,10 @@
 //! Counts of the errors and requests in the logs of ready pods.
 
+mod pattern;
 mod routes;
 
 use std::{
-    collections::{BTreeMap, BTreeSet},
+    collections::BTreeMap,
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
     ops::Range,
     sync::Arc,
@@ -12,17 +13,20 @@ use std::{
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
+pub(crate) use self::pattern::Pattern;
 use self::routes::Routes;
 use super::{Point, Retention, Series, series::quantile};
 use crate::{
     logs::{
         LogRules, WorkloadRules,
         backlog::backlog,
-        data::{holds_unsaved, is_migration},
+        data_changes::change_at_start,
         lines::split_time,
+        migrations::{Sign, is_migration},
         records::{Record, records},
         requests::Request,
         sampled::{Problem, error_weight, example, problem, signature_of, team_error},
+        unsaved::holds_unsaved,
     },
     model::{ContainerRef, ResourceRef, Signal},
     signals,
@@ -38,8 +42,6 @@ const OTHER_PATTERNS: u64 = 0;
 const MAX_WARNINGS: usize = 16;
 const MAX_MIGRATIONS: usize = 4;
 const MAX_EXAMPLE_CHARS: usize = 500;
-/// Seconds by which a repeated error can be late, and still go on.
-const PAUSE_TOLERANCE: i64 = 30;
 /// Responses that are missing for fewer intervals can be slow ones.
 const MIN_STALL_INTERVALS: usize = 6;
 /// Pruning copies the counts that the last diagnosis shares. With many workloads, each one waits
@@ -83,6 +85,9 @@ pub(crate) struct ContainerCounts {
     /// The last pods that have told of a migration, each with its last such line, masked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     migrations: Vec<(String, String)>,
+    /// The line in which a pod has told of another change of data at its start, masked.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    start_changes: BTreeMap<String, String>,
     #[serde(default, skip_serializing_if = "Routes::is_empty")]
     pub routes: Routes,
 }
@@ -102,17 +107,6 @@ struct Interval {
     /// Requests with a duration, and their median and 90th percentile in seconds.
     timed: u32,
     latency: [f32; 2],
-}
-
-/// Records that differ only in numbers and identifiers.
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
-pub(crate) struct Pattern {
-    /// The first line, masked. For the errors over the limit of patterns, a recent line.
-    pub example: String,
-    pub time: Timestamp,
-    /// The first two pods that have written such a line.
-    pub pods: BTreeSet<String>,
-    counts: BTreeMap<i64, u32>,
 }
 
 impl LogCounts {
@@ -136,6 +130,24 @@ impl LogCounts {
         let containers = Arc::make_mut(self.0.entry(workload.clone()).or_default());
         let counts = containers.entry(container.container.clone()).or_default();
         counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
+    }
+
+    /// Searches a log that [`Self::add`] has counted, and that begins with the start of its container.
+    pub fn add_start(
+        &mut self,
+        workload: &ResourceRef,
+        container: &ContainerRef,
+        log: &str,
+        mask: impl Fn(&str) -> String,
+    ) {
+        let lines: Vec<&str> = log.lines().map(|line| split_time(line).1).collect();
+        if let Some(line) = change_at_start(&lines)
+            && let Some(containers) = self.0.get_mut(workload)
+            && let Some(counts) = Arc::make_mut(containers).get_mut(&container.container)
+        {
+            let line = mask(line).chars().take(MAX_EXAMPLE_CHARS).collect();
+            counts.start_changes.insert(container.pod.clone(), line);
+        }
     }
 
     /// Takes over the messages of a read of a further pod, but not its requests. Such a pod is read
@@ -171,15 +183,22 @@ impl LogCounts {
 
     pub fn has_migration(&self, workload: &ResourceRef) -> bool {
         self.containers(workload)
-            .any(|(_, counts)| !counts.migrations.is_empty())
+            .any(|(_, counts)| !counts.migrations.is_empty() || !counts.start_changes.is_empty())
     }
 
     /// Returns the lines that tell of a migration.
-    pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str)> {
+    pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str, Sign)> {
         self.0.iter().flat_map(|(workload, containers)| {
             containers.iter().flat_map(move |(name, counts)| {
-                let lines = counts.migrations.iter();
-                lines.map(move |(pod, line)| (ContainerRef::new(&workload.namespace, pod, name), line.as_str()))
+                let explicit = counts.migrations.iter().map(|(pod, line)| (pod, line, Sign::Explicit));
+                let at_start = counts
+                    .start_changes
+                    .iter()
+                    .map(|(pod, line)| (pod, line, Sign::ChangeAtStart));
+                let all = explicit.chain(at_start);
+                all.map(move |(pod, line, sign)| {
+                    (ContainerRef::new(&workload.namespace, pod, name), line.as_str(), sign)
+                })
             })
         })
     }
@@ -241,6 +260,12 @@ impl LogCounts {
             for (_, line) in containers.values_mut().flat_map(|counts| &mut counts.migrations) {
                 *line = mask(workload, line);
             }
+            for line in containers
+                .values_mut()
+                .flat_map(|counts| counts.start_changes.values_mut())
+            {
+                *line = mask(workload, line);
+            }
             for pattern in containers.values_mut().flat_map(|counts| counts.routes.patterns_mut()) {
                 pattern.example = mask(workload, &pattern.example);
             }
@@ -267,11 +292,15 @@ impl LogCounts {
                     counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.further_from.retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.migrations.retain(|(pod, _)| counts.read_until.contains_key(pod));
+                    counts
+                        .start_changes
+                        .retain(|pod, _| counts.read_until.contains_key(pod));
                     counts.intervals.retain(|start, _| keeps_interval(start));
                     counts.routes.prune(&keeps);
                     for patterns in [&mut counts.patterns, &mut counts.warnings] {
                         patterns.retain(|_, pattern| {
                             pattern.counts.retain(|start, _| keeps_interval(start));
+                            pattern.growth.retain(|pod, _| counts.read_until.contains_key(pod));
                             !pattern.counts.is_empty()
                         });
                     }
@@ -368,7 +397,7 @@ impl ContainerCounts {
                     None
                 };
                 if !has_succeeded && is_migration(text) {
-                    self.note_migration(pod, mask(text).chars().take(MAX_EXAMPLE_CHARS).collect());
+                    self.note_migration(pod, &mask(text));
                 }
                 let of_team = team_error(log_rules, text);
                 let is_error = of_team.is_some() || problem == Some(Problem::Error);
@@ -394,6 +423,7 @@ impl ContainerCounts {
                         .count(pod, time, || mask(&message));
                 } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
                     pattern.count(pod, time, || mask(&example(&record)));
+                    pattern.follow_count(pod, text);
                 }
             }
         }
@@ -419,11 +449,12 @@ impl ContainerCounts {
         }
     }
 
-    fn note_migration(&mut self, pod: &str, line: String) {
+    fn note_migration(&mut self, pod: &str, line: &str) {
         self.migrations.retain(|(other, _)| other != pod);
         if self.migrations.len() == MAX_MIGRATIONS {
             self.migrations.remove(0);
         }
+        let line = line.chars().take(MAX_EXAMPLE_CHARS).collect();
         self.migrations.push((pod.into(), line));
     }
 
@@ -437,6 +468,8 @@ impl ContainerCounts {
             return Some(self.patterns.entry(key).or_default());
         }
         let others = self.patterns.entry(OTHER_PATTERNS).or_default();
+        // The counts in different errors are no series.
+        others.growth.clear();
         if !others.counts.contains_key(&interval_of(time)) {
             others.example.clear();
             others.time = time;
@@ -546,63 +579,6 @@ impl Interval {
             }
         }
         self.timed += durations.len() as u32;
-    }
-}
-
-impl Pattern {
-    fn count(&mut self, pod: &str, time: Timestamp, example: impl FnOnce() -> String) {
-        if self.counts.is_empty() {
-            self.time = time;
-        }
-        if self.example.is_empty() {
-            self.example = example().chars().take(MAX_EXAMPLE_CHARS).collect();
-        }
-        *self.counts.entry(interval_of(time)).or_default() += 1;
-        if self.pods.len() < 2 {
-            self.pods.insert(pod.into());
-        }
-    }
-
-    fn merge(&mut self, other: Self) {
-        if self.counts.is_empty() || other.time < self.time {
-            self.time = other.time;
-        }
-        if self.example.is_empty() {
-            self.example = other.example;
-        }
-        for (start, lines) in other.counts {
-            *self.counts.entry(start).or_default() += lines;
-        }
-        if self.pods.len() < 2 {
-            self.pods.extend(other.pods);
-        }
-    }
-
-    pub(crate) fn total(&self) -> u32 {
-        self.counts.values().fold(0, |sum, count| sum.saturating_add(*count))
-    }
-
-    /// Returns the time of the last line, to the interval.
-    pub(crate) fn last_time(&self) -> Timestamp {
-        let last = self.counts.keys().next_back().copied().map(time_of);
-        last.map_or(self.time, |last| last.max(self.time))
-    }
-
-    /// Returns whether a period has at least `count` lines, and does not end with a pause that is
-    /// much longer than those between them.
-    pub(crate) fn goes_on(&self, period: Range<Timestamp>, count: usize) -> bool {
-        let intervals = || self.counts.range(interval_of(period.start)..);
-        let Some(((first, _), (last, _))) = intervals().next().zip(intervals().next_back()) else {
-            return false;
-        };
-        let usual_pause = (last - first) / (intervals().count() as i64 - 1).max(1);
-        intervals().map(|(_, lines)| *lines as usize).sum::<usize>() >= count
-            && period.end.as_second() - last <= 2 * usual_pause + PAUSE_TOLERANCE
-    }
-
-    fn per_minute(&self, start: i64) -> f64 {
-        let count = self.counts.get(&start).copied().unwrap_or_default();
-        f64::from(count) * 60.0 / INTERVAL as f64
     }
 }
 

@@ -1,5 +1,6 @@
 //! Tests of failing and slow requests while all pods are ready.
 
+mod dns;
 mod neighbors;
 mod restarts;
 mod sampling;
@@ -379,19 +380,6 @@ fn configuration_file_shows_the_call() {
     let config = ResourceRef::new("ConfigMap", "shop", "store");
     shop.0.config_hosts.insert(config, vec!["mail".into()]);
     shop.only("mail", Cause::SlowResponses);
-}
-
-#[test]
-fn edit_of_cluster_dns_is_blamed() {
-    let shop = Shop::new(|app| app.edit = if app.name == "kube-dns" { FAULT + 30 } else { app.edit });
-    let mut shop = shop.breaks(
-        "orders",
-        OK,
-        &format!("ERROR lookup: Name or service not known\n{FAILED}"),
-    );
-    shop.0.use_dns_as_context();
-    let finding = shop.only("kube-dns", Cause::DNSResolutionFailed);
-    assert_eq!(finding.changes[0].resource.kind, "ConfigMap");
 }
 
 #[test]

@@ -22,6 +22,9 @@ const MIN_EXPLAINING_WORDS: usize = 3;
 /// Nobody writes a whole sentence beside a switch that they flip by mistake.
 const MIN_SENTENCE_WORDS: usize = 7;
 
+/// The subject of a phrase is within this many words of it, and that of a text in its first ones.
+const MAX_SUBJECT_WORDS: usize = 4;
+
 /// They can stand between any two words of a phrase: "do not turn it back on".
 const PRONOUNS: [&str; 5] = ["it", "that", "them", "these", "this"];
 const NEGATIONS: [&str; 7] = [
@@ -93,6 +96,8 @@ const COMMENT_MARKS: [&str; 6] = ["#", "//", ";", "-- ", "/*", "<!--"];
 
 const OPEN_SWITCHES: &str = "accept|active|allow|allowed|enable|enabled|feature|open";
 const CLOSED_SWITCHES: &str = "block|blocked|closed|deny|disable|disabled|maintenance|paused|read only|readonly";
+const CLOSED_MODES: &str = "blackhole|blocked|closed|drain|frozen|lockdown|maintenance|offline|paused|quarantine|\
+                            read-only|readonly|suspended";
 const REFUSALS: &str = "deny|403|410|451|503";
 
 /// A thing that a text can forbid.
@@ -107,6 +112,8 @@ pub(crate) enum Act {
 pub(crate) struct Statement {
     text: String,
     words: Vec<String>,
+    /// The words that are not near one of [`MECHANISMS`].
+    of_service: Vec<String>,
     has_ticket: bool,
 }
 
@@ -119,6 +126,7 @@ impl Statement {
         words.retain(|word| !PRONOUNS.contains(&word.as_str()));
         Self {
             text: text.into(),
+            of_service: without_mechanisms(&words),
             words,
             has_ticket: has_ticket(text),
         }
@@ -140,15 +148,16 @@ impl Statement {
         self.has(SECURITY_FIXES)
             || self.has(FORESEEN)
             || SECURITY_TICKETS.iter().any(|project| self.text.contains(project))
-            || (self.has(EARLIER) && self.has(HARM) && !self.has(MECHANISMS))
+            || (self.has(EARLIER) && self.says(HARM))
     }
 
     /// Returns whether the author wants to be asked, or announces an outage.
     fn asks_to_wait(&self) -> bool {
-        let positions = || self.words.iter().enumerate();
-        let wants_call = positions().any(|(at, word)| WAITING.contains(&&**word) && has_any(&self.words[..at], ASKING));
+        let words = &self.of_service;
+        let positions = || words.iter().enumerate();
+        let wants_call = positions().any(|(at, word)| WAITING.contains(&&**word) && has_any(&words[..at], ASKING));
         let announces_outage = positions().any(|(at, word)| {
-            let subject = &self.words[at.saturating_sub(MAX_OUTAGE_WORDS)..at];
+            let subject = &words[at.saturating_sub(MAX_OUTAGE_WORDS)..at];
             word == "until" && has_any(subject, "no|nobody|nothing") && !has_any(subject, NO_EFFECT)
         });
         (wants_call && !self.has("ask for")) || announces_outage
@@ -162,7 +171,7 @@ impl Statement {
             .map(|it| it.trim_end_matches(['.', ';', '!']));
         let tokens = Vec::from_iter(tokens);
         let is_step = tokens.contains(&later) || self.has(&format!("from {}", words(earlier).join(" ")));
-        let is_sentence = self.count_words() >= MIN_EXPLAINING_WORDS && !self.has(RELEASES);
+        let is_sentence = count_words(&self.words) >= MIN_EXPLAINING_WORDS && !self.has(RELEASES);
         tokens.contains(&earlier) && is_sentence && !is_step && !self.has(MECHANISMS)
     }
 
@@ -171,41 +180,60 @@ impl Statement {
         self.has(FIRST_PERSON) && self.explains_closure()
     }
 
-    fn count_words(&self) -> usize {
-        let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
-        self.words.iter().filter(is_word).count()
-    }
-
     /// Returns whether the text alone says that something is meant not to work.
     pub(crate) fn announces_closure(&self) -> bool {
-        let is_grounded = self.has(CLOSING) && (self.has_ticket || self.has(GROUNDS));
-        self.has(PURPOSE) || ((is_grounded || self.has(HARM) || self.asks_to_wait()) && !self.has(MECHANISMS))
+        let is_grounded = self.says(CLOSING) && (self.has_ticket || self.has(GROUNDS));
+        self.has(PURPOSE) || is_grounded || self.says(HARM) || self.asks_to_wait()
     }
 
     /// Returns whether the text gives the reason for a change that visibly closes something.
     pub(crate) fn explains_closure(&self) -> bool {
-        let explains = self.has(CLOSING) || self.has(HARM) || self.is_explanation();
-        self.has(PURPOSE) || (explains && !self.has(MECHANISMS))
+        let is_long = count_words(&self.of_service) >= MIN_SENTENCE_WORDS;
+        let explains = self.is_explanation() && (is_long || !self.has(MECHANISMS));
+        self.has(PURPOSE) || self.says(CLOSING) || self.says(HARM) || explains
     }
 
     /// Returns whether the text is a sentence about something other than a release or an owner.
-    fn is_explanation(&self) -> bool {
+    pub(crate) fn is_explanation(&self) -> bool {
         let needed = if self.has_ticket || self.has(GROUNDS) {
             MIN_EXPLAINING_WORDS
         } else {
             MIN_SENTENCE_WORDS
         };
-        self.count_words() >= needed && !self.has(RELEASES) && !self.has(DESCRIPTIONS)
+        let subject = &self.words[..self.words.len().min(MAX_SUBJECT_WORDS)];
+        count_words(&self.words) >= needed && !has_any(subject, RELEASES) && !self.has(DESCRIPTIONS)
     }
 
     /// Returns whether the text names a closure, so that its age does not matter much.
     pub(crate) fn names_closure(&self) -> bool {
-        self.announces_closure() || (self.has(CLOSING) && !self.has(MECHANISMS))
+        self.announces_closure() || self.says(CLOSING)
     }
 
     fn has(&self, phrases: &str) -> bool {
         has_any(&self.words, phrases)
     }
+
+    /// Returns whether the text has a phrase about the service, unlike in "disable the cache".
+    fn says(&self, phrases: &str) -> bool {
+        has_any(&self.of_service, phrases)
+    }
+}
+
+fn without_mechanisms(words: &[String]) -> Vec<String> {
+    if !has_any(words, MECHANISMS) {
+        return words.to_vec();
+    }
+    let is_apart = |at: usize| {
+        let near = at.saturating_sub(MAX_SUBJECT_WORDS)..words.len().min(at + 1 + MAX_SUBJECT_WORDS);
+        !has_any(&words[near], MECHANISMS)
+    };
+    let apart = words.iter().enumerate().filter(|(at, _)| is_apart(*at));
+    apart.map(|(_, word)| word.clone()).collect()
+}
+
+fn count_words(words: &[String]) -> usize {
+    let is_word = |word: &&String| word.len() > 2 && word.chars().all(char::is_alphabetic);
+    words.iter().filter(is_word).count()
 }
 
 /// Returns whether the message of a commit speaks against its revert.
@@ -244,8 +272,23 @@ pub(crate) fn is_note(key: &str, text: &str) -> bool {
 /// Returns whether a value of a ConfigMap is a text for people, and no file with settings.
 pub(crate) fn is_memo(config_map: &str, key: &str, text: &str) -> bool {
     let names = words(&format!("{config_map} {key}"));
-    let is_prose = has_any(&names, NOTE_NAMES) || has_any(&names, PROSE_NAMES);
-    is_prose && text.len() <= MAX_MEMO_BYTES && text.contains(' ') && !text.contains(['{', '<'])
+    let is_for_people = has_any(&names, NOTE_NAMES) || has_any(&names, PROSE_NAMES);
+    is_for_people && text.len() <= MAX_MEMO_BYTES && text.contains(' ') && !text.contains(['{', '<'])
+}
+
+/// Returns whether a line is written for people. A directive or a query can also have many words,
+/// but no full stop.
+pub(crate) fn is_prose(line: &str) -> bool {
+    let tokens: Vec<&str> = line.split_whitespace().collect();
+    let is_word = |token: &str| {
+        let word = token.trim_end_matches(['.', ',', ':', '!', '?']);
+        word.chars().skip(1).all(|c| c.is_lowercase() || c == '\'')
+    };
+    let word_count = tokens.iter().filter(|token| is_word(token)).count();
+    let has_sentence_end = tokens
+        .iter()
+        .any(|token| is_word(token) && token.ends_with(['.', '!', '?']));
+    has_sentence_end && word_count >= MIN_SENTENCE_WORDS && word_count * 4 >= tokens.len() * 3
 }
 
 /// Returns the text of a comment in any common syntax, or the value of a key such as `_comment`.
@@ -267,16 +310,24 @@ fn comment(line: &str) -> Option<&str> {
 }
 
 impl Change {
+    fn old_lines(&self) -> BTreeSet<&str> {
+        let [old, _] = self.texts().map(Option::unwrap_or_default);
+        old.lines().map(str::trim).collect()
+    }
+
     fn added_lines(&self) -> impl Iterator<Item = Option<&str>> {
-        let [old, new] = self.texts().map(Option::unwrap_or_default);
-        let old: BTreeSet<&str> = old.lines().map(str::trim).collect();
+        let [_, new] = self.texts().map(Option::unwrap_or_default);
+        let old = self.old_lines();
         new.lines()
             .map(move |line| (!old.contains(line.trim())).then_some(line))
     }
 
     /// Returns the comments that the change has added. Adjacent lines are one comment.
     pub(crate) fn comments(&self) -> Vec<String> {
-        let lines: Vec<Option<&str>> = self.added_lines().map(|line| comment(line?)).collect();
+        let old = self.old_lines();
+        // A setting that has become a comment is no text by a person.
+        let new_comment = |line| comment(line).filter(|text| text.is_empty() || !old.contains(text));
+        let lines: Vec<Option<&str>> = self.added_lines().map(|line| new_comment(line?)).collect();
         let blocks = lines.split(Option::is_none).filter(|block| !block.is_empty());
         let joined = blocks.map(|block| block.iter().flatten().copied().collect::<Vec<_>>().join(" "));
         joined.take(MAX_COMMENTS).collect()
@@ -307,8 +358,17 @@ impl Change {
         if self.quotes_config_map() {
             return self.reason.clone();
         }
-        let text = Vec::from_iter(self.added_lines().flatten()).join("\n");
-        (self.resource.kind == "ConfigMap" && is_memo(&self.resource.name, &self.field, &text)).then_some(text)
+        if self.resource.kind != "ConfigMap" {
+            return None;
+        }
+        let text = self.added_lines().flatten().collect::<Vec<_>>().join("\n");
+        is_memo(&self.resource.name, &self.field, &text).then_some(text)
+    }
+
+    /// Returns the sentences that the change has added to a ConfigMap of any name.
+    pub(crate) fn prose(&self) -> Option<String> {
+        let lines = self.added_lines().flatten().filter(|line| is_prose(line));
+        (self.resource.kind == "ConfigMap").then(|| lines.take(MAX_COMMENTS).collect::<Vec<_>>().join("\n"))
     }
 
     /// Returns whether the change visibly stops, refuses or switches off something.
@@ -327,11 +387,21 @@ impl Change {
             let switches = match setting.value.to_lowercase().as_str() {
                 "false" | "off" | "no" | "0" | "disabled" => OPEN_SWITCHES,
                 "true" | "on" | "yes" | "1" | "enabled" => CLOSED_SWITCHES,
-                _ => return false,
+                value => return CLOSED_MODES.split('|').any(|mode| mode == value) && !has_any(&name, MECHANISMS),
             };
             has_any(&name, switches) && !has_any(&name, MECHANISMS)
         };
         let [_, added] = self.settings();
-        added.iter().any(is_closed) || self.added_lines().flatten().any(|line| has_any(&words(line), REFUSALS))
+        added.iter().any(is_closed)
+            || self.added_lines().flatten().any(|line| has_any(&words(line), REFUSALS))
+            || self.comments_out()
+    }
+
+    /// Returns whether a line has become a comment, and no other line has taken its place.
+    fn comments_out(&self) -> bool {
+        let old = self.old_lines();
+        let added = self.added_lines().flatten().filter(|line| !line.trim().is_empty());
+        let comments: Option<Vec<&str>> = added.map(comment).collect();
+        comments.is_some_and(|all| all.iter().any(|text| !text.is_empty() && old.contains(text)))
     }
 }

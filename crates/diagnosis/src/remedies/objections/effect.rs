@@ -76,6 +76,16 @@ impl<'r, 'a> Effect<'r, 'a> {
         self.changes.iter().copied().filter(is_written)
     }
 
+    /// Returns the changed workload, and those whose pods are replaced.
+    pub(super) fn workloads(&self) -> impl Iterator<Item = &'r Workload<'a>> {
+        self.workload.into_iter().chain(self.restarted.iter().copied())
+    }
+
+    /// Returns whether the remedy ends a stop or a visible closure.
+    pub(super) fn reopens(&self) -> bool {
+        self.starts || self.undone().any(Change::closes)
+    }
+
     /// Returns the present images that the remedy replaces.
     pub(super) fn replaced_images(&self) -> Vec<&'a str> {
         let fields = self.fields.iter().filter(|field| field.ends_with(".image"));

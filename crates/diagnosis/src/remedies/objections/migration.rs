@@ -8,10 +8,11 @@ use crate::{
     facts::{
         Workload,
         config::used_config,
-        metadata::{label, name},
+        metadata::label,
         migrations::{self, Migration, RELEASE_LABEL},
         revisions,
     },
+    logs::migrations::Sign,
     model::{ResourceRef, text::has_word},
 };
 
@@ -26,24 +27,39 @@ impl<'a> Review<'_, 'a> {
             return self.migration_by_setting(effect);
         };
         let (cluster, own) = (self.index.cluster, &workload.resource);
-        let changed = effect.undone().filter(|it| it.is_of_image()).filter_map(|it| it.time);
+        let of_images = || effect.undone().filter(|it| it.is_of_image());
+        let earlier_images = || of_images().filter_map(|it| it.from.as_deref());
+        let changed = of_images().filter_map(|it| it.time);
         let rollout = (changed.min()).or_else(|| revisions::of(self.index, workload).first()?.rolled_out());
         let all = migrations::find(cluster, |namespace| namespace == own.namespace);
         let is_of_release = |it: &Migration| {
-            images.iter().any(|image| it.is_by(image)) || (it.is_explicit && self.came_with(it, workload, rollout))
+            let has_image = images.iter().any(|image| it.is_by(image));
+            match it.sign {
+                // The hook of the last release can have run only minutes ago.
+                _ if !has_image && earlier_images().any(|image| it.is_by(image)) => false,
+                Sign::Explicit => has_image || self.came_with(it, workload, rollout),
+                Sign::ChangeInStep => has_image || (self.has_data(workload) && self.came_with(it, workload, rollout)),
+                Sign::ChangeAtStart => has_image && self.has_data(workload) && it.is_of(workload),
+            }
         };
         // A program that builds its database anew at each start has logged the same before.
         let is_usual = |it: &Migration| {
             let mut earlier = all.iter().filter(|other| other.time < it.time && !is_of_release(other));
             earlier.any(|other| it.repeats(other))
         };
-        if let Some(migration) = all.iter().find(|it| is_of_release(it) && !is_usual(it)) {
+        let of_release = all.iter().filter(|it| is_of_release(it) && !is_usual(it));
+        if let Some(migration) = of_release.min_by_key(|it| it.sign) {
             if own.namespace != self.namespace {
                 return Answer::Against(phrase!(
                     "Opsdeck does not propose an earlier image for {own}, because its release has migrated data."
                 ));
             }
             let (pod, line) = (&migration.container.pod, quote(&migration.line));
+            if migration.sign != Sign::Explicit {
+                return Answer::Against(phrase!(
+                    "Opsdeck does not propose an earlier image for {own}, because its release seems to have changed stored data. The pod {pod} has logged: “{line}”. Check that the earlier version can read that data, or repair the new one."
+                ));
+            }
             return Answer::Against(phrase!(
                 "Opsdeck does not propose an earlier image for {own}, because its release has migrated data. The pod {pod} has logged: “{line}”. Check that the earlier version can read that data, or repair the new one."
             ));
@@ -64,8 +80,7 @@ impl<'a> Review<'_, 'a> {
         };
         let all = migrations::find(self.index.cluster, |namespace| namespace == self.namespace);
         let mut own = all.iter().filter(|it| {
-            let mut pods = effect.restarted.iter().flat_map(|workload| &workload.pods);
-            it.is_explicit && it.time >= changed && pods.any(|pod| name(&pod.metadata) == it.container.pod)
+            it.sign == Sign::Explicit && it.time >= changed && effect.restarted.iter().any(|own| it.is_of(own))
         });
         let Some(migration) = own.find(|it| !all.iter().any(|other| other.time < changed && it.repeats(other))) else {
             return Answer::Open;
@@ -80,6 +95,10 @@ impl<'a> Review<'_, 'a> {
         ))
     }
 
+    fn has_data(&self, workload: &Workload<'a>) -> bool {
+        !self.data_of(workload).is_empty() || !self.possible_stores(workload).is_empty()
+    }
+
     /// Returns whether a migration by another image belongs to the rollout of a workload.
     fn came_with(&self, migration: &Migration, workload: &Workload<'a>, rollout: Option<Timestamp>) -> bool {
         let (own, Some(rollout)) = (&workload.resource, rollout) else {
@@ -87,7 +106,7 @@ impl<'a> Review<'_, 'a> {
         };
         let stores = self.possible_stores(workload);
         let Some(job) = &migration.job else {
-            let is_of = |it: &Workload<'_>| it.pods.iter().any(|pod| name(&pod.metadata) == migration.container.pod);
+            let is_of = |it: &Workload<'_>| migration.is_of(it);
             // A database can log the statements of a migration by hand.
             let is_of_store = stores.iter().filter_map(|it| self.index.workload(it)).any(is_of);
             let is_recent = |time: Timestamp| rollout.duration_since(time) <= MAX_HOOK_LEAD;

@@ -8,6 +8,7 @@ use super::{Answer, Review, effect::Effect, quote};
 use crate::{
     facts::{
         Workload,
+        event::{event_message, event_time, is_warning},
         metadata::CHANGE_CAUSE_ANNOTATION,
         pod::{has_restarted, is_active, phase},
         pod_context::needs_check,
@@ -15,19 +16,27 @@ use crate::{
     graph::Relation,
     model::{
         Change, Remedy, ResourceRef,
-        change::reasons::{Act, Statement, is_note},
-        text::has_word,
+        change::reasons::{Act, Statement, is_note, is_prose},
+        settings::words,
+        text::{has_any, has_word},
     },
 };
 
+/// Words in the names of the annotations that a pipeline writes with each change.
+const USUAL_ANNOTATIONS: &str = "build|cause|commit|description|pipeline|release|title";
 /// An older text beside another object is about an earlier state.
 const MAX_NOTE_LEAD: SignedDuration = SignedDuration::from_hours(1);
+/// A person writes about their change within this time.
+const SAME_TASK: SignedDuration = SignedDuration::from_mins(5);
 
 impl<'r> Review<'r, '_> {
     pub(super) fn stated_reason(&self, effect: &Effect<'_, '_>) -> Answer {
         let object = effect.remedy.resource();
-        let found = self.reason_of_change(effect).or_else(|| self.note_on_object(effect));
-        let found = found.or_else(|| self.note_nearby(effect));
+        let found = (self.reason_of_change(effect))
+            .or_else(|| self.note_of_change(effect))
+            .or_else(|| self.note_on_object(effect))
+            .or_else(|| self.note_in_event(effect))
+            .or_else(|| self.note_nearby(effect));
         if let Some(text) = found {
             if !object.namespace.is_empty() && object.namespace != self.namespace {
                 return without_quote(object);
@@ -35,6 +44,14 @@ impl<'r> Review<'r, '_> {
             let text = quote(&text);
             return Answer::Against(phrase!(
                 "Opsdeck does not propose to change {object}, because somebody has given a reason for its state: “{text}”."
+            ));
+        }
+        if let Some(place) = self.place_of_prose(effect) {
+            if object.namespace != self.namespace {
+                return without_quote(object);
+            }
+            return Answer::Against(phrase!(
+                "Opsdeck does not propose to change {object}, because a new text in {place} seems to give a reason for its state. Read it first."
             ));
         }
         for workload in effect.restarted.iter().filter(|it| self.runs(it)) {
@@ -68,8 +85,7 @@ impl<'r> Review<'r, '_> {
         let undone: Vec<&Change> = effect.undone().filter(|it| !it.is_by_opsdeck()).collect();
         let closes = undone.iter().any(|change| change.closes());
         let replaces_image = !effect.replaced_images().is_empty();
-        // Nobody means a crash, and a new image can fail for any reason.
-        let is_as_meant = self.readers_run(effect.remedy.resource()) && !replaces_image;
+        let is_as_meant = self.can_be_meant(effect);
         let speaks_against = |text: &String| {
             let statement = Statement::new(text);
             forbids(&statement, effect)
@@ -87,6 +103,21 @@ impl<'r> Review<'r, '_> {
         texts.find(speaks_against)
     }
 
+    /// Comments and descriptions come with any change. An annotation of its own does not, so it
+    /// counts in any words.
+    fn note_of_change(&self, effect: &Effect<'_, '_>) -> Option<String> {
+        let is_new = |text: &str| {
+            effect
+                .undone()
+                .any(|it| it.reason.as_ref().is_some_and(|all| all.contains(text)))
+        };
+        let mut notes = self.notes(effect.remedy.resource());
+        let (_, text) = notes.find(|(key, text)| {
+            !has_any(&words(key), USUAL_ANNOTATIONS) && is_new(text) && Statement::new(text).is_explanation()
+        })?;
+        self.can_be_meant(effect).then(|| text.to_owned())
+    }
+
     /// The age of an annotation is unknown, so it must forbid the remedy, or fit a stopped object.
     fn note_on_object(&self, effect: &Effect<'_, '_>) -> Option<String> {
         let is_closed = effect.starts || matches!(effect.remedy, Remedy::Delete { .. });
@@ -102,37 +133,68 @@ impl<'r> Review<'r, '_> {
         Some(text.to_owned())
     }
 
+    /// Returns the ConfigMap with a reason that is neither a comment nor in a file for notes. Not
+    /// every reader of an incident may see such a text.
+    fn place_of_prose<'e>(&'e self, effect: &'e Effect<'_, '_>) -> Option<&'e ResourceRef> {
+        let is_reason = |text: String| {
+            let statement = Statement::new(&text);
+            forbids(&statement, effect) || (statement.announces_closure() && self.can_be_meant(effect))
+        };
+        let own = effect
+            .undone()
+            .find(|it| !it.is_by_opsdeck() && it.prose().is_some_and(is_reason));
+        let change = own.or_else(|| Some(self.written_nearby(effect, Change::prose)?.0))?;
+        Some(&change.resource)
+    }
+
+    /// The events of Kubernetes have no whole sentences, unless they are warnings.
+    fn note_in_event(&self, effect: &Effect<'_, '_>) -> Option<String> {
+        let objects = effect
+            .workloads()
+            .map(|it| &it.resource)
+            .chain([effect.remedy.resource()]);
+        let events = objects.flat_map(|it| self.index.events_of(it));
+        let recent = events.filter(|it| !is_warning(it) && event_time(it).is_some_and(|time| self.is_recent(time)));
+        let mut texts = recent.map(|it| event_message(it)).filter(|text| is_prose(text));
+        let text = texts.find(|text| {
+            let statement = Statement::new(text);
+            is_against_nearby(&statement, effect) || (effect.reopens() && statement.explains_closure())
+        })?;
+        Some(text.to_owned())
+    }
+
     /// Looks at the objects that belong to a workload, and for texts in its namespace that name it.
     fn note_nearby(&self, effect: &Effect<'_, '_>) -> Option<String> {
-        let object = effect.remedy.resource();
-        let reopens = effect.starts || effect.undone().any(Change::closes);
-        let speaks_against = |statement: &Statement| {
-            forbids(statement, effect)
-                || (reopens && (statement.announces_closure() || statement.is_personal()))
-                || warns_of_earlier_image(statement, effect)
-        };
-        let workloads = || effect.workload.into_iter().chain(effect.restarted.iter().copied());
-        let mut of_parts = workloads().flat_map(|it| self.parts(it)).flat_map(|it| self.notes(&it));
-        if let Some((_, text)) = of_parts.find(|(_, text)| speaks_against(&Statement::new(text))) {
+        let of_parts = effect
+            .workloads()
+            .flat_map(|it| self.parts(it))
+            .flat_map(|it| self.notes(&it));
+        let mut of_parts = of_parts.map(|(_, text)| text);
+        if let Some(text) = of_parts.find(|text| is_against_nearby(&Statement::new(text), effect)) {
             return Some(text.into());
         }
-        let names_it = |text: &str| {
-            let mut names = workloads().map(|it| &it.resource.name).chain([&object.name]);
-            names.any(|name| has_word(&text.to_lowercase(), name))
-        };
+        let mut of_namespace = self.notes(&ResourceRef::new("Namespace", "", &effect.remedy.resource().namespace));
+        let (_, text) = self.written_nearby(effect, Change::memo).unzip();
+        text.or_else(|| of_namespace.find_map(|(_, text)| reason_in(text, effect, effect.reopens())))
+    }
+
+    /// Returns a recent change of another object whose text gives a reason, and that reason.
+    fn written_nearby(
+        &self,
+        effect: &Effect<'_, '_>,
+        text_of: impl Fn(&Change) -> Option<String>,
+    ) -> Option<(&Change, String)> {
+        let object = effect.remedy.resource();
         let journal = self.index.cluster.observed_changes.iter().rev();
         let neighbors = journal.filter(|it| it.resource.namespace == object.namespace && it.resource != *object);
-        let recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
-        let of_namespace = self.notes(&ResourceRef::new("Namespace", "", &object.namespace));
-        let memos = recent
-            .filter_map(Change::memo)
-            .chain(of_namespace.map(|(_, text)| text.into()));
-        let mut items = memos.flat_map(|memo| paragraphs(&memo));
-        // Whoever writes about a workload when it is stopped knows of that, in any words.
-        items.find(|text| {
-            let statement = Statement::new(text);
-            let explains = (reopens && statement.explains_closure()) || statement.ends_danger();
-            names_it(text) && (explains || speaks_against(&statement))
+        let mut recent = neighbors.filter(|it| it.time.is_some_and(|time| self.is_recent(time)) && !it.is_by_opsdeck());
+        let (reopens, can_be_meant) = (effect.reopens(), self.can_be_meant(effect));
+        recent.find_map(|memo| {
+            // Whoever writes about a workload while it is stopped or changed knows of that.
+            let mut times = effect.undone().filter_map(|it| it.time.zip(memo.time));
+            let is_with_change = times.any(|(change, memo)| change.duration_since(memo).abs() <= SAME_TASK);
+            let is_informed = reopens || (can_be_meant && is_with_change);
+            Some((memo, reason_in(&text_of(memo)?, effect, is_informed)?))
         })
     }
 
@@ -164,9 +226,11 @@ impl<'r> Review<'r, '_> {
         texts.filter(|(key, text)| is_note(key, text))
     }
 
-    fn readers_run(&self, object: &ResourceRef) -> bool {
+    /// Nobody means a crash, and a new image can fail for any reason.
+    fn can_be_meant(&self, effect: &Effect<'_, '_>) -> bool {
+        let object = effect.remedy.resource();
         let readers = self.index.users(object, Relation::Reads).iter().chain([object]);
-        readers.filter_map(|it| self.index.workload(it)).all(|it| self.runs(it))
+        effect.replaced_images().is_empty() && readers.filter_map(|it| self.index.workload(it)).all(|it| self.runs(it))
     }
 
     /// Returns whether no pod crashes or waits for its start.
@@ -180,6 +244,26 @@ fn without_quote(object: &ResourceRef) -> Answer {
     Answer::Against(phrase!(
         "Opsdeck does not propose to change {object}, because somebody has given a reason for its state."
     ))
+}
+
+fn is_against_nearby(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
+    forbids(statement, effect)
+        || (effect.reopens() && (statement.announces_closure() || statement.is_personal()))
+        || warns_of_earlier_image(statement, effect)
+}
+
+/// Returns the paragraph that names the object of a remedy, and gives a reason. If its author knows
+/// of the change, any explanation is one.
+fn reason_in(text: &str, effect: &Effect<'_, '_>, is_informed: bool) -> Option<String> {
+    paragraphs(text).into_iter().find(|text| {
+        let (statement, lower) = (Statement::new(text), text.to_lowercase());
+        let mut objects = effect
+            .workloads()
+            .map(|it| &it.resource)
+            .chain([effect.remedy.resource()]);
+        let explains = (is_informed && statement.explains_closure()) || statement.ends_danger();
+        objects.any(|it| has_word(&lower, &it.name)) && (explains || is_against_nearby(&statement, effect))
+    })
 }
 
 fn forbids(statement: &Statement, effect: &Effect<'_, '_>) -> bool {

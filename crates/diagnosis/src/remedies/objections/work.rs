@@ -46,7 +46,7 @@ impl<'a> Review<'_, 'a> {
 
     fn find_work(&self, effect: &Effect<'_, 'a>) -> Answer {
         let started = effect.workload.filter(|_| effect.starts);
-        let reopens = effect.starts || effect.undone().any(Change::closes);
+        let reopens = effect.reopens();
         let mut answer = Answer::Open;
         for workload in started.into_iter().chain(effect.restarted.iter().copied()) {
             let (own, data) = (&workload.resource, self.data_of(workload));
@@ -128,10 +128,12 @@ impl<'a> Review<'_, 'a> {
     }
 
     /// A Job that has begun with a problem is part of somebody's plan. A hook often just waits for
-    /// the release, a backup only reads, and a single pod is usually for debugging.
+    /// the release, a backup only reads, and a single pod that follows the problem is for debugging.
     fn may_rewrite(&self, job: &Workload<'_>, workload: &Workload<'_>) -> bool {
-        let is_harmless =
-            job.resource.kind == "Pod" || is_hook(job.metadata) || contains_any(&job.resource.name, &READING_JOBS);
+        let is_later = began(job).zip(self.start).is_some_and(|(job, problem)| job > problem);
+        let is_harmless = (job.resource.kind == "Pod" && is_later)
+            || is_hook(job.metadata)
+            || contains_any(&job.resource.name, &READING_JOBS);
         is_named_like_migration(&job.resource.name) || (self.came_with_problem(job, workload) && !is_harmless)
     }
 

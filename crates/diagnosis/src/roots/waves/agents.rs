@@ -8,6 +8,7 @@ use opsdeck_api::{WorkloadKind, phrase};
 
 use super::{Wave, failing, is_known, positions};
 use crate::{
+    changes::releases::Release,
     facts::{
         Index, Workload,
         metadata::created,
@@ -16,7 +17,7 @@ use crate::{
     },
     graph::errors::{has_own_error, may_be_of_callee},
     model::{Cause, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
-    roots::{Root, releases::Release},
+    roots::Root,
     rules::is_network_plugin,
 };
 

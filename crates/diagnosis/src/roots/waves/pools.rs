@@ -6,6 +6,7 @@ use opsdeck_api::phrase;
 
 use super::{Wave, group_by, is_known, name_of, positions, root_for};
 use crate::{
+    changes::releases::Release,
     facts::{
         Index,
         metadata::{created, label},
@@ -13,7 +14,7 @@ use crate::{
     },
     graph::claims,
     model::{Cause, Fix, Infrastructure, cause::dependencies::SCHEDULING, text::contains_any},
-    roots::{Root, releases::Release},
+    roots::Root,
 };
 
 /// A pod that is this much younger than its workload replaces one that had a node.

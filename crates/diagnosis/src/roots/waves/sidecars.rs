@@ -8,6 +8,7 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{Wave, group_by, is_known, name_of, namespaces, positions};
 use crate::{
+    changes::releases::Release,
     facts::{
         Index, Workload,
         metadata::created,
@@ -15,7 +16,7 @@ use crate::{
         pod_context::needs_check,
     },
     model::{Cause, Change, Fix, ResourceRef, text::join},
-    roots::{Root, releases::Release, shared::MANY},
+    roots::{Root, shared::MANY},
 };
 
 /// A sidecar that runs needs this long to become ready.

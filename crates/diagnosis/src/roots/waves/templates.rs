@@ -12,11 +12,12 @@ use opsdeck_api::{Phrase, phrase};
 
 use super::{Wave, is_known, name_of, namespaces, positions, root_for};
 use crate::{
+    changes::releases::Release,
     facts::{Index, Workload, metadata},
     graph::errors::logged_line,
     logs::{built_in, grouping::signature},
     model::{Cause, Change, Fix, ResourceRef, Verb, settings::words, text::has_any},
-    roots::{Root, releases::Release},
+    roots::Root,
 };
 
 /// A workload fails because of its release if it does so within this time.

@@ -2,14 +2,18 @@
 
 use jiff::{SignedDuration, Timestamp};
 
+use super::timeline::Timeline;
 use crate::{
-    changes::timeline::Timeline,
     facts::{Index, Workload, revisions},
-    model::{Change, time::TIME_TOLERANCE},
+    graph::{Relation, claims},
+    model::{Change, ResourceRef, time::TIME_TOLERANCE},
 };
 
+/// A client that fails within this time after its own change does so because of it.
+const OWN_CHANGE_LEAD: SignedDuration = SignedDuration::from_mins(5);
+
 /// A rollout that has changed more than the pods.
-pub(super) struct Release {
+pub(crate) struct Release {
     pub time: Timestamp,
     pub changes: Vec<Change>,
 }
@@ -17,7 +21,7 @@ pub(super) struct Release {
 impl Release {
     /// Returns the latest release, unless it was a rollback, or came more than `max_lead` before
     /// `start`. A release whose pods fail beside working ones of an earlier revision has no limit.
-    pub(super) fn before(
+    pub(crate) fn before(
         index: &Index<'_>,
         workload: &Workload<'_>,
         start: Timestamp,
@@ -45,8 +49,21 @@ impl Release {
         None
     }
 
-    pub(super) fn changes_any(&self, fields: &[&str]) -> bool {
+    pub(crate) fn changes_any(&self, fields: &[&str]) -> bool {
         let mut changed = self.changes.iter().map(|change| &change.field);
         changed.any(|path| fields.iter().any(|field| path.contains(field)))
     }
+}
+
+/// Returns whether a workload has begun to fail just after its release, or an edit of its settings.
+pub(crate) fn fails_after_own_change(index: &Index<'_>, user: &ResourceRef, start: Timestamp) -> bool {
+    let Some(client) = index.workload(user) else {
+        return false;
+    };
+    let is_just_before = |time: Timestamp| time <= start && start.duration_since(time) <= OWN_CHANGE_LEAD;
+    let has_new_settings = index.needs(user, Relation::Reads).iter().any(|edge| {
+        let mut changes = claims::changes_of(index, &edge.to);
+        changes.any(|change| change.time.is_some_and(is_just_before))
+    });
+    has_new_settings || Release::before(index, client, start, OWN_CHANGE_LEAD).is_some()
 }

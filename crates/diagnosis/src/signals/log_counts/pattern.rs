@@ -1,0 +1,99 @@
+//! The counts of one error or warning.
+
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use super::{INTERVAL, MAX_EXAMPLE_CHARS, interval_of, time_of};
+use crate::logs::backlog::Growth;
+
+/// Seconds by which a repeated error can be late, and still go on.
+const PAUSE_TOLERANCE: i64 = 30;
+
+/// Records that differ only in numbers and identifiers.
+#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+pub(crate) struct Pattern {
+    /// The first line, masked. For the errors over the limit of patterns, a recent line.
+    pub example: String,
+    pub time: Timestamp,
+    /// The first two pods that have written such a line.
+    pub pods: BTreeSet<String>,
+    pub(super) counts: BTreeMap<i64, u32>,
+    /// The count in the line, for each pod whose last such line had one.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub(super) growth: BTreeMap<String, Growth>,
+}
+
+impl Pattern {
+    pub(super) fn count(&mut self, pod: &str, time: Timestamp, example: impl FnOnce() -> String) {
+        if self.counts.is_empty() {
+            self.time = time;
+        }
+        if self.example.is_empty() {
+            self.example = example().chars().take(MAX_EXAMPLE_CHARS).collect();
+        }
+        *self.counts.entry(interval_of(time)).or_default() += 1;
+        if self.pods.len() < 2 {
+            self.pods.insert(pod.into());
+        }
+    }
+
+    pub(super) fn follow_count(&mut self, pod: &str, line: &str) {
+        let mut growth = self.growth.remove(pod).unwrap_or_default();
+        growth.add(line);
+        if !growth.is_empty() {
+            self.growth.insert(pod.into(), growth);
+        }
+    }
+
+    pub(crate) fn grows_in(&self, pod: &str) -> bool {
+        self.growth.get(pod).is_some_and(|growth| growth.is_rising())
+    }
+
+    pub(super) fn merge(&mut self, other: Self) {
+        if self.counts.is_empty() || other.time < self.time {
+            self.time = other.time;
+        }
+        if self.example.is_empty() {
+            self.example = other.example;
+        }
+        self.growth.extend(other.growth);
+        for (start, lines) in other.counts {
+            *self.counts.entry(start).or_default() += lines;
+        }
+        if self.pods.len() < 2 {
+            self.pods.extend(other.pods);
+        }
+    }
+
+    pub(crate) fn total(&self) -> u32 {
+        self.counts.values().fold(0, |sum, count| sum.saturating_add(*count))
+    }
+
+    /// Returns the time of the last line, to the interval.
+    pub(crate) fn last_time(&self) -> Timestamp {
+        let last = self.counts.keys().next_back().copied().map(time_of);
+        last.map_or(self.time, |last| last.max(self.time))
+    }
+
+    /// Returns whether a period has at least `count` lines, and does not end with a pause that is
+    /// much longer than those between them.
+    pub(crate) fn goes_on(&self, period: Range<Timestamp>, count: usize) -> bool {
+        let intervals = || self.counts.range(interval_of(period.start)..);
+        let Some(((first, _), (last, _))) = intervals().next().zip(intervals().next_back()) else {
+            return false;
+        };
+        let usual_pause = (last - first) / (intervals().count() as i64 - 1).max(1);
+        intervals().map(|(_, lines)| *lines as usize).sum::<usize>() >= count
+            && period.end.as_second() - last <= 2 * usual_pause + PAUSE_TOLERANCE
+    }
+
+    pub(super) fn per_minute(&self, start: i64) -> f64 {
+        let count = self.counts.get(&start).copied().unwrap_or_default();
+        f64::from(count) * 60.0 / INTERVAL as f64
+    }
+}
