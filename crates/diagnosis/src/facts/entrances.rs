@@ -30,6 +30,8 @@ pub(crate) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The errors of clients can outlast a loss by this time.
 const LOSS_RETENTION: SignedDuration = SignedDuration::from_mins(10);
+/// Three probes with the default period and a long timeout fail within this time.
+const RELAPSE_TIME: SignedDuration = SignedDuration::from_secs(45);
 /// A switch is seen within this time, unless the cluster could not be read.
 const MAX_SWITCH_DELAY: SignedDuration = SignedDuration::from_secs(10);
 /// With the strategy `Recreate`, the next revision is created when the old pods have stopped.
@@ -229,9 +231,9 @@ impl<'i, 'a> Entrance<'i, 'a> {
             return None;
         }
         // Pods that are ready for moments do not end a loss.
-        let earlier = record
-            .period
-            .filter(|it| it.until.is_none_or(|until| until > record.served_at));
+        let goes_on =
+            |it: &Period| it.until.is_none_or(|until| until > record.served_at) || self.has_relapsed(index, it);
+        let earlier = record.period.filter(goes_on);
         let since = earlier.map_or_else(|| self.lost_at(index, record), |it| it.since);
         let has_left = earlier.is_some_and(|it| it.is_move) || has_lost_its_node(index, record);
         let past = &index.cluster.past;
@@ -253,6 +255,14 @@ impl<'i, 'a> Entrance<'i, 'a> {
     fn pods(&self) -> impl Iterator<Item = &'a Pod> {
         let pods = self.workloads.iter().flat_map(|it| it.pods.iter().copied());
         pods.filter(|pod| is_active(pod))
+    }
+
+    /// Returns whether the same pods fail again soon after a loss. An overloaded pod recovers while it
+    /// gets no requests, and then needs several probes to fail again.
+    fn has_relapsed(&self, index: &Index<'_>, loss: &Period) -> bool {
+        let is_soon = loss.until.is_some_and(|until| index.age(until) < RELAPSE_TIME);
+        let is_same = |pod: &Pod| created(&pod.metadata).is_some_and(|time| time < loss.since);
+        is_soon && !loss.is_move && !loss.has_standby && self.pods().next().is_some() && self.pods().all(is_same)
     }
 
     /// Returns the start of a new loss. It lies between two diagnoses, and a later time would delay

@@ -132,6 +132,7 @@ impl<'a> Found<'a> {
                 Some(Field::Time) if self.time.is_none() => {
                     self.time = LoggedTime::at_start(value.trim_start_matches('"'));
                 }
+                None if value.starts_with("\"Traceback ") => self.error.offer(usize::MAX, value),
                 None if depth == 0 && key.len() <= MAX_SHORT_KEY_BYTES && value.starts_with('"') => {
                     self.level_of_short_key = self.level_of_short_key.or(level_named(value.trim_matches('"')));
                 }

@@ -112,7 +112,11 @@ fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Work
     let mut servers = index.callees(author);
     servers.extend([symptom.resource.clone(), author.resource.clone()]);
     servers.retain(|it| index.workload(it).is_some_and(is_store));
-    let callers = servers.iter().flat_map(|server| index.callers(server));
+    // A client can have the address in its code or in a Secret.
+    let callers = servers
+        .iter()
+        .flat_map(|server| index.callers(server))
+        .chain(&symptom.affected);
     let mut clients: Vec<_> = callers.filter_map(|it| index.workload(it)).chain([author]).collect();
     clients.retain(|it| !servers.contains(&it.resource) && it.pods.iter().any(|pod| is_active(pod)));
     let first = *clients.first()?;

@@ -16,7 +16,8 @@ use crate::{
         metadata::created,
         revisions,
     },
-    graph::Relation,
+    graph::{Relation, errors::logged_line},
+    logs::{built_in::connection_fault, servers::servers},
     model::{Cause, Change, Remedy, ResourceRef, change::CREATED},
     rules,
 };
@@ -86,6 +87,7 @@ impl<'a> Search<'_, 'a> {
             suspects
                 .iter_mut()
                 .for_each(|it| it.facts.distance = Distance::Dependency);
+            suspects.extend(self.of_unnamed_server(workload));
         } else if !is_of_load {
             return suspects;
         }
@@ -120,6 +122,26 @@ impl<'a> Search<'_, 'a> {
             }
         }
         suspects
+    }
+
+    /// Returns the change of the only server that has just changed, if a client cannot connect and
+    /// neither its settings nor its error tell to what.
+    fn of_unnamed_server(&self, client: &Workload<'a>) -> Vec<Suspect> {
+        let is_unnamed = |line: &str| connection_fault(line).is_some() && servers(line).is_empty();
+        if !logged_line(self.symptom).is_some_and(is_unnamed) || !self.dependencies(client).is_empty() {
+            return Vec::new();
+        }
+        let neighbors = self.index.workloads_in(&client.resource.namespace);
+        let servers = neighbors.filter(|it| it.resource != client.resource && !it.services.is_empty());
+        let mut changed = servers.filter(|it| self.may_have_changed(it));
+        let (Some(server), None) = (changed.next(), changed.next()) else {
+            return Vec::new();
+        };
+        let sentence = phrase!("The connections fail since a change of {}.", server.resource);
+        let close = self.of_other(server).into_iter().filter(is_close);
+        close
+            .map(|it| it.at(Distance::Neighbor).explained(sentence.clone()))
+            .collect()
     }
 
     /// Returns the other workloads of the namespace, each with the object that it shares.
