@@ -257,8 +257,8 @@ impl<'i, 'a> Entrance<'i, 'a> {
         pods.filter(|pod| is_active(pod))
     }
 
-    /// Returns whether the same pods fail again soon after a loss. An overloaded pod recovers while it
-    /// gets no requests, and then needs several probes to fail again.
+    /// Returns whether the same pods fail again soon after a loss. An overloaded pod recovers while
+    /// it gets no requests, and then needs several probes to fail again.
     fn has_relapsed(&self, index: &Index<'_>, loss: &Period) -> bool {
         let is_soon = loss.until.is_some_and(|until| index.age(until) < RELAPSE_TIME);
         let is_same = |pod: &Pod| created(&pod.metadata).is_some_and(|time| time < loss.since);

@@ -66,8 +66,7 @@ pub(super) const CACHES: &str = "cache|cached|caches|caching";
 const LOSING: &str = "are lost|be lost|is lost|will lose|would lose";
 const ENDS: &str = "exit|exits|killed|restart|restarted|restarts|shutdown|stopped|stops";
 
-/// What the objects tell about the author of a line. The more data it keeps, the less the line must
-/// say.
+/// The kind of program that has written a line. The more data it keeps, the less the line must say.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub(crate) enum Keeper {
     /// A known database or broker.

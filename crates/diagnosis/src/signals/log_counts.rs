@@ -132,7 +132,8 @@ impl LogCounts {
         counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
     }
 
-    /// Searches a log that [`Self::add`] has counted, and that begins with the start of its container.
+    /// Notes a change of data in a log that begins with the start of its container. [`Self::add`]
+    /// must have counted that log.
     pub fn add_start(
         &mut self,
         workload: &ResourceRef,

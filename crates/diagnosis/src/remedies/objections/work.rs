@@ -128,7 +128,7 @@ impl<'a> Review<'_, 'a> {
     }
 
     /// A Job that has begun with a problem is part of somebody's plan. A hook often just waits for
-    /// the release, a backup only reads, and a single pod that follows the problem is for debugging.
+    /// the release, a backup only reads, and a later single pod is for debugging.
     fn may_rewrite(&self, job: &Workload<'_>, workload: &Workload<'_>) -> bool {
         let is_later = began(job).zip(self.start).is_some_and(|(job, problem)| job > problem);
         let is_harmless = (job.resource.kind == "Pod" && is_later)
