@@ -86,25 +86,48 @@ fn changes_data(line: &str, needed: Verb) -> bool {
     if record.level() >= Some(Level::Error) || is_denied(&message) || is_query_result {
         return false;
     }
-    let counts_in_field = record.fields().any(|(key, value)| is_data(key) && is_positive(&value));
-    let names_stored = record.fields().any(|(key, _)| has_any(&words(key), STORED));
-    let clauses = message.replace(" and ", ", ").replace("; ", ", ").replace(". ", ", ");
+    // In "loaded 3 shops and 40 products", the verb is also that of the second clause.
     let mut last_verb = Verb::None;
-    clauses.split(", ").any(|clause| {
-        // The name of a setting, such as `table_open_cache`, is no word.
-        let tokens: Vec<&str> = clause.split(' ').filter(|token| !token.contains('_')).collect();
-        let all = words_and_numbers(&tokens.join(" "));
-        let is_of_stored = names_stored || has_any(&all, STORED);
-        let has_change = all.iter().any(|word| has_stem(word, CHANGE_STEMS)) || has_any(&all, SCHEMA_SYNCS);
-        let has_object = counts_in_field || counts_data(&all) || raises_version(clause);
-        // In "loaded 3 shops and 40 products", the verb is also that of the second clause.
-        let verb = verb_of(&all);
-        if verb != Verb::None {
-            last_verb = verb;
+    let clauses = message.replace(" and ", ", ").replace("; ", ", ").replace(". ", ", ");
+    for clause in clauses.split(", ").map(|text| Clause::read(text, &record)) {
+        if clause.verb != Verb::None {
+            last_verb = clause.verb;
         }
-        let is_unusual = verb == Verb::Unusual || (is_of_stored && last_verb >= needed);
-        (has_change && is_of_stored) || (has_object && is_unusual)
-    })
+        if clause.names_storage && clause.names_change {
+            return true;
+        }
+        let verb_suffices = clause.verb == Verb::Unusual || (clause.names_storage && last_verb >= needed);
+        if clause.has_extent && verb_suffices {
+            return true;
+        }
+    }
+    false
+}
+
+/// A part of a message, with the fields of its record.
+struct Clause {
+    verb: Verb,
+    /// The clause has a word such as "table" or "rows".
+    names_storage: bool,
+    /// The clause has a word such as "renamed" or "dropped".
+    names_change: bool,
+    /// The clause counts items or raises a version.
+    has_extent: bool,
+}
+
+impl Clause {
+    fn read(text: &str, record: &Record<'_>) -> Self {
+        // The name of a setting, such as `table_open_cache`, is no word.
+        let tokens: Vec<&str> = text.split(' ').filter(|token| !token.contains('_')).collect();
+        let all = words_and_numbers(&tokens.join(" "));
+        let counts_in_field = record.fields().any(|(key, value)| is_data(key) && is_positive(&value));
+        Self {
+            verb: verb_of(&all),
+            names_storage: has_any(&all, STORED) || record.fields().any(|(key, _)| has_any(&words(key), STORED)),
+            names_change: all.iter().any(|word| has_stem(word, CHANGE_STEMS)) || has_any(&all, SCHEMA_SYNCS),
+            has_extent: counts_in_field || counts_data(&all) || raises_version(text),
+        }
+    }
 }
 
 fn verb_of(all: &[String]) -> Verb {

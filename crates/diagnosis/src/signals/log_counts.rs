@@ -1,49 +1,25 @@
 //! Counts of the errors and requests in the logs of ready pods.
 
+mod container;
+mod interval;
 mod pattern;
 mod routes;
 
-use std::{
-    collections::BTreeMap,
-    hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
-    ops::Range,
-    sync::Arc,
-};
+use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::pattern::Pattern;
-use self::routes::Routes;
-use super::{Point, Retention, Series, series::quantile};
+use self::interval::{Interval, time_of};
+pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, pattern::Pattern};
+use super::{Retention, Series};
 use crate::{
-    logs::{
-        LogRules, WorkloadRules,
-        backlog::backlog,
-        data_changes::change_at_start,
-        lines::split_time,
-        migrations::{Sign, is_migration},
-        records::{Record, records},
-        requests::Request,
-        sampled::{Problem, error_weight, example, problem, signature_of, team_error},
-        unsaved::holds_unsaved,
-    },
+    logs::{LogRules, data_changes::change_at_start, lines::split_time, migrations::Sign, sampled::error_weight},
     model::{ContainerRef, ResourceRef, Signal},
     signals,
 };
 
-/// The length of an interval in seconds.
-pub(crate) const INTERVAL: i64 = 5;
-/// Further errors of a container share one pattern. Replacing old patterns would make them seem new
-/// when they return. Each rule of a team has a pattern beyond this limit.
-const MAX_PATTERNS: usize = 24;
-const OTHER_PATTERNS: u64 = 0;
-/// The warnings of a container that are counted at a time.
-const MAX_WARNINGS: usize = 16;
-const MAX_MIGRATIONS: usize = 4;
 const MAX_EXAMPLE_CHARS: usize = 500;
-/// Responses that are missing for fewer intervals can be slow ones.
-const MIN_STALL_INTERVALS: usize = 6;
 /// Pruning copies the counts that the last diagnosis shares. With many workloads, each one waits
 /// for this many seconds, so that they are not all in memory twice.
 const PRUNE_DELAY: i64 = 60;
@@ -59,55 +35,6 @@ pub struct LogCounts(BTreeMap<ResourceRef, Arc<Containers>>);
 type Containers = BTreeMap<String, Box<ContainerCounts>>;
 /// JSON has only texts as keys.
 type Listed = Vec<(ResourceRef, Containers)>;
-
-#[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub(crate) struct ContainerCounts {
-    /// The end of the last read of each pod.
-    pub read_until: BTreeMap<String, Timestamp>,
-    /// The start of the first read of each pod.
-    #[serde(default)]
-    pub read_from: BTreeMap<String, Timestamp>,
-    /// The start of the first read of each further pod. The intervals are those of the other pods.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    further_from: BTreeMap<String, Timestamp>,
-    /// The last error or failed request of each pod.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    last_failures: BTreeMap<String, Timestamp>,
-    /// All intervals that were read, by their start in Unix time.
-    intervals: BTreeMap<i64, Interval>,
-    /// The errors by their signatures.
-    pub patterns: BTreeMap<u64, Pattern>,
-    /// They open no incident, but a new one can be the clue to the failure of a caller. The errors
-    /// that only further pods log are among them.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub warnings: BTreeMap<u64, Pattern>,
-    /// The last pods that have told of a migration, each with its last such line, masked.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    migrations: Vec<(String, String)>,
-    /// The line in which a pod has told of another change of data at its start, masked.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    start_changes: BTreeMap<String, String>,
-    #[serde(default, skip_serializing_if = "Routes::is_empty")]
-    pub routes: Routes,
-}
-
-#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
-struct Interval {
-    /// Lines that are no errors, parts of stack traces, or probes.
-    lines: u32,
-    /// Lines that name a request, but no response.
-    #[serde(default)]
-    arrivals: u32,
-    requests: u32,
-    failed: u32,
-    /// Requests with a status 4xx, and those of them with 404.
-    rejected: u32,
-    not_found: u32,
-    /// Requests with a duration, and their median and 90th percentile in seconds.
-    timed: u32,
-    latency: [f32; 2],
-}
 
 impl LogCounts {
     /// Counts the lines of a log that was read with `timestamps=true`. `covered` is the time of
@@ -257,22 +184,8 @@ impl LogCounts {
     /// Rewrites the examples.
     pub fn mask(&mut self, mask: impl Fn(&ResourceRef, &str) -> String) {
         for (workload, containers) in &mut self.0 {
-            let containers = Arc::make_mut(containers);
-            for (_, line) in containers.values_mut().flat_map(|counts| &mut counts.migrations) {
-                *line = mask(workload, line);
-            }
-            for line in containers
-                .values_mut()
-                .flat_map(|counts| counts.start_changes.values_mut())
-            {
-                *line = mask(workload, line);
-            }
-            for pattern in containers.values_mut().flat_map(|counts| counts.routes.patterns_mut()) {
-                pattern.example = mask(workload, &pattern.example);
-            }
-            let all = containers.values_mut();
-            for pattern in all.flat_map(|counts| counts.patterns.values_mut().chain(counts.warnings.values_mut())) {
-                pattern.example = mask(workload, &pattern.example);
+            for counts in Arc::make_mut(containers).values_mut() {
+                counts.mask(|text| mask(workload, text));
             }
         }
     }
@@ -283,28 +196,11 @@ impl LogCounts {
         let due = retention.now.as_second() - signals::SIGNAL_WINDOW.as_secs() - delay;
         self.0.retain(|workload, containers| {
             let keeps = retention.of(workload);
-            let keeps_interval = |start: &i64| keeps(time_of(*start));
             let is_current =
-                |counts: &ContainerCounts| counts.intervals.range(..=due).all(|(start, _)| keeps_interval(start));
+                |counts: &ContainerCounts| counts.intervals.range(..=due).all(|(start, _)| keeps(time_of(*start)));
             if !containers.values().map(Box::as_ref).all(is_current) {
                 Arc::make_mut(containers).retain(|_, counts| {
-                    counts.last_failures.retain(|_, time| keeps(*time));
-                    counts.read_until.retain(|_, time| keeps(*time));
-                    counts.read_from.retain(|pod, _| counts.read_until.contains_key(pod));
-                    counts.further_from.retain(|pod, _| counts.read_until.contains_key(pod));
-                    counts.migrations.retain(|(pod, _)| counts.read_until.contains_key(pod));
-                    counts
-                        .start_changes
-                        .retain(|pod, _| counts.read_until.contains_key(pod));
-                    counts.intervals.retain(|start, _| keeps_interval(start));
-                    counts.routes.prune(&keeps);
-                    for patterns in [&mut counts.patterns, &mut counts.warnings] {
-                        patterns.retain(|_, pattern| {
-                            pattern.counts.retain(|start, _| keeps_interval(start));
-                            pattern.growth.retain(|pod, _| counts.read_until.contains_key(pod));
-                            !pattern.counts.is_empty()
-                        });
-                    }
+                    counts.prune(&keeps);
                     !counts.intervals.is_empty()
                 });
             }
@@ -361,228 +257,6 @@ impl LogCounts {
     }
 }
 
-impl ContainerCounts {
-    fn add(
-        &mut self,
-        pod: &str,
-        covered: Range<Timestamp>,
-        log: &str,
-        log_rules: WorkloadRules<'_>,
-        mask: impl Fn(&str) -> String,
-    ) {
-        self.read_until.insert(pod.into(), covered.end);
-        self.read_from.entry(pod.into()).or_insert(covered.start);
-        for start in (interval_of(covered.start)..covered.end.as_second()).step_by(INTERVAL as usize) {
-            self.intervals.entry(start).or_default();
-        }
-        // A map that grows at its end has half-empty nodes, and a collected one has full ones.
-        self.intervals = std::mem::take(&mut self.intervals).into_iter().collect();
-        let mut durations = BTreeMap::<i64, Vec<f64>>::new();
-        let timed = log
-            .lines()
-            .map(split_time)
-            .filter_map(|(time, text)| Some((time?, text)));
-        let lines: Vec<(Timestamp, &str)> = timed.filter(|(time, _)| covered.contains(time)).collect();
-        for record in records(lines.iter().map(|(_, text)| *text)) {
-            let own = &lines[record.position..=record.position + record.continuation.len()];
-            for (position, &(time, text)) in own.iter().enumerate() {
-                let request = Request::of(text);
-                let is_first = position == 0;
-                // Most lines of a busy log are such requests, and the search for an error is slow.
-                let has_succeeded = request.status.is_some_and(|status| status < 400);
-                let problem = if is_first && !has_succeeded {
-                    // At any level, such a line must be at hand before a restart is proposed.
-                    problem(&record)
-                        .or_else(|| (holds_unsaved(text) || backlog(text).is_some()).then_some(Problem::Warning))
-                } else {
-                    None
-                };
-                if !has_succeeded && is_migration(text) {
-                    self.note_migration(pod, &mask(text));
-                }
-                let of_team = team_error(log_rules, text);
-                let is_error = of_team.is_some() || problem == Some(Problem::Error);
-
-                let interval = self.intervals.entry(interval_of(time)).or_default();
-                let is_work = !request.is_probe && (request.status.is_some() || is_first);
-                interval.lines += u32::from(!is_error && is_work);
-                interval.arrivals += u32::from(request.is_arrival);
-                interval.requests += u32::from(request.status.is_some());
-                interval.failed += u32::from(request.has_failed());
-                interval.rejected += u32::from(request.is_rejected());
-                interval.not_found += u32::from(request.status == Some(404));
-                durations.entry(interval_of(time)).or_default().extend(request.seconds);
-                self.routes.add(request, pod, time, || mask(text));
-                if is_error || request.has_failed() {
-                    self.last_failures.insert(pod.into(), time);
-                }
-
-                if let Some((rule, message)) = of_team {
-                    self.patterns
-                        .entry(rule_key(rule))
-                        .or_default()
-                        .count(pod, time, || mask(&message));
-                } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
-                    pattern.count(pod, time, || mask(&example(&record)));
-                    pattern.follow_count(pod, text);
-                }
-            }
-        }
-        for (start, durations) in durations {
-            self.intervals.entry(start).or_default().add_durations(&durations);
-        }
-    }
-
-    fn add_clues(&mut self, further: Self) {
-        for (pod, from) in further.read_from {
-            if !self.read_until.contains_key(&pod) {
-                self.further_from.insert(pod, from);
-            }
-        }
-        self.read_until.extend(further.read_until);
-        self.last_failures.extend(further.last_failures);
-        for (key, added) in further.patterns.into_iter().chain(further.warnings) {
-            if !self.patterns.contains_key(&key)
-                && let Some(pattern) = self.warning(key)
-            {
-                pattern.merge(added);
-            }
-        }
-    }
-
-    fn note_migration(&mut self, pod: &str, line: &str) {
-        self.migrations.retain(|(other, _)| other != pod);
-        if self.migrations.len() == MAX_MIGRATIONS {
-            self.migrations.remove(0);
-        }
-        let line = line.chars().take(MAX_EXAMPLE_CHARS).collect();
-        self.migrations.push((pod.into(), line));
-    }
-
-    /// Returns None for a warning beyond the limit.
-    fn pattern_of(&mut self, record: &Record<'_>, problem: Problem, time: Timestamp) -> Option<&mut Pattern> {
-        let key = signature_of(record);
-        if problem == Problem::Warning {
-            return self.warning(key);
-        }
-        if self.patterns.len() < MAX_PATTERNS || self.patterns.contains_key(&key) {
-            return Some(self.patterns.entry(key).or_default());
-        }
-        let others = self.patterns.entry(OTHER_PATTERNS).or_default();
-        // The counts in different errors are no series.
-        others.growth.clear();
-        if !others.counts.contains_key(&interval_of(time)) {
-            others.example.clear();
-            others.time = time;
-        }
-        Some(others)
-    }
-
-    /// Returns None beyond the limit.
-    fn warning(&mut self, key: u64) -> Option<&mut Pattern> {
-        if self.warnings.len() >= MAX_WARNINGS && !self.warnings.contains_key(&key) {
-            // A rare warning gives way. One that is repeated would seem new when it returns.
-            let rare = self.warnings.iter().filter(|(_, pattern)| pattern.counts.len() == 1);
-            let (&oldest, _) = rare.min_by_key(|(_, pattern)| pattern.time)?;
-            self.warnings.remove(&oldest);
-        }
-        Some(self.warnings.entry(key).or_default())
-    }
-
-    /// Returns the start of the earliest interval that was read.
-    pub(crate) fn start(&self) -> Option<Timestamp> {
-        self.intervals.keys().next().copied().map(time_of)
-    }
-
-    /// Returns the earliest time that was read in the logs with a pattern. The read of a busy
-    /// further pod begins later than that of the other pods.
-    pub(crate) fn start_of_logs_with(&self, pattern: &Pattern) -> Option<Timestamp> {
-        let of_pod = |pod: &String| self.further_from.get(pod).copied().max(self.start());
-        pattern.pods.iter().filter_map(of_pod).min()
-    }
-
-    /// Returns the start of the time in which requests arrive as before, but none gets a response.
-    fn unanswered_since(&self) -> Option<i64> {
-        let (last, _) = self.intervals.iter().rfind(|(_, it)| it.requests > 0)?;
-        let later = self.intervals.range(last + 1..).map(|(_, it)| f64::from(it.arrivals));
-        let later = Some(Vec::from_iter(later)).filter(|later| later.len() >= MIN_STALL_INTERVALS)?;
-        let earlier = || self.intervals.range(last - 60..*last).map(|(_, it)| it);
-        let usual = quantile(earlier().map(|it| it.requests.into()).collect(), 0.25)?;
-        // A new release can have a format without a status.
-        let is_new_format = earlier().all(|it| it.arrivals == 0)
-            && self
-                .read_from
-                .values()
-                .any(|from| (from.as_second() - last).abs() <= 60);
-        (usual > 0.0 && quantile(later, 0.75)? >= usual / 4.0 && !is_new_format).then_some(last + INTERVAL)
-    }
-
-    /// Returns the lines of a pattern per minute.
-    pub(crate) fn errors(&self, pattern: &Pattern) -> Series {
-        // Until the pattern got a place of its own, its lines can have been among the others.
-        let others = self.patterns.get(&OTHER_PATTERNS).filter(|others| *others != pattern);
-        self.series(|start, _| {
-            let earlier = others.filter(|_| start < interval_of(pattern.time));
-            Some(pattern.per_minute(start) + earlier.map_or(0.0, |others| others.per_minute(start)))
-        })
-    }
-
-    /// Returns the lines of a pattern per minute, without those that it may have shared.
-    pub(crate) fn rates(&self, pattern: &Pattern) -> Series {
-        self.series(|start, _| Some(pattern.per_minute(start)))
-    }
-
-    /// Returns the responses with a status 4xx, for each interval with requests.
-    pub(crate) fn rejections(&self) -> Series {
-        self.series(|_, interval| (interval.requests > 0).then(|| interval.rejected.into()))
-    }
-
-    /// Returns the lines that are no errors, per interval.
-    pub(crate) fn activity(&self) -> Series {
-        self.series(|_, interval| Some(interval.lines.into()))
-    }
-
-    fn series(&self, value: impl Fn(i64, &Interval) -> Option<f64>) -> Series {
-        let points = self.intervals.iter().filter_map(|(start, interval)| {
-            let (time, value) = (time_of(*start), value(*start, interval)?);
-            Some(Point { time, value })
-        });
-        points.collect()
-    }
-}
-
-impl Interval {
-    fn unanswered(self) -> Self {
-        Self {
-            requests: self.arrivals,
-            failed: self.arrivals,
-            ..self
-        }
-    }
-
-    /// Counts 404 only if hardly a request succeeds, because dead links cause it at any time.
-    fn rejected_ratio(&self) -> f64 {
-        let share = |count: u32| f64::from(count) / f64::from(self.requests);
-        if share(self.rejected) + share(self.failed) >= 0.9 {
-            share(self.rejected)
-        } else {
-            share(self.rejected) - share(self.not_found)
-        }
-    }
-
-    /// The durations of earlier reads are gone, so their percentiles are averaged with the new
-    /// ones.
-    fn add_durations(&mut self, durations: &[f64]) {
-        let (old, new) = (self.timed as f32, durations.len() as f32);
-        for (value, share) in self.latency.iter_mut().zip([0.5, 0.9]) {
-            if let Some(added) = quantile(durations.to_vec(), share) {
-                *value = (*value * old + added as f32 * new) / (old + new);
-            }
-        }
-        self.timed += durations.len() as u32;
-    }
-}
-
 impl From<Listed> for LogCounts {
     fn from(listed: Listed) -> Self {
         Self(listed.into_iter().map(|(key, counts)| (key, counts.into())).collect())
@@ -594,16 +268,4 @@ impl From<LogCounts> for Listed {
         let all = counts.0.into_iter();
         all.map(|(key, counts)| (key, Arc::unwrap_or_clone(counts))).collect()
     }
-}
-
-fn rule_key(id: &str) -> u64 {
-    BuildHasherDefault::<DefaultHasher>::new().hash_one(("rule", id))
-}
-
-fn interval_of(time: Timestamp) -> i64 {
-    time.as_second().div_euclid(INTERVAL) * INTERVAL
-}
-
-fn time_of(start: i64) -> Timestamp {
-    Timestamp::from_second(start).unwrap_or_default()
 }

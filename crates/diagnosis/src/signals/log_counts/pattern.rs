@@ -8,7 +8,10 @@ use std::{
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::{INTERVAL, MAX_EXAMPLE_CHARS, interval_of, time_of};
+use super::{
+    MAX_EXAMPLE_CHARS,
+    interval::{INTERVAL, interval_of, time_of},
+};
 use crate::logs::backlog::Growth;
 
 /// Seconds by which a repeated error can be late, and still go on.

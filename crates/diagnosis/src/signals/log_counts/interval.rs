@@ -1,0 +1,66 @@
+//! The lines and requests that a container has logged within a few seconds.
+
+use jiff::Timestamp;
+use serde::{Deserialize, Serialize};
+
+use crate::signals::series::quantile;
+
+/// The length of an interval in seconds.
+pub(crate) const INTERVAL: i64 = 5;
+
+#[derive(Clone, Copy, Debug, Default, PartialEq, Deserialize, Serialize)]
+pub(super) struct Interval {
+    /// Lines that are no errors, parts of stack traces, or probes.
+    pub lines: u32,
+    /// Lines that name a request, but no response.
+    #[serde(default)]
+    pub arrivals: u32,
+    pub requests: u32,
+    pub failed: u32,
+    /// Requests with a status 4xx, and those of them with 404.
+    pub rejected: u32,
+    pub not_found: u32,
+    /// Requests with a duration, and their median and 90th percentile in seconds.
+    pub timed: u32,
+    pub latency: [f32; 2],
+}
+
+impl Interval {
+    pub(super) fn unanswered(self) -> Self {
+        Self {
+            requests: self.arrivals,
+            failed: self.arrivals,
+            ..self
+        }
+    }
+
+    /// Counts 404 only if hardly a request succeeds, because dead links cause it at any time.
+    pub(super) fn rejected_ratio(&self) -> f64 {
+        let share = |count: u32| f64::from(count) / f64::from(self.requests);
+        if share(self.rejected) + share(self.failed) >= 0.9 {
+            share(self.rejected)
+        } else {
+            share(self.rejected) - share(self.not_found)
+        }
+    }
+
+    /// The durations of earlier reads are gone, so their percentiles are averaged with the new
+    /// ones.
+    pub(super) fn add_durations(&mut self, durations: &[f64]) {
+        let (old, new) = (self.timed as f32, durations.len() as f32);
+        for (value, share) in self.latency.iter_mut().zip([0.5, 0.9]) {
+            if let Some(added) = quantile(durations.to_vec(), share) {
+                *value = (*value * old + added as f32 * new) / (old + new);
+            }
+        }
+        self.timed += durations.len() as u32;
+    }
+}
+
+pub(super) fn interval_of(time: Timestamp) -> i64 {
+    time.as_second().div_euclid(INTERVAL) * INTERVAL
+}
+
+pub(super) fn time_of(start: i64) -> Timestamp {
+    Timestamp::from_second(start).unwrap_or_default()
+}
