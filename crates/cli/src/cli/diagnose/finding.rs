@@ -17,7 +17,7 @@ use std::fmt;
 
 /// Affected resources and skipped kinds that the text output lists.
 const MAX_LISTED: usize = 5;
-/// Changes and lines of evidence that the text output prints. The other formats have all.
+/// Changes per label, and lines of evidence, in the text output. The other formats have all.
 const MAX_CHANGES: usize = 3;
 const MAX_EVIDENCE_LINES: usize = 5;
 const MAX_EVIDENCE_LINE_LENGTH: usize = 600;
@@ -41,7 +41,7 @@ pub(crate) fn write_problem(text: &mut Text, finding: &Finding, now: Timestamp) 
     let evidence = deciding_evidence(finding);
     text.entry("Evidence: ", &evidence);
     write_clues(text, finding, &evidence, now);
-    text.entry("Changed: ", changes(finding, now));
+    write_changes(text, finding, now);
     if !finding.affected.is_empty() {
         text.entry("Affected: ", [join(finding.affected.iter())]);
     }
@@ -99,16 +99,19 @@ fn graph_lines(shown: &IncidentGraph) -> Vec<String> {
     lines.collect()
 }
 
-fn changes(finding: &Finding, now: Timestamp) -> Vec<String> {
+fn write_changes(text: &mut Text, finding: &Finding, now: Timestamp) {
     let describe =
         |change: &Change| match change.describe(now) + &change_remarks(change.blame, change.reason.as_deref()) {
             text if change.resource == finding.resource => text,
             text => format!("{}: {text}", change.resource),
         };
-    let more = finding.changes.len().saturating_sub(MAX_CHANGES);
-    let more = (more > 0).then(|| format!("and {more} more; -o yaml lists them"));
-    let first = finding.changes.iter().take(MAX_CHANGES);
-    first.map(describe).chain(more).collect()
+    let (suspects, others): (Vec<&Change>, Vec<&Change>) = finding.changes.iter().partition(|it| it.blame.is_some());
+    for (label, changes) in [("Changed: ", suspects), ("Also changed: ", others)] {
+        let more = changes.len().saturating_sub(MAX_CHANGES);
+        let more = (more > 0).then(|| format!("and {more} more; -o yaml lists them"));
+        let first = changes.into_iter().take(MAX_CHANGES);
+        text.entry(label, first.map(describe).chain(more));
+    }
 }
 
 fn first_evidence(finding: &Finding) -> Option<&Evidence> {
@@ -367,7 +370,7 @@ mod tests {
     }
 
     #[test]
-    fn change_of_other_object_names_it() {
+    fn unsuspected_change_is_named_separately() {
         let mut finding = finding();
         let other = json!({"kind": "Deployment", "namespace": "shop", "name": "cart"});
         let changes = [json!(finding.resource), other].map(|resource| {
@@ -383,7 +386,7 @@ mod tests {
             lines(finding),
             [
                 "Changed: replicas 3 → 0, 6 min ago, by kubectl (suspected by its time alone), stated reason: \"costs\"",
-                "         Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
+                "Also changed: Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
             ]
         );
     }
