@@ -52,6 +52,28 @@ async fn error_graph_does_not_contradict_clues() {
 }
 
 #[tokio::test]
+async fn graph_marks_only_suspects() {
+    const MARK: &str = r#"d="M300 0V100""#;
+    const OTHER_CHANGE: &str = "Also changed, not a suspect";
+    let with = async |blame: Value| {
+        let change = json!({
+            "summary": "replicas 3 → 2", "resource": {"kind": "Deployment", "namespace": "shop", "name": "mailer"},
+            "field": "spec.replicas", "time": "2026-09-23T11:39:00Z", "blame": blame,
+        });
+        let series = json!({"view": {"title": "memory", "path": "M0 0H1000"}});
+        let graph = json!({"from": "2026-09-23T11:36:00Z", "until": "2026-09-23T11:46:00Z", "series": [series]});
+        let report = json!({"changes": [change], "graph": graph});
+        render("web", report, IncidentFixes::default()).await
+    };
+    let page = with(json!("time")).await;
+    page.assert_contains(MARK);
+    page.assert_lacks(OTHER_CHANGE);
+    let page = with(Value::Null).await;
+    page.assert_lacks(MARK);
+    page.assert_contains(OTHER_CHANGE);
+}
+
+#[tokio::test]
 async fn advice_has_one_fix_command() {
     const OF_NAMESPACE: &str = "<code>opsdeck fix -n shop</code>";
     let report = json!({"fix": {"text": "Undo the change.", "command": "opsdeck fix -n shop", "readOnly": false}});

@@ -137,6 +137,17 @@ async fn invalid_silence_names_its_mistake() {
 }
 
 #[tokio::test]
+async fn empty_namespace_beside_cause_returns_400() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let body = json!({"namespace": "", "cause": "Alert", "reason": "Tests", "duration": "1h"});
+    let response = try_post(&app, "/silences", body).await;
+    assert!(
+        response.status == 400 && response.text.contains("namespace is empty"),
+        "{response:?}"
+    );
+}
+
+#[tokio::test]
 async fn full_namespace_leaves_room_for_others() {
     let app = TestApp::with_objects(Vec::new()).await;
     let body =

@@ -130,6 +130,9 @@ async fn full_etcd_pages_once() {
             .any(|it| it.json.to_string().contains("alarm disarm"))
     );
     assert!(cluster.versions(Kind::Issue).await.is_empty());
+    let check = server.post(MIRA, "/api/v1/doctor", "").body["spec"]["checks"][0].take();
+    assert_eq!(check["state"], "failed", "{check}");
+    assert!(check["message"].to_string().contains("etcd is full"), "{check}");
 
     cluster.post_to_etcd("/v3/maintenance/alarm", &alarm("DEACTIVATE"));
     let expected = [

@@ -91,3 +91,27 @@ fn age(time: Option<&str>) -> String {
     let age = time.map(|time| format!(", {} ago", format_age(Timestamp::now().duration_since(time))));
     age.unwrap_or_default()
 }
+
+#[cfg(test)]
+mod tests {
+    use super::{IncidentDiagnosis, Text, write_changes};
+    use serde_json::json;
+
+    #[test]
+    fn change_of_neighbor_is_listed_separately() {
+        let changes = [("mailer", None), ("web", Some("evidence"))].map(|(name, blame)| {
+            let resource = json!({"kind": "Deployment", "namespace": "shop", "name": name});
+            json!({"summary": "replicas 3 → 0", "resource": resource, "field": "spec.replicas", "blame": blame})
+        });
+        let diagnosis: IncidentDiagnosis = serde_json::from_value(json!({"changes": changes})).unwrap();
+        let mut text = Text::default();
+        write_changes(&mut text, &diagnosis, "shop");
+        assert_eq!(
+            Vec::from_iter(text.to_string().lines().map(str::trim)),
+            [
+                "Changed: Deployment web: replicas 3 → 0",
+                "Also changed: Deployment mailer: replicas 3 → 0"
+            ]
+        );
+    }
+}

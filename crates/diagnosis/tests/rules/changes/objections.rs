@@ -7,7 +7,7 @@ mod work;
 
 use std::sync::Arc;
 
-use opsdeck_diagnosis::{Cluster, ContainerRef, Finding, ObjectVersion, Remedy, ResourceRef};
+use opsdeck_diagnosis::{Change, Cluster, ContainerRef, FIELD_MANAGER, Finding, ObjectVersion, Remedy, ResourceRef};
 use serde_json::{Value, json};
 
 use super::{
@@ -132,4 +132,29 @@ fn failed_revision_is_not_offered_again() {
     let is_older = |remedy: &Remedy| matches!(remedy, Remedy::Rollback { revision: 1, .. });
     assert!(finding.remedies.iter().all(is_older), "{finding:#?}");
     assert!(!finding.fix.unwrap().text.contains("Return to revision 2"));
+}
+
+#[test]
+fn undone_fix_is_not_offered_again() {
+    let undone_by = |author: &str| {
+        let write = |from: &str, to: &str, minutes_ago: i64| Change {
+            resource: ResourceRef::new("Deployment", "shop", "web"),
+            field: "spec.template.spec.containers[app].image".into(),
+            from: Some(from.into()),
+            to: Some(to.into()),
+            earlier: Some(json!(from)),
+            time: Some(ago(minutes_ago).parse().unwrap()),
+            manager: Some(author.into()),
+            ..Change::default()
+        };
+        let released = deployment().pod(DAY, State::Ready).set(6, "image", "shop/web:2".into());
+        let mut cluster = cluster(&released.pod(6, State::Crashing).objects());
+        cluster.observed_changes = vec![
+            write("shop/web:2", "shop/web:1", 4),
+            write("shop/web:1", "shop/web:2", 2),
+        ];
+        first_finding(&cluster)
+    };
+    assert_objects(&undone_by(FIELD_MANAGER), "a fix with them was undone");
+    assert_proposes(&undone_by("kubectl"), "the writes of a person");
 }

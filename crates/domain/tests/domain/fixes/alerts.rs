@@ -2,7 +2,8 @@
 
 use super::{fix, settings, stored};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Cluster, Diagnosis, Point, Signal};
+use opsdeck_api::diagnosis::IncidentDiagnosis;
+use opsdeck_diagnosis::{Cluster, ContainerRef, Diagnosis, Point, Signal};
 use opsdeck_domain::stored::keys::ALERTS;
 use opsdeck_domain::{
     fixes::{
@@ -138,25 +139,29 @@ fn check(record: &mut FixRecord, issue: &Issue, minutes: RangeInclusive<i64>) ->
     record.state
 }
 
-#[test]
-fn report_has_alert_and_masked_changes() {
-    let mut issue = Issue::clone(&alerted(None));
-    let evidence = observed(&issue, noon()).alerts;
+/// Stores the changes in the incident, and returns its first report.
+fn write_report(issue: &mut Issue, evidence: &AlertEvidence) -> IncidentDiagnosis {
     let next_write = |issue: &Issue| evidence.of(issue).unwrap().next_write(issue, None).unwrap().verb;
-    let Verb::Patch(patch) = next_write(&issue) else {
+    let Verb::Patch(patch) = next_write(issue) else {
         panic!("the changes do not come first");
     };
     let annotations = patch["metadata"]["annotations"].clone();
     let annotations: opsdeck_resources::StringMap = serde_json::from_value(annotations).unwrap();
     issue.metadata.annotations.as_mut().unwrap().extend(annotations);
-    let Verb::Create(manifest) = next_write(&issue) else {
+    let Verb::Create(manifest) = next_write(issue) else {
         panic!("no insight is created");
     };
     let insight = fixtures::insight().with(|insight| {
         insight.metadata = serde_json::from_value(manifest["metadata"].clone()).unwrap();
     });
+    report::of(issue, Some(&insight))
+}
 
-    let report = report::of(&issue, Some(&insight));
+#[test]
+fn report_has_alert_and_masked_changes() {
+    let mut issue = Issue::clone(&alerted(None));
+    let evidence = observed(&issue, noon()).alerts;
+    let report = write_report(&mut issue, &evidence);
     assert_eq!(report.cause, "Alert HighLatency: Responses take 3 s.");
     assert_eq!(report.graph.as_ref().unwrap().views().count(), 1);
     let changes: Value = report.changes.iter().map(|change| json!(change.to)).collect();
@@ -164,6 +169,30 @@ fn report_has_alert_and_masked_changes() {
     let command = "kubectl rollout undo -n shop deployment/checkout --to-revision=1";
     assert_eq!(report.fix.unwrap().command.as_deref(), Some(command));
     assert_eq!(report::of(&issue, None).cause, report.cause);
+}
+
+#[test]
+fn objection_stops_rollback_of_alert() {
+    for (line, has_migrated) in [("listening on :8080", false), ("INFO 3 migrations applied", true)] {
+        let mut cluster = Cluster::default();
+        add_workload(&mut cluster, "checkout");
+        let status = json!({"name": "app", "image": "shop:2", "imageID": "", "ready": true, "restartCount": 0});
+        let pod = json!({
+            "metadata": {"name": "setup", "namespace": "shop", "creationTimestamp": at(-9)},
+            "spec": {"containers": [{"name": "app", "image": "shop:2"}]},
+            "status": {"phase": "Running", "containerStatuses": [status]},
+        });
+        cluster.add("Pod", vec![pod]).unwrap();
+        let container = ContainerRef::new("shop", "setup", "app");
+        cluster.logs.add(container, [line.to_owned()], false);
+
+        let mut issue = Issue::clone(&alerted(None));
+        let evidence = AlertEvidence::collect([&issue].into_iter(), &cluster, noon());
+        assert_eq!(evidence.of(&issue).unwrap().rollback.is_none(), has_migrated, "{line}");
+        let advice = write_report(&mut issue, &evidence).fix.unwrap();
+        assert_eq!(advice.text.contains(line), has_migrated, "{advice:?}");
+        assert_eq!(advice.command.is_none(), has_migrated, "{advice:?}");
+    }
 }
 
 #[test]

@@ -252,3 +252,23 @@ fn sign_of_harm_holds_back_runbook() {
         });
     }
 }
+
+#[test]
+fn objection_withdraws_only_plan_of_rules() {
+    let object = |finding: &mut Finding| {
+        finding.objections = vec![Objection {
+            remedy: finding.remedies.remove(0),
+            text: "It would lose unsaved data.".into(),
+            does_harm: true,
+        }];
+    };
+    with_finding(object, &[], |incident| {
+        let [of_rules, of_person] = [Origin::Rules, Origin::Person(mira())].map(|origin| {
+            let record = waiting::prepared(&record(origin), Ok(fix(Risk::Low)), "a".into(), incident);
+            waiting::next(&stored(record, 1), incident)
+        });
+        assert_eq!(of_rules.state, FixState::Withdrawn);
+        assert!(of_rules.message.contains("unsaved data"), "{}", of_rules.message);
+        assert_eq!(of_person.state, FixState::WaitingForApproval);
+    });
+}

@@ -5,7 +5,7 @@ use super::{
     objects::{deployment, object, stateful_set, template},
     titles,
 };
-use opsdeck_diagnosis::ResourceRef;
+use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef};
 use opsdeck_remediation::{Caution, FixContext, PreparedFix, Refusal, Risk, actions};
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
@@ -85,6 +85,34 @@ fn image_that_has_run_needs_person() {
             fix.warnings.concat().contains("may have migrated data"),
             expected.is_some()
         );
+    }
+}
+
+#[test]
+fn read_log_decides_migration_warning() {
+    let mut world = deployment();
+    world.0[4]["spec"] = template("web:2")["spec"].take();
+    world.0[4]["status"]["containerStatuses"] = json!([{
+        "name": "app", "image": "web:2", "imageID": "", "ready": false, "restartCount": 0, "state": {"running": {}},
+    }]);
+    let target = ResourceRef::new("Deployment", "shop", "web");
+    let rollback = [action("RollbackDeployment", &[])];
+    for (line, has_migrated) in [("listening on :8080", false), ("INFO 3 migrations applied", true)] {
+        let mut cluster = Cluster::default();
+        cluster.add("Pod", vec![world.0[4].clone()]).unwrap();
+        let container = ContainerRef::new("shop", "web-2-b", "app");
+        cluster.logs.add(container, [line.to_owned()], false);
+        let context = FixContext {
+            cluster: Some(&cluster),
+            ..context()
+        };
+        let fix = world
+            .finish(|objects| actions::resolve(&target, &rollback, context, objects))
+            .unwrap();
+        let warnings = fix.warnings.concat();
+        assert_eq!(warnings.contains("tells of a migration"), has_migrated, "{warnings}");
+        assert!(!warnings.contains("may have migrated"), "{warnings}");
+        assert_eq!(fix.caution, Some(Caution::Migration));
     }
 }
 

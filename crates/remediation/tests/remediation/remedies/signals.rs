@@ -340,6 +340,14 @@ fn opening_signal_must_recover() {
 }
 
 #[test]
+fn small_fault_must_recover_too() {
+    let lasting: Metric = ("web", RejectedRatio, |second| phases(second, [0.0, 0.25, 0.25]));
+    Trial::opened_by(RejectedRatio, &[TRAFFIC, lasting]).assert_ends(245, "Failed: The service has not recovered.");
+    let ended: Metric = ("web", RejectedRatio, |second| phases(second, [0.0, 0.25, 0.0]));
+    Trial::opened_by(RejectedRatio, &[TRAFFIC, ended]).assert_ends(75, "Checked");
+}
+
+#[test]
 fn missing_data_proves_no_recovery() {
     let silent: Metric = ("web", SuccessRatio, |second| phases(second, [1.0, 0.1, NONE]));
     Trial::opened_by(SuccessRatio, &[silent]).assert_ends(245, "Inconclusive");
