@@ -1,7 +1,7 @@
 //! A JSON document that only Opsdeck may read and write. It is not in a custom resource, because
 //! others can write those.
 
-use crate::{lock, source::BoxError};
+use crate::{lock, source::BoxError, writer::ConflictRetries};
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use kube::{
     Api, Client,
@@ -19,7 +19,8 @@ use std::{
 };
 use tokio::{task::spawn_blocking, time::timeout};
 
-const UPDATE_TIMEOUT: Duration = Duration::from_secs(5);
+/// Limits each request, and not the whole update: a slow API server also has more conflicts.
+const REQUEST_TIMEOUT: Duration = Duration::from_secs(5);
 
 /// A document that is missing has its default value.
 pub trait Document: Clone + Default + DeserializeOwned + PartialEq + Send + Serialize + Sync + 'static {
@@ -78,9 +79,7 @@ impl<D: Document> Location<D> {
 
     async fn apply(&self, change: &Edit<'_, D>) -> Result<D, BoxError> {
         match &self.0 {
-            Place::Secret { api, name } => timeout(UPDATE_TIMEOUT, update_secret(api, name, change))
-                .await
-                .map_err(|_| "the API server does not respond")?,
+            Place::Secret { api, name } => update_secret(api, name, change).await,
             Place::Local { file, written } => update_local(file.as_deref(), written, change).await,
         }
     }
@@ -112,8 +111,9 @@ impl<D> fmt::Debug for Location<D> {
 }
 
 async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: &Edit<'_, D>) -> Result<D, BoxError> {
+    let mut retries = ConflictRetries::start();
     loop {
-        let secret = api.get_opt(name).await?;
+        let secret = in_time(api.get_opt(name)).await??;
         let entry = secret.as_ref().and_then(|secret| secret.data.as_ref()?.get(D::ENTRY));
         let old: D = entry.map_or(Ok(D::default()), |json| serde_json::from_slice(&json.0))?;
         let mut new = old.clone();
@@ -127,19 +127,22 @@ async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: &Edit
             "data": {(D::ENTRY): ByteString(encode(&new, entry.map(|json| json.0.as_slice()))?)},
         });
         let written = match secret {
-            Some(_) => api.patch(name, &PatchParams::default(), &Patch::Merge(content)).await,
-            None => {
-                api.create(&PostParams::default(), &serde_json::from_value(content)?)
-                    .await
-            }
+            Some(_) => in_time(api.patch(name, &PatchParams::default(), &Patch::Merge(content))).await?,
+            None => in_time(api.create(&PostParams::default(), &serde_json::from_value(content)?)).await?,
         };
         match written {
             Ok(_) => return Ok(new),
             // Another replica was faster.
-            Err(kube::Error::Api(status)) if status.code == 409 => {}
+            Err(kube::Error::Api(status)) if status.code == 409 && retries.try_again() => {}
             Err(error) => return Err(error.into()),
         }
     }
+}
+
+async fn in_time<T>(request: impl Future<Output = T>) -> Result<T, &'static str> {
+    timeout(REQUEST_TIMEOUT, request)
+        .await
+        .map_err(|_| "the API server does not respond")
 }
 
 async fn update_local<D: Document>(
@@ -195,4 +198,58 @@ fn encode<D: Document>(document: &D, previous: Option<&[u8]>) -> serde_json::Res
 fn write_file(path: &Path, document: &impl Document) -> io::Result<()> {
     let json = encode(document, fs::read(path).ok().as_deref())?;
     files::replace(path, &json, Access::Private)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use hyper::{Method, Request, Response};
+    use kube::client::Body;
+    use serde::Deserialize;
+    use std::convert::Infallible;
+
+    #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
+    struct Counter(u32);
+
+    impl Document for Counter {
+        const ENTRY: &str = "counter";
+    }
+
+    /// Updates a Secret on an API server that takes `seconds` for each response.
+    async fn update(seconds: u64, mut conflicts: u32) -> Result<Counter, BoxError> {
+        let server = tower::service_fn(move |request: Request<Body>| {
+            let (status, body) = if request.method() == Method::PATCH && conflicts > 0 {
+                conflicts -= 1;
+                (409, json!({"status": "Failure", "code": 409, "message": "modified"}))
+            } else {
+                (200, json!(Secret::default()))
+            };
+            let response = Response::builder()
+                .status(status)
+                .body(Body::from(body.to_string().into_bytes()));
+            async move {
+                tokio::time::sleep(Duration::from_secs(seconds)).await;
+                Ok::<_, Infallible>(response.unwrap())
+            }
+        });
+        let location = Location::secret(Client::new(server, "default"), "opsdeck", "state");
+        location.update(|counter: &mut Counter| counter.0 += 1).await
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn conflicts_on_slow_server_are_retried() {
+        assert_eq!(update(3, 2).await.unwrap(), Counter(1));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn endless_conflicts_and_silence_fail() {
+        assert!(update(1, u32::MAX).await.unwrap_err().to_string().contains("modified"));
+        assert!(
+            update(60, 0)
+                .await
+                .unwrap_err()
+                .to_string()
+                .contains("does not respond")
+        );
+    }
 }
