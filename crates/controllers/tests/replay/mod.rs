@@ -60,6 +60,8 @@ replays! {
     caller_of_replaced_server_pages_in_time,
     captured_crash_pages,
     chart_with_wrong_probe_keeps_each_rollback,
+    client_behind_failing_proxy_restarts,
+    client_of_outside_host_blames_no_neighbor,
     client_password_stays_out_of_messages,
     client_with_other_server_stays_apart,
     client_without_address_of_full_database_restarts,

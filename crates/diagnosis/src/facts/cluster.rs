@@ -215,6 +215,12 @@ impl Cluster {
         self.services.covers(namespace)
     }
 
+    /// Returns the events, without those that one namespace has written about another one.
+    pub(crate) fn trusted_events(&self) -> impl Iterator<Item = &Event> {
+        let events = self.events.iter().map(|event| &**event);
+        events.filter(|event| !super::event::is_foreign(event))
+    }
+
     /// Returns the autoscalers that have a workload as their target.
     pub(crate) fn autoscalers_of(&self, workload: &ResourceRef) -> impl Iterator<Item = &HorizontalPodAutoscaler> {
         self.autoscalers.in_namespace(&workload.namespace).filter(|autoscaler| {

@@ -27,6 +27,15 @@ pub(crate) fn first_time(event: &Event) -> Option<Timestamp> {
         .or_else(|| event_time(event))
 }
 
+/// Returns whether an event is about an object of another namespace. The API server accepts that
+/// from any tenant if `eventTime` is set: see `legacyValidateEvent` in Kubernetes.
+pub(super) fn is_foreign(event: &Event) -> bool {
+    let (Some(own), Some(other)) = (&event.metadata.namespace, &event.involved_object.namespace) else {
+        return false;
+    };
+    event.event_time.is_some() && !other.is_empty() && own != other
+}
+
 pub(crate) fn is_warning(event: &Event) -> bool {
     event.type_.as_deref() == Some("Warning")
 }

@@ -70,14 +70,14 @@ pub(crate) struct Index<'a> {
 
 impl<'a> Index<'a> {
     pub(crate) fn new(cluster: &'a Cluster, now: Timestamp) -> Self {
-        let events = cluster.events.iter().map(|event| {
+        let events = cluster.trusted_events().map(|event| {
             let object = &event.involved_object;
             let key = (
                 object.kind.as_deref().unwrap_or_default(),
                 object.namespace.as_deref().unwrap_or_default(),
                 object.name.as_deref().unwrap_or_default(),
             );
-            (key, &**event)
+            (key, event)
         });
         let mut workloads = workloads(cluster);
         let services = select_workloads(cluster, &mut workloads);

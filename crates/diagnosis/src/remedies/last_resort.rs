@@ -112,13 +112,19 @@ fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Work
     let mut servers = index.callees(author);
     servers.extend([symptom.resource.clone(), author.resource.clone()]);
     servers.retain(|it| index.workload(it).is_some_and(is_store));
-    // A client can have the address in its code or in a Secret.
-    let callers = servers
-        .iter()
-        .flat_map(|server| index.callers(server))
-        .chain(&symptom.affected);
-    let mut clients: Vec<_> = callers.filter_map(|it| index.workload(it)).chain([author]).collect();
-    clients.retain(|it| !servers.contains(&it.resource) && it.pods.iter().any(|pod| is_active(pod)));
+    let is_client = |it: &&Workload<'_>| !servers.contains(&it.resource) && it.pods.iter().any(|pod| is_active(pod));
+    let callers = servers.iter().flat_map(|server| index.callers(server));
+    let known = callers.filter_map(|it| index.workload(it)).chain([author]);
+    let mut clients: Vec<_> = known.filter(is_client).collect();
+    // A client can have the address in its code or in a Secret. The callers of a client fail, too.
+    let calls_client = |it: &Workload<'a>| {
+        let mut callees = index.callees(it).into_iter();
+        callees.any(|callee| {
+            !servers.contains(&callee) && (callee == author.resource || symptom.affected.contains(&callee))
+        })
+    };
+    let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
+    clients.extend(affected.filter(|it| is_client(it) && !calls_client(it)));
     let first = *clients.first()?;
     clients.iter().all(|it| it.resource == first.resource).then_some(first)
 }

@@ -17,7 +17,7 @@ use crate::{
         revisions,
     },
     graph::{Relation, errors::logged_line},
-    logs::{built_in::connection_fault, servers::servers},
+    logs::{built_in::is_connection_error, servers::servers},
     model::{Cause, Change, Remedy, ResourceRef, change::CREATED},
     rules,
 };
@@ -127,8 +127,10 @@ impl<'a> Search<'_, 'a> {
     /// Returns the change of the only server that has just changed, if a client cannot connect and
     /// neither its settings nor its error tell to what.
     fn of_unnamed_server(&self, client: &Workload<'a>) -> Vec<Suspect> {
-        let is_unnamed = |line: &str| connection_fault(line).is_some() && servers(line).is_empty();
-        if !logged_line(self.symptom).is_some_and(is_unnamed) || !self.dependencies(client).is_empty() {
+        let is_unnamed = |line: &str| is_connection_error(line) && servers(line).is_empty();
+        // An address in another namespace or outside of the cluster can be the server, too.
+        let has_address = || !self.index.needs(&client.resource, Relation::Calls).is_empty();
+        if !logged_line(self.symptom).is_some_and(is_unnamed) || self.symptom.blames.is_some() || has_address() {
             return Vec::new();
         }
         let neighbors = self.index.workloads_in(&client.resource.namespace);

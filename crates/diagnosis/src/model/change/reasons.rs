@@ -367,8 +367,12 @@ impl Change {
 
     /// Returns the sentences that the change has added to a ConfigMap of any name.
     pub(crate) fn prose(&self) -> Option<String> {
-        let lines = self.added_lines().flatten().filter(|line| is_prose(line));
-        (self.resource.kind == "ConfigMap").then(|| lines.take(MAX_COMMENTS).collect::<Vec<_>>().join("\n"))
+        if self.resource.kind != "ConfigMap" {
+            return None;
+        }
+        let short = self.added_lines().flatten().filter(|line| line.len() <= MAX_MEMO_BYTES);
+        let lines: Vec<&str> = short.filter(|line| is_prose(line)).take(MAX_COMMENTS).collect();
+        Some(lines.join("\n"))
     }
 
     /// Returns whether the change visibly stops, refuses or switches off something.

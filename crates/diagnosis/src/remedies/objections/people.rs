@@ -38,7 +38,7 @@ impl<'r> Review<'r, '_> {
             .or_else(|| self.note_in_event(effect))
             .or_else(|| self.note_nearby(effect));
         if let Some(text) = found {
-            if !object.namespace.is_empty() && object.namespace != self.namespace {
+            if object.kind != "Node" && object.namespace != self.namespace {
                 return without_quote(object);
             }
             let text = quote(&text);
@@ -256,13 +256,17 @@ fn is_against_nearby(statement: &Statement, effect: &Effect<'_, '_>) -> bool {
 /// of the change, any explanation is one.
 fn reason_in(text: &str, effect: &Effect<'_, '_>, is_informed: bool) -> Option<String> {
     paragraphs(text).into_iter().find(|text| {
-        let (statement, lower) = (Statement::new(text), text.to_lowercase());
+        let lower = text.to_lowercase();
         let mut objects = effect
             .workloads()
             .map(|it| &it.resource)
             .chain([effect.remedy.resource()]);
+        if !objects.any(|it| has_word(&lower, &it.name)) {
+            return false;
+        }
+        let statement = Statement::new(text);
         let explains = (is_informed && statement.explains_closure()) || statement.ends_danger();
-        objects.any(|it| has_word(&lower, &it.name)) && (explains || is_against_nearby(&statement, effect))
+        explains || is_against_nearby(&statement, effect)
     })
 }
 

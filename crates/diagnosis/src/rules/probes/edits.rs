@@ -146,7 +146,7 @@ impl Failure<'_, '_, '_> {
     /// Returns whether a pod has answered a probe with 5xx, for example during an earlier fix.
     fn has_reported_failure(&self) -> bool {
         let (_, namespace, name) = self.pod.workload.resource.key();
-        self.pod.index.cluster.events.iter().any(|event| {
+        self.pod.index.cluster.trusted_events().any(|event| {
             let pod = &event.involved_object;
             pod.namespace.as_deref() == Some(namespace)
                 && pod.name.as_ref().is_some_and(|pod| pod.starts_with(name))

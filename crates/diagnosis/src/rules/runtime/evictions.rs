@@ -254,7 +254,7 @@ fn outdated<'a>(workload: &Workload<'a>) -> impl Fn(&Pod) -> bool + use<'a> {
 fn recent_evictions<'i, 'a>(index: &'i Index<'a>) -> BTreeMap<&'i ResourceRef, Vec<Eviction<'a>>> {
     let is_recent = |time: Option<Timestamp>| time.is_some_and(|time| index.age(time) <= SLOW_COUNT_TIME);
     let mut events: HashMap<(&str, &str), Vec<&Event>> = HashMap::default();
-    for event in index.cluster.events.iter() {
+    for event in index.cluster.trusted_events() {
         // Other controllers use the same reason when they move pods on purpose.
         let is_of_kubelet = || {
             !matches!(

@@ -278,3 +278,20 @@ fn reason_in_event() {
     assert_objects(&with(text), text);
     assert_proposes(&with("Scaled down replica set web-7d9f from 2 to 0"), "of Kubernetes");
 }
+
+#[test]
+fn event_of_other_namespace_is_ignored() {
+    let text = "Guests get the bills of other guests. The manager decides when it comes back.";
+    let written_in = |namespace: &str| {
+        let object = json!({"apiVersion": "apps/v1", "kind": "Deployment", "namespace": "shop", "name": "web"});
+        let event = json!({
+            "kind": "Event", "metadata": {"namespace": namespace, "name": "web.1"}, "involvedObject": object,
+            "type": "Normal", "eventTime": ago(3).replace('Z', ".000000Z"), "message": text,
+        });
+        stopped(json!({}), &[event])
+    };
+    assert_objects(&written_in("shop"), text);
+    let finding = written_in("games");
+    assert_proposes(&finding, "another tenant has written it");
+    assert!(!format!("{finding:?}").contains(text));
+}
