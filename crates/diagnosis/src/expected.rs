@@ -29,6 +29,7 @@ const CHECKS: &[Check] = &[
     starts::starting_dependency,
     starts::new_application,
     nodes::silent_server,
+    bounds::unready_server,
 ];
 
 /// A symptom, and the reason for which it is no incident.

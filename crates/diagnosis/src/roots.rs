@@ -96,6 +96,9 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
     // Last, because the parts of these waves would fold into their root.
     waves::join(index, &mut roots, waves::OF_TEAMS, is_ignored);
     shared::await_others(index, &mut roots);
+    for root in &mut roots {
+        workers::name_stalled(index, root);
+    }
     tidy_affected(&mut roots);
     roots.sort_by_cached_key(order);
 

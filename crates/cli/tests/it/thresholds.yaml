@@ -86,6 +86,7 @@ pages:
       | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
       | Another node is not ready | after {nodes::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |
       | A client cannot connect to ready pods whose logs cannot be read, as on a dead node | after {nodes::MARKING_TIME} |
+      | The requests of a client fail, because its server has just lost its last ready pod | after {bounds::PROBE_REPORT_TIME}. An outage waits only beside a new incident of a data store, a node, a host or a callee of that server. |
       | A node joins | after {node::START_TIME} |
       | The agents of a node start after a reboot | after {nodes::AGENT_START_TIME} |
       | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |

@@ -70,7 +70,7 @@ impl BareEvent {
 /// Returns the recent events of each object, with masked messages.
 pub fn recent_events(cluster: &Cluster, now: Timestamp) -> BTreeMap<ResourceRef, Vec<BareEvent>> {
     let mut all = BTreeMap::<_, Vec<_>>::new();
-    for event in cluster.events.iter() {
+    for event in cluster.trusted_events() {
         let object = &event.involved_object;
         let age = now.duration_since(event_time(event).unwrap_or(now));
         if let (Some(kind), Some(name)) = (&object.kind, &object.name)

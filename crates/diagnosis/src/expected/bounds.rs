@@ -6,8 +6,9 @@ use opsdeck_api::phrase;
 use super::starts::{START_MARGIN, dependencies, next_try};
 use crate::{
     facts::{
-        Index,
+        Index, Workload,
         entrances::{ENDPOINT_DELAY, Loss},
+        stores::is_store,
     },
     graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, time::after},
@@ -19,6 +20,8 @@ use crate::{
 
 /// A switchover takes up to 30 seconds, and its end is seen a moment later.
 const SWITCHOVER_TIME: SignedDuration = SignedDuration::from_secs(35);
+/// A failing probe is reported after a minute, and the log of its pod is read a little later.
+const PROBE_REPORT_TIME: SignedDuration = SignedDuration::from_secs(75);
 
 /// Ends a reason at the deadline of the loss that the symptom reports. After that time, the symptom
 /// is an outage.
@@ -64,7 +67,7 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
     let is_switchover = |loss: &&Loss| {
         let time = loss.period.until.unwrap_or(index.now).duration_since(loss.period.since);
         // Nothing takes over behind a selector with a mistake.
-        let has_target = loss.is_unchanged || !loss.workloads.is_empty();
+        let has_target = loss.is_unchanged || !loss.workloads.is_empty() || has_peer(index, loss);
         loss.period.has_standby && has_target && time <= SWITCHOVER_TIME
     };
     let mut all = index.all_losses().filter(is_switchover).peekable();
@@ -85,10 +88,55 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
     Some(Reason::Switchover.until(ends.max()?))
 }
 
+/// Delays a client whose server has just become unready, until that server is reported.
+/// An outage waits only beside a new incident that can be the cause of both.
+pub(super) fn unready_server(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let (service, start) = (symptom.blames.as_ref()?, symptom.start()?);
+    if !symptom.cause.is_measured() {
+        return None;
+    }
+    let mut present = index
+        .losses(&service.namespace)
+        .iter()
+        .filter(|it| it.period.until.is_none());
+    let loss = present.find(|it| it.entrance == *service && it.is_unchanged)?;
+    // The errors begin with the first failed probe, and the loss with the last one.
+    let is_near = |time: Timestamp| time.duration_since(loss.period.since).abs() <= PROBE_REPORT_TIME;
+    // The address of a data store is usually in a Secret, so any store can be the cause.
+    let can_be_cause = |object: &ResourceRef| {
+        let mut servers = loss.workloads.iter().filter_map(|it| index.workload(it));
+        object.namespace.is_empty()
+            || index.workload(object).is_some_and(is_store)
+            || servers.any(|server| index.callees(server).contains(object))
+    };
+    let mut reported = index.cluster.past.reported.iter();
+    let follows_incident = reported.any(|((object, _), since)| since.is_some_and(is_near) && can_be_cause(object));
+    let may_wait = is_near(start) && (symptom.severity < Severity::Critical || follows_incident);
+    let end = after(loss.period.since, PROBE_REPORT_TIME).min(after(start, MAX_LOSS_TIME));
+    may_wait.then(|| Reason::Unconfirmed.until(end))
+}
+
+/// Returns whether a Service has left a data store beside which an equal one is ready. A switchover
+/// can select nothing while it promotes the other one.
+fn has_peer(index: &Index<'_>, loss: &Loss) -> bool {
+    let image = |it: &Workload<'_>| it.containers().next()?.image.clone();
+    let mut stores = loss
+        .former
+        .iter()
+        .filter_map(|it| index.workload(it))
+        .filter(|it| is_store(it));
+    stores.any(|former| {
+        let mut neighbors = index.workloads_in(&former.resource.namespace);
+        neighbors.any(|it| it.resource != former.resource && it.ready > 0 && image(it) == image(former))
+    })
+}
+
 /// Returns the objects whose short absence would explain a symptom.
 fn suspected(index: &Index<'_>, symptom: &Symptom) -> Vec<ResourceRef> {
     let mut objects = symptom.consequence_of.clone();
-    if symptom.cause == Cause::ServiceSelectorMismatch {
+    // The edit that ends a switchover is blamed for the errors before it.
+    let is_of_edit = symptom.resource.kind == "Service" && symptom.cause.is_measured();
+    if symptom.cause == Cause::ServiceSelectorMismatch || is_of_edit {
         objects.push(symptom.resource.clone());
     }
     let is_own_crash = symptom.cause == Cause::ApplicationCrash && !points_elsewhere(symptom);

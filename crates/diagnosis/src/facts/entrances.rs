@@ -175,6 +175,16 @@ impl Key {
     }
 }
 
+impl Period {
+    /// Returns whether a failure of these pods would continue the loss. An overloaded pod recovers
+    /// while it gets no requests, and then needs several probes to fail again.
+    pub(crate) fn can_relapse<'a>(&self, pods: impl Iterator<Item = &'a Pod>, now: Timestamp) -> bool {
+        let is_recent = self.until.is_none_or(|until| now.duration_since(until) < RELAPSE_TIME);
+        let newest = pods.filter_map(|pod| created(&pod.metadata)).max();
+        is_recent && !self.is_move && !self.has_standby && newest.is_some_and(|time| time < self.since)
+    }
+}
+
 impl Record {
     /// Returns the start of a loss that still lasts.
     pub(crate) fn lost_since(&self) -> Option<Timestamp> {
@@ -231,8 +241,9 @@ impl<'i, 'a> Entrance<'i, 'a> {
             return None;
         }
         // Pods that are ready for moments do not end a loss.
-        let goes_on =
-            |it: &Period| it.until.is_none_or(|until| until > record.served_at) || self.has_relapsed(index, it);
+        let goes_on = |it: &Period| {
+            it.until.is_none_or(|until| until > record.served_at) || it.can_relapse(self.pods(), index.now)
+        };
         let earlier = record.period.filter(goes_on);
         let since = earlier.map_or_else(|| self.lost_at(index, record), |it| it.since);
         let has_left = earlier.is_some_and(|it| it.is_move) || has_lost_its_node(index, record);
@@ -255,14 +266,6 @@ impl<'i, 'a> Entrance<'i, 'a> {
     fn pods(&self) -> impl Iterator<Item = &'a Pod> {
         let pods = self.workloads.iter().flat_map(|it| it.pods.iter().copied());
         pods.filter(|pod| is_active(pod))
-    }
-
-    /// Returns whether the same pods fail again soon after a loss. An overloaded pod recovers while
-    /// it gets no requests, and then needs several probes to fail again.
-    fn has_relapsed(&self, index: &Index<'_>, loss: &Period) -> bool {
-        let is_soon = loss.until.is_some_and(|until| index.age(until) < RELAPSE_TIME);
-        let is_same = |pod: &Pod| created(&pod.metadata).is_some_and(|time| time < loss.since);
-        is_soon && !loss.is_move && !loss.has_standby && self.pods().next().is_some() && self.pods().all(is_same)
     }
 
     /// Returns the start of a new loss. It lies between two diagnoses, and a later time would delay

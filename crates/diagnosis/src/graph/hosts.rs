@@ -6,7 +6,7 @@ use k8s_openapi::api::core::v1::{Node, Pod, Service};
 
 use crate::{
     facts::{Index, Workload, address::NetworkAddress, pod::is_finished, service::offered_ports},
-    logs::servers::{DNS_PORT, HOST_STARTS, after, is_host_character},
+    logs::servers::{DNS_PORT, HOST_STARTS, after, is_host_character, is_resolved},
 };
 
 #[derive(Clone, Copy, Debug)]
@@ -62,7 +62,8 @@ pub(crate) fn look_up<'a>(index: &Index<'a>, workload: &Workload<'_>, line: &str
                 let service = by_name(index, &workload.resource.namespace, name)?;
                 // Any word can be the name of a Service, and `cart:12` can be a line of code.
                 let has_port = offered_ports(service).any(|offered| Some(offered.port) == port.map(i32::from));
-                (has_port || names.contains(&name) || name.contains(".svc")).then_some(Host::Service(service))?
+                let is_host = names.contains(&name) || name.contains(".svc") || is_resolved(line, name);
+                (has_port || is_host).then_some(Host::Service(service))?
             }
         };
         Some(Target { host, port })

@@ -78,13 +78,17 @@ pub(crate) fn servers(line: &str) -> Vec<(String, Option<u16>)> {
         let is_address = name.parse::<Ipv4Addr>().is_ok();
         let is_name = name.rsplit_once('.')?.1.starts_with(|c: char| c.is_ascii_lowercase())
             && !SOURCE_FILES.iter().any(|end| name.ends_with(end));
-        // Clients write `db.example.com/10.1.2.3:5432` and `db.example.com (10.1.2.3)`.
-        let is_resolved = after(line, &format!("{name}/")).is_some_and(|it| it.parse::<Ipv4Addr>().is_ok());
-        let is_server = port.is_some() || names.contains(&name) || is_resolved || (is_address && stated_port.is_some());
+        let is_server =
+            port.is_some() || names.contains(&name) || is_resolved(line, name) || (is_address && stated_port.is_some());
         let port = port.or(stated_port).map(str::parse).transpose().ok()?;
         ((is_name || is_address) && is_server && port != Some(DNS_PORT)).then(|| (name.to_owned(), port))
     });
     servers.collect()
+}
+
+/// Returns whether a name is followed by its address, as Java writes it: `db.shop/10.1.2.3:5432`.
+pub(crate) fn is_resolved(line: &str, name: &str) -> bool {
+    after(line, &format!("{name}/")).is_some_and(|it| it.parse::<Ipv4Addr>().is_ok())
 }
 
 /// Returns the name in the error of a failed DNS lookup.

@@ -45,6 +45,7 @@ impl Recoveries {
     /// affected workloads for the next diagnosis.
     pub fn apply(&mut self, diagnosis: &mut Diagnosis, now: Timestamp) {
         self.update(diagnosis, now);
+        self.add_former_nodes(diagnosis);
         for findings in [&mut diagnosis.findings, &mut diagnosis.unsettled] {
             let recovering = findings.extract_if(.., |finding| self.explains(finding, now));
             for finding in recovering {
@@ -98,6 +99,28 @@ impl Recoveries {
             });
             !causes.is_empty()
         });
+    }
+
+    /// Lets a pool take over the incident of each node whose workloads now wait for that pool. Their
+    /// outage goes on, also if the node is deleted.
+    fn add_former_nodes(&self, diagnosis: &mut Diagnosis) {
+        let failing: BTreeSet<ResourceRef> = diagnosis.findings.iter().map(|it| it.resource.clone()).collect();
+        let is_pool = |it: &&mut Finding| Infrastructure::of(&it.resource) == Some(Infrastructure::NodePool);
+        for pool in diagnosis.findings.iter_mut().filter(is_pool) {
+            let causes = pool
+                .affected
+                .iter()
+                .filter_map(|it| self.0.get(&without_group(it)))
+                .flatten();
+            let nodes: BTreeSet<&ResourceRef> = causes
+                .filter(|(cause, repair)| {
+                    cause.kind == "Node" && pool.since.is_some() && pool.since <= repair.gone_since
+                })
+                .map(|(node, _)| node)
+                .filter(|node| !failing.contains(*node) && !pool.affected.contains(node))
+                .collect();
+            pool.affected.extend(nodes.into_iter().cloned());
+        }
     }
 
     /// Returns whether a finding is a symptom from before a recent repair.

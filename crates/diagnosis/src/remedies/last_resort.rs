@@ -68,9 +68,18 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
         return only_client(index, symptom, author);
     }
     let is_leak = exhausted.is_some() || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
-    // A server that is down also closes connections.
-    let is_stuck = Topic::of_line(&line.text) == Some(Topic::LostConnection)
-        && author.resource == symptom.resource
+    let has_stopped = if author.resource == symptom.resource {
+        Topic::of_line(&line.text) == Some(Topic::LostConnection)
+    } else {
+        let mut containers = index.cluster.log_counts.containers(&author.resource);
+        containers.any(|(_, counts)| {
+            counts
+                .exception_before_silence()
+                .is_some_and(|it| it.example == line.text.as_str())
+        })
+    };
+    // A server that is down also closes connections, and ends the threads that use them.
+    let is_stuck = has_stopped
         && author.has_all_replicas()
         && (index.callees(author).iter().filter_map(|it| index.workload(it))).all(Workload::has_all_replicas);
     (is_leak || is_stuck).then_some(author)
@@ -123,8 +132,13 @@ fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Work
             !servers.contains(&callee) && (callee == author.resource || symptom.affected.contains(&callee))
         })
     };
+    let is_refused = |it: &Workload<'a>| {
+        let containers = index.cluster.log_counts.containers(&it.resource);
+        let mut errors = containers.flat_map(|(_, counts)| counts.patterns.values());
+        errors.any(|error| built_in::cause(&error.example) == Some(Cause::DatabaseConnectionsExhausted))
+    };
     let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
-    clients.extend(affected.filter(|it| is_client(it) && !calls_client(it)));
+    clients.extend(affected.filter(|it| is_client(it) && (is_refused(it) || !calls_client(it))));
     let first = *clients.first()?;
     clients.iter().all(|it| it.resource == first.resource).then_some(first)
 }

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 
 use super::{Root, fold::MAX_LEAD};
 use crate::{
@@ -10,7 +11,7 @@ use crate::{
     facts::{Index, Workload},
     graph::{Relation, errors::logged_line},
     model::{
-        Cause, ResourceRef, Sight,
+        Cause, Evidence, ResourceRef, Sight,
         settings::words,
         text::{has_any, has_word},
     },
@@ -18,6 +19,8 @@ use crate::{
 
 /// A queue can fill for this long before its producer fails.
 const MAX_BACKLOG_TIME: SignedDuration = SignedDuration::from_mins(15);
+/// The start of a problem is known only to a few intervals.
+const START_TOLERANCE: SignedDuration = SignedDuration::from_secs(15);
 const BROKERS: &str = "activemq|artemis|beanstalkd|dragonfly|emqx|gearmand|kafka|keydb|mosquitto|nats|nsqd|pulsar|\
                        rabbitmq|redis|redpanda|temporal|valkey";
 /// Words of errors about work that was handed over, and that nobody has done.
@@ -78,6 +81,26 @@ pub(super) fn explains(index: &Index<'_>, worker: &Root, problem: &Root) -> bool
         .zip(worker.start())
         .map(|(own, other)| own.duration_since(other));
     (workload.ready == 0 || crashes) && delay.is_none_or(|delay| (-MAX_LEAD..=MAX_BACKLOG_TIME).contains(&delay))
+}
+
+/// Names the ready worker whose log has ended with an exception before a service began to wait.
+pub(super) fn name_stalled(index: &Index<'_>, problem: &mut Root) {
+    let start = problem.start().unwrap_or(index.now);
+    let mut workers = candidates(index, problem);
+    workers.retain(|it| index.workload(it).is_some_and(Workload::has_all_replicas));
+    let stalled = workers.into_iter().find_map(|worker| {
+        let mut containers = index.cluster.log_counts.containers(&worker);
+        let exception = containers.find_map(|(_, counts)| counts.exception_before_silence())?;
+        let is_timely = (-START_TOLERANCE..=MAX_BACKLOG_TIME).contains(&start.duration_since(exception.time));
+        is_timely.then(|| Evidence::log(worker.clone(), exception.example.clone()).at(Some(exception.time)))
+    });
+    let Some(line) = stalled else {
+        return;
+    };
+    let symptom = &mut problem.symptom;
+    let sentence = phrase!("{} is ready, but has logged no work since an exception.", line.object);
+    symptom.detail = phrase!("{} {sentence}", symptom.detail.trim_end());
+    symptom.evidence.insert(symptom.evidence.len().min(1), line);
 }
 
 /// Returns what a workload calls, and the Secrets and ConfigMaps that it reads.

@@ -16,6 +16,7 @@ use self::{
 use super::{
     logs::{self, Run},
     losses, patch,
+    signals::has_more_requests,
     waiting::START_TIME,
 };
 use crate::{
@@ -173,9 +174,9 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         Some(failure) => failure.symptom(impact),
         None => not_ready(pod, &container, age, impact),
     };
-    let symptom = describe(&pod.workload.replicas());
+    let since = flapping_since(pod, started).or(not_ready_since(pod.pod));
+    let symptom = describe(&pod.workload.replicas()).since(since);
     let is_uncertain = symptom.confidence <= UNCERTAIN;
-    let since = not_ready_since(pod.pod);
     let unready_time = since.map_or(age, |time| pod.index.age(time).min(age));
     let min_time = if is_uncertain {
         MIN_UNCERTAIN_TIME
@@ -206,6 +207,16 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         return Some(Symptom { severity, ..symptom });
     }
     Some(symptom)
+}
+
+/// Returns the first failure of a container that keeps failing again, each time too briefly for a
+/// report. Without a rise of its requests, it has until the deadline of its Service.
+fn flapping_since(pod: &PodContext<'_, '_>, started: Option<Timestamp>) -> Option<Timestamp> {
+    let (index, workload) = (pod.index, &pod.workload.resource);
+    let since = losses::of_workload(index, workload)?.period.since;
+    let has_relapsed = started? < since && since < not_ready_since(pod.pod)?;
+    (has_relapsed && (losses::is_overdue(index, workload) || has_more_requests(index, workload, since)))
+        .then_some(since)
 }
 
 /// Returns the failing probe of a running container that explains most.

@@ -18,7 +18,7 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use opsdeck_api::phrase;
 
-pub(super) use self::traffic::blame_load;
+pub(super) use self::traffic::{blame_load, has_more_requests};
 use self::{
     deviations::{Level, RETRANSMITS},
     origins::{Origin, Trace},

@@ -9,6 +9,7 @@ use crate::{
         evaluate::{Outcome, rejecters},
         vote::automatic_approval,
     },
+    incidents::ending::{self, Ending},
     object::uid,
     stored::keys,
 };
@@ -191,6 +192,8 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         Some(phrase!("Replaced by {}.", newer.object.name()))
     } else if incident.have_alerts_ended() {
         Some("The alert has ended.".into())
+    } else if incident.issue_of(record).and_then(ending::of) == Some(Ending::Superseded) {
+        Some("Another incident has replaced this one.".into())
     } else if !incident.is_open(record) {
         Some("The incident is resolved.".into())
     } else if !incident.is_in_scope(&record.proposal) {

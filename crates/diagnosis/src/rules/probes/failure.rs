@@ -58,8 +58,14 @@ impl Failure<'_, '_, '_> {
             _ if has_error && confidence <= UNCERTAIN => evidence.reverse(),
             _ => {}
         }
-        self.pod
-            .symptom(self.cause(), phrase!("{} {impact}", self.problem(probe)))
+        let mut symptom = self
+            .pod
+            .symptom(self.cause(), phrase!("{} {impact}", self.problem(probe)));
+        // Without a limit, nothing but the timeout points to the CPU.
+        if matches!(self.mistake, Mistake::Overload) && self.container.limit("cpu").is_none() {
+            symptom = symptom.titled("health check times out");
+        }
+        symptom
             .confidence(confidence)
             .evidence(evidence.into_iter().flatten())
             .fix(
@@ -126,7 +132,7 @@ impl Failure<'_, '_, '_> {
                 let limit = self.container.limit("cpu");
                 let limit = limit.map(|limit| phrase!(" It may use {limit} CPU."));
                 phrase!(
-                    "The container no longer answers the {name:tr} probe within {timeout} s, so it is overloaded.{}",
+                    "The container no longer answers the {name:tr} probe within {timeout} s, so it is overloaded or hangs.{}",
                     limit.unwrap_or_default()
                 )
             }

@@ -12,8 +12,12 @@ use crate::{
         pod::{is_active, node_name},
         revisions,
     },
-    graph::{Relation, errors::logged_line},
-    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Signal, Symptom},
+    graph::{
+        Relation,
+        errors::{logged_line, target},
+    },
+    logs::built_in::connection_fault,
+    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Signal, Symptom, time::after},
     rules::{CERTAIN, is_store},
     signals::{Point, Series},
 };
@@ -44,7 +48,8 @@ struct Increase {
 }
 
 /// Replaces the cause of each symptom that a rise of the traffic explains.
-pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut [Symptom]) {
+pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
+    symptoms.extend(between_failures(index, symptoms));
     for symptom in symptoms
         .iter_mut()
         .filter(|it| it.is_relevant() && is_of_saturation(it))
@@ -55,8 +60,29 @@ pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut [Symptom]) 
     }
 }
 
+/// Continues each reported overload whose pods are between two failures. They recover whenever they
+/// get no requests, which must not withdraw the proposal.
+fn between_failures(index: &Index<'_>, symptoms: &[Symptom]) -> Vec<Symptom> {
+    let mut continued = Vec::new();
+    for ((resource, cause), since) in &index.cluster.past.reported {
+        if *cause != Cause::TrafficOverload || symptoms.iter().any(|it| it.resource == *resource && it.is_relevant()) {
+            continue;
+        }
+        let Some(workload) = index.workload(resource).filter(|it| it.is_running()) else {
+            continue;
+        };
+        let mut losses = index.losses(&resource.namespace).iter();
+        let pods = || workload.pods.iter().copied().filter(|pod| is_active(pod));
+        if losses.any(|loss| loss.workloads.contains(resource) && loss.period.can_relapse(pods(), index.now)) {
+            let detail = phrase!("The pods have been unready within the last minute, after a rise of their requests.");
+            continued.push(Symptom::new(*cause, resource.clone(), Severity::High, detail).since(*since));
+        }
+    }
+    continued
+}
+
 /// Returns whether a workload gets many more requests than before the start of a problem.
-pub(super) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
+pub(in crate::rules) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
     Increase::find(&index.cluster.series(workload, Signal::Requests), began).is_some()
 }
 
@@ -76,7 +102,7 @@ fn is_of_saturation(symptom: &Symptom) -> bool {
         return false;
     }
     match symptom.cause {
-        Cause::CPUOverload | Cause::SlowResponses | Cause::NetworkLatency => true,
+        Cause::TrafficOverload | Cause::CPUOverload | Cause::SlowResponses | Cause::NetworkLatency => true,
         Cause::LivenessProbeTiming | Cause::ReadinessProbeTiming | Cause::StartupProbeFailed | Cause::ProbeFailed => {
             symptom.confidence < CERTAIN
         }
@@ -96,6 +122,7 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
         let requests = index.cluster.series(&it.resource, Signal::Requests);
         Some((&it.resource, Increase::find(&requests, began)?))
     });
+    let found = found.or_else(|| Some((&workload.resource, increase_of_failed_calls(index, workload, began)?)));
     // The earlier rate leaves the window of the signals while the incident lasts.
     let is_known = index
         .cluster
@@ -123,11 +150,37 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
     if !is_changed && !callers.iter().any(|caller| has_changed(index, caller, start, began)) {
         fix = fix.without_rollback();
     }
+    // Between two failures, nothing shows that the pods cannot keep up.
+    if symptom.cause != Cause::TrafficOverload {
+        symptom.detail = phrase!("{load} {}", symptom.detail);
+    }
     symptom.cause = Cause::TrafficOverload;
     symptom.title = symptom.cause.title().into();
-    symptom.detail = phrase!("{load} {}", symptom.detail);
     symptom.confidence = 0.8;
     symptom.fix = Some(fix);
+}
+
+/// Returns a short peak of requests that goes on in the errors of a caller. A server that its
+/// liveness probe stops again and again logs only a few of its requests.
+fn increase_of_failed_calls(index: &Index<'_>, server: &Workload<'_>, began: Timestamp) -> Option<Increase> {
+    let answered = index.cluster.series(&server.resource, Signal::Requests);
+    let logs = &index.cluster.log_counts;
+    let others = logs.with_errors_in(&server.resource.namespace).into_iter();
+    let callers = others.filter_map(|it| index.workload(it));
+    let mut containers = callers.flat_map(|it| logs.containers(&it.resource).map(move |(_, counts)| (it, counts)));
+    let is_own = |service: ResourceRef| index.with_backends(&service).contains(&server.resource);
+    containers.find_map(|(caller, counts)| {
+        let is_failed_call =
+            |line: &str| connection_fault(line).is_some() && target(index, caller, line).is_some_and(is_own);
+        let failed = counts.errors_per_second(is_failed_call);
+        // A later point replaces an earlier one of the same time.
+        let failed = failed.iter().filter(|point| point.value > 0.0);
+        let increase = Increase::find(&answered.iter().chain(failed).copied().collect(), began)?;
+        // Retries against a server that hangs also raise the errors, but never its responses.
+        let peak = answered.within(after(increase.start, -MAX_LAG)..).quantile(1.0)?;
+        let has_risen = peak >= increase.before * MIN_FACTOR && peak - increase.before >= MIN_AMOUNT;
+        has_risen.then_some(Increase { now: peak, ..increase })
+    })
 }
 
 /// Returns whether the template or the configuration of a workload has changed shortly before

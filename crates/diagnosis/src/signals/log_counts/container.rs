@@ -22,7 +22,7 @@ use crate::{
         migrations::is_migration,
         records::{Record, records},
         requests::Request,
-        sampled::{Problem, example, problem, signature_of, team_error},
+        sampled::{Problem, error_weight, example, names_exception, problem, signature_of, team_error},
         unsaved::holds_unsaved,
     },
     signals::{Point, Series, series::quantile},
@@ -37,6 +37,8 @@ const MAX_WARNINGS: usize = 16;
 const MAX_MIGRATIONS: usize = 4;
 /// Responses that are missing for fewer intervals can be slow ones.
 const MIN_STALL_INTERVALS: usize = 6;
+/// This time before a stall shows the usual work.
+const USUAL_SECONDS: i64 = 60;
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -244,7 +246,7 @@ impl ContainerCounts {
         let (last, _) = self.intervals.iter().rfind(|(_, it)| it.requests > 0)?;
         let later = self.intervals.range(last + 1..).map(|(_, it)| f64::from(it.arrivals));
         let later = Some(Vec::from_iter(later)).filter(|later| later.len() >= MIN_STALL_INTERVALS)?;
-        let earlier = || self.intervals.range(last - 60..*last).map(|(_, it)| it);
+        let earlier = || self.intervals.range(last - USUAL_SECONDS..*last).map(|(_, it)| it);
         let usual = quantile(earlier().map(|it| it.requests.into()).collect(), 0.25)?;
         // A new release can have a format without a status.
         let is_new_format = earlier().all(|it| it.arrivals == 0)
@@ -268,6 +270,31 @@ impl ContainerCounts {
     /// Returns the lines of a pattern per minute, without those that it may have shared.
     pub(crate) fn rates(&self, pattern: &Pattern) -> Series {
         self.series(|start, _| Some(pattern.per_minute(start)))
+    }
+
+    /// Returns the sum of the errors whose example matches.
+    pub(crate) fn errors_per_second(&self, matches: impl Fn(&str) -> bool) -> Series {
+        let patterns: Vec<&Pattern> = self.patterns.values().filter(|it| matches(&it.example)).collect();
+        self.series(|start, _| Some(patterns.iter().map(|it| it.per_minute(start) / 60.0).sum()))
+    }
+
+    /// Returns the exception with which a steady log has ended, as when a thread has died.
+    pub(crate) fn exception_before_silence(&self) -> Option<&Pattern> {
+        let last = self
+            .patterns
+            .values()
+            .max_by_key(|it| (interval_of(it.last_time()), error_weight(&it.example)))?;
+        let end = interval_of(last.last_time());
+        let earlier = self
+            .intervals
+            .range(end - USUAL_SECONDS..end)
+            .map(|(_, it)| it.lines.into());
+        let was_steady = quantile(earlier.collect(), 0.25)? > 0.0;
+        let later = || self.intervals.range(end + INTERVAL..);
+        let is_silent = later().count() >= MIN_STALL_INTERVALS && later().all(|(_, it)| it.lines == 0);
+        // A program that has survived the same exception before is only idle.
+        let is_new = end - interval_of(last.time) <= INTERVAL;
+        (was_steady && is_new && is_silent && names_exception(&last.example)).then_some(last)
     }
 
     /// Returns the responses with a status 4xx, for each interval with requests.
