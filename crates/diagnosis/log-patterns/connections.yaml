@@ -339,6 +339,8 @@
     - "no server available"
     - "no servers available"
     - "nobrokersavailable"
+    - "maxretriesperrequesterror"
+    - "server login has been failing"
     - "unreachable"
   unless: ["unreachable code"]
   kind: connection
@@ -362,6 +364,8 @@
     - "ERROR no server available"
     - "nats: no servers available for connection"
     - "kafka.errors.NoBrokersAvailable"
+    - "MaxRetriesPerRequestError: Reached the max retries per request limit (which is 20)."
+    - "FATAL: server login has been failing, try again later (server_login_retry)"
     - "ERROR the broker is unreachable"
 
 # These words also occur in settings and in other errors, so they get no advice.

@@ -2,13 +2,18 @@
 # CONTRIBUTING.md describes the keys under "Add a log pattern".
 
 - id: lookup-unanswered
-  any: ["temporary failure in name resolution", "getaddrinfo eai_again"]
+  any:
+    - "temporary failure in name resolution"
+    - "getaddrinfo eai_again"
+    # .NET reports EAI_AGAIN with the text of EAGAIN.
+    - "httprequestexception: resource temporarily unavailable"
   cause: DNSResolutionFailed
   adviser: lookup
   fault: unansweredLookup
   matches:
     - "socket.gaierror: [Errno -3] Temporary failure in name resolution"
     - "Error: getaddrinfo EAI_AGAIN payments"
+    - "System.Net.Http.HttpRequestException: Resource temporarily unavailable (payments:443)"
 
 - id: host-not-resolved
   any:

@@ -16,6 +16,9 @@ const KEYWORDS: &[&str] = &[
 ];
 /// Schemes of URLs with a bucket, a file or an image in the place of the host.
 const OTHER_SCHEMES: &[&str] = &["s3", "s3a", "gs", "file", "unix", "sqlite", "docker", "oci"];
+/// The last words of keys in the connection strings of libpq and ADO.NET, such as `Data Source`.
+const SERVER_KEYS: &[&str] = &["host", "server", "source"];
+const DATABASE_KEYS: &[&str] = &["catalog", "database", "dbname"];
 /// A smaller number after a word is a version or an amount, as in `postgres:16`.
 const MIN_BARE_PORT: u16 = 25;
 /// Words in the names of ports that Services rarely use.
@@ -57,13 +60,25 @@ pub(crate) fn variable_addresses<'a>(name: &str, value: &'a str) -> impl Iterato
 }
 
 fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddress<'_>> {
-    text.split([',', ' ', ';']).filter_map(move |part| {
+    let parts = text.split([',', ' ', ';']);
+    // Other lists have the keys of a host, too: `server=y` starts a debugger.
+    let names_database = parts.clone().any(|part| value_of(part, DATABASE_KEYS).is_some());
+    parts.filter_map(move |part| {
+        let server = if names_database {
+            value_of(part, SERVER_KEYS)
+        } else {
+            None
+        };
+        let part = server.map_or(part, |it| it.trim_start_matches("tcp:"));
         let url = part.split_once("://");
         if url.is_some_and(|(scheme, _)| OTHER_SCHEMES.contains(&scheme)) {
             return None;
         }
         let authority = url.map_or(part, |(_, rest)| rest).split(['/', '?']).next()?;
         let authority = authority.rsplit('@').next()?;
+        // Go's driver for MySQL takes `app@tcp(db:3306)/shop`.
+        let wrapped = authority.strip_prefix("tcp(").and_then(|it| it.strip_suffix(')'));
+        let authority = wrapped.unwrap_or(authority);
         let (host, port) = match authority.split_once(':') {
             Some((host, port)) => (host, Some(port.parse().ok()?)),
             None => (authority, None),
@@ -72,9 +87,18 @@ fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddr
             && host
                 .chars()
                 .all(|c| c.is_ascii_lowercase() || c.is_ascii_digit() || "-.".contains(c));
-        let is_address = url.is_some() || is_host_variable || port.is_some_and(|port| port >= MIN_BARE_PORT);
+        let is_address = url.is_some()
+            || server.or(wrapped).is_some()
+            || is_host_variable
+            || port.is_some_and(|port| port >= MIN_BARE_PORT);
         (is_host && is_address && !KEYWORDS.contains(&host)).then_some(NetworkAddress { host, port })
     })
+}
+
+/// Returns the value of `key=value` if it has one of the keys, in any case.
+fn value_of<'a>(pair: &'a str, keys: &[&str]) -> Option<&'a str> {
+    let (key, value) = pair.split_once('=')?;
+    keys.iter().any(|it| key.eq_ignore_ascii_case(it)).then_some(value)
 }
 
 impl<'a> NetworkAddress<'a> {
@@ -176,6 +200,18 @@ mod tests {
     }
 
     #[test]
+    fn connection_strings_name_their_server() {
+        for value in [
+            "host=db.shop user=app dbname=orders",
+            "Server=db.shop;Port=3306;Database=orders",
+            "Data Source=tcp:db.shop,1433;Initial Catalog=orders",
+            "app:secret@tcp(db.shop)/orders?parseTime=true",
+        ] {
+            assert_eq!(hosts("DSN", value), [("db.shop", None)], "{value}");
+        }
+    }
+
+    #[test]
     fn other_values_have_no_address() {
         for (variable, value) in [
             ("MODE", "production"),
@@ -185,6 +221,8 @@ mod tests {
             ("REDIS_IMAGE", "redis:7"),
             ("BACKUP", "s3://backup/daily"),
             ("DB_HOST", ""),
+            ("JAVA_OPTS", "-agentlib:jdwp=transport=dt_socket,server=y"),
+            ("DSN", "Data Source=orders.db"),
             ("PGHOST", "/var/run/postgresql"),
         ] {
             assert_eq!(hosts(variable, value), [], "{variable}={value}");

@@ -101,25 +101,27 @@ impl Recoveries {
         });
     }
 
-    /// Lets a pool take over the incident of each node whose workloads now wait for that pool. Their
-    /// outage goes on, also if the node is deleted.
+    /// Hands the incident of a node to the pool or the next cordoned node for which its workloads
+    /// now wait. Their outage goes on, also if the node is deleted.
     fn add_former_nodes(&self, diagnosis: &mut Diagnosis) {
         let failing: BTreeSet<ResourceRef> = diagnosis.findings.iter().map(|it| it.resource.clone()).collect();
-        let is_pool = |it: &&mut Finding| Infrastructure::of(&it.resource) == Some(Infrastructure::NodePool);
-        for pool in diagnosis.findings.iter_mut().filter(is_pool) {
-            let causes = pool
+        let lacks_nodes = |it: &&mut Finding| {
+            it.cause == Cause::NodeCordoned || Infrastructure::of(&it.resource) == Some(Infrastructure::NodePool)
+        };
+        for finding in diagnosis.findings.iter_mut().filter(lacks_nodes) {
+            let causes = finding
                 .affected
                 .iter()
                 .filter_map(|it| self.0.get(&without_group(it)))
                 .flatten();
             let nodes: BTreeSet<&ResourceRef> = causes
                 .filter(|(cause, repair)| {
-                    cause.kind == "Node" && pool.since.is_some() && pool.since <= repair.gone_since
+                    cause.kind == "Node" && finding.since.is_some() && finding.since <= repair.gone_since
                 })
                 .map(|(node, _)| node)
-                .filter(|node| !failing.contains(*node) && !pool.affected.contains(node))
+                .filter(|node| !failing.contains(*node) && !finding.affected.contains(node))
                 .collect();
-            pool.affected.extend(nodes.into_iter().cloned());
+            finding.affected.extend(nodes.into_iter().cloned());
         }
     }
 

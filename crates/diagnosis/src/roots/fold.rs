@@ -10,15 +10,17 @@ use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use super::{Effect, Root, autoscalers, workers};
 use crate::{
+    changes::{releases::fails_after_own_change, topics::Topic},
     facts::{
-        Index,
+        Index, Workload,
         pod::{is_ready, node_name, ready_since},
         pod_context::needs_check,
     },
     graph::{
         Relation, claims,
-        errors::{has_own_error, may_be_of_callee},
+        errors::{has_own_error, logged_line, may_be_of_callee},
     },
+    logs::built_in::connection_fault,
     model::{Basis, Cause, Depth, FoldReason, ResourceRef, Severity},
     rules::settle::{has_settled, is_premature},
 };
@@ -29,6 +31,8 @@ const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answ
 pub(super) const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
 /// The first errors of a client can come this long after its server has become ready again.
 const MAX_LAG: SignedDuration = SignedDuration::from_secs(30);
+/// The probes of a client notice the outage of its server within this time.
+const MAX_NOTICE_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 /// Expects the most likely root cause first.
 pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
@@ -118,6 +122,13 @@ fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, Fold
         let is_deeper = |other: usize| match problems[other].cause.info().depth.cmp(&problem.cause.info().depth) {
             Ordering::Greater => true,
             Ordering::Equal if problem.cause == Cause::DependencyUnavailable => true,
+            // The failed lookups of clients stay with the failure of the DNS server, also after it.
+            Ordering::Equal
+                if problem.cause == Cause::DNSResolutionFailed
+                    && problem.consequence_of.contains(&problem.resource) =>
+            {
+                true
+            }
             // The runs of a CronJob can fail in different ways. They are one problem.
             Ordering::Equal => {
                 problem.resource.kind == "CronJob" && problems[other].resource == problem.resource && other < position
@@ -197,7 +208,22 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     let is_stopped_node = matches!(other.cause, Cause::KubeletUnavailable | Cause::NodeGroupUnavailable);
     let is_far =
         is_claim(problem, other) || is_stopped_node || (is_foreign && other.cause == Cause::DependencyUnavailable);
-    is_far && (has_own_error(problem) || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
+    let has_own_reason = || has_own_error(problem) && !follows_outage(index, problem, other);
+    is_far && (has_own_reason() || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
+}
+
+/// Returns whether an unchanged client has begun to fail just after its server lost all pods. Each
+/// library has its own words for that, so only a crash or a bug speaks for a reason of its own.
+fn follows_outage(index: &Index<'_>, client: &Root, server: &Root) -> bool {
+    let Some((start, outage)) = client.start().zip(server.start()) else {
+        return false;
+    };
+    let topic = logged_line(client).and_then(Topic::of_line);
+    matches!(client.cause, Cause::ProbeFailed | Cause::RequestsFail)
+        && index.workload(&server.resource).is_some_and(|it| it.ready == 0)
+        && start.duration_since(outage).abs() <= MAX_NOTICE_TIME
+        && !matches!(topic, Some(Topic::Bug | Topic::Code))
+        && !fails_after_own_change(index, &client.resource, start)
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.
@@ -242,11 +268,28 @@ fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
         }
     }
     dependencies.extend(problem.blames.iter().flat_map(|target| index.with_backends(target)));
+    if can_follow {
+        let relays = dependencies
+            .iter()
+            .filter_map(|it| index.workload(it))
+            .filter(|it| relays_failure(index, it));
+        let behind_relays: Vec<_> = relays.flat_map(|it| index.callees(it)).collect();
+        dependencies.extend(behind_relays.into_iter().filter(|it| index.workload(it).is_some()));
+    }
     // One pod of the network plugin serves each node.
     if problem.cause.info().basis != Basis::Verdict && problem.cause != Cause::NodeNetworkUnavailable {
         dependencies.retain(|resource| index.workload(resource).is_none_or(|workload| workload.ready == 0));
     }
     dependencies
+}
+
+/// Returns whether a ready workload keeps logging that it cannot reach a server, as a connection
+/// pooler or a proxy does. Its clients then fail for the lack of that server.
+fn relays_failure(index: &Index<'_>, workload: &Workload<'_>) -> bool {
+    let containers = index.cluster.log_counts.containers(&workload.resource);
+    let mut messages = containers.flat_map(|(_, counts)| counts.patterns.values().chain(counts.warnings.values()));
+    workload.ready > 0
+        && messages.any(|it| it.goes_on(it.time..index.now, 1) && connection_fault(&it.example).is_some())
 }
 
 /// Follows the explanations of a problem to the last one.

@@ -11,6 +11,7 @@ use crate::{
     facts::{
         Index, Workload,
         config::{config_maps, last_config_change},
+        entrances::ENDPOINT_DELAY,
         metadata::namespace,
         pod,
         service::{is_headless, offered_ports, target_in},
@@ -200,8 +201,19 @@ pub(crate) fn gets_no_answer(index: &Index<'_>, symptom: &Symptom) -> bool {
     let is_of_node = symptom.consequence_of.iter().any(|cause| cause.kind == "Node");
     symptom.cause == Cause::DNSResolutionFailed
         && !is_of_node
-        && evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text))
+        && (evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text))
+            || began_without_server(index, symptom))
         && (index.workload(&symptom.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
+}
+
+/// Returns whether a symptom began while the cluster DNS had no ready pod. Many clients have the
+/// same words for a missing answer and for an unknown name.
+fn began_without_server(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let (dns, start) = (reference(index), symptom.start().unwrap_or(index.now));
+    let mut losses = index.losses(&dns.namespace).iter();
+    losses.any(|it| {
+        it.entrance == dns && it.period.until.is_none() && it.period.since.duration_since(start) <= ENDPOINT_DELAY
+    })
 }
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.

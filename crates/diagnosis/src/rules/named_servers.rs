@@ -1,6 +1,9 @@
 //! Links each symptom to the server that its error names.
 
-use std::{collections::BTreeMap, net::Ipv4Addr};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    net::Ipv4Addr,
+};
 
 use opsdeck_api::phrase;
 
@@ -42,7 +45,15 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         }
         symptom.blames = target;
     }
+    let blamed: BTreeSet<ResourceRef> = symptoms
+        .iter()
+        .filter_map(|it| it.blames.clone())
+        .filter(is_host)
+        .collect();
     for symptom in symptoms {
+        if symptom.blames.is_none() {
+            symptom.blames = host_named_by_others(index, symptom, &blamed);
+        }
         let address = symptom.blames.as_ref().filter(|it| is_host(it));
         let mut stated = address.and_then(|it| names.get(&it.name)).into_iter().flatten();
         if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &symptom.resource)) {
@@ -50,6 +61,18 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         }
         name_host(index, symptom);
     }
+}
+
+/// Returns the host of a workload's settings that other errors name, if its own failed connection
+/// names no server.
+fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
+    let line = logged_line(symptom)?;
+    let called = index.needs(&symptom.resource, Relation::Calls).into_iter();
+    let host = called.map(|edge| edge.to).find(|it| blamed.contains(it))?;
+    let is_unnamed = built_in::connection_fault(line).is_some()
+        && !servers::has_address(line)
+        && servers::unresolved_name(line).is_none();
+    (is_unnamed && may_be_of_callee(symptom.cause)).then_some(host)
 }
 
 /// Returns the outside host of a workload's settings that a timeout names without port or scheme.

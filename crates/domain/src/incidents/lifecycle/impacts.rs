@@ -39,6 +39,8 @@ pub(super) struct Roots<'a> {
     causes: BTreeMap<String, (&'a Finding, Option<&'a Issue>)>,
     /// By the [`id`] of each object whose outage lasts: whether it still affects others.
     lasting: BTreeMap<String, bool>,
+    /// The [`id`] of each object with an open incident.
+    open: BTreeSet<String>,
     own_namespace: &'a str,
 }
 
@@ -56,6 +58,11 @@ impl<'a> Roots<'a> {
             findings: BTreeMap::new(),
             causes: BTreeMap::new(),
             lasting: recovering.map(|object| (id(object), true)).collect(),
+            open: latest
+                .values()
+                .filter(|it| is_open(it))
+                .map(|it| id(&origin::problem(it)))
+                .collect(),
             own_namespace,
         };
         for &finding in findings {
@@ -147,6 +154,11 @@ impl<'a> Roots<'a> {
 
     fn merge(&self, issue: &Issue, stored: Option<Merge>, is_watched: bool) -> Option<Merge> {
         if !is_watched && !stored.as_ref().is_some_and(|merge| self.is_recent(merge.ended_at)) {
+            return stored;
+        }
+        // The alert stands for its root until that has merged, too. The root would otherwise page.
+        let is_merging = |it: &Merge| self.open.contains(&it.root) && self.causes.contains_key(&it.root);
+        if !is_watched && stored.as_ref().is_some_and(is_merging) {
             return stored;
         }
         if let Some((root, _)) = self.causes.get(&id(&origin::problem(issue))) {
