@@ -49,6 +49,8 @@ pub(crate) fn addresses(text: &str) -> impl Iterator<Item = NetworkAddress<'_>> 
 
 /// Finds the addresses in the value of a variable such as `REDIS_HOST`.
 pub(crate) fn variable_addresses<'a>(name: &str, value: &'a str) -> impl Iterator<Item = NetworkAddress<'a>> + use<'a> {
+    // .NET and others have names such as `Broker__Host`.
+    let name = &name.to_ascii_uppercase();
     let last_word = |name: &str, words: &[&str]| name.rsplit('_').next().is_some_and(|word| words.contains(&word));
     let start = HOST_VARIABLES.iter().find_map(|end| name.strip_suffix(end));
     let is_other = name.split('_').any(|word| OTHER_VARIABLES.contains(&word))
@@ -62,7 +64,9 @@ pub(crate) fn variable_addresses<'a>(name: &str, value: &'a str) -> impl Iterato
 fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddress<'_>> {
     let parts = text.split([',', ' ', ';']);
     // Other lists have the keys of a host, too: `server=y` starts a debugger.
-    let names_database = parts.clone().any(|part| value_of(part, DATABASE_KEYS).is_some());
+    // A password in quotes can contain anything.
+    let names_database =
+        !text.contains(['"', '\'']) && parts.clone().any(|part| value_of(part, DATABASE_KEYS).is_some());
     parts.filter_map(move |part| {
         let server = if names_database {
             value_of(part, SERVER_KEYS)
@@ -196,6 +200,7 @@ mod tests {
             [("db.shop.svc", Some(5432))]
         );
         assert_eq!(hosts("DB_HOST", "postgres"), [("postgres", None)]);
+        assert_eq!(hosts("Broker__Host", "nats"), [("nats", None)]);
         assert_eq!(hosts("PGHOST", "postgres"), [("postgres", None)]);
     }
 
@@ -221,6 +226,7 @@ mod tests {
             ("REDIS_IMAGE", "redis:7"),
             ("BACKUP", "s3://backup/daily"),
             ("DB_HOST", ""),
+            ("DSN", "Database=orders;Password='a;host=b.c;d'"),
             ("JAVA_OPTS", "-agentlib:jdwp=transport=dt_socket,server=y"),
             ("DSN", "Data Source=orders.db"),
             ("PGHOST", "/var/run/postgresql"),

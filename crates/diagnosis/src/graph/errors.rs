@@ -42,6 +42,13 @@ pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> 
     }
 }
 
+/// Returns the Service or the host in the settings of a workload, if they have no other one.
+pub(crate) fn only_server(index: &Index<'_>, workload: &ResourceRef) -> Option<ResourceRef> {
+    let mut servers = index.needs(workload, Relation::Calls).into_iter().map(|edge| edge.to);
+    let first = servers.next()?;
+    servers.all(|it| it == first).then_some(first)
+}
+
 /// Returns whether the log of a failing workload names an error that no other server explains.
 pub(crate) fn has_own_error(symptom: &Symptom) -> bool {
     !points_elsewhere(symptom) && logged_line(symptom).and_then(error_text).is_some()

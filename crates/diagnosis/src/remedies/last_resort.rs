@@ -35,6 +35,7 @@ const NOT_HELD: &str = "attempts exhausted|disk|exhausted retries|free ip|free i
 const MAX_SHORTAGE_WORDS: usize = 3;
 /// "No free seats" can be an answer to a customer. A process waits for the things that it lends.
 const LENDING: &str = "acquire|became|borrow|busy|idle|in use|pool|timed out|timeout|waited|waiting";
+const BORROWING: &str = "acquire|acquiring|borrow|borrowing|lease|leasing|obtain|obtaining";
 /// Words in the names and paths of volumes whose files nobody needs after a restart.
 const TEMPORARY: &str = "cache|scratch|shm|temp|temporary|tmp";
 
@@ -69,7 +70,7 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
     }
     let is_leak = exhausted.is_some() || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
     let has_stopped = if author.resource == symptom.resource {
-        Topic::of_line(&line.text) == Some(Topic::LostConnection)
+        Topic::of_line(&line.text) == Some(Topic::LostConnection) || waits_for_pool(&line.text)
     } else {
         let mut containers = index.cluster.log_counts.containers(&author.resource);
         containers.any(|(_, counts)| {
@@ -94,6 +95,11 @@ fn is_used_up(line: &str) -> bool {
     });
     let is_shortage = has_none_free || (has_any(&all, POOLED) && has_any(&all, USED_UP));
     has_any(&all, LEAKS) || (is_shortage && !has_any(&all, NOT_HELD))
+}
+
+fn waits_for_pool(line: &str) -> bool {
+    let all = words(line);
+    has_any(&all, "pool") && has_any(&all, "timed out|timeout") && has_any(&all, BORROWING)
 }
 
 /// Returns whether a line tells that an emptyDir for temporary files is full.

@@ -18,7 +18,7 @@ use crate::{
     },
     graph::{
         Relation, claims,
-        errors::{has_own_error, logged_line, may_be_of_callee},
+        errors::{has_own_error, logged_line, may_be_of_callee, only_server, target},
     },
     logs::built_in::connection_fault,
     model::{Basis, Cause, Depth, FoldReason, ResourceRef, Severity},
@@ -33,6 +33,8 @@ pub(super) const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
 const MAX_LAG: SignedDuration = SignedDuration::from_secs(30);
 /// The probes of a client notice the outage of its server within this time.
 const MAX_NOTICE_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// Fewer failed connections are routine.
+const MIN_REPEATS: usize = 3;
 
 /// Expects the most likely root cause first.
 pub(super) fn fold(index: &Index<'_>, problems: Vec<Root>) -> Vec<Root> {
@@ -212,8 +214,8 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     is_far && (has_own_reason() || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
 }
 
-/// Returns whether an unchanged client has begun to fail just after its server lost all pods. Each
-/// library has its own words for that, so only a crash or a bug speaks for a reason of its own.
+/// Returns whether an unchanged client has begun to fail when its server lost all pods. Each
+/// library has its own words for that, so only a crash or an error of another topic rules it out.
 fn follows_outage(index: &Index<'_>, client: &Root, server: &Root) -> bool {
     let Some((start, outage)) = client.start().zip(server.start()) else {
         return false;
@@ -221,8 +223,8 @@ fn follows_outage(index: &Index<'_>, client: &Root, server: &Root) -> bool {
     let topic = logged_line(client).and_then(Topic::of_line);
     matches!(client.cause, Cause::ProbeFailed | Cause::RequestsFail)
         && index.workload(&server.resource).is_some_and(|it| it.ready == 0)
-        && start.duration_since(outage).abs() <= MAX_NOTICE_TIME
-        && !matches!(topic, Some(Topic::Bug | Topic::Code))
+        && (-MAX_LAG..=MAX_NOTICE_TIME).contains(&start.duration_since(outage))
+        && !matches!(topic, Some(Topic::Bug | Topic::Code | Topic::Login | Topic::Tls))
         && !fails_after_own_change(index, &client.resource, start)
 }
 
@@ -269,12 +271,14 @@ fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
     }
     dependencies.extend(problem.blames.iter().flat_map(|target| index.with_backends(target)));
     if can_follow {
-        let relays = dependencies
+        let ready = dependencies
             .iter()
             .filter_map(|it| index.workload(it))
-            .filter(|it| relays_failure(index, it));
-        let behind_relays: Vec<_> = relays.flat_map(|it| index.callees(it)).collect();
-        dependencies.extend(behind_relays.into_iter().filter(|it| index.workload(it).is_some()));
+            .filter(|it| it.ready > 0);
+        let behind: Vec<_> = ready.flat_map(|it| unreachable_from(index, it)).collect();
+        if !behind.is_empty() && !has_own_error(problem) {
+            dependencies.extend(behind);
+        }
     }
     // One pod of the network plugin serves each node.
     if problem.cause.info().basis != Basis::Verdict && problem.cause != Cause::NodeNetworkUnavailable {
@@ -283,13 +287,17 @@ fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
     dependencies
 }
 
-/// Returns whether a ready workload keeps logging that it cannot reach a server, as a connection
-/// pooler or a proxy does. Its clients then fail for the lack of that server.
-fn relays_failure(index: &Index<'_>, workload: &Workload<'_>) -> bool {
-    let containers = index.cluster.log_counts.containers(&workload.resource);
-    let mut messages = containers.flat_map(|(_, counts)| counts.patterns.values().chain(counts.warnings.values()));
-    workload.ready > 0
-        && messages.any(|it| it.goes_on(it.time..index.now, 1) && connection_fault(&it.example).is_some())
+/// Returns the workloads that a connection pooler or a proxy keeps failing to reach. Its clients
+/// then fail for the lack of those.
+fn unreachable_from(index: &Index<'_>, proxy: &Workload<'_>) -> Vec<ResourceRef> {
+    let containers = index.cluster.log_counts.containers(&proxy.resource);
+    let messages = containers.flat_map(|(_, counts)| counts.patterns.values().chain(counts.warnings.values()));
+    let repeated = messages.filter(|it| it.goes_on(it.time..index.now, MIN_REPEATS));
+    let failures = repeated.filter(|it| connection_fault(&it.example).is_some());
+    let servers =
+        failures.filter_map(|it| target(index, proxy, &it.example).or_else(|| only_server(index, &proxy.resource)));
+    let backends = servers.flat_map(|it| index.with_backends(&it));
+    backends.filter(|it| index.workload(it).is_some()).collect()
 }
 
 /// Follows the explanations of a problem to the last one.

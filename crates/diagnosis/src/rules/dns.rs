@@ -16,7 +16,11 @@ use crate::{
         pod,
         service::{is_headless, offered_ports, target_in},
     },
-    graph::{claims, hosts},
+    graph::{
+        claims,
+        errors::{logged_line, may_be_of_callee},
+        hosts,
+    },
     logs::{built_in::connection_fault, pattern::ConnectionFault, servers::unresolved_name},
     model::{Cause, Fix, ResourceRef, Severity, Symptom, text::contains_any},
 };
@@ -199,10 +203,10 @@ pub(crate) fn gets_no_answer(index: &Index<'_>, symptom: &Symptom) -> bool {
         service.is_some_and(|service| !is_headless(service))
     };
     let is_of_node = symptom.consequence_of.iter().any(|cause| cause.kind == "Node");
-    symptom.cause == Cause::DNSResolutionFailed
+    let blames_server = symptom.cause == Cause::DNSResolutionFailed
+        && evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text));
+    (blames_server || (began_without_server(index, symptom) && is_about_lookup(symptom)))
         && !is_of_node
-        && (evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text))
-            || began_without_server(index, symptom))
         && (index.workload(&symptom.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
 }
 
@@ -212,8 +216,21 @@ fn began_without_server(index: &Index<'_>, symptom: &Symptom) -> bool {
     let (dns, start) = (reference(index), symptom.start().unwrap_or(index.now));
     let mut losses = index.losses(&dns.namespace).iter();
     losses.any(|it| {
-        it.entrance == dns && it.period.until.is_none() && it.period.since.duration_since(start) <= ENDPOINT_DELAY
+        it.entrance == dns
+            && !it.workloads.contains(&symptom.resource)
+            && it.period.until.is_none()
+            && it.period.since.duration_since(start) <= ENDPOINT_DELAY
     })
+}
+
+fn is_about_lookup(symptom: &Symptom) -> bool {
+    let is_lookup = |line: &str| match connection_fault(line) {
+        Some(ConnectionFault::Unresolved | ConnectionFault::UnansweredLookup) => true,
+        Some(_) => line.contains(":53: "),
+        None => false,
+    };
+    symptom.cause == Cause::DNSResolutionFailed
+        || (may_be_of_callee(symptom.cause) && logged_line(symptom).is_some_and(is_lookup))
 }
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.

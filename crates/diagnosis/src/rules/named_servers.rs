@@ -9,17 +9,18 @@ use opsdeck_api::phrase;
 
 use super::{dns, services::blocked_exit};
 use crate::{
-    facts::{Index, Workload},
+    facts::{Index, Workload, pod::containers},
     graph::{
         Relation, claims,
-        errors::{is_address, is_host, logged_line, may_be_of_callee, target},
+        errors::{is_address, is_host, logged_line, may_be_of_callee, only_server, target},
     },
     logs::{
         built_in::{self, is_timeout},
+        lines::split_time,
         servers,
     },
     model::{
-        Fix, ResourceRef, Symptom,
+        Cause, Fix, ResourceRef, Symptom,
         text::{has_word, join},
     },
 };
@@ -51,28 +52,57 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         .filter(is_host)
         .collect();
     for symptom in symptoms {
-        if symptom.blames.is_none() {
-            symptom.blames = host_named_by_others(index, symptom, &blamed);
-        }
         let address = symptom.blames.as_ref().filter(|it| is_host(it));
         let mut stated = address.and_then(|it| names.get(&it.name)).into_iter().flatten();
         if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &symptom.resource)) {
             symptom.consequence_of.extend(symptom.blames.replace(named.clone()));
         }
         name_host(index, symptom);
+        // These are guesses, so they group the symptom but do not change its text.
+        if symptom.blames.is_none() {
+            symptom.blames =
+                host_named_by_others(index, symptom, &blamed).or_else(|| lost_service_in_last_line(index, symptom));
+        }
     }
 }
 
-/// Returns the host of a workload's settings that other errors name, if its own failed connection
-/// names no server.
+/// Returns the only host of a workload's settings, if other errors name it, and its own failed
+/// connection names no server.
 fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
     let line = logged_line(symptom)?;
-    let called = index.needs(&symptom.resource, Relation::Calls).into_iter();
-    let host = called.map(|edge| edge.to).find(|it| blamed.contains(it))?;
+    let host = only_server(index, &symptom.resource).filter(|it| blamed.contains(it))?;
     let is_unnamed = built_in::connection_fault(line).is_some()
         && !servers::has_address(line)
         && servers::unresolved_name(line).is_none();
     (is_unnamed && may_be_of_callee(symptom.cause)).then_some(host)
+}
+
+/// Returns the Service without ready pods that the last line before a crash names. The message of an
+/// exception can go on below the quoted line, for example with the body of a response.
+fn lost_service_in_last_line(index: &Index<'_>, symptom: &Symptom) -> Option<ResourceRef> {
+    if symptom.cause != Cause::ApplicationCrash {
+        return None;
+    }
+    let workload = index.workload(&symptom.resource)?;
+    let all = workload.pods.iter().flat_map(|pod| containers(pod));
+    all.filter(|it| it.terminated().is_some()).find_map(|container| {
+        let [previous, current] = index.cluster.logs.runs(&container.reference())?;
+        let ended = if container.is_running() || current.is_empty() {
+            previous
+        } else {
+            current
+        };
+        let line = ended
+            .iter()
+            .map(|line| split_time(line).1)
+            .rfind(|line| !line.trim().is_empty())?;
+        built_in::connection_fault(line)?;
+        let service = target(index, workload, line)?;
+        let mut losses = index.losses(&service.namespace).iter();
+        losses
+            .any(|it| it.entrance == service && it.period.until.is_none())
+            .then_some(service)
+    })
 }
 
 /// Returns the outside host of a workload's settings that a timeout names without port or scheme.

@@ -36,6 +36,8 @@ const MAX_LAG: SignedDuration = SignedDuration::from_secs(15);
 const MAX_FALL_TIME: SignedDuration = SignedDuration::from_mins(3);
 /// Pods that have served a load for longer fail for another reason.
 const MAX_ENDURED_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// Probes fail within this time of the first burst that saturates a server.
+const MAX_BURST_LEAD: SignedDuration = SignedDuration::from_mins(1);
 /// Clients also retry the requests that a change breaks within this time.
 const CHANGE_TIME: SignedDuration = SignedDuration::from_mins(2);
 const MIN_ADDED_REPLICAS: i32 = 2;
@@ -83,7 +85,7 @@ fn between_failures(index: &Index<'_>, symptoms: &[Symptom]) -> Vec<Symptom> {
 
 /// Returns whether a workload gets many more requests than before the start of a problem.
 pub(in crate::rules) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
-    Increase::find(&index.cluster.series(workload, Signal::Requests), began).is_some()
+    Increase::of(index, workload, began).is_some()
 }
 
 /// Returns whether a symptom is what too many requests would cause.
@@ -118,10 +120,10 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
     let callers = index.callers(&workload.resource).into_iter();
     let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
     let callers: Vec<_> = callers.filter_map(|caller| index.workload(caller)).collect();
-    let found = [workload].into_iter().chain(callers.iter().copied()).find_map(|it| {
-        let requests = index.cluster.series(&it.resource, Signal::Requests);
-        Some((&it.resource, Increase::find(&requests, began)?))
-    });
+    let found = [workload]
+        .into_iter()
+        .chain(callers.iter().copied())
+        .find_map(|it| Some((&it.resource, Increase::of(index, &it.resource, began)?)));
     let found = found.or_else(|| Some((&workload.resource, increase_of_failed_calls(index, workload, began)?)));
     // The earlier rate leaves the window of the signals while the incident lasts.
     let is_known = index
@@ -242,6 +244,29 @@ fn add_replicas(index: &Index<'_>, workload: &Workload<'_>) -> Fix {
 }
 
 impl Increase {
+    fn of(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> Option<Self> {
+        let requests = index.cluster.series(workload, Signal::Requests);
+        let steady = Self::find(&requests, began);
+        let mut losses = index.losses(&workload.namespace).iter();
+        if steady.is_none() && losses.any(|loss| loss.workloads.contains(workload)) {
+            return Self::find_in_bursts(&requests, began);
+        }
+        steady
+    }
+
+    /// Returns the rise at a server that gets requests only in the short times in which it is ready.
+    fn find_in_bursts(requests: &Series, began: Timestamp) -> Option<Self> {
+        let first = requests.first()?.time;
+        let before = requests.within(..began).quantile(0.5)?;
+        let raised = (before * MIN_FACTOR).max(before + MIN_AMOUNT);
+        let bursts: Series = requests.iter().copied().filter(|point| point.value >= raised).collect();
+        let (start, now) = (bursts.first()?.time, bursts.quantile(0.5)?);
+        let is_timely =
+            start.duration_since(first) >= MIN_LEAD && (start..=after(start, MAX_BURST_LEAD)).contains(&began);
+        let has_returned = bursts.len() >= MIN_POINTS && bursts.last()?.time > began;
+        (before > 0.0 && is_timely && has_returned).then_some(Self { start, before, now })
+    }
+
     /// Returns the rise that has led to the highest rate around the start of a problem.
     fn find(requests: &Series, began: Timestamp) -> Option<Self> {
         let lowest = |points: &[Point]| points.iter().map(|point| point.value).fold(f64::MAX, f64::min);

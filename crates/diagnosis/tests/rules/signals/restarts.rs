@@ -45,6 +45,7 @@ fn leak_gets_restart() {
     for line in [
         "ERROR accept: too many open files",
         "ERROR no renderer became free",
+        "ERROR timeout while acquiring a channel from the pool",
         "ERROR no free worker",
         "ERROR no free renderer: all are busy",
         "ERROR all 8 slots are in use",
