@@ -77,7 +77,7 @@ fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<
     (is_unnamed && may_be_of_callee(symptom.cause)).then_some(host)
 }
 
-/// Returns the Service without ready pods that the last line before a crash names. The message of an
+/// Returns the Service without ready pods that the last line before a crash names. The text of an
 /// exception can go on below the quoted line, for example with the body of a response.
 fn lost_service_in_last_line(index: &Index<'_>, symptom: &Symptom) -> Option<ResourceRef> {
     if symptom.cause != Cause::ApplicationCrash {

@@ -254,7 +254,7 @@ impl Increase {
         steady
     }
 
-    /// Returns the rise at a server that gets requests only in the short times in which it is ready.
+    /// Returns the rise at a server that gets requests only while it is briefly ready.
     fn find_in_bursts(requests: &Series, began: Timestamp) -> Option<Self> {
         let first = requests.first()?.time;
         let before = requests.within(..began).quantile(0.5)?;
