@@ -42,7 +42,7 @@
     - 'Get "https://shop.example.com:443/api/v1/cart": dial tcp 192.0.2.7:443: i/o timeout'
 
 - id: dns-server-fails
-  any: ["server misbehaving", "*servfail", "eai_again"]
+  any: ["server misbehaving", "*servfail", "eai_again", "could not be resolved (110", "could not be resolved (2:"]
   kind: connection
   fault: unansweredLookup
   advice: The DNS gives no answer. Check the pods of the cluster DNS and their upstream servers.
@@ -52,6 +52,8 @@
     - "lookup cart on 10.96.0.10:53: server misbehaving"
     - "Error: queryA ESERVFAIL cart"
     - "Error: EAI_AGAIN cart"
+    - "[error] 7#7: *12 cart.shop could not be resolved (110: Operation timed out)"
+    - "[error] 7#7: *12 cart.shop could not be resolved (2: Server failure)"
 
 - id: connection-refused
   any: ["*refused*"]

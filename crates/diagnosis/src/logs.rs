@@ -33,6 +33,7 @@ pub(crate) mod summary;
 pub(crate) mod team;
 mod times;
 pub(crate) mod unsaved;
+pub(crate) mod wording;
 mod words;
 
 pub(crate) use self::team::{LogRules, WorkloadRules};

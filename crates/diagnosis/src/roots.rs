@@ -1,7 +1,9 @@
 //! Reduces the symptoms of all rules to the root causes, most likely first.
 
 mod autoscalers;
+mod complaint;
 mod fold;
+mod followers;
 mod shared;
 mod shared_root;
 mod waves;
@@ -61,10 +63,10 @@ impl Root {
         self.cause == Cause::NodeCordoned && self.expected.is_some_and(|it| it.reason == Reason::Maintenance)
     }
 
-    /// Returns whether the problem is that of a zone, a node pool, a registry, an outside host
-    /// or a shared change. None of them is an object that a fix could change.
+    /// Returns whether the problem is that of a zone, a node pool, a registry, an outside host,
+    /// or a shared change or error. None of them is an object that a fix could change.
     pub(crate) fn is_of_infrastructure(&self) -> bool {
-        Infrastructure::of(&self.resource).is_some() || self.resource.is_shared_change()
+        Infrastructure::of(&self.resource).is_some() || self.resource.has_parts()
     }
 }
 
@@ -95,6 +97,11 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
     }
     // Last, because the parts of these waves would fold into their root.
     waves::join(index, &mut roots, waves::OF_TEAMS, is_ignored);
+    followers::join(index, &mut roots);
+    if waves::join(index, &mut roots, waves::OF_ERRORS, is_ignored) {
+        followers::join(index, &mut roots);
+    }
+    followers::add_former_roots(index, &mut roots);
     shared::await_others(index, &mut roots);
     for root in &mut roots {
         workers::name_stalled(index, root);

@@ -20,7 +20,13 @@ use opsdeck_domain::{
 };
 use opsdeck_remediation::{Operation, PreparedFix, Progress, Query, Refusal, Request, Rights, proof::ProofTimes};
 use opsdeck_resources::{ActionType, Address, Issue, Kind, Verb, vocabulary::VoteChoice};
-use opsdeck_store::{catalog::Catalog, document::Location, fixes::FixStore, lock, writer::Writer};
+use opsdeck_store::{
+    catalog::Catalog,
+    document::Location,
+    fixes::{ApiKeys, FixStore, KeyState},
+    lock,
+    writer::Writer,
+};
 use opsdeck_testkit::{
     fixtures::{action, incident, noon},
     wait::wait_until,
@@ -235,25 +241,33 @@ async fn propose(cluster: &Arc<FakeCluster>, clock: Option<Clock>) -> (Harness, 
     (harness, store)
 }
 
-/// Proposes and approves a fix, and returns its record after the controller has ended it.
-async fn run_in_controller(cluster: &Arc<FakeCluster>) -> FixRecord {
-    let (harness, store) = propose(cluster, Some(cluster.clock())).await;
+fn stored_plan(harness: &Harness, store: &FixStore) -> Plan {
+    store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap()
+}
+
+async fn approve(harness: &Harness, store: &FixStore, voter: &Principal) {
     let writer = Writer::new(harness.store.clone());
-    let plan = || -> Plan { store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap() };
     let vote = NewVote {
         choice: VoteChoice::Approved,
-        approver: "ines".into(),
+        approver: voter.name.clone(),
         reason: String::new(),
         plan_hash: None,
     };
     wait_until("the vote is stored", async || {
-        let plan = plan();
-        match approval::vote(&plan, &vote, &Principal::key("ines"), noon()) {
+        let plan = stored_plan(harness, store);
+        match approval::vote(&plan, &vote, voter, noon()) {
             Ok(record) => store.store(&writer, &plan.object, record).await.is_ok(),
             Err(_) => false,
         }
     })
     .await;
+}
+
+/// Proposes and approves a fix, and returns its record after the controller has ended it.
+async fn run_in_controller(cluster: &Arc<FakeCluster>) -> FixRecord {
+    let (harness, store) = propose(cluster, Some(cluster.clock())).await;
+    approve(&harness, &store, &Principal::key("ines")).await;
+    let plan = || stored_plan(&harness, &store);
     wait_until("the fix has ended", async || plan().record.has_ended()).await;
     FixRecord::clone(&plan().record)
 }
@@ -289,6 +303,40 @@ async fn check_cases(run: impl AsyncFn(&Arc<FakeCluster>) -> FixRecord) {
 #[tokio::test]
 async fn controller_reports_real_effect_of_writes() {
     check_cases(run_in_controller).await;
+}
+
+#[derive(Debug)]
+struct AllKeys(KeyState);
+
+impl ApiKeys for AllKeys {
+    fn state(&self, _: &str) -> KeyState {
+        self.0
+    }
+}
+
+#[tokio::test]
+async fn vote_of_lost_key_starts_nothing() {
+    for state in [KeyState::Revoked, KeyState::Missing] {
+        let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+        let (harness, store) = propose(&cluster, Some(cluster.clock())).await;
+        store.follow_keys(AllKeys(state));
+        let voter = Principal {
+            fingerprint: Some("7f3a".into()),
+            ..Principal::key("ines")
+        };
+        approve(&harness, &store, &voter).await;
+
+        wait_until("the controller has checked the key", async || {
+            let record = stored_plan(&harness, &store).record;
+            match state {
+                KeyState::Revoked => record.approval.as_ref().is_some_and(|it| it.votes.is_empty()),
+                _ => record.message.contains("is not in the list of keys"),
+            }
+        })
+        .await;
+        let record = stored_plan(&harness, &store).record;
+        assert_eq!((&*cluster.effects(), record.state), ("", FixState::WaitingForApproval));
+    }
 }
 
 #[tokio::test(start_paused = true)]
@@ -381,7 +429,7 @@ async fn vote_needs_no_current_catalog() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     // The workflow reads the real clock.
     let (harness, store) = propose(&cluster, Some(Clock::system())).await;
-    let plan = || store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap();
+    let plan = || stored_plan(&harness, &store);
     let is_waiting = || plan().record.state == FixState::WaitingForApproval;
     harness.wait_until(5, "the dry run", is_waiting).await;
     let outdated = plan();
@@ -463,7 +511,7 @@ async fn result_needs_no_current_catalog() {
 async fn expiry_survives_clock_jump_and_outage() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     let (harness, store) = propose(&cluster, None).await;
-    let plan = || store.plan(&harness.catalog.snapshot(), "shop", "plan").unwrap();
+    let plan = || stored_plan(&harness, &store);
     let states = || (plan().record.state, harness.state());
     harness.run_for(5).await;
     assert_eq!(states(), (FixState::WaitingForApproval, ControllerState::Running));

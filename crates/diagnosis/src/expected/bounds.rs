@@ -6,7 +6,7 @@ use opsdeck_api::phrase;
 use super::starts::{START_MARGIN, dependencies, next_try};
 use crate::{
     facts::{
-        Index, Workload,
+        Index,
         entrances::{ENDPOINT_DELAY, Loss},
         stores::is_store,
     },
@@ -119,7 +119,6 @@ pub(super) fn unready_server(index: &Index<'_>, symptom: &Symptom) -> Option<Exp
 /// Returns whether a Service has left a data store beside which an equal one is ready. A switchover
 /// can select nothing while it promotes the other one.
 fn has_peer(index: &Index<'_>, loss: &Loss) -> bool {
-    let image = |it: &Workload<'_>| it.containers().next()?.image.clone();
     let mut stores = loss
         .former
         .iter()
@@ -127,7 +126,7 @@ fn has_peer(index: &Index<'_>, loss: &Loss) -> bool {
         .filter(|it| is_store(it));
     stores.any(|former| {
         let mut neighbors = index.workloads_in(&former.resource.namespace);
-        neighbors.any(|it| it.resource != former.resource && it.ready > 0 && image(it) == image(former))
+        neighbors.any(|it| it.resource != former.resource && it.ready > 0 && it.image() == former.image())
     })
 }
 

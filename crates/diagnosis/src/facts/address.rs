@@ -82,8 +82,13 @@ fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddr
         let authority = authority.rsplit('@').next()?;
         // Go's driver for MySQL takes `app@tcp(db:3306)/shop`.
         let wrapped = authority.strip_prefix("tcp(").and_then(|it| it.strip_suffix(')'));
+        // IBM MQ has the port in parentheses: `mq.shop(1414)`.
+        let in_parentheses = authority.strip_suffix(')').and_then(|it| it.split_once('('));
         let authority = wrapped.unwrap_or(authority);
-        let (host, port) = match authority.split_once(':') {
+        let (host, port) = match authority
+            .split_once(':')
+            .or(in_parentheses.filter(|_| wrapped.is_none()))
+        {
             Some((host, port)) => (host, Some(port.parse().ok()?)),
             None => (authority, None),
         };
@@ -94,6 +99,7 @@ fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddr
         let is_address = url.is_some()
             || server.or(wrapped).is_some()
             || is_host_variable
+            || host.ends_with(".svc.cluster.local")
             || port.is_some_and(|port| port >= MIN_BARE_PORT);
         (is_host && is_address && !KEYWORDS.contains(&host)).then_some(NetworkAddress { host, port })
     })
@@ -200,6 +206,9 @@ mod tests {
             [("db.shop.svc", Some(5432))]
         );
         assert_eq!(hosts("DB_HOST", "postgres"), [("postgres", None)]);
+        assert_eq!(hosts("CONNAME", "mq.shop(1414)"), [("mq.shop", Some(1414))]);
+        let full_name = "db.shop.svc.cluster.local";
+        assert_eq!(hosts("PRIMARY", full_name), [(full_name, None)]);
         assert_eq!(hosts("Broker__Host", "nats"), [("nats", None)]);
         assert_eq!(hosts("PGHOST", "postgres"), [("postgres", None)]);
     }

@@ -40,6 +40,15 @@ impl<'a> Image<'a> {
         self.split().0
     }
 
+    /// Returns the name without its tag and its digest.
+    pub(crate) fn repository(self) -> &'a str {
+        let name = self.0.split('@').next().unwrap_or_default();
+        match name.rsplit_once(':') {
+            Some((repository, tag)) if !tag.contains('/') => repository,
+            _ => name,
+        }
+    }
+
     pub(crate) fn is_on_docker_hub(self) -> bool {
         self.registry() == DOCKER_HUB
     }

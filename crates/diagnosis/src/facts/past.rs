@@ -32,6 +32,8 @@ pub struct Past {
     pub(crate) starts: HashMap<ResourceRef, Timestamp>,
     /// The shared change of which each workload was a part, and the revision that it had.
     pub(crate) parts: HashMap<ResourceRef, (ResourceRef, Option<i64>)>,
+    /// The root that has explained each affected object.
+    pub(crate) roots: HashMap<ResourceRef, ResourceRef>,
     /// Present in the first minutes of a process that continues the incidents of another one.
     pub(crate) resumption: Option<Resumption>,
 }

@@ -99,6 +99,11 @@ impl<'a> Workload<'a> {
         spec.flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()))
     }
 
+    /// Returns the image of the first container. Further ones are helpers, such as a proxy.
+    pub(crate) fn image(&self) -> Option<&'a str> {
+        self.containers().next()?.image.as_deref()
+    }
+
     /// Returns the specification of the pods.
     pub(crate) fn spec(&self) -> Option<&'a PodSpec> {
         match self.template {

@@ -2,19 +2,35 @@
 
 use std::net::Ipv4Addr;
 
-use super::{Relation, hosts, named_hosts::resolve};
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
+
+use super::{Relation, hosts, named_hosts::resolve, proxies};
 use crate::{
-    facts::{Index, Workload},
+    facts::{
+        Index, Workload,
+        pod::{containers, is_ready, newest},
+    },
     logs::{
         built_in::{cause, connection_fault},
-        sampled::error_text,
+        records::{Record, records},
+        sampled::{error_text, example, problem},
         servers,
     },
     model::{Basis, Cause, Depth, Infrastructure, ResourceRef, Symptom},
 };
 
+/// The end of a log that can belong to the present failure.
+const RECENT_LINES: usize = 60;
+const MAX_RECENT_ERRORS: usize = 3;
+/// The first errors come before the status of a pod shows the failure.
+const MAX_ERROR_LEAD: SignedDuration = SignedDuration::from_mins(1);
+
 /// Returns the Service of another workload, or the outside host, that a line of a log names.
 pub(crate) fn target(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> Option<ResourceRef> {
+    if let Some(proxy) = proxies::in_error(index, &workload.resource, line) {
+        return Some(proxy);
+    }
     if let Some(inside) = hosts::look_up(index, workload, line) {
         let service = ResourceRef::of(inside.service()?);
         let target = resolve(index, &service.namespace, &service.name).pop()?;
@@ -84,6 +100,51 @@ fn is_about_connection(line: &str) -> bool {
 pub(crate) fn logged_line(symptom: &Symptom) -> Option<&str> {
     let fact = symptom.evidence.iter().find(|fact| fact.is_from_log())?;
     (fact.object.namespace == symptom.resource.namespace).then_some(fact.text.as_str())
+}
+
+/// Returns the deciding error of a symptom, and then the others that have come with it. An
+/// exception often has the address only in its cause.
+pub(crate) fn recent_errors(index: &Index<'_>, symptom: &Symptom) -> Vec<String> {
+    let (Some(line), Some(workload)) = (logged_line(symptom), index.workload(&symptom.resource)) else {
+        return Vec::new();
+    };
+    let mut errors = errors_since(index, workload, symptom.start().unwrap_or(index.now));
+    errors.retain(|it| it != line);
+    errors.insert(0, line.to_owned());
+    errors
+}
+
+/// Returns the last errors of the newest failing pod, or else those that ready pods have begun to
+/// repeat.
+pub(crate) fn errors_since(index: &Index<'_>, workload: &Workload<'_>, start: Timestamp) -> Vec<String> {
+    let cluster = index.cluster;
+    let is_recent = |time: Timestamp| start.duration_since(time) <= MAX_ERROR_LEAD;
+    let failing = workload.pods.iter().copied().filter(|pod| !is_ready(pod));
+    let is_read = |pod: &&Pod| containers(pod).any(|it| cluster.logs.runs(&it.reference()).is_some());
+    let mut errors: Vec<String> = Vec::new();
+    for container in newest(failing.filter(is_read)).into_iter().flat_map(containers) {
+        let [previous, current] = cluster.logs.runs(&container.reference()).unwrap_or_default();
+        let has_ended = container.terminated().is_some() && (container.is_running() || current.is_empty());
+        let lines = if has_ended { previous } else { current };
+        let last = lines[lines.len().saturating_sub(RECENT_LINES)..].iter();
+        let found = records(last.map(String::as_str)).filter(|it| it.time().is_none_or(is_recent));
+        let found: Vec<_> = found.collect();
+        // The text of an exception can go on below it, for example with the body of a response.
+        let is_error =
+            |it: &&Record<'_>| it.is_cause || problem(it).is_some() || connection_fault(&it.line.text).is_some();
+        let found = found.iter().rev().filter(is_error);
+        errors.extend(found.take(MAX_RECENT_ERRORS).map(example));
+    }
+    if errors.is_empty() {
+        let patterns = cluster
+            .log_counts
+            .containers(&workload.resource)
+            .flat_map(|(_, it)| it.patterns.values());
+        let new = patterns.filter(|it| is_recent(it.time));
+        errors.extend(new.take(MAX_RECENT_ERRORS).map(|it| it.example.clone()));
+    }
+    errors.dedup();
+    errors
 }
 
 pub(crate) fn is_host(resource: &ResourceRef) -> bool {

@@ -119,6 +119,11 @@ impl ConnectionFault {
         )
     }
 
+    /// Returns whether the line tells that a connection fails, and does not only mention one.
+    pub(crate) fn is_named(self) -> bool {
+        self != Self::Unspecified
+    }
+
     /// Returns whether the packets of a client do not arrive at the server.
     pub(crate) fn is_of_network(self) -> bool {
         matches!(self, Self::Unreachable | Self::ConnectTimeout)

@@ -2,7 +2,11 @@
 
 use std::net::Ipv4Addr;
 
-use crate::model::text::contains_any;
+use super::built_in::connection_fault;
+use crate::model::{
+    settings::words,
+    text::{contains_any, has_any},
+};
 
 /// Texts in front of a name that cannot be resolved, in lower case.
 const UNRESOLVED_STARTS: &[&str] = &[
@@ -39,6 +43,16 @@ const SOURCE_FILES: &[&str] = &[
     ".ex",
 ];
 pub(crate) const DNS_PORT: u16 = 53;
+/// Words by which unknown libraries tell that they have found no server.
+const ABSENCE: &str = "all broker|bootstrap|brokers available|cannot connect|cannot reach|connect failed|could not connect|\
+                       could not reach|failed to connect|no available|no broker|no brokers|no endpoints|no host|no hosts|\
+                       no leader|no node|no nodes|no server|no servers|not available|not connected|not reachable|timed out|\
+                       timeout|unable to connect|unable to reach|unavailable|unreachable";
+
+/// Returns whether a line can tell that a server is gone, also in words that no pattern knows.
+pub(crate) fn tells_of_absence(line: &str) -> bool {
+    connection_fault(line).is_some() || has_any(&words(line), ABSENCE)
+}
 
 /// Returns whether a line names a server, in the cluster or outside of it.
 pub(crate) fn has_address(line: &str) -> bool {

@@ -36,6 +36,7 @@ opsdeck_api::words! {
         NamedInError = "its error names a server that fails",
         FailedTogether = "it has failed together with other users of the same thing",
         SameChange = "it has failed like others after the same change",
+        SameError = "it has failed like others with the same error",
         SameLoad = "the same load keeps the autoscaler at its maximum",
         Affected = "it is one of the affected objects",
     }

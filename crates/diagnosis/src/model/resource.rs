@@ -17,6 +17,8 @@ pub struct ResourceRef {
 
 /// The kind of a change that has reached several workloads. It is no Kubernetes object.
 const SHARED_CHANGE: &str = "Change";
+/// The kind of an error that several workloads have. It is no Kubernetes object either.
+const SHARED_ERROR: &str = "Error";
 
 impl ResourceRef {
     pub fn new(kind: &str, namespace: &str, name: &str) -> Self {
@@ -33,8 +35,21 @@ impl ResourceRef {
         Self::new(SHARED_CHANGE, namespace, name)
     }
 
-    pub fn is_shared_change(&self) -> bool {
+    pub(crate) fn is_shared_change(&self) -> bool {
         self.kind == SHARED_CHANGE && self.group.is_empty()
+    }
+
+    pub(crate) fn shared_error(name: &str) -> Self {
+        Self::new(SHARED_ERROR, "", name)
+    }
+
+    pub(crate) fn is_shared_error(&self) -> bool {
+        self.kind == SHARED_ERROR && self.group.is_empty()
+    }
+
+    /// Returns whether the object stands for workloads that can each keep their own remedies.
+    pub fn has_parts(&self) -> bool {
+        self.is_shared_change() || self.is_shared_error()
     }
 
     /// Sets the API group from an `apiVersion`, unless the group is part of Kubernetes.

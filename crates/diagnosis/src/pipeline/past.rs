@@ -74,6 +74,7 @@ impl Past {
             faults,
             reported: reported.collect(),
             parts: relevant.clone().filter_map(part).collect(),
+            roots: roots(diagnosis),
             resumption,
             migrations: migrations::to_keep(cluster, now),
             starts: relevant.filter_map(start_of).collect(),
@@ -88,6 +89,18 @@ impl Past {
         let deadlines = starts.flat_map(|since| [MAX_LOSS_TIME, MOVE_TIME].map(|time| after(since, time)));
         deadlines.filter(|time| *time > self.time).min()
     }
+}
+
+fn roots(diagnosis: &Diagnosis) -> HashMap<ResourceRef, ResourceRef> {
+    let mut roots = HashMap::default();
+    let reported = diagnosis
+        .findings
+        .iter()
+        .filter(|it| it.is_relevant() && it.expected.is_none());
+    for root in reported.filter(|it| it.part_of.is_none()) {
+        roots.extend(root.affected.iter().map(|it| (it.clone(), root.resource.clone())));
+    }
+    roots
 }
 
 /// Returns when each workload has last served.

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use crate::{
+    graph::errors::may_be_of_callee,
     model::{Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, WithholdReason},
     report::{Diagnosis, Finding},
     rules::MAX_BACK_OFF,
@@ -17,6 +18,8 @@ use crate::{
 const RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// A container that crashes once more after the repair is ready for moments before.
 const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
+/// A signal that is still measured has a newer point.
+const MAX_SIGNAL_DELAY: SignedDuration = SignedDuration::from_secs(45);
 /// An object that is rolled out again and again must not hide the problems of its callers.
 const MAX_START_TIME: SignedDuration = SignedDuration::from_mins(10);
 
@@ -127,21 +130,48 @@ impl Recoveries {
 
     /// Returns whether a finding is a symptom from before a recent repair.
     fn explains(&self, finding: &Finding, now: Timestamp) -> bool {
+        if finding.resource.is_shared_error() {
+            return self.explains_all(finding, now);
+        }
         // The kubelet repeats a failed pull with the same back-off as a crash.
         let has_back_off = finding.situation.pods.iter().any(|pod| pod.restarts > 0)
             || finding.blames.as_ref().and_then(Infrastructure::of) == Some(Infrastructure::Registry);
         let limit = if has_back_off { MAX_BACK_OFF } else { RECOVERY_TIME };
-        let is_recent =
-            |at: Timestamp| finding.since <= Some(at) && (is_over(finding) || now.duration_since(at) < limit);
+        // A series can end with the errors that it has counted. Its last points prove nothing new.
+        let is_outdated = finding
+            .measured_at
+            .is_some_and(|time| now.duration_since(time) > MAX_SIGNAL_DELAY);
+        let is_recent = |at: Timestamp| {
+            finding.since <= Some(at) && (is_over(finding) || is_outdated || now.duration_since(at) < limit)
+        };
         let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
             // A rollback ends the shared change of a workload, while its former pods still fail.
-            _ if cause.is_shared_change() => true,
-            _ if !finding.cause.is_root() || finding.cause == Cause::AutoscalerAtMaximum => true,
+            _ if cause.has_parts() || is_over(finding) => true,
+            _ if !finding.cause.is_root()
+                || may_be_of_callee(finding.cause)
+                || finding.cause == Cause::AutoscalerAtMaximum =>
+            {
+                true
+            }
             Some(Infrastructure::Zone | Infrastructure::NodePool) => finding.resource.kind == "Node",
             _ => finding.blames.as_ref() == Some(cause),
         };
         let mut repairs = self.0.get(&without_group(&finding.resource)).into_iter().flatten();
         finding.is_relevant() && repairs.any(|(cause, repair)| can_follow(cause) && repair.at.is_none_or(is_recent))
+    }
+
+    /// The workloads of a repaired outage still have its error for a while, which is no new cause.
+    fn explains_all(&self, shared: &Finding, now: Timestamp) -> bool {
+        let is_recent =
+            |at: Timestamp| shared.since <= Some(at) && (is_over(shared) || now.duration_since(at) < RECOVERY_TIME);
+        let mut workloads = shared
+            .affected
+            .iter()
+            .filter(|it| !it.namespace.is_empty() && !it.has_parts());
+        workloads.all(|workload| {
+            let mut repairs = self.0.get(&without_group(workload)).into_iter().flatten();
+            repairs.any(|(cause, repair)| cause.key() != shared.resource.key() && repair.at.is_none_or(is_recent))
+        })
     }
 }
 

@@ -8,6 +8,7 @@ mod effect;
 mod history;
 mod migration;
 mod people;
+mod selectors;
 mod unsaved;
 mod work;
 
@@ -73,7 +74,7 @@ impl Review<'_, '_> {
             self.unfinished_work(remedy),
             self.only_replica(remedy),
             self.missing_nodes(&effect),
-            self.missing_backends(remedy),
+            self.former_selector(remedy),
         ];
         let mut checked = Vec::new();
         for answer in answers {

@@ -101,6 +101,9 @@ pub struct Finding {
     /// The start of the problem, which for a crash loop is before the last crash.
     #[serde(skip)]
     pub(crate) start: Option<Timestamp>,
+    /// The time of the last point of the deciding signal, if the finding rests on nothing else.
+    #[serde(skip)]
+    pub(crate) measured_at: Option<Timestamp>,
     /// Resources whose problems explain this one.
     #[serde(skip)]
     pub(crate) consequence_of: Vec<ResourceRef>,
@@ -149,7 +152,11 @@ impl Finding {
         let mut ruled_out = clues.ruled_out;
         ruled_out.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
         let workload = index.workload(&symptom.resource);
+        let measured = symptom.signals.first().filter(|_| symptom.cause.is_measured());
+        let measured_at =
+            measured.and_then(|(object, signal)| Some(index.cluster.series(object, *signal).last()?.time));
         Self {
+            measured_at,
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
             expected,
             part_of,
@@ -201,6 +208,7 @@ impl Finding {
             revision: None,
             expected: None,
             part_of: None,
+            measured_at: None,
             clues: Vec::new(),
             ruled_out: Vec::new(),
             changes: Vec::new(),

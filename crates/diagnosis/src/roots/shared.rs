@@ -20,8 +20,9 @@ use crate::{
     facts::{Index, SourceState, Unread, node, pod::containers},
     graph::{
         Relation, claims,
-        errors::{has_own_error, is_address, may_be_of_callee, ports},
+        errors::{has_own_error, is_address, is_host, logged_line, may_be_of_callee, ports},
     },
+    logs::built_in::connection_fault,
     model::{Cause, FoldReason, Infrastructure, Reason, ResourceRef, Severity},
     rules::losses,
 };
@@ -240,6 +241,20 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
         .into_iter()
         .filter(|(thing, all)| is_shared(thing, all));
     let mut groups: Vec<_> = shared.map(|(_, positions)| positions).collect();
+    // Clients name one server in different ways, and one cause can hit several servers.
+    let is_of_client = |it: &Root| {
+        it.part_of.is_none()
+            && it.is_relevant()
+            && (it.blames.is_some() || is_host(&it.resource) || logs_failed_connection(it))
+    };
+    let clients: Vec<_> = (0..problems.len()).filter(|at| is_of_client(&problems[*at])).collect();
+    if clients
+        .iter()
+        .any(|at| problems[*at].resource.namespace != problems[clients[0]].resource.namespace)
+        || clients.iter().filter(|at| is_host(&problems[**at].resource)).count() > 1
+    {
+        groups.insert(0, clients);
+    }
     // The log that could not be read can name such a thing.
     let unread: Vec<_> = (0..problems.len())
         .filter(|position| problems[*position].part_of.is_none() && lacks_log(index, &problems[*position]))
@@ -265,6 +280,10 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
             problem.expected = unless_reported(index, problem, wait);
         }
     }
+}
+
+fn logs_failed_connection(problem: &Root) -> bool {
+    may_be_of_callee(problem.cause) && logged_line(problem).and_then(connection_fault).is_some()
 }
 
 /// Returns the start of a problem. A process that takes over during a storm has yet to read the

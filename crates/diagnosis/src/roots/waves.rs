@@ -4,11 +4,15 @@
 //! is the same for all kinds: the wave gets one root, which names the change and its extent.
 
 mod agents;
+mod errors;
 mod pools;
 mod sidecars;
 mod templates;
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    hash::{DefaultHasher, Hash, Hasher as _},
+};
 
 use opsdeck_api::{Phrase, phrase};
 
@@ -28,7 +32,9 @@ type Kind = fn(&Index<'_>, &[(usize, &Root)]) -> Vec<Wave>;
 /// These changes break the connections of workloads, whose errors then blame healthy servers.
 pub(super) const OF_PLATFORM: &[Kind] = &[agents::find, sidecars::find, pools::find];
 /// A server that unchanged clients cannot use either explains more than these changes.
-pub(super) const OF_TEAMS: &[Kind] = &[templates::find];
+pub(super) const OF_TEAMS: &[Kind] = &[sidecars::find_suspected, templates::find];
+/// The same error tells least about its cause.
+pub(super) const OF_ERRORS: &[Kind] = &[errors::find];
 
 /// A change, and the problems that it explains.
 pub(super) struct Wave {
@@ -54,7 +60,7 @@ pub(super) fn join(
 ) -> bool {
     let mut has_joined = false;
     for find in kinds {
-        let is_candidate = |it: &Root| it.is_relevant() && !failing(index, it).is_empty();
+        let is_candidate = |it: &Root| it.is_relevant() && it.part_of.is_none() && !failing(index, it).is_empty();
         let candidates: Vec<_> = problems.iter().enumerate().filter(|(_, it)| is_candidate(it)).collect();
         if candidates.is_empty() {
             break;
@@ -98,6 +104,10 @@ impl Wave {
         if degraded.count() >= MANY {
             root.symptom.severity = Severity::Critical;
         }
+        let link = match self.cause {
+            Cause::SharedError => FoldReason::SameError,
+            _ => FoldReason::SameChange,
+        };
         let mut roots = Vec::new();
         for member in members {
             if self.keeps_parts {
@@ -106,7 +116,7 @@ impl Wave {
                     ..Root::new(member.symptom.clone(), member.expected)
                 });
             }
-            absorb(index, &mut root, member, FoldReason::SameChange);
+            absorb(index, &mut root, member, link);
         }
         roots.push(root);
         roots
@@ -172,9 +182,37 @@ fn is_known(index: &Index<'_>, root: &ResourceRef) -> bool {
 fn root_for(index: &Index<'_>, shared: ResourceRef, members: &[(usize, &Root)]) -> ResourceRef {
     let all = namespaces(members.iter().map(|(_, it)| &it.resource));
     match all.first() {
-        Some(only) if all.len() == 1 && !is_known(index, &shared) => ResourceRef::shared_change(only, &shared.name),
+        Some(only) if all.len() == 1 && !is_known(index, &shared) => ResourceRef::new(&shared.kind, only, &shared.name),
         _ => shared,
     }
+}
+
+/// Returns the root of a kind that the members had in the last diagnosis. After a restart, only the
+/// incident tells of it.
+fn former_root<'i>(
+    index: &'i Index<'_>,
+    members: &[(usize, &Root)],
+    is_of_kind: impl Fn(&ResourceRef) -> bool,
+) -> Option<&'i ResourceRef> {
+    let past = &index.cluster.past;
+    let of_members = members.iter().filter_map(|(_, it)| past.roots.get(&it.resource));
+    let resumed = past.resumption.iter().flat_map(|it| it.reported.keys());
+    let unclaimed = resumed.map(|(root, _)| root).filter(|root| {
+        let is_in_reach =
+            root.namespace.is_empty() || members.iter().any(|(_, it)| it.resource.namespace == root.namespace);
+        is_in_reach && past.roots.values().all(|it| it != *root)
+    });
+    of_members.chain(unclaimed).find(|it| is_of_kind(it))
+}
+
+fn hash(value: &impl Hash) -> u64 {
+    let mut hasher = DefaultHasher::new();
+    value.hash(&mut hasher);
+    hasher.finish()
+}
+
+fn short_hash(value: &impl Hash) -> String {
+    format!("{:06x}", hash(value) & 0xff_ffff)
 }
 
 /// Returns a name for a root. Its parts are the words of tenants.

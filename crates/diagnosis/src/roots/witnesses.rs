@@ -5,10 +5,11 @@ use std::collections::BTreeSet;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Pod;
 
+use super::fold::MAX_LEAD;
 use crate::{
     changes::releases::fails_after_own_change,
     facts::{
-        Index,
+        Index, Workload,
         event::event_message,
         metadata::created,
         node,
@@ -51,7 +52,7 @@ impl Witnesses {
                 .filter(|user| user.pods.iter().any(has_pulled))
                 .count(),
             Some(Infrastructure::Host) | None => workloads(Relation::Calls)
-                .filter(|user| user.is_running() && user.has_all_replicas())
+                .filter(|user| user.is_running() && user.has_all_replicas() && !has_new_errors(index, user, since))
                 .count(),
         };
         Self { failing, healthy }
@@ -60,6 +61,13 @@ impl Witnesses {
     pub(super) fn most_fail(&self) -> bool {
         self.failing.len() > self.healthy
     }
+}
+
+/// A ready workload that has begun to log errors does not show that its server works.
+fn has_new_errors(index: &Index<'_>, user: &Workload<'_>, since: Timestamp) -> bool {
+    let containers = index.cluster.log_counts.containers(&user.resource);
+    let mut errors = containers.flat_map(|(_, it)| it.patterns.values());
+    errors.any(|it| since.duration_since(it.time) <= MAX_LEAD && it.goes_on(it.time..index.now, 1))
 }
 
 /// Returns the workloads whose sampled logs keep naming a thing in errors, each with the time of

@@ -18,6 +18,7 @@ use crate::{
         image::{Image, registry_of},
         metadata::{label, name, namespace},
         pod::{ContainerView, containers, node_name},
+        revisions,
     },
     model::{Cause, Evidence, Fix, Remedy, ResourceRef, Symptom, Verb, text::between},
 };
@@ -63,11 +64,33 @@ pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         symptom.consequence_of.extend(pull.missing_secret());
     }
     let is_of_registry = matches!(error, PullError::RateLimit | PullError::WebPage | PullError::Unknown);
-    if is_of_registry || symptom.cause == Cause::RegistryUnreachable {
+    let is_denied = matches!(
+        error,
+        PullError::Denied | PullError::DeniedOrMissing | PullError::LoginRejected
+    );
+    let has_lost_access = is_denied && symptom.consequence_of.is_empty() && has_pulled_before(pod, pull.image);
+    if is_of_registry || has_lost_access || symptom.cause == Cause::RegistryUnreachable {
         symptom.blames = Some(registry_of(pull.image.0));
     }
     let evidence = evidence.unwrap_or_else(|| status_evidence(&container));
     Some(symptom.evidence([evidence]).confidence(confidence))
+}
+
+/// Returns whether an earlier revision has the same repository and the same credentials.
+fn has_pulled_before(pod: &PodContext<'_, '_>, image: Image<'_>) -> bool {
+    let Some(present) = pod.workload.spec() else {
+        return false;
+    };
+    let has_served = pod.index.cluster.past.served.contains_key(&pod.workload.resource);
+    has_served
+        && revisions::earlier_specs(pod.index, pod.workload)
+            .take(1)
+            .any(|earlier| {
+                let mut images = earlier.containers.iter().filter_map(|it| it.image.as_deref());
+                images.any(|it| Image(it).repository() == image.repository())
+                    && earlier.image_pull_secrets == present.image_pull_secrets
+                    && earlier.service_account_name == present.service_account_name
+            })
 }
 
 fn has_image_error(container: &ContainerView<'_>) -> bool {

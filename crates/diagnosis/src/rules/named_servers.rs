@@ -9,18 +9,18 @@ use opsdeck_api::phrase;
 
 use super::{dns, services::blocked_exit};
 use crate::{
-    facts::{Index, Workload, pod::containers},
+    changes::topics::Topic,
+    facts::{Index, Workload},
     graph::{
         Relation, claims,
-        errors::{is_address, is_host, logged_line, may_be_of_callee, only_server, target},
+        errors::{is_address, is_host, logged_line, may_be_of_callee, only_server, recent_errors, target},
     },
     logs::{
         built_in::{self, is_timeout},
-        lines::split_time,
         servers,
     },
     model::{
-        Cause, Fix, ResourceRef, Symptom,
+        Fix, ResourceRef, Symptom,
         text::{has_word, join},
     },
 };
@@ -61,7 +61,7 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         // These are guesses, so they group the symptom but do not change its text.
         if symptom.blames.is_none() {
             symptom.blames =
-                host_named_by_others(index, symptom, &blamed).or_else(|| lost_service_in_last_line(index, symptom));
+                server_in_other_errors(index, symptom).or_else(|| host_named_by_others(index, symptom, &blamed));
         }
     }
 }
@@ -71,38 +71,30 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
 fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
     let line = logged_line(symptom)?;
     let host = only_server(index, &symptom.resource).filter(|it| blamed.contains(it))?;
-    let is_unnamed = built_in::connection_fault(line).is_some()
-        && !servers::has_address(line)
-        && servers::unresolved_name(line).is_none();
+    let is_unnamed =
+        servers::tells_of_absence(line) && !servers::has_address(line) && servers::unresolved_name(line).is_none();
     (is_unnamed && may_be_of_callee(symptom.cause)).then_some(host)
 }
 
-/// Returns the Service without ready pods that the last line before a crash names. The text of an
-/// exception can go on below the quoted line, for example with the body of a response.
-fn lost_service_in_last_line(index: &Index<'_>, symptom: &Symptom) -> Option<ResourceRef> {
-    if symptom.cause != Cause::ApplicationCrash {
+/// Returns the server that the other lines of a failure name, such as the cause of its exception.
+fn server_in_other_errors(index: &Index<'_>, symptom: &Symptom) -> Option<ResourceRef> {
+    let (workload, line) = index.workload(&symptom.resource).zip(logged_line(symptom))?;
+    let is_own = matches!(Topic::of_line(line), Some(Topic::Bug | Topic::Code));
+    if !may_be_of_callee(symptom.cause) || is_own || dns::gets_no_answer(index, symptom) {
         return None;
     }
-    let workload = index.workload(&symptom.resource)?;
-    let all = workload.pods.iter().flat_map(|pod| containers(pod));
-    all.filter(|it| it.terminated().is_some()).find_map(|container| {
-        let [previous, current] = index.cluster.logs.runs(&container.reference())?;
-        let ended = if container.is_running() || current.is_empty() {
-            previous
-        } else {
-            current
-        };
-        let line = ended
-            .iter()
-            .map(|line| split_time(line).1)
-            .rfind(|line| !line.trim().is_empty())?;
-        built_in::connection_fault(line)?;
-        let service = target(index, workload, line)?;
-        let mut losses = index.losses(&service.namespace).iter();
-        losses
-            .any(|it| it.entrance == service && it.period.until.is_none())
-            .then_some(service)
-    })
+    let errors = recent_errors(index, symptom);
+    let mut failures = errors
+        .iter()
+        .skip(1)
+        .filter(|it| built_in::connection_fault(it).is_some());
+    let named = failures.find_map(|it| target(index, workload, it));
+    // Some drivers have a notation of their own, such as `tcp:db.example.com,1433`.
+    let mut configured = index
+        .needs(&workload.resource, Relation::Calls)
+        .into_iter()
+        .map(|edge| edge.to);
+    named.or_else(|| configured.find(|it| is_host(it) && errors.iter().any(|error| has_word(error, &it.name))))
 }
 
 /// Returns the outside host of a workload's settings that a timeout names without port or scheme.

@@ -28,7 +28,7 @@ impl<'a> Parts<'a> {
     /// `issues` are those that have a say about their objects.
     pub fn new(issues: impl Iterator<Item = &'a Issue>, observed: Option<&'a Observed>) -> Self {
         let (mut roots, mut merged): (Vec<_>, Vec<_>) = issues.partition(|issue| is_open(issue));
-        roots.retain(|issue| origin::is_diagnosed(issue) && origin::problem(issue).is_shared_change());
+        roots.retain(|issue| origin::is_diagnosed(issue) && origin::problem(issue).has_parts());
         merged.retain(|issue| !roots.is_empty() && Impact::of(issue).is_merged());
         Self {
             roots,
@@ -50,10 +50,7 @@ impl<'a> Parts<'a> {
         let mut records = own.map(|it| &it.record.incident).filter(|it| it.name == address.name);
         if let Some(merged) = self.merged.iter().find(|it| it.address() == *address) {
             let is_affected = |finding: &Finding| finding.affected.contains(&origin::problem(merged));
-            let is_part = present.is_some()
-                || self
-                    .findings()
-                    .any(|it| it.resource.is_shared_change() && is_affected(it));
+            let is_part = present.is_some() || self.findings().any(|it| it.resource.has_parts() && is_affected(it));
             return is_part.then(|| opened(Issue::clone(merged)));
         }
         let (root, incident) = match present {

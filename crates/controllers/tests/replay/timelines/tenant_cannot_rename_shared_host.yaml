@@ -1,3 +1,4 @@
+# The third client joins the incident of the address, which keeps its name.
 start:
   - {node: "node-{1..3}"}
   - {deployment: "bank/ledger, shop/x, aaa/x"}
@@ -11,8 +12,6 @@ end: 6m
 expect:
   incidents:
     - {object: 10.40.3.17, resolved: never}
-    - {object: aaa/x}
   pages:
     - {object: 10.40.3.17, resolved: never}
-    - {object: aaa/x}
   proposals: []

@@ -13,6 +13,6 @@ at 1m:
   - {log: shop/orders, every: 2s, lines: ["Error: connect ECONNREFUSED primary:3306"]}
 end: 3m
 expect:
-  incidents: [{object: shop/primary, at: 1m30s..1m45s}]
+  incidents: [{object: shop/primary, at: 1m30s..1m45s, text: can have become the primary}]
   pages: [{object: shop/primary}]
-  proposals: [{object: shop/primary}]
+  proposals: []

@@ -358,6 +358,10 @@ causes! {
     SharedChange: "one change breaks several workloads", pt: "uma mudança quebra várias cargas de trabalho",
         seen: [Crashing, Rollout], signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing,
         graph: REQUESTS, changes: possibly(PROGRAM).or_application().or_rollout(Rollout::Anything);
+    /// Unchanged workloads begin to fail with the same error, and no object or host is to blame.
+    SharedError: "several workloads fail with the same error", pt: "várias cargas de trabalho falham com o mesmo erro",
+        seen: [Crashing, Errors], signal: "error_rate", settle: 0, depth: Effect, basis: State, lacks: Nothing,
+        graph: REQUESTS, changes: NO_FIELD;
     /// The log says that a database refuses writes.
     DatabaseReadOnly: "database is read-only", pt: "banco de dados somente leitura", seen: [Crashing, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,

@@ -7,7 +7,6 @@ use super::{Answer, Review, effect::Effect};
 use crate::{
     facts::{
         Workload,
-        metadata::label,
         pod::{is_active, node_name, revision},
         revisions,
     },
@@ -70,32 +69,6 @@ impl Review<'_, '_> {
         } else {
             Answer::Open
         }
-    }
-
-    /// The former selector of a Service would cut off the new pods, and reach no others.
-    pub(super) fn missing_backends(&self, remedy: &Remedy) -> Answer {
-        let Remedy::Revert { resource, fields, .. } = remedy else {
-            return Answer::Open;
-        };
-        let of_selector = fields.iter().filter(|(field, _)| field.starts_with("spec.selector"));
-        let labels = of_selector.filter_map(|(field, value)| field.key_after("selector").zip(value.as_str()));
-        let labels: Vec<(&str, &str)> = labels.collect();
-        if resource.kind != "Service" || labels.is_empty() || !self.index.cluster.pods.is_known_in(&resource.namespace)
-        {
-            return Answer::Open;
-        }
-        let workloads = self.index.workloads_in(&resource.namespace);
-        let mut pods = workloads.flat_map(|it| &it.pods).filter(|pod| is_active(pod));
-        if pods.any(|pod| {
-            labels
-                .iter()
-                .all(|&(key, value)| label(&pod.metadata, key) == Some(value))
-        }) {
-            return Answer::Open;
-        }
-        Answer::Against(phrase!(
-            "Opsdeck does not propose the earlier selector of {resource}, because no pod has these labels any more."
-        ))
     }
 
     /// Without its selector, a workload would move to nodes that were not meant for it, and stay.

@@ -1,9 +1,10 @@
 //! The release of an agent that runs on each node, such as the network plugin. Workloads fail on
-//! the nodes that it has reached, one node after the other.
+//! the nodes that it has reached, one node after the other, or on those where it fails.
 
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{WorkloadKind, phrase};
 
 use super::{Wave, failing, is_known, positions};
@@ -16,7 +17,7 @@ use crate::{
         pod_context::needs_check,
     },
     graph::errors::{has_own_error, may_be_of_callee},
-    model::{Cause, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
+    model::{Cause, Change, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
     roots::Root,
     rules::is_network_plugin,
 };
@@ -33,8 +34,9 @@ const MIN_BY_CHANCE: usize = 3;
 
 struct Agent<'i, 'a> {
     workload: &'i Workload<'a>,
-    release: Release,
-    /// The time at which each node has got the new version.
+    /// None for an essential agent that fails without a known release.
+    release: Option<Release>,
+    /// The time at which each node has got the new version, or else has lost its agent.
     updated: BTreeMap<&'a str, Timestamp>,
     is_essential: bool,
     is_failing: bool,
@@ -66,22 +68,33 @@ impl<'i, 'a> Agent<'i, 'a> {
         if !WorkloadKind::runs_per_node(&resource.kind) || !is_privileged {
             return None;
         }
-        let release = Release::before(index, workload, index.now, MAX_RELEASE_AGE)?;
+        let release = Release::before(index, workload, index.now, MAX_RELEASE_AGE);
+        let own_problem = problems
+            .iter()
+            .find(|(_, it)| it.resource == *resource)
+            .map(|(_, it)| it);
+        let failing_since = own_problem.and_then(|it| index.cluster.past.start_of(resource, it.start()));
+        let touched_at = |pod: &Pod| match &release {
+            Some(release) => created(&pod.metadata).filter(|time| release.time.duration_since(*time) <= TIME_TOLERANCE),
+            None => failing_since.filter(|_| needs_check(index, pod)),
+        };
         let pods = workload.pods.iter();
-        let mut updated: BTreeMap<_, _> = pods
-            .filter_map(|&pod| Some((node_name(pod)?, created(&pod.metadata)?)))
+        let updated = pods
+            .filter_map(|&pod| Some((node_name(pod)?, touched_at(pod)?)))
             .collect();
-        updated.retain(|_, time| release.time.duration_since(*time) <= TIME_TOLERANCE);
-        // Further containers are helpers, such as a proxy for the metrics.
-        let image = workload.containers().next().and_then(|it| it.image.as_deref());
-        let program = image.and_then(|it| it.rsplit('/').next()).unwrap_or_default();
+        let program = workload
+            .image()
+            .and_then(|it| it.rsplit('/').next())
+            .unwrap_or_default();
         let is_named = |name: &str| has_any(&words(name), ESSENTIAL);
-        Some(Self {
+        let is_essential = is_network_plugin(resource) || is_named(&resource.name) || is_named(program);
+        let is_failing = own_problem.is_some();
+        (release.is_some() || (is_essential && is_failing)).then_some(Self {
             workload,
             release,
             updated,
-            is_essential: is_network_plugin(resource) || is_named(&resource.name) || is_named(program),
-            is_failing: problems.iter().any(|(_, it)| it.resource == *resource),
+            is_essential,
+            is_failing,
         })
     }
 
@@ -110,17 +123,24 @@ impl<'i, 'a> Agent<'i, 'a> {
         if !is_enough {
             return None;
         }
-        let changes = self.release.changes.iter();
-        let subject = changes.min_by_key(|change| !change.is_of_image())?.subject();
+        let changes = self.release.iter().flat_map(|it| &it.changes);
+        let detail = match changes.min_by_key(|change| !change.is_of_image()).map(Change::subject) {
+            Some(subject) => phrase!(
+                "A change of the {subject} of {agent} has reached {reached} of {all} nodes, and workloads fail only \
+                 on these."
+            ),
+            None => phrase!("It fails on {reached} of {all} nodes, and workloads lose their connections there."),
+        };
+        let advice = match self.release {
+            Some(_) => "Undo the release of the agent before it reaches further nodes.",
+            None => "Find out why the agent fails on these nodes.",
+        };
         Some(Wave {
             root: agent.clone(),
             cause: Cause::SharedChange,
             title: Some("workloads fail on its nodes"),
-            detail: phrase!(
-                "A change of the {subject} of {agent} has reached {reached} of {all} nodes, and workloads fail only \
-                 on these."
-            ),
-            fix: Fix::new("Undo the release of the agent before it reaches further nodes.").describe(agent),
+            detail,
+            fix: Fix::new(advice).describe(agent),
             evidence: Vec::new(),
             members: positions(&members),
             keeps_parts: false,
@@ -151,7 +171,7 @@ impl<'i, 'a> Agent<'i, 'a> {
         let works_elsewhere = scheduled().any(|pod| is_ready(pod) && updated_at(pod).is_none());
         let is_of_server =
             problem.blames.is_some() && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
-        self.release.time.duration_since(start) <= TIME_TOLERANCE
+        (self.release.iter()).all(|it| it.time.duration_since(start) <= TIME_TOLERANCE)
             && delays.iter().any(is_timely)
             && !is_of_server
             && Release::before(index, workload, start, OWN_RELEASE_LEAD).is_none_or(|_| is_proven)

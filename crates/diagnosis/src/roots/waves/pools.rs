@@ -13,7 +13,7 @@ use crate::{
         pod::{is_active, newest, node_name},
     },
     graph::claims,
-    model::{Cause, Fix, Infrastructure, cause::dependencies::SCHEDULING, text::contains_any},
+    model::{Cause, Fix, Infrastructure, ResourceRef, cause::dependencies::SCHEDULING, text::contains_any},
     roots::Root,
 };
 
@@ -36,7 +36,11 @@ const ANY_POOL: &str = "cluster";
 pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
     let mut waves = Vec::new();
     for (name, members) in group_by(problems, |problem| awaited_pool(index, problem)) {
-        let root = root_for(index, Infrastructure::NodePool.named(&name), &members);
+        let mut root = root_for(index, Infrastructure::NodePool.named(&name), &members);
+        // A pool belongs to no namespace.
+        if !root.namespace.is_empty() {
+            root = ResourceRef::shared_change(&root.namespace, &name);
+        }
         if members.len() < 2 && !is_known(index, &root) {
             continue;
         }

@@ -15,12 +15,15 @@ use crate::{
         pod::{ContainerView, containers, is_ready, newest},
         pod_context::needs_check,
     },
+    graph::errors::{has_own_error, may_be_of_callee},
     model::{Cause, Change, Fix, ResourceRef, text::join},
     roots::{Root, shared::MANY},
 };
 
 /// A sidecar that runs needs this long to become ready.
 const START_TIME: SignedDuration = SignedDuration::from_secs(30);
+/// A proxy that breaks connections does so within this time after its start.
+const MAX_DELAY: SignedDuration = SignedDuration::from_mins(10);
 /// The change of an injector shows only when a pod is created.
 const MAX_LEAD: SignedDuration = SignedDuration::from_hours(24);
 
@@ -36,7 +39,70 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
     waves.filter_map(|(it, members)| it.wave(index, members)).collect()
 }
 
+/// A proxy can stay ready while it passes no traffic. Then only the program beside it fails.
+pub(super) fn find_suspected(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
+    let mut groups = group_by(problems, |problem| Sidecar::new_in(index, problem));
+    groups.retain(|it, members| {
+        let root = it.root();
+        let has_belonged = members
+            .iter()
+            .any(|(_, it)| index.cluster.past.roots.get(&it.resource) == Some(&root));
+        let servers: BTreeSet<_> = members.iter().map(|(_, it)| it.blames.as_ref()).collect();
+        let blame_one_server = servers.len() == 1 && !servers.contains(&None);
+        has_belonged || (namespaces(members.iter().map(|(_, it)| &it.resource)).len() > 1 && !blame_one_server)
+    });
+    let waves = groups.into_iter().filter_map(|(it, members)| {
+        let first_pod = first_pod(index, &members);
+        let earlier_image = it.other_image(index);
+        let is_new = earlier_image.is_some() || it.injector(index, first_pod).is_some() || is_known(index, &it.root());
+        let (name, image) = (&it.name, &it.image);
+        let failure =
+            phrase!("Workloads fail since their pods have got the injected sidecar {name} with the image {image}.");
+        is_new.then(|| it.describe(index, &members, failure, earlier_image))
+    });
+    waves.collect()
+}
+
+/// Returns the creation of the first pod that fails.
+fn first_pod(index: &Index<'_>, members: &[(usize, &Root)]) -> Timestamp {
+    let workloads = members.iter().filter_map(|(_, it)| index.workload(&it.resource));
+    let pods = workloads.filter_map(|it| failing_pod(index, it).or_else(|| newest(it.pods.iter().copied())));
+    pods.filter_map(|pod| created(&pod.metadata)).min().unwrap_or(index.now)
+}
+
 impl Sidecar {
+    /// Returns the sidecar of a workload whose connections have failed soon after it got new pods.
+    fn new_in(index: &Index<'_>, problem: &Root) -> Option<Self> {
+        let workload = index.workload(&problem.resource)?;
+        workload.template?.spec.as_ref()?;
+        let pod = newest(workload.pods.iter().copied())?;
+        let container = containers(pod).find(|it| !it.has_completed() && is_injected(workload, it))?;
+        let start = index.cluster.past.start_of(&problem.resource, problem.start())?;
+        let is_prompt = start.duration_since(created(&pod.metadata)?) <= MAX_DELAY;
+        let release = Release::before(index, workload, start, MAX_DELAY);
+        // Some pipelines restart a workload by a variable with the time.
+        let is_restart = |change: &Change| change.field.to_lowercase().contains("restart");
+        let has_changed = release.is_some_and(|it| !it.changes.iter().all(is_restart));
+        let is_of_network = may_be_of_callee(problem.cause) && !has_own_error(problem);
+        (is_prompt && is_of_network && !has_changed).then(|| Self {
+            name: container.status.name.clone(),
+            image: image(&container).into(),
+        })
+    }
+
+    fn root(&self) -> ResourceRef {
+        ResourceRef::shared_change("", &name_of(&["sidecar", &self.name, self.version()]))
+    }
+
+    /// Returns another image with which ready pods run this sidecar.
+    fn other_image<'a>(&self, index: &Index<'a>) -> Option<&'a str> {
+        let same = index.workloads.iter().flat_map(|workload| {
+            let ready = workload.pods.iter().filter(|pod| is_ready(pod));
+            ready.filter_map(|pod| containers(pod).find(|it| it.status.name == self.name && is_injected(workload, it)))
+        });
+        same.map(|it| image(&it)).filter(|image| *image != self.image).max()
+    }
+
     fn failing_in(index: &Index<'_>, problem: &Root) -> Option<Self> {
         let workload = index.workload(&problem.resource)?;
         workload.template?.spec.as_ref()?;
@@ -68,31 +134,21 @@ impl Sidecar {
     }
 
     fn wave(&self, index: &Index<'_>, mut members: Vec<(usize, &Root)>) -> Option<Wave> {
-        let root = ResourceRef::shared_change("", &name_of(&["sidecar", &self.name, self.version()]));
-        let workloads = members.iter().filter_map(|(_, it)| index.workload(&it.resource));
-        let creations = workloads.filter_map(|it| created(&failing_pod(index, it)?.metadata));
-        let first_pod = creations.min().unwrap_or(index.now);
-
-        let (mut earlier_image, mut has_served, mut healthy) = (None, false, BTreeSet::new());
+        let (root, first_pod) = (self.root(), first_pod(index, &members));
+        let (mut has_served, mut healthy) = (false, BTreeSet::new());
         for workload in &index.workloads {
             for pod in workload.pods.iter().filter(|pod| is_ready(pod)) {
                 let same = containers(pod).find(|it| it.status.name == self.name);
-                match same.as_ref().map(image) {
-                    Some(image) if image == self.image => {
-                        has_served = true;
-                        if created(&pod.metadata) >= Some(first_pod) {
-                            healthy.insert(&workload.resource);
-                        }
+                if same.is_some_and(|it| image(&it) == self.image) {
+                    has_served = true;
+                    if created(&pod.metadata) >= Some(first_pod) {
+                        healthy.insert(&workload.resource);
                     }
-                    Some(other) => earlier_image = earlier_image.max(Some(other)),
-                    None => {}
                 }
             }
         }
         // A version that works nowhere, while another one does, needs no second witness.
-        if has_served {
-            earlier_image = None;
-        }
+        let earlier_image = self.other_image(index).filter(|_| !has_served);
         let is_proven = earlier_image.is_some() || is_known(index, &root);
         members.retain(|(_, it)| is_proven || it.blames.is_none());
         let is_shared = namespaces(members.iter().map(|(_, it)| &it.resource)).len() > 1
@@ -103,8 +159,18 @@ impl Sidecar {
 
         let (name, image) = (&self.name, &self.image);
         let failure = phrase!("The injected sidecar {name} fails in new pods. It has the image {image}.");
+        Some(self.describe(index, &members, failure, earlier_image))
+    }
+
+    fn describe(
+        &self,
+        index: &Index<'_>,
+        members: &[(usize, &Root)],
+        failure: Phrase,
+        earlier_image: Option<&str>,
+    ) -> Wave {
         let comparison = earlier_image.map(|earlier| phrase!("Older pods work with {earlier}."));
-        let injector = self.injector(index, first_pod);
+        let injector = self.injector(index, first_pod(index, members));
         let change =
             (injector.as_ref()).map(|(it, subject)| phrase!("Before that, the {subject} of {it} was changed."));
         let fix = Fix::new(
@@ -115,16 +181,16 @@ impl Sidecar {
             Some((injector, _)) => fix.describe(injector),
             None => fix.list("", &["mutatingwebhookconfigurations"]),
         };
-        Some(Wave {
-            root,
+        Wave {
+            root: self.root(),
             cause: Cause::SharedChange,
             title: Some("injected sidecar fails"),
             detail: join([failure, comparison.unwrap_or_default(), change.unwrap_or_default()]),
             fix,
             evidence: Vec::new(),
-            members: positions(&members),
+            members: positions(members),
             keeps_parts: false,
-        })
+        }
     }
 
     fn version(&self) -> &str {

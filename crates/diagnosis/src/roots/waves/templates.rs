@@ -1,23 +1,23 @@
 //! A change that each team rolls out in its own pod template: a version of a chart, a base image,
 //! or the same edit.
 
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    hash::{DefaultHasher, Hash, Hasher as _},
-};
+use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{Phrase, phrase};
 
-use super::{Wave, is_known, name_of, namespaces, positions, root_for};
+use super::{Wave, former_root, hash, is_known, name_of, positions, root_for, short_hash};
 use crate::{
     changes::releases::Release,
     facts::{Index, Workload, metadata},
     graph::errors::logged_line,
-    logs::{built_in, grouping::signature},
+    logs::grouping::signature,
     model::{Cause, Change, Fix, ResourceRef, Verb, settings::words, text::has_any},
-    roots::Root,
+    roots::{
+        Root,
+        complaint::{Complaint, group},
+    },
 };
 
 /// A workload fails because of its release if it does so within this time.
@@ -25,22 +25,20 @@ const MAX_LEAD: SignedDuration = SignedDuration::from_mins(15);
 /// An earlier release is an old fault, and no part of the present wave.
 const MAX_DURATION: SignedDuration = SignedDuration::from_hours(6);
 const CHART_LABELS: [&str; 2] = ["helm.sh/chart", "chart"];
-/// Words of errors about what an image provides, as opposed to the program in it.
-const OF_IMAGE: &str = "x509|pkix|certificate|certificates|ssl|openssl|shared libraries|shared library|shared object|\
-                        glibc|musl|symbol|exec format|no such file|command not found|executable|time zone|timezone|\
-                        zoneinfo|locale|permission denied|class file version|no module named";
+/// Words of errors about what an image provides, as opposed to the program in it. Each entry is one
+/// part of the image, whose lack every language words differently.
+const PARTS_OF_IMAGE: [&str; 3] = [
+    "x509|pkix|certificate|certificates|ssl|openssl",
+    "shared libraries|shared library|shared object|glibc|musl|exec format",
+    "time zone|timezone|zoneinfo|tzdata|locale",
+];
+/// These can also be the mistake of one team.
+const MAYBE_OF_IMAGE: &str =
+    "symbol|no such file|command not found|executable|permission denied|class file version|no module named";
 /// Two failures can be a coincidence, unless the change or the clue is a particular one.
 const MIN_BY_CHANCE: usize = 3;
-
-/// The things that the failures of one wave have in common.
-#[derive(Clone, Debug, Hash, PartialEq, Eq, PartialOrd, Ord)]
-enum Clue {
-    /// An error that each language words differently, with the server that it names.
-    Known(Cause, Option<ResourceRef>),
-    Line(u64),
-    /// There is no error in the log.
-    State(Cause),
-}
+/// A shorter value is in any line by chance.
+const MIN_QUOTED_LENGTH: usize = 8;
 
 /// The kinds of change, the most particular one first.
 #[derive(Clone, Debug, PartialEq, Eq, PartialOrd, Ord)]
@@ -54,20 +52,23 @@ enum Origin {
 
 struct Member<'r> {
     position: usize,
-    problem: &'r Root,
+    complaint: Complaint<'r>,
     released_at: Timestamp,
     /// Names the changed field.
     subject: Phrase,
     /// One more workload with this change and clue rules out a coincidence.
     is_particular: bool,
+    /// The release has brought new code, which can have a fault of its own.
+    has_new_image: bool,
+    part_of_image: Option<&'static str>,
     /// The hash of the changed field and its new value.
     edit: u64,
-    /// The workload was a part of this wave in the last diagnosis.
-    has_belonged: bool,
+    /// The wave of this kind of which the workload was a part in the last diagnosis.
+    former: Option<String>,
 }
 
 pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
-    let mut groups = BTreeMap::<(Origin, String, Clue), Vec<Member<'_>>>::new();
+    let mut by_origin = BTreeMap::<Origin, Vec<Member<'_>>>::new();
     for &(position, problem) in problems {
         let Some(workload) = index.workload(&problem.resource) else {
             continue;
@@ -78,37 +79,38 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
         let Some(release) = Release::before(index, workload, start.unwrap_or(index.now), max_lead) else {
             continue;
         };
-        let clue = Clue::of(problem);
         for (origin, change, is_particular) in origins(workload, &release, problem) {
-            let mut name = origin.name(&clue);
-            // The deciding line of a log can change, and the log can be unread.
-            if let Some(former) = former.filter(|it| it.split('-').next() == name.split('-').next()) {
-                former.clone_into(&mut name);
-            } else if origin == Origin::Images && matches!(clue, Clue::State(_)) {
-                continue;
-            }
             let member = Member {
                 position,
-                problem,
+                complaint: Complaint::of(index, problem),
                 released_at: release.time,
                 subject: change.subject(),
                 is_particular,
+                has_new_image: release.changes.iter().any(Change::is_of_image),
+                part_of_image: part_of_image(problem),
                 edit: hash_of_edit(change),
-                has_belonged: former == Some(name.as_str()),
+                former: former.filter(|it| it.starts_with(origin.prefix())).map(Into::into),
             };
-            groups.entry((origin, name, clue.clone())).or_default().push(member);
+            by_origin.entry(origin).or_default().push(member);
         }
     }
 
     let mut taken = BTreeSet::new();
     let mut waves = BTreeMap::<String, (Origin, Vec<Member<'_>>)>::new();
-    for ((origin, name, _), mut members) in groups {
+    for (origin, mut members) in by_origin {
         let newest = members.iter().map(|it| it.released_at).max().unwrap_or(index.now);
-        let is_timely = |it: &Member<'_>| it.has_belonged || newest.duration_since(it.released_at) <= MAX_DURATION;
+        let is_timely = |it: &Member<'_>| it.former.is_some() || newest.duration_since(it.released_at) <= MAX_DURATION;
         members.retain(|it| is_timely(it) && !taken.contains(&it.position));
-        if are_enough(index, &origin, &name, &members) {
-            taken.extend(members.iter().map(|it| it.position));
-            waves.entry(name).or_insert((origin, Vec::new())).1.extend(members);
+        for members in group(members, |a, b| origin.is_same_fault(a, b)) {
+            let name = origin.name(index, &members);
+            if are_enough(index, &origin, &name, &members) {
+                taken.extend(members.iter().map(|it| it.position));
+                waves
+                    .entry(name)
+                    .or_insert((origin.clone(), Vec::new()))
+                    .1
+                    .extend(members);
+            }
         }
     }
     let waves = waves.into_iter();
@@ -120,11 +122,12 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
 /// Returns the name of the wave of which the present revision was a part in the last diagnosis.
 fn former_wave<'i>(index: &'i Index<'_>, workload: &Workload<'_>) -> Option<&'i str> {
     let (root, revision) = index.cluster.past.parts.get(&workload.resource)?;
-    (*revision == workload.metadata.and_then(metadata::revision)).then_some(root.name.as_str())
+    (root.is_shared_change() && *revision == workload.metadata.and_then(metadata::revision))
+        .then_some(root.name.as_str())
 }
 
 fn are_enough(index: &Index<'_>, origin: &Origin, name: &str, members: &[Member<'_>]) -> bool {
-    let workloads: BTreeSet<_> = members.iter().map(|it| &it.problem.resource).collect();
+    let workloads: BTreeSet<_> = members.iter().map(|it| &it.complaint.problem.resource).collect();
     // Two teams do not give their chart the same wrong value by chance.
     let is_from_chart = matches!(origin, Origin::Chart(_)) && members.windows(2).all(|it| it[0].edit == it[1].edit);
     let is_particular = is_from_chart || members.iter().all(|it| it.is_particular);
@@ -132,8 +135,12 @@ fn are_enough(index: &Index<'_>, origin: &Origin, name: &str, members: &[Member<
     let is_resumed = is_known(index, &ResourceRef::shared_change("", name))
         && index.cluster.past.parts.values().all(|(root, _)| root.name != name);
     workloads.len() >= MIN_BY_CHANCE
-        || (is_particular && namespaces(workloads.iter().copied()).len() > 1)
-        || members.iter().any(|it| it.has_belonged || is_resumed)
+        || (is_particular && workloads.len() > 1)
+        || members.iter().any(|it| it.former.is_some() || is_resumed)
+}
+
+fn as_problems<'r>(members: &[Member<'r>]) -> Vec<(usize, &'r Root)> {
+    members.iter().map(|it| (it.position, it.complaint.problem)).collect()
 }
 
 /// Returns the kinds of change that a release has, each with a changed field. True marks those that
@@ -157,13 +164,22 @@ fn origins<'c>(workload: &Workload<'_>, release: &'c Release, problem: &Root) ->
         origins.push((Origin::Chart(name.into()), change, is_beyond_values));
     }
     if let Some(change) = release.changes.iter().find(|it| it.is_of_image()) {
-        let is_of_image = logged_line(problem).is_some_and(|line| has_any(&words(line), OF_IMAGE));
+        let is_of_image = part_of_image(problem).is_some()
+            || logged_line(problem).is_some_and(|line| has_any(&words(line), MAYBE_OF_IMAGE));
         origins.push((Origin::Images, change, is_of_image));
     }
     if let Some(change) = edits.find(|it| it.field.contains(".template.spec.") && it.to.is_some()) {
-        origins.push((Origin::Edit(hash_of_edit(change)), change, false));
+        let quotes_value = logged_line(problem)
+            .zip(change.to.as_deref())
+            .is_some_and(|(line, to)| to.len() >= MIN_QUOTED_LENGTH && line.contains(to));
+        origins.push((Origin::Edit(hash_of_edit(change)), change, quotes_value));
     }
     origins
+}
+
+fn part_of_image(problem: &Root) -> Option<&'static str> {
+    let words = words(logged_line(problem)?);
+    PARTS_OF_IMAGE.into_iter().find(|part| has_any(&words, part))
 }
 
 fn hash_of_edit(change: &Change) -> u64 {
@@ -176,41 +192,45 @@ fn chart(metadata: &ObjectMeta) -> Option<&str> {
     CHART_LABELS.iter().find_map(|key| metadata::label(metadata, key))
 }
 
-fn hash(value: &impl Hash) -> u64 {
-    let mut hasher = DefaultHasher::new();
-    value.hash(&mut hasher);
-    hasher.finish()
-}
-
-impl Clue {
-    fn of(problem: &Root) -> Self {
-        let Some(line) = logged_line(problem) else {
-            return Self::State(problem.cause);
-        };
-        match built_in::cause(line) {
-            // Without its root certificates, a program trusts no host.
-            Some(cause @ Cause::CertificateUntrusted) => Self::Known(cause, None),
-            Some(cause) if cause != Cause::ApplicationCrash => Self::Known(cause, problem.blames.clone()),
-            _ => {
-                let own = [&problem.resource.name, &problem.resource.namespace];
-                let is_own = |word: &&str| {
-                    let word = word.trim_matches(|c: char| c.is_ascii_punctuation());
-                    own.iter().any(|name| *name == word)
-                };
-                let others: Vec<&str> = line.split([' ', '"']).filter(|word| !is_own(word)).collect();
-                Self::Line(signature(&others.join(" ")))
-            }
+impl Origin {
+    fn prefix(&self) -> &'static str {
+        match self {
+            Self::Chart(_) => "chart",
+            Self::Images => "images",
+            Self::Edit(_) => "edit",
         }
     }
-}
 
-impl Origin {
-    fn name(&self, clue: &Clue) -> String {
-        let short = |value: u64| format!("{:06x}", value & 0xff_ffff);
+    /// Each program fails in its own way under a wrong setting. New code has faults of its own, so
+    /// there the errors must be alike.
+    fn is_same_fault(&self, a: &Member<'_>, b: &Member<'_>) -> bool {
+        let is_only_setting = !a.has_new_image && !b.has_new_image && a.edit == b.edit;
+        let (own, other) = (&a.complaint, &b.complaint);
+        let has_same_state =
+            own.errors.is_empty() && other.errors.is_empty() && own.problem.cause == other.problem.cause;
+        // The deciding line of a log can change, and the log can be unread.
+        (a.former.is_some() && a.former == b.former)
+            || (*self != Self::Images && (is_only_setting || has_same_state))
+            || (*self == Self::Images && a.part_of_image.is_some() && a.part_of_image == b.part_of_image)
+            || own.is_like(other)
+            || own.has_same_error(other)
+    }
+
+    fn name(&self, index: &Index<'_>, members: &[Member<'_>]) -> String {
+        let prefix = self.prefix();
+        if let Some(former) = members.iter().find_map(|it| it.former.clone()) {
+            return former;
+        }
         match self {
-            Self::Chart(chart) => name_of(&["chart", chart]),
-            Self::Images => name_of(&["images", &short(hash(clue))]),
-            Self::Edit(edit) => name_of(&["edit", &short(*edit)]),
+            Self::Chart(chart) => name_of(&[prefix, chart]),
+            Self::Edit(edit) => name_of(&[prefix, &format!("{:06x}", edit & 0xff_ffff)]),
+            Self::Images => {
+                let is_of_images = |it: &ResourceRef| it.is_shared_change() && it.name.starts_with(prefix);
+                let resumed = former_root(index, &as_problems(members), is_of_images).filter(|_| members.len() > 1);
+                let first = members.iter().min_by_key(|it| it.released_at);
+                let error = first.and_then(|it| it.complaint.errors.first()).map(|it| signature(it));
+                resumed.map_or_else(|| name_of(&[prefix, &short_hash(&error)]), |it| it.name.clone())
+            }
         }
     }
 
@@ -218,7 +238,7 @@ impl Origin {
         let first = members.iter().min_by_key(|it| it.released_at)?;
         let (detail, advice) = match self {
             Self::Chart(chart) => (
-                phrase!("Workloads fail in the same way after their upgrade to the chart {chart}."),
+                phrase!("Workloads fail after their upgrade to the chart {chart}."),
                 "Stop the rollout of this version of the chart.",
             ),
             Self::Images => (
@@ -228,21 +248,18 @@ impl Origin {
                 "Stop further releases, and repair what these images have in common.",
             ),
             Self::Edit(_) => (
-                phrase!(
-                    "Workloads fail in the same way after the same change of the {}.",
-                    first.subject
-                ),
+                phrase!("Workloads fail after the same change of the {}.", first.subject),
                 "Stop the rollout of this change.",
             ),
         };
-        let members: Vec<_> = members.iter().map(|it| (it.position, it.problem)).collect();
+        let members = as_problems(members);
         let fix = Fix::new(phrase!("{advice:tr} Each workload keeps its own rollback."));
         Some(Wave {
             root: root_for(index, ResourceRef::shared_change("", name), &members),
             cause: Cause::SharedChange,
             title: None,
             detail,
-            fix: fix.command(Verb::Describe.of(&first.problem.resource)),
+            fix: fix.command(Verb::Describe.of(&first.complaint.problem.resource)),
             evidence: Vec::new(),
             members: positions(&members),
             keeps_parts: true,

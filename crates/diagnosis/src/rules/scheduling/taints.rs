@@ -10,7 +10,11 @@ use super::{
     message::{Filter, Reason},
 };
 use crate::{
-    facts::{PodContext, metadata::name, node::is_cordoned},
+    facts::{
+        PodContext,
+        metadata::name,
+        node::{is_cordoned, is_spot, taints},
+    },
     model::{
         Cause, Fix, Remedy, ResourceRef, Verb,
         text::{between, contains_any},
@@ -56,10 +60,11 @@ pub(super) fn explain_nodes(pod: &PodContext<'_, '_>, nodes: &[&Node]) -> Option
     let first = *cordoned.first()?;
     let node = ResourceRef::of(first);
     let fix = Fix::new(phrase!("Uncordon the node {} when its maintenance is over.", node.name)).describe(&node);
-    // Autoscalers cordon and taint the nodes that they remove.
-    let mut taints = first.spec.iter().flat_map(|spec| spec.taints.iter().flatten());
-    let is_usable =
-        taints.all(|taint| taint.key == "node.kubernetes.io/unschedulable" || taint.effect == "PreferNoSchedule");
+    // Autoscalers cordon and taint the nodes that they remove. A termination handler can cordon a
+    // spot node without a taint.
+    let is_harmless =
+        |taint: &Taint| taint.key == "node.kubernetes.io/unschedulable" || taint.effect == "PreferNoSchedule";
+    let is_usable = !is_spot(first) && taints(first).iter().all(is_harmless);
     let names = list(cordoned.iter().map(|node| name(&node.metadata)));
     Some(Explanation::new(
         Cause::NodeCordoned,

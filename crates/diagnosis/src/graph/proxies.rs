@@ -1,0 +1,52 @@
+//! The proxy through which workloads reach outside hosts.
+
+use std::collections::BTreeMap;
+
+use super::{Relation, claims};
+use crate::{
+    facts::Index,
+    model::{ResourceRef, settings::words, text::has_any},
+};
+
+const VARIABLES: [&str; 3] = ["env[https_proxy]", "env[http_proxy]", "env[all_proxy]"];
+/// Words by which clients tell that the proxy has failed them, and not the host behind it.
+const OF_TUNNEL: &str = "connect tunnel|proxy response|proxyconnect|tunnel connection|tunnel request|\
+                         tunnel through|tunneling";
+/// Go and Ruby only pass on the status with which the proxy has refused the tunnel.
+const REFUSALS: [&str; 4] = [
+    "\": Forbidden",
+    "\": Proxy Authentication Required",
+    "403 \"Forbidden\"",
+    "407 \"Proxy",
+];
+
+/// Returns the proxy that an error of a workload is about.
+pub(super) fn in_error(index: &Index<'_>, workload: &ResourceRef, line: &str) -> Option<ResourceRef> {
+    let is_about_tunnel = line.contains("ProxyError")
+        || (["unnel", "roxy"].iter().any(|it| line.contains(it)) && has_any(&words(line), OF_TUNNEL));
+    if !is_about_tunnel && !REFUSALS.iter().any(|it| line.contains(it)) {
+        return None;
+    }
+    if let Some(own) = of_workload(index, workload) {
+        return Some(own);
+    }
+    if !is_about_tunnel {
+        return None;
+    }
+    // The variable can be in a Secret or in the image.
+    let mut users = BTreeMap::<ResourceRef, Vec<&ResourceRef>>::new();
+    for other in &index.workloads {
+        if let Some(proxy) = of_workload(index, &other.resource) {
+            users.entry(proxy).or_default().push(&other.resource);
+        }
+    }
+    users.retain(|_, all| claims::are_enough(all.iter().copied(), workload));
+    let (only, _) = users.pop_first()?;
+    users.is_empty().then_some(only)
+}
+
+fn of_workload(index: &Index<'_>, workload: &ResourceRef) -> Option<ResourceRef> {
+    let mut calls = index.needs(workload, Relation::Calls).into_iter();
+    let edge = calls.find(|edge| VARIABLES.iter().any(|it| edge.field.eq_ignore_ascii_case(it)))?;
+    Some(edge.to)
+}
