@@ -43,6 +43,7 @@ macro_rules! replays {
 
 replays! {
     affected_teams_get_one_message,
+    agent_release_before_lost_routes_pages_once,
     agent_release_cutting_off_nodes_pages_once,
     alert_of_first_client_names_the_host,
     apiservice_without_ready_pods_is_one_incident,
@@ -50,6 +51,7 @@ replays! {
     approved_rollback_repairs,
     bad_chart_is_one_incident,
     bad_image_proposes_rollback,
+    base_image_in_other_words_pages_once,
     base_image_without_certificates_is_one_incident,
     breaking_security_context_is_set_back,
     broken_caller_fails_no_later_release,
@@ -78,6 +80,7 @@ replays! {
     crash_beside_new_sidecar_keeps_rollback,
     crash_pages_within_ten_seconds,
     crashed_worker_and_waiting_service_are_one_incident,
+    crashing_network_agent_explains_its_node,
     database_switchover_is_quiet,
     dead_links_fail_no_release,
     dead_node_pages,

@@ -50,7 +50,8 @@ impl Wording {
             ..Self::default()
         };
         // All failed connections read alike. Only their servers tell them apart.
-        if connection_fault(error).is_some_and(|it| it.is_named()) {
+        let is_refused_login = built_in::cause(error) == Some(Cause::DatabaseAuthenticationFailed);
+        if connection_fault(error).is_some_and(|it| it.is_named()) && !is_refused_login {
             return wording;
         }
         let is_separator = |c: char| c.is_whitespace() || "=,;()[]{}<>`\\".contains(c);
@@ -130,6 +131,10 @@ mod tests {
             (
                 "Vault::HTTPServerError: Vault is sealed, unseal keys required",
                 "level=fatal msg=\"read secret\" err=\"Vault is sealed, unseal keys required\"",
+            ),
+            (
+                "failed to connect to `host=db user=pay`: FATAL: password authentication failed for user \"pay\"",
+                "PSQLException: FATAL: password authentication failed for user \"pay\"",
             ),
             (
                 "open /etc/pki/ca/root.pem: permission denied",

@@ -17,6 +17,7 @@ use crate::{
     },
     logs::{
         built_in::{self, is_timeout},
+        sampled::is_about_database,
         servers,
     },
     model::{
@@ -71,8 +72,9 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
 fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
     let line = logged_line(symptom)?;
     let host = only_server(index, &symptom.resource).filter(|it| blamed.contains(it))?;
-    let is_unnamed =
-        servers::tells_of_absence(line) && !servers::has_address(line) && servers::unresolved_name(line).is_none();
+    let is_unnamed = (servers::tells_of_absence(line) || is_about_database(symptom.cause))
+        && !servers::has_address(line)
+        && servers::unresolved_name(line).is_none();
     (is_unnamed && may_be_of_callee(symptom.cause)).then_some(host)
 }
 

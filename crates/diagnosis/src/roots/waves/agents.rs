@@ -16,7 +16,8 @@ use crate::{
         pod::{is_ready, node_name, not_ready_since},
         pod_context::needs_check,
     },
-    graph::errors::{has_own_error, may_be_of_callee},
+    graph::errors::{has_own_error, logged_line, may_be_of_callee, ports},
+    logs::{built_in::connection_fault, pattern::ConnectionFault},
     model::{Cause, Change, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
     roots::Root,
     rules::is_network_plugin,
@@ -60,6 +61,11 @@ fn may_be_cut_off(problem: &Root) -> bool {
     is_of_node || (may_be_of_callee(problem.cause) && !has_own_error(problem))
 }
 
+fn finds_no_route(problem: &Root) -> bool {
+    let fault = logged_line(problem).and_then(connection_fault);
+    fault.is_some_and(ConnectionFault::is_of_network)
+}
+
 impl<'i, 'a> Agent<'i, 'a> {
     fn new(index: &Index<'_>, workload: &'i Workload<'a>, problems: &[(usize, &Root)]) -> Option<Self> {
         let resource = &workload.resource;
@@ -101,12 +107,18 @@ impl<'i, 'a> Agent<'i, 'a> {
     fn wave(&self, index: &Index<'_>, candidates: &[(usize, &Root)]) -> Option<Wave> {
         let agent = &self.workload.resource;
         let is_proven = self.is_essential && (self.is_failing || is_known(index, agent));
+        // One server has one port. Clients that reach no port at all have lost their network.
+        let cut_off = candidates
+            .iter()
+            .filter(|(_, it)| self.is_essential && finds_no_route(it));
+        let are_servers_unrelated = BTreeSet::from_iter(cut_off.filter_map(|(_, it)| ports(it).next())).len() > 1;
         let mut members = candidates.to_vec();
         members.retain(|(_, problem)| {
+            let may_be_of_server = problem.blames.is_some() && !(are_servers_unrelated && finds_no_route(problem));
             let workloads = failing(index, problem);
             let explained = workloads
                 .iter()
-                .filter(|it| self.explains(index, problem, it, is_proven));
+                .filter(|it| self.explains(index, problem, it, is_proven, may_be_of_server));
             problem.resource != *agent && explained.count() * 2 > workloads.len()
         });
         let count = members
@@ -148,7 +160,14 @@ impl<'i, 'a> Agent<'i, 'a> {
     }
 
     /// Returns whether the pods of a workload fail only where, and since, the agent was replaced.
-    fn explains(&self, index: &Index<'_>, problem: &Root, workload: &ResourceRef, is_proven: bool) -> bool {
+    fn explains(
+        &self,
+        index: &Index<'_>,
+        problem: &Root,
+        workload: &ResourceRef,
+        is_proven: bool,
+        may_be_of_server: bool,
+    ) -> bool {
         let Some(workload) = index.workload(workload) else {
             return false;
         };
@@ -169,8 +188,7 @@ impl<'i, 'a> Agent<'i, 'a> {
         let is_timely = |delay: &SignedDuration| *delay >= -TIME_TOLERANCE && (is_proven || *delay <= MAX_DELAY);
         // The outage of a server reaches its clients on all nodes.
         let works_elsewhere = scheduled().any(|pod| is_ready(pod) && updated_at(pod).is_none());
-        let is_of_server =
-            problem.blames.is_some() && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
+        let is_of_server = may_be_of_server && !(is_proven || (works_elsewhere && !workload.has_all_replicas()));
         (self.release.iter()).all(|it| it.time.duration_since(start) <= TIME_TOLERANCE)
             && delays.iter().any(is_timely)
             && !is_of_server
