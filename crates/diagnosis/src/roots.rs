@@ -1,7 +1,7 @@
 //! Reduces the symptoms of all rules to the root causes, most likely first.
 
 mod autoscalers;
-mod complaint;
+mod failure;
 mod fold;
 mod followers;
 mod shared;

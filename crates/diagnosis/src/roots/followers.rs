@@ -1,7 +1,7 @@
-//! Adds the failures to an outage that its own rule has missed.
+//! Adds to an outage the failures that its own rule has missed.
 //!
 //! A rule reads one line of a client, and needs the address in a form that it knows. Once an outage
-//! is established, the search can go the other way: from its addresses and its errors to the clients.
+//! is established, the search can go the other way: from its addresses and errors to the clients.
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use super::{
     Root,
-    complaint::Complaint,
+    failure::Failure,
     fold::{MAX_LEAD, absorb},
 };
 use crate::{
@@ -23,7 +23,7 @@ use crate::{
     model::{Cause, FoldReason, ResourceRef, Severity, text::has_word},
 };
 
-/// A problem with fewer affected objects is no outage that others follow, unless it has no pod left.
+/// Others follow a problem with so many affected objects, or a workload without a ready pod.
 const MIN_AFFECTED: usize = 2;
 /// The errors of so many affected workloads stand for those of all.
 const MAX_COMPARED: usize = 12;
@@ -32,7 +32,7 @@ const MAX_DELAY: SignedDuration = SignedDuration::from_mins(15);
 /// Every other server has one of these ports.
 const WEB_PORTS: [u16; 2] = [80, 443];
 
-/// An established problem, and the things by which its further victims can be recognized.
+/// An established problem, and the things by which its further clients can be recognized.
 struct Outage<'r> {
     position: usize,
     root: &'r Root,
@@ -91,12 +91,12 @@ fn find(index: &Index<'_>, roots: &[Root]) -> Vec<(usize, usize, FoldReason)> {
             links.extend(named.map(|it| (position, it.position, FoldReason::FailedTogether)));
             continue;
         }
-        let complaint = Complaint::of(index, problem);
-        if !complaint.can_be_victim(index) {
+        let failure = Failure::of(index, problem);
+        if !failure.can_be_affected(index) {
             continue;
         }
         let calls = index.needs(&problem.resource, Relation::Calls);
-        let found = others().filter_map(|it| Some((it.link(index, &complaint, &calls)?, it)));
+        let found = others().filter_map(|it| Some((it.link(index, &failure, &calls)?, it)));
         let found = found.filter(|(_, it)| !it.has_released(index, &problem.resource));
         let best = found.min_by_key(|(link, _)| *link != FoldReason::NamedInError);
         links.extend(best.map(|(link, outage)| (position, outage.position, link)));
@@ -174,14 +174,14 @@ impl<'r> Outage<'r> {
     }
 
     /// `calls` are the servers in the settings of the client.
-    fn link(&self, index: &Index<'_>, complaint: &Complaint<'_>, calls: &[Edge]) -> Option<FoldReason> {
-        let (problem, delay) = (complaint.problem, complaint.start.duration_since(self.start));
+    fn link(&self, index: &Index<'_>, failure: &Failure<'_>, calls: &[Edge]) -> Option<FoldReason> {
+        let (problem, delay) = (failure.problem, failure.start.duration_since(self.start));
         if delay < -MAX_LEAD {
             return None;
         }
         let is_ours = |object: &ResourceRef| self.servers.contains(object) || self.affected.contains(object);
         let is_mentioned =
-            |server: &ResourceRef| is_host(server) && complaint.errors.iter().any(|it| has_word(it, &server.name));
+            |server: &ResourceRef| is_host(server) && failure.errors.iter().any(|it| has_word(it, &server.name));
         // A server that checks a password works.
         let is_refused_login = problem.cause == Cause::DatabaseAuthenticationFailed;
         if !is_refused_login && (problem.blames.as_ref().is_some_and(is_ours) || self.servers.iter().any(is_mentioned))
@@ -199,12 +199,12 @@ impl<'r> Outage<'r> {
         // The deciding line of a client changes while it fails and recovers.
         let has_belonged = index.cluster.past.roots.get(&problem.resource) == Some(&self.root.resource);
         let is_prompt_client = server_calls().next().is_some() && delay <= MAX_LEAD && !is_refused_login;
-        if has_belonged || (is_prompt_client && complaint.may_be_about_server()) {
+        if has_belonged || (is_prompt_client && failure.may_be_about_server()) {
             return Some(FoldReason::Dependency);
         }
 
         // One team must not draw the failures of others into its incident by logging their errors.
-        let alike = self.wordings.iter().filter(|(_, it)| complaint.has_wording(it));
+        let alike = self.wordings.iter().filter(|(_, it)| failure.has_wording(it));
         let mut witnesses = alike.map(|(author, _)| author).peekable();
         let is_shared = self.root.resource.namespace.is_empty() && witnesses.peek().is_some();
         let is_alike = is_shared || claims::are_enough(witnesses, &problem.resource);
@@ -219,7 +219,7 @@ impl<'r> Outage<'r> {
     }
 }
 
-/// Lets the incident of a host, a change or an error merge into the root that its workloads have now.
+/// Lets the incident of a host, a change or an error merge into the new root of its workloads.
 pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
     let present: BTreeSet<ResourceRef> = roots.iter().map(|it| it.resource.clone()).collect();
     for root in roots

@@ -146,6 +146,16 @@ fn crashing_kube_proxy_is_reported() {
 }
 
 #[test]
+fn kube_proxy_failures_share_one_finding() {
+    let node = node("Ready", "True", "kubelet is posting ready status", "");
+    let first = kube_proxy(false, "{waiting: {reason: CrashLoopBackOff}}") + &node;
+    let (_, pod_and_node) = first.split_once("---").unwrap();
+    let second = pod_and_node.replace(": one,", ": two,").replace("x2x7p", "k9k4q");
+    let finding = assert_cause(&format!("{first}---{second}"), "one", Cause::KubeProxyUnavailable);
+    assert!(finding.affected.iter().any(|it| it.name == "two"));
+}
+
+#[test]
 fn replaced_kube_proxy_is_healthy() {
     let node = node("Ready", "True", "kubelet is posting ready status", "");
     assert_healthy(&(kube_proxy(true, "{running: {}}") + &node));

@@ -43,7 +43,7 @@ impl<'a> Review<'_, 'a> {
             ));
         };
 
-        // A switchover takes the Service from the primary first. Its return would give two primaries.
+        // A switchover first takes the Service from the primary, whose return can give two.
         let follows_role = labels.iter().any(|(key, _)| has_any(&words(key), ROLE_LABELS));
         if !is_store(former) || follows_role || self.reaches_read_only_server() {
             return Answer::Open;

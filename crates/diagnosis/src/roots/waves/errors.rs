@@ -10,10 +10,10 @@ use crate::{
     facts::{Index, stores::is_store},
     graph::{Relation, errors::is_host},
     logs::{built_in::connection_fault, grouping::signature, pattern::ConnectionFault},
-    model::{Cause, Fix, ResourceRef},
+    model::{Basis, Cause, Fix, ResourceRef},
     roots::{
         Root,
-        complaint::{Complaint, group},
+        failure::{Failure, group},
         fold::MAX_LEAD,
     },
 };
@@ -28,7 +28,7 @@ const MIN_SILENT_HOSTS: usize = 3;
 const SAME_ERROR: &str = "same-error";
 const NO_ANSWER: &str = "no-answer";
 
-type Member<'r> = (usize, Complaint<'r>);
+type Member<'r> = (usize, Failure<'r>);
 
 pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
     let mut resumed = index.cluster.past.resumption.iter().flat_map(|it| it.reported.keys());
@@ -42,8 +42,8 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
     // Data stores fail for reasons of their own, also with the same words.
     let is_client = |problem: &Root| index.workload(&problem.resource).is_some_and(|it| !is_store(it));
     let current = problems.iter().filter(|(_, it)| is_current(it) && is_client(it));
-    let mut members: Vec<Member<'_>> = current.map(|&(at, it)| (at, Complaint::of(index, it))).collect();
-    members.retain(|(_, it)| !it.errors.is_empty() && it.can_be_victim(index));
+    let mut members: Vec<Member<'_>> = current.map(|&(at, it)| (at, Failure::of(index, it))).collect();
+    members.retain(|(_, it)| !it.errors.is_empty() && it.can_be_affected(index));
     members.sort_by_key(|(_, it)| it.start);
 
     let (silent, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|(_, it)| gets_no_answer(it));
@@ -82,10 +82,15 @@ fn of_same_error(index: &Index<'_>, members: &[Member<'_>], others: &[Wave]) -> 
             format!("{SAME_ERROR}-{}", short_hash(&identity))
         }
     };
+    // "Health check fails" would tell less than that the errors are the same.
+    let mut causes = problems.iter().map(|(_, it)| it.cause);
+    let known_title = causes
+        .find(|it| it.info().basis == Basis::RepeatedError)
+        .map(Cause::title);
     Some(Wave {
         root: root_for(index, ResourceRef::shared_error(&name), &problems),
         cause: Cause::SharedError,
-        title: None,
+        title: Some(known_title.unwrap_or(Cause::SharedError.title())),
         detail: "Workloads have begun to fail with the same error, without a change of their own.".into(),
         fix: Fix::new("Check the service, the account or the credential that the error names."),
         evidence: Vec::new(),
@@ -95,10 +100,10 @@ fn of_same_error(index: &Index<'_>, members: &[Member<'_>], others: &[Wave]) -> 
 }
 
 /// Returns whether the packets of a workload do not reach a server outside of the cluster.
-fn gets_no_answer(complaint: &Complaint<'_>) -> bool {
+fn gets_no_answer(failure: &Failure<'_>) -> bool {
     let is_silent = |fault: ConnectionFault| fault.is_of_network() || fault == ConnectionFault::Timeout;
-    let fault = complaint.errors.first().and_then(|it| connection_fault(it));
-    fault.is_some_and(is_silent) && complaint.problem.blames.as_ref().is_some_and(is_host)
+    let fault = failure.errors.first().and_then(|it| connection_fault(it));
+    fault.is_some_and(is_silent) && failure.problem.blames.as_ref().is_some_and(is_host)
 }
 
 /// Unrelated hosts do not fall silent together, but the route to them can. One team can log any

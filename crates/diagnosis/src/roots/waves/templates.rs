@@ -16,7 +16,7 @@ use crate::{
     model::{Cause, Change, Fix, ResourceRef, Verb, settings::words, text::has_any},
     roots::{
         Root,
-        complaint::{Complaint, group},
+        failure::{Failure, group},
     },
 };
 
@@ -29,7 +29,7 @@ const CHART_LABELS: [&str; 2] = ["helm.sh/chart", "chart"];
 /// part of the image, whose lack every language words differently.
 const PARTS_OF_IMAGE: [&str; 3] = [
     "x509|pkix|certificate|certificates|ssl|openssl",
-    "shared libraries|shared library|shared object|glibc|musl|exec format",
+    "shared libraries|shared library|shared object|glibc|musl|libc|libcrypto|libssl|libstdc|exec format",
     "time zone|timezone|zoneinfo|tzdata|locale",
 ];
 /// These can also be the mistake of one team.
@@ -52,7 +52,7 @@ enum Origin {
 
 struct Member<'r> {
     position: usize,
-    complaint: Complaint<'r>,
+    failure: Failure<'r>,
     released_at: Timestamp,
     /// Names the changed field.
     subject: Phrase,
@@ -82,7 +82,7 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
         for (origin, change, is_particular) in origins(workload, &release, problem) {
             let member = Member {
                 position,
-                complaint: Complaint::of(index, problem),
+                failure: Failure::of(index, problem),
                 released_at: release.time,
                 subject: change.subject(),
                 is_particular,
@@ -127,7 +127,7 @@ fn former_wave<'i>(index: &'i Index<'_>, workload: &Workload<'_>) -> Option<&'i 
 }
 
 fn are_enough(index: &Index<'_>, origin: &Origin, name: &str, members: &[Member<'_>]) -> bool {
-    let workloads: BTreeSet<_> = members.iter().map(|it| &it.complaint.problem.resource).collect();
+    let workloads: BTreeSet<_> = members.iter().map(|it| &it.failure.problem.resource).collect();
     // Two teams do not give their chart the same wrong value by chance.
     let is_from_chart = matches!(origin, Origin::Chart(_)) && members.windows(2).all(|it| it[0].edit == it[1].edit);
     let is_particular = is_from_chart || members.iter().all(|it| it.is_particular);
@@ -140,7 +140,7 @@ fn are_enough(index: &Index<'_>, origin: &Origin, name: &str, members: &[Member<
 }
 
 fn as_problems<'r>(members: &[Member<'r>]) -> Vec<(usize, &'r Root)> {
-    members.iter().map(|it| (it.position, it.complaint.problem)).collect()
+    members.iter().map(|it| (it.position, it.failure.problem)).collect()
 }
 
 /// Returns the kinds of change that a release has, each with a changed field. True marks those that
@@ -205,7 +205,7 @@ impl Origin {
     /// there the errors must be alike.
     fn is_same_fault(&self, a: &Member<'_>, b: &Member<'_>) -> bool {
         let is_only_setting = !a.has_new_image && !b.has_new_image && a.edit == b.edit;
-        let (own, other) = (&a.complaint, &b.complaint);
+        let (own, other) = (&a.failure, &b.failure);
         let has_same_state =
             own.errors.is_empty() && other.errors.is_empty() && own.problem.cause == other.problem.cause;
         // The deciding line of a log can change, and the log can be unread.
@@ -228,7 +228,7 @@ impl Origin {
                 let is_of_images = |it: &ResourceRef| it.is_shared_change() && it.name.starts_with(prefix);
                 let resumed = former_root(index, &as_problems(members), is_of_images).filter(|_| members.len() > 1);
                 let first = members.iter().min_by_key(|it| it.released_at);
-                let error = first.and_then(|it| it.complaint.errors.first()).map(|it| signature(it));
+                let error = first.and_then(|it| it.failure.errors.first()).map(|it| signature(it));
                 resumed.map_or_else(|| name_of(&[prefix, &short_hash(&error)]), |it| it.name.clone())
             }
         }
@@ -259,7 +259,7 @@ impl Origin {
             cause: Cause::SharedChange,
             title: None,
             detail,
-            fix: fix.command(Verb::Describe.of(&first.complaint.problem.resource)),
+            fix: fix.command(Verb::Describe.of(&first.failure.problem.resource)),
             evidence: Vec::new(),
             members: positions(&members),
             keeps_parts: true,

@@ -6,7 +6,7 @@ use opsdeck_api::phrase;
 
 use crate::{
     facts::{Index, node::taints},
-    model::{Cause, ResourceRef, Symptom},
+    model::{Cause, ResourceRef, Symptom, symptom::MIN_CONFIDENCE},
 };
 
 const UNINITIALIZED: &str = "node.cloudprovider.kubernetes.io/uninitialized";
@@ -25,12 +25,14 @@ pub(crate) fn join_common_faults(index: &Index<'_>, symptoms: &mut [Symptom]) {
         {
             symptom.detail = phrase!("All nodes have the taint {UNINITIALIZED}, so pods cannot be scheduled.");
             symptom.move_to(node.clone());
-        } else if let Some(error) = plugin_error(symptom) {
+        } else if let Some(error) = common_error(symptom) {
             by_error.entry(error).or_default().push(symptom);
         }
     }
     for mut group in by_error.into_values() {
-        group.sort_by(|a, b| a.resource.cmp(&b.resource));
+        // The object of an incident must not change when further nodes fail.
+        let is_reported = |it: &Symptom| index.cluster.past.has_reported(&it.resource, it.cause);
+        group.sort_by_cached_key(|it| (!is_reported(it), it.resource.clone()));
         let first = group[0].resource.clone();
         for other in group.iter_mut().filter(|other| other.resource != first) {
             other.consequence_of.push(first.clone());
@@ -46,8 +48,13 @@ fn first_if_all_uninitialized(index: &Index<'_>) -> Option<ResourceRef> {
     nodes.collect::<Option<Vec<_>>>()?.into_iter().min()
 }
 
-/// Returns the error of a network plugin without the ID of the sandbox.
-fn plugin_error(symptom: &Symptom) -> Option<String> {
+/// Returns what the nodes with one fault have in common: a failing kube-proxy, or the error of a
+/// network plugin without the ID of the sandbox.
+fn common_error(symptom: &Symptom) -> Option<String> {
+    // With less confidence, the symptom is a guess from the errors of clients.
+    if symptom.cause == Cause::KubeProxyUnavailable && symptom.confidence > MIN_CONFIDENCE {
+        return Some(symptom.cause.name().into());
+    }
     if symptom.cause != Cause::NodeNetworkUnavailable {
         return None;
     }

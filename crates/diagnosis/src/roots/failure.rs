@@ -1,4 +1,4 @@
-//! What a failing workload says about its problem, in a form that can be compared with others.
+//! The errors of a failing workload, in a form that can be compared with those of others.
 
 use jiff::Timestamp;
 
@@ -11,7 +11,7 @@ use crate::{
     model::{Cause, ResourceRef},
 };
 
-pub(super) struct Complaint<'r> {
+pub(super) struct Failure<'r> {
     pub problem: &'r Root,
     pub start: Timestamp,
     /// The deciding error comes first.
@@ -22,7 +22,7 @@ pub(super) struct Complaint<'r> {
     server: Option<ResourceRef>,
 }
 
-impl<'r> Complaint<'r> {
+impl<'r> Failure<'r> {
     pub(super) fn of(index: &Index<'_>, problem: &'r Root) -> Self {
         let object = &problem.resource;
         let start = index.cluster.past.start_of(object, problem.start());
@@ -41,13 +41,13 @@ impl<'r> Complaint<'r> {
     }
 
     /// Returns whether the code of the workload has failed, whatever else fails at the same time.
-    pub(super) fn is_bug(&self) -> bool {
+    fn is_bug(&self) -> bool {
         let topic = self.errors.first().and_then(|it| Topic::of_line(it));
         matches!(topic, Some(Topic::Bug | Topic::Code))
     }
 
     /// Returns whether the cause can be outside of the workload, because that runs as before.
-    pub(super) fn can_be_victim(&self, index: &Index<'_>) -> bool {
+    pub(super) fn can_be_affected(&self, index: &Index<'_>) -> bool {
         let problem = self.problem;
         let is_of_client = may_be_of_callee(problem.cause)
             || matches!(
@@ -67,7 +67,7 @@ impl<'r> Complaint<'r> {
         !self.has_other_server(other) && other.wordings.iter().any(|it| self.has_wording(it))
     }
 
-    /// Returns whether the deciding errors differ only in numbers and in the names of their authors.
+    /// Returns whether the deciding errors differ only in numbers and their authors' names.
     pub(super) fn has_same_error(&self, other: &Self) -> bool {
         self.signature.is_some() && self.signature == other.signature && self.server == other.server
     }
