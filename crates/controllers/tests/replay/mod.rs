@@ -134,6 +134,7 @@ replays! {
     large_cluster_reports_its_one_fault,
     last_client_keeps_host_incident_open,
     late_callers_and_repair_open_nothing_new,
+    late_rollback_under_shared_change_pages_nobody,
     late_root_merges_without_page,
     later_release_of_callee_is_no_suspect,
     leak_of_only_replica_gets_rolling_restart,

@@ -59,6 +59,12 @@ pub(crate) fn awaits_repair(index: &Index<'_>, service: &ResourceRef) -> bool {
     losses.any(|loss| loss.entrance == *service && is_recent(loss) && is_being_repaired(index, loss))
 }
 
+/// Returns whether a workload has lost its service, and a rollout is about to bring it back.
+pub(crate) fn has_repair(index: &Index<'_>, workload: &ResourceRef) -> bool {
+    let mut losses = index.losses(&workload.namespace).iter();
+    losses.any(|it| it.period.until.is_none() && it.workloads.contains(workload) && is_being_repaired(index, it))
+}
+
 /// Returns whether a rollout has followed the report of a loss. People know of the outage, and the
 /// start of the new pods must not become its cause, or a further incident.
 fn is_being_repaired(index: &Index<'_>, loss: &Loss) -> bool {

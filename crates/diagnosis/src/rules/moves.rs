@@ -62,6 +62,10 @@ fn last_replica_moved(index: &Index<'_>, workload: &Workload<'_>) -> Option<Expe
 pub(crate) fn move_deadline(pod: &PodContext<'_, '_>) -> Option<Timestamp> {
     // The objects alone do not tell a move from a start after scaling to zero.
     pod.index.cluster.past.served.get(&pod.workload.resource)?;
+    // A rollback also starts a revision that has served, but long after its last pod.
+    if losses::has_repair(pod.index, &pod.workload.resource) {
+        return None;
+    }
     moved(pod.index, pod.workload)?.until
 }
 

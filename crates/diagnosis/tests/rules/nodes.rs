@@ -149,6 +149,10 @@ fn crashing_kube_proxy_is_reported() {
 fn kube_proxy_failures_share_one_finding() {
     let node = node("Ready", "True", "kubelet is posting ready status", "");
     let first = kube_proxy(false, "{waiting: {reason: CrashLoopBackOff}}") + &node;
+    // The DaemonSet itself is the cause if it has no ready pod.
+    let first = first
+        .replace("Scheduled: 1", "Scheduled: 3")
+        .replace("numberReady: 0", "numberReady: 1");
     let (_, pod_and_node) = first.split_once("---").unwrap();
     let second = pod_and_node.replace(": one,", ": two,").replace("x2x7p", "k9k4q");
     let finding = assert_cause(&format!("{first}---{second}"), "one", Cause::KubeProxyUnavailable);
