@@ -82,13 +82,10 @@ fn parse(text: &str, is_host_variable: bool) -> impl Iterator<Item = NetworkAddr
         let authority = authority.rsplit('@').next()?;
         // Go's driver for MySQL takes `app@tcp(db:3306)/shop`.
         let wrapped = authority.strip_prefix("tcp(").and_then(|it| it.strip_suffix(')'));
+        let authority = wrapped.unwrap_or(authority);
         // IBM MQ has the port in parentheses: `mq.shop(1414)`.
         let in_parentheses = authority.strip_suffix(')').and_then(|it| it.split_once('('));
-        let authority = wrapped.unwrap_or(authority);
-        let (host, port) = match authority
-            .split_once(':')
-            .or(in_parentheses.filter(|_| wrapped.is_none()))
-        {
+        let (host, port) = match authority.split_once(':').or(in_parentheses) {
             Some((host, port)) => (host, Some(port.parse().ok()?)),
             None => (authority, None),
         };

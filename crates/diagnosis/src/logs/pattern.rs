@@ -120,7 +120,7 @@ impl ConnectionFault {
     }
 
     /// Returns whether the line tells that a connection fails, and does not only mention one.
-    pub(crate) fn is_named(self) -> bool {
+    pub(crate) fn is_failure(self) -> bool {
         self != Self::Unspecified
     }
 

@@ -51,7 +51,7 @@ impl Wording {
         };
         // All failed connections read alike. Only their servers tell them apart.
         let is_refused_login = built_in::cause(error) == Some(Cause::DatabaseAuthenticationFailed);
-        if connection_fault(error).is_some_and(|it| it.is_named()) && !is_refused_login {
+        if connection_fault(error).is_some_and(|it| it.is_failure()) && !is_refused_login {
             return wording;
         }
         let is_separator = |c: char| c.is_whitespace() || "=,;()[]{}<>`\\".contains(c);

@@ -152,9 +152,12 @@ impl Finding {
         let mut ruled_out = clues.ruled_out;
         ruled_out.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
         let workload = index.workload(&symptom.resource);
-        let measured = symptom.signals.first().filter(|_| symptom.cause.is_measured());
-        let measured_at =
-            measured.and_then(|(object, signal)| Some(index.cluster.series(object, *signal).last()?.time));
+        let measured_at = match symptom.signals.first() {
+            Some((object, signal)) if symptom.cause.is_measured() => {
+                index.cluster.series(object, *signal).last().map(|it| it.time)
+            }
+            _ => None,
+        };
         Self {
             measured_at,
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),

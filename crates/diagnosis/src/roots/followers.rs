@@ -136,7 +136,7 @@ impl<'r> Outage<'r> {
         let start = index.cluster.past.start_of(&root.resource, root.start())?;
         let with_services = |object: &ResourceRef| {
             let services = index.users(object, Relation::Selects).iter();
-            Vec::from_iter(services.chain([object]).cloned())
+            services.chain([object]).cloned().collect::<Vec<_>>()
         };
         let workloads = || root.affected.iter().filter_map(|it| index.workload(it));
         let errors = workloads().take(MAX_COMPARED).flat_map(|it| {

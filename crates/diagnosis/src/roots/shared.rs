@@ -248,11 +248,9 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
             && (it.blames.is_some() || is_host(&it.resource) || logs_failed_connection(it))
     };
     let clients: Vec<_> = (0..problems.len()).filter(|at| is_of_client(&problems[*at])).collect();
-    if clients
-        .iter()
-        .any(|at| problems[*at].resource.namespace != problems[clients[0]].resource.namespace)
-        || clients.iter().filter(|at| is_host(&problems[**at].resource)).count() > 1
-    {
+    let objects = || clients.iter().map(|at| &problems[*at].resource);
+    let namespaces: BTreeSet<_> = objects().map(|it| &it.namespace).collect();
+    if namespaces.len() > 1 || objects().filter(|it| is_host(it)).count() > 1 {
         groups.insert(0, clients);
     }
     // The log that could not be read can name such a thing.

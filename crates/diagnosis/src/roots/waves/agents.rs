@@ -82,7 +82,8 @@ impl<'i, 'a> Agent<'i, 'a> {
         let failing_since = own_problem.and_then(|it| index.cluster.past.start_of(resource, it.start()));
         let touched_at = |pod: &Pod| match &release {
             Some(release) => created(&pod.metadata).filter(|time| release.time.duration_since(*time) <= TIME_TOLERANCE),
-            None => failing_since.filter(|_| needs_check(index, pod)),
+            None if needs_check(index, pod) => failing_since,
+            None => None,
         };
         let pods = workload.pods.iter();
         let updated = pods
@@ -111,7 +112,8 @@ impl<'i, 'a> Agent<'i, 'a> {
         let cut_off = candidates
             .iter()
             .filter(|(_, it)| self.is_essential && finds_no_route(it));
-        let are_servers_unrelated = BTreeSet::from_iter(cut_off.filter_map(|(_, it)| ports(it).next())).len() > 1;
+        let unreached_ports: BTreeSet<u16> = cut_off.filter_map(|(_, it)| ports(it).next()).collect();
+        let are_servers_unrelated = unreached_ports.len() > 1;
         let mut members = candidates.to_vec();
         members.retain(|(_, problem)| {
             let may_be_of_server = problem.blames.is_some() && !(are_servers_unrelated && finds_no_route(problem));

@@ -112,7 +112,7 @@ fn of_networks(index: &Index<'_>, members: Vec<Member<'_>>) -> Vec<Wave> {
     let shared = ResourceRef::shared_error(NO_ANSWER);
     let teams = namespaces(members.iter().map(|(_, it)| &it.problem.resource)).len();
     if teams >= MIN_SILENT_HOSTS || is_known(index, &shared) {
-        return Vec::from_iter(of_network(index, shared, &members));
+        return of_network(index, shared, &members).into_iter().collect();
     }
     let mut by_namespace = BTreeMap::<&str, Vec<Member<'_>>>::new();
     for member in members {

@@ -148,7 +148,7 @@ impl Sidecar {
             }
         }
         // A version that works nowhere, while another one does, needs no second witness.
-        let earlier_image = self.other_image(index).filter(|_| !has_served);
+        let earlier_image = if has_served { None } else { self.other_image(index) };
         let is_proven = earlier_image.is_some() || is_known(index, &root);
         members.retain(|(_, it)| is_proven || it.blames.is_none());
         let is_shared = namespaces(members.iter().map(|(_, it)| &it.resource)).len() > 1

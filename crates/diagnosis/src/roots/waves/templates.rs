@@ -226,10 +226,14 @@ impl Origin {
             Self::Edit(edit) => name_of(&[prefix, &format!("{:06x}", edit & 0xff_ffff)]),
             Self::Images => {
                 let is_of_images = |it: &ResourceRef| it.is_shared_change() && it.name.starts_with(prefix);
-                let resumed = former_root(index, &as_problems(members), is_of_images).filter(|_| members.len() > 1);
+                if members.len() > 1
+                    && let Some(resumed) = former_root(index, &as_problems(members), is_of_images)
+                {
+                    return resumed.name.clone();
+                }
                 let first = members.iter().min_by_key(|it| it.released_at);
                 let error = first.and_then(|it| it.failure.errors.first()).map(|it| signature(it));
-                resumed.map_or_else(|| name_of(&[prefix, &short_hash(&error)]), |it| it.name.clone())
+                name_of(&[prefix, &short_hash(&error)])
             }
         }
     }
