@@ -9,6 +9,7 @@ mod runs;
 mod starts;
 
 pub(crate) use self::{
+    bounds::PROBE_REPORT_TIME,
     nodes::HEARTBEAT_SPREAD,
     starts::{is_within_usual_start, names_no_error},
 };

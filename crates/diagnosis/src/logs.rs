@@ -23,6 +23,7 @@ pub(crate) mod migrations;
 mod names;
 pub(crate) mod pattern;
 mod pattern_file;
+pub(crate) mod protocols;
 pub(crate) mod quotes;
 pub(crate) mod records;
 pub(crate) mod requests;

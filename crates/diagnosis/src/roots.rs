@@ -4,8 +4,11 @@ mod autoscalers;
 mod failure;
 mod fold;
 mod followers;
+mod outage;
 mod shared;
 mod shared_root;
+mod stops;
+mod waiting;
 mod waves;
 mod witnesses;
 mod workers;
@@ -102,7 +105,8 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
         followers::join(index, &mut roots);
     }
     followers::add_former_roots(index, &mut roots);
-    shared::await_others(index, &mut roots);
+    roots.iter_mut().for_each(|root| stops::rate(index, root));
+    waiting::await_others(index, &mut roots);
     for root in &mut roots {
         workers::name_stalled(index, root);
     }

@@ -21,7 +21,7 @@ use crate::{
 /// A switchover takes up to 30 seconds, and its end is seen a moment later.
 const SWITCHOVER_TIME: SignedDuration = SignedDuration::from_secs(35);
 /// A failing probe is reported after a minute, and the log of its pod is read a little later.
-const PROBE_REPORT_TIME: SignedDuration = SignedDuration::from_secs(75);
+pub(crate) const PROBE_REPORT_TIME: SignedDuration = SignedDuration::from_secs(75);
 
 /// Ends a reason at the deadline of the loss that the symptom reports. After that time, the symptom
 /// is an outage.

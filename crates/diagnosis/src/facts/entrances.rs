@@ -86,6 +86,8 @@ pub(crate) struct Period {
 pub(crate) struct Loss {
     /// The Service or the route.
     pub entrance: ResourceRef,
+    /// The name under which clients reach a route.
+    pub host: Option<String>,
     pub period: Period,
     /// The Services that exist behind the entrance, and the workloads that they select.
     pub services: Vec<ResourceRef>,
@@ -340,7 +342,12 @@ impl<'i, 'a> Entrance<'i, 'a> {
     fn loss(&self, record: &Record, period: Period) -> Loss {
         let workloads = self.resources();
         let former = record.workloads.iter().filter(|it| !workloads.contains(it));
+        let host = match &self.key {
+            Key::Route { address, .. } => address.split('/').next().map(Into::into),
+            Key::Service { .. } => None,
+        };
         Loss {
+            host,
             entrance: self.object.clone(),
             period,
             services: self.services.iter().map(|it| ResourceRef::of(*it)).collect(),

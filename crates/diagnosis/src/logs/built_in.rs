@@ -118,6 +118,13 @@ pub(crate) fn is_known(line: &str) -> bool {
     known(line).is_some()
 }
 
+/// Returns whether a database refuses further connections, and not the pool of its client.
+pub(crate) fn is_of_full_database(line: &str) -> bool {
+    let mut matching = BUILT_IN.find(line, &[]).into_iter();
+    let exhausted = matching.find(|pattern| pattern.cause == Some(Cause::DatabaseConnectionsExhausted));
+    exhausted.is_some_and(|pattern| !pattern.is_of_pool())
+}
+
 pub(crate) fn is_wait(line: &str) -> bool {
     known(line).is_some_and(|pattern| pattern.waits)
 }

@@ -39,11 +39,10 @@ pub(crate) struct Wording {
 impl Wording {
     /// `own` has the names of the author, which its error can repeat.
     pub(crate) fn of(error: &str, own: &[&str]) -> Self {
-        let is_of_server = |cause: &Cause| {
-            matches!(
-                cause,
-                Cause::CertificateExpired | Cause::CertificateUntrusted | Cause::DatabaseReadOnly
-            )
+        let is_of_server = |cause: &Cause| match cause {
+            Cause::CertificateExpired | Cause::CertificateUntrusted | Cause::DatabaseReadOnly => true,
+            Cause::DatabaseConnectionsExhausted => built_in::is_of_full_database(error),
+            _ => false,
         };
         let mut wording = Self {
             known: built_in::cause(error).filter(is_of_server),

@@ -37,6 +37,7 @@ opsdeck_api::words! {
         FailedTogether = "it has failed together with other users of the same thing",
         SameChange = "it has failed like others after the same change",
         SameError = "it has failed like others with the same error",
+        SameTime = "it has lost an unknown server during the only outage of a shared one",
         SameLoad = "the same load keeps the autoscaler at its maximum",
         Affected = "it is one of the affected objects",
     }

@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use crate::{
     graph::errors::may_be_of_callee,
-    model::{Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, WithholdReason},
+    model::{Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, Sight, WithholdReason},
     report::{Diagnosis, Finding},
     rules::MAX_BACK_OFF,
 };
@@ -104,17 +104,19 @@ impl Recoveries {
         });
     }
 
-    /// Hands the incident of a node to the pool or the next cordoned node for which its workloads
-    /// now wait. Their outage goes on, also if the node is deleted.
+    /// Hands the incident of a node to the next reason for which its workloads wait for a
+    /// node. Their outage goes on, also if the node is deleted.
     fn add_former_nodes(&self, diagnosis: &mut Diagnosis) {
         let failing: BTreeSet<ResourceRef> = diagnosis.findings.iter().map(|it| it.resource.clone()).collect();
         let lacks_nodes = |it: &&mut Finding| {
-            it.cause == Cause::NodeCordoned || Infrastructure::of(&it.resource) == Some(Infrastructure::NodePool)
+            it.cause.info().seen.contains(&Sight::Pending)
+                || Infrastructure::of(&it.resource) == Some(Infrastructure::NodePool)
         };
         for finding in diagnosis.findings.iter_mut().filter(lacks_nodes) {
             let causes = finding
                 .affected
                 .iter()
+                .chain([&finding.resource])
                 .filter_map(|it| self.0.get(&without_group(it)))
                 .flatten();
             let nodes: BTreeSet<&ResourceRef> = causes

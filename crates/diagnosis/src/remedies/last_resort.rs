@@ -11,8 +11,11 @@ use crate::{
         pod::{is_active, started_at},
         stores::is_store,
     },
-    graph::Relation,
-    logs::built_in::{self, BUILT_IN},
+    graph::{Relation, errors::is_host},
+    logs::{
+        built_in::{self, BUILT_IN},
+        pattern::Pattern,
+    },
     model::{Cause, Evidence, Remedy, ResourceRef, Symptom, settings::words, text::has_any},
     suspects::{Suspects, stale::MIN_WORKING_TIME},
 };
@@ -63,12 +66,11 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
         it.resource == line.object || it.pods.iter().any(|pod| ResourceRef::of(*pod) == line.object)
     };
     let author = index.workloads_in(&line.object.namespace).find(is_author)?;
-    let exhausted = (BUILT_IN.find(&line.text, &[]).into_iter())
-        .find(|pattern| pattern.cause == Some(Cause::DatabaseConnectionsExhausted));
-    if exhausted.is_some_and(|pattern| !pattern.is_of_pool()) {
+    if built_in::is_of_full_database(&line.text) {
         return only_client(index, symptom, author);
     }
-    let is_leak = exhausted.is_some() || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
+    let has_empty_pool = BUILT_IN.find(&line.text, &[]).into_iter().any(Pattern::is_of_pool);
+    let is_leak = has_empty_pool || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
     let has_stopped = if author.resource == symptom.resource {
         Topic::of_line(&line.text) == Some(Topic::LostConnection) || waits_for_pool(&line.text)
     } else {
@@ -124,6 +126,10 @@ fn fills_temporary_volume(workload: &Workload<'_>, line: &str) -> bool {
 /// Returns the client that holds the connections of a full server. Among several, the one that is
 /// refused can be the victim.
 fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Workload<'a>) -> Option<&'i Workload<'a>> {
+    let mut hosts = symptom.blames.iter().filter(|it| is_host(it));
+    if hosts.any(|it| index.users(it, Relation::Calls).len() > 1) {
+        return None;
+    }
     let mut servers = index.callees(author);
     servers.extend([symptom.resource.clone(), author.resource.clone()]);
     servers.retain(|it| index.workload(it).is_some_and(is_store));

@@ -5,11 +5,29 @@ use jiff::Timestamp;
 use super::Root;
 use crate::{
     changes::{releases::fails_after_own_change, topics::Topic},
-    facts::{Index, Workload},
-    graph::errors::{is_address, may_be_of_callee, only_server, recent_errors},
-    logs::{grouping::signature, sampled::is_about_database, servers::tells_of_absence, wording::Wording},
-    model::{Cause, ResourceRef},
+    facts::{Index, Workload, stores::is_store},
+    graph::{
+        Edge, Relation,
+        errors::{has_own_error, is_address, may_be_of_callee, only_server, recent_errors},
+    },
+    logs::{
+        built_in::connection_fault,
+        grouping::signature,
+        protocols::Protocols,
+        sampled::is_about_database,
+        servers::{has_address, tells_of_absence},
+        wording::Wording,
+    },
+    model::{
+        Cause, ResourceRef,
+        settings::words,
+        text::{has_any, has_word},
+    },
 };
+
+/// Words for the things that a program needs, and for its ways to them.
+const SERVERS: &str = "api|backend|broker|cache|connect|connection|database|db|dependency|fetch|health|http|queue|ready|\
+                       request|response|server|service|socket|sql|upstream|waiting";
 
 pub(super) struct Failure<'r> {
     pub problem: &'r Root,
@@ -19,7 +37,10 @@ pub(super) struct Failure<'r> {
     wordings: Vec<Wording>,
     signature: Option<u64>,
     /// The server that the errors are about.
-    server: Option<ResourceRef>,
+    pub server: Option<ResourceRef>,
+    /// Those of the server that the errors are about.
+    pub protocols: Protocols,
+    pub has_address: bool,
 }
 
 impl<'r> Failure<'r> {
@@ -29,21 +50,45 @@ impl<'r> Failure<'r> {
         let start = start.unwrap_or(index.now);
         let errors = recent_errors(index, problem);
         let own = [object.name.as_str(), object.namespace.as_str()];
+        // The logger of `redis-exporter` names Redis in each line.
+        let texts: Vec<String> = errors.iter().map(|it| it.replace(&object.name, "")).collect();
+        let protocols = Protocols::named_in(texts.iter().map(String::as_str));
+        let of_protocol = || only_server_with(index, object, &protocols);
         let of_database = || is_about_database(problem.cause).then(|| only_server(index, object))?;
         Self {
             problem,
             start,
             wordings: errors.iter().map(|it| Wording::of(it, &own)).collect(),
             signature: errors.first().map(|it| signature_without(it, &own)),
+            has_address: errors.iter().any(|it| has_address(it)),
+            server: problem.blames.clone().or_else(of_protocol).or_else(of_database),
+            protocols,
             errors,
-            server: problem.blames.clone().or_else(of_database),
         }
     }
 
     /// Returns whether the code of the workload has failed, whatever else fails at the same time.
     fn is_bug(&self) -> bool {
         let topic = self.errors.first().and_then(|it| Topic::of_line(it));
-        matches!(topic, Some(Topic::Bug | Topic::Code))
+        // Node.js reports a failed connection as a `TypeError` with a cause.
+        let has_failed_connection = |error: &String| connection_fault(error).is_some_and(|it| it.is_failure());
+        matches!(topic, Some(Topic::Bug | Topic::Code)) && !self.errors.iter().any(has_failed_connection)
+    }
+
+    /// Returns whether the errors are about a login or a certificate, which a server has checked.
+    pub(super) fn is_refused(&self) -> bool {
+        let mut topics = self.errors.iter().filter_map(|it| Topic::of_line(it));
+        topics.any(|it| matches!(it, Topic::Login | Topic::Tls))
+    }
+
+    /// Returns whether a server does not respond, and nothing tells which one.
+    pub(super) fn has_lost_unknown_server(&self, index: &Index<'_>) -> bool {
+        let mut neighbors = index.workloads_in(&self.problem.resource.namespace);
+        self.errors.first().is_some_and(|it| tells_of_absence(it))
+            && self.server.is_none()
+            && !self.has_address
+            && !self.is_refused()
+            && neighbors.all(|it| !is_store(it) || it.has_all_replicas())
     }
 
     /// Returns whether the cause can be outside of the workload, because that runs as before.
@@ -64,7 +109,9 @@ impl<'r> Failure<'r> {
     }
 
     pub(super) fn is_like(&self, other: &Self) -> bool {
-        !self.has_other_server(other) && other.wordings.iter().any(|it| self.has_wording(it))
+        let is_unnamed = |it: &Self| !it.has_address && !it.is_refused();
+        let have_same_protocol = is_unnamed(self) && is_unnamed(other) && self.protocols.are_same_one(&other.protocols);
+        !self.has_other_server(other) && (have_same_protocol || other.wordings.iter().any(|it| self.has_wording(it)))
     }
 
     /// Returns whether the deciding errors differ only in numbers and their authors' names.
@@ -86,11 +133,40 @@ impl<'r> Failure<'r> {
             && (self.problem.cause != Cause::ApplicationCrash || tells_of_absence(error))
     }
 
+    pub(super) fn names(&self, server: &ResourceRef) -> bool {
+        self.errors.iter().any(|it| has_word(&it.to_lowercase(), &server.name))
+    }
+
+    /// Returns whether a program has crashed with errors in which nothing points to a server.
+    pub(super) fn is_own_crash(&self) -> bool {
+        let is_about_server = |error: &String| tells_of_absence(error) || has_any(&words(error), SERVERS);
+        self.problem.cause == Cause::ApplicationCrash
+            && has_own_error(self.problem)
+            && !self.has_address
+            && self.protocols.is_empty()
+            && !self.errors.iter().any(is_about_server)
+    }
+
     /// An IP address can be that of any name.
     fn has_other_server(&self, other: &Self) -> bool {
         let servers = self.server.as_ref().zip(other.server.as_ref());
         servers.is_some_and(|(own, other)| own != other && is_address(&own.name) == is_address(&other.name))
     }
+}
+
+/// Returns the only server in the settings of a client that speaks one of these protocols.
+fn only_server_with(index: &Index<'_>, client: &ResourceRef, protocols: &Protocols) -> Option<ResourceRef> {
+    if protocols.is_empty() {
+        return None;
+    }
+    let speaks = |edge: &Edge| {
+        let spoken = Protocols::named_in([edge.to.name.as_str(), &edge.field]);
+        spoken.with_ports(edge.port).overlap(protocols)
+    };
+    let calls = index.needs(client, Relation::Calls);
+    let mut servers = calls.into_iter().filter(speaks).map(|edge| edge.to);
+    let first = servers.next()?;
+    servers.all(|it| it == first).then_some(first)
 }
 
 fn signature_without(error: &str, names: &[&str]) -> u64 {

@@ -8,9 +8,8 @@ use std::{
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
-use super::{Effect, Root, autoscalers, workers};
+use super::{Effect, Root, autoscalers, failure::Failure, workers};
 use crate::{
-    changes::{releases::fails_after_own_change, topics::Topic},
     facts::{
         Index, Workload,
         pod::{is_ready, node_name, ready_since},
@@ -18,7 +17,7 @@ use crate::{
     },
     graph::{
         Relation, claims,
-        errors::{has_own_error, logged_line, may_be_of_callee, only_server, target},
+        errors::{has_own_error, may_be_of_callee, only_server, target},
     },
     logs::built_in::connection_fault,
     model::{Basis, Cause, Depth, FoldReason, ResourceRef, Severity},
@@ -31,8 +30,6 @@ const BLOCKING_WEBHOOK: &str = " As a result, an admission webhook does not answ
 pub(super) const MAX_LEAD: SignedDuration = SignedDuration::from_mins(2);
 /// The first errors of a client can come this long after its server has become ready again.
 const MAX_LAG: SignedDuration = SignedDuration::from_secs(30);
-/// The probes of a client notice the outage of its server within this time.
-const MAX_NOTICE_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Fewer failed connections are routine.
 const MIN_REPEATS: usize = 3;
 
@@ -204,28 +201,29 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     if (problem.cause == Cause::DependencyUnavailable && is_harmless) || (is_claim(problem, other) && has_time) {
         return true;
     }
+    if crashes_by_itself(index, problem, other) {
+        return true;
+    }
     let is_foreign = other.resource.namespace != problem.resource.namespace;
     let starts = problem.start().zip(other.start());
     let is_older = starts.is_some_and(|(own, other)| other.duration_since(own) > MAX_LEAD);
     let is_stopped_node = matches!(other.cause, Cause::KubeletUnavailable | Cause::NodeGroupUnavailable);
     let is_far =
         is_claim(problem, other) || is_stopped_node || (is_foreign && other.cause == Cause::DependencyUnavailable);
-    let has_own_reason = || has_own_error(problem) && !follows_outage(index, problem, other);
-    is_far && (has_own_reason() || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
+    is_far && (has_own_error(problem) || (is_older && problem.blames.is_none() && problem.cause != Cause::UnknownCause))
 }
 
-/// Returns whether an unchanged client has begun to fail when its server lost all pods. Each
-/// library has its own words for that, so only a crash or an error of another topic rules it out.
-fn follows_outage(index: &Index<'_>, client: &Root, server: &Root) -> bool {
-    let Some((start, outage)) = client.start().zip(server.start()) else {
+/// Returns whether a client has crashed at another time than its server, with an unrelated error.
+fn crashes_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
+    let is_of_server = client.resource != server.resource && index.workload(&server.resource).is_some();
+    if client.cause != Cause::ApplicationCrash || !is_of_server {
         return false;
-    };
-    let topic = logged_line(client).and_then(Topic::of_line);
-    matches!(client.cause, Cause::ProbeFailed | Cause::RequestsFail)
-        && index.workload(&server.resource).is_some_and(|it| it.ready == 0)
-        && (-MAX_LAG..=MAX_NOTICE_TIME).contains(&start.duration_since(outage))
-        && !matches!(topic, Some(Topic::Bug | Topic::Code | Topic::Login | Topic::Tls))
-        && !fails_after_own_change(index, &client.resource, start)
+    }
+    let (past, failure) = (&index.cluster.past, Failure::of(index, client));
+    let outage = past.start_of(&server.resource, server.start());
+    let is_simultaneous = outage.is_none_or(|it| failure.start.duration_since(it).abs() <= MAX_LAG);
+    let has_belonged = past.roots.get(&client.resource) == Some(&server.resource);
+    failure.is_own_crash() && !failure.names(&server.resource) && !is_simultaneous && !has_belonged
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.

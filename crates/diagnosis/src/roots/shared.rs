@@ -16,25 +16,19 @@ use super::{
     witnesses::{self, Witnesses},
 };
 use crate::{
-    expected::unless_reported,
-    facts::{Index, SourceState, Unread, node, pod::containers},
+    facts::{Index, node},
     graph::{
         Relation, claims,
-        errors::{has_own_error, is_address, is_host, logged_line, may_be_of_callee, ports},
+        errors::{has_own_error, is_address, may_be_of_callee, ports},
     },
-    logs::built_in::connection_fault,
-    model::{Cause, FoldReason, Infrastructure, Reason, ResourceRef, Severity},
+    model::{Cause, FoldReason, Infrastructure, Reason, ResourceRef},
     rules::losses,
 };
 
 /// Failures within this time have begun together.
-const SAME_START: SignedDuration = SignedDuration::from_mins(5);
+pub(super) const SAME_START: SignedDuration = SignedDuration::from_mins(5);
 /// So many failures are one problem, however many other users are healthy.
 pub(super) const MANY: usize = 5;
-/// The first outage waits this long for others with the same cause, and still pages within 10 s.
-const FIRST_WAIT: SignedDuration = SignedDuration::from_secs(6);
-/// Further failures wait until the logs of the other users have been read.
-const FURTHER_WAIT: SignedDuration = SignedDuration::from_secs(45);
 
 /// Failures that one thing explains.
 pub(super) struct Group {
@@ -228,83 +222,4 @@ fn about_client(index: &Index<'_>, group: &Group, mut members: Vec<Root>) -> Opt
     }
     members.for_each(|other| absorb(index, &mut first, other, FoldReason::FailedTogether));
     Some(first)
-}
-
-/// Delays new failures that can be the first of many, so that those open one incident.
-pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
-    let is_shared = |thing: &ResourceRef, positions: &[usize]| {
-        let is_foreign = |position: &usize| problems[*position].resource.namespace != thing.namespace;
-        let is_called = thing.kind == "Service" || Infrastructure::of(thing) == Some(Infrastructure::Host);
-        is_called && positions.iter().any(is_foreign)
-    };
-    let shared = by_thing(index, problems)
-        .into_iter()
-        .filter(|(thing, all)| is_shared(thing, all));
-    let mut groups: Vec<_> = shared.map(|(_, positions)| positions).collect();
-    // Clients name one server in different ways, and one cause can hit several servers.
-    let is_of_client = |it: &Root| {
-        it.part_of.is_none()
-            && it.is_relevant()
-            && (it.blames.is_some() || is_host(&it.resource) || logs_failed_connection(it))
-    };
-    let clients: Vec<_> = (0..problems.len()).filter(|at| is_of_client(&problems[*at])).collect();
-    let objects = || clients.iter().map(|at| &problems[*at].resource);
-    let namespaces: BTreeSet<_> = objects().map(|it| &it.namespace).collect();
-    if namespaces.len() > 1 || objects().filter(|it| is_host(it)).count() > 1 {
-        groups.insert(0, clients);
-    }
-    // The log that could not be read can name such a thing.
-    let unread: Vec<_> = (0..problems.len())
-        .filter(|position| problems[*position].part_of.is_none() && lacks_log(index, &problems[*position]))
-        .collect();
-    let size = if unread.len() >= MANY { unread.len() } else { 1 };
-    groups.extend(unread.chunks(size).map(Vec::from));
-    for mut positions in groups {
-        let is_new = |it: &Root| seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START);
-        positions.retain(|position| problems[*position].expected.is_none() && is_new(&problems[*position]));
-        positions.sort_by_key(|position| {
-            let it = &problems[*position];
-            (
-                !index.cluster.past.has_reported(&it.resource, it.cause),
-                Reverse(it.severity),
-                it.start(),
-            )
-        });
-        for (rank, position) in positions.into_iter().enumerate() {
-            let problem = &mut problems[position];
-            let is_urgent = rank == 0 && (problem.severity == Severity::Critical || problem.blames.is_none());
-            let time = if is_urgent { FIRST_WAIT } else { FURTHER_WAIT };
-            let wait = seen_since(index, problem).map(|since| Reason::Unconfirmed.lasts(since, time));
-            problem.expected = unless_reported(index, problem, wait);
-        }
-    }
-}
-
-fn logs_failed_connection(problem: &Root) -> bool {
-    may_be_of_callee(problem.cause) && logged_line(problem).and_then(connection_fault).is_some()
-}
-
-/// Returns the start of a problem. A process that takes over during a storm has yet to read the
-/// logs of the others.
-fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
-    let past = &index.cluster.past;
-    let start = past.start_of(&problem.resource, problem.start())?;
-    Some(past.resumption.as_ref().map_or(start, |it| start.max(it.at)))
-}
-
-fn lacks_log(index: &Index<'_>, problem: &Root) -> bool {
-    let is_unexplained =
-        problem.cause == Cause::ApplicationCrash && !problem.evidence.iter().any(|it| it.is_from_log());
-    if !is_unexplained {
-        return false;
-    }
-    let workload = index.workload(&problem.resource);
-    let mut all = workload
-        .into_iter()
-        .flat_map(|it| &it.pods)
-        .flat_map(|pod| containers(pod));
-    all.any(|container| {
-        let state = index.cluster.log_state(&container.reference());
-        matches!(state, SourceState::NotRead(Unread::Failed | Unread::OverBudget))
-    })
 }

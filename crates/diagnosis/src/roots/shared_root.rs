@@ -13,7 +13,7 @@ use super::{
 use crate::{
     expected::{HEARTBEAT_SPREAD, unless_reported},
     facts::Index,
-    graph::{Relation, errors::is_address},
+    graph::Relation,
     model::{Cause, Fix, FoldReason, Infrastructure, Reason, ResourceRef, Severity, Symptom},
 };
 
@@ -97,10 +97,6 @@ pub(super) fn new(index: &Index<'_>, group: Group, mut members: Vec<Root>) -> Ro
         .affects(witnesses.failing)
         .consequence_of(index.with_backends(&thing))
         .fix(fix.without_rollback());
-    // The incident of an IP address merges into that of its name.
-    let aliases = members.iter().flat_map(|it| it.consequence_of.iter().chain(&it.blames));
-    let aliases = aliases.filter(|it| is_address(&it.name) && index.cluster.past.has_reported(it, cause));
-    root.affected.extend(aliases.cloned());
     let serving: Option<Vec<_>> = members.iter().map(|it| it.serving_since).collect();
     root.serving_since = serving.and_then(|times| times.into_iter().max());
     let mut expected = None;

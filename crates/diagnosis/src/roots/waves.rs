@@ -4,6 +4,7 @@
 //! is the same for all kinds: the wave gets one root, which names the change and its extent.
 
 mod agents;
+mod certificates;
 mod errors;
 mod pools;
 mod sidecars;
@@ -30,7 +31,7 @@ const MAX_NAME_LENGTH: usize = 50;
 type Kind = fn(&Index<'_>, &[(usize, &Root)]) -> Vec<Wave>;
 
 /// These changes break the connections of workloads, whose errors then blame healthy servers.
-pub(super) const OF_PLATFORM: &[Kind] = &[agents::find, sidecars::find, pools::find];
+pub(super) const OF_PLATFORM: &[Kind] = &[agents::find, sidecars::find, pools::find, certificates::find];
 /// A server that unchanged clients cannot use either explains more than these changes.
 pub(super) const OF_TEAMS: &[Kind] = &[sidecars::find_suspected, templates::find];
 /// The same error tells least about its cause.

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 
@@ -22,7 +23,11 @@ use crate::{
         hosts,
     },
     logs::{built_in::connection_fault, pattern::ConnectionFault, servers::unresolved_name},
-    model::{Cause, Fix, ResourceRef, Severity, Symptom, text::contains_any},
+    model::{
+        Cause, Fix, ResourceRef, Severity, Symptom,
+        settings::words,
+        text::{contains_any, has_any},
+    },
 };
 
 /// Namespace and name of the Service of the cluster DNS in Kubernetes, OpenShift, RKE2 and
@@ -38,6 +43,10 @@ const PORT: i32 = 53;
 /// Ports of DNS pods that do not run as root.
 const UNPRIVILEGED_PORTS: [i32; 3] = [5353, 1053, 8053];
 
+/// Words in the errors of lookups.
+const LOOKUP: &str = "addrinfo|dns|gaierror|getaddrinfo|host is known|host not found|name resolution|name resolver|\
+                      nxdomain|resolve address|resolve host|resolve hostname|servfail|unknown host|unresolved address";
+
 /// Number of failing workloads that points to the cluster DNS. One workload alone can be blocked by
 /// a network policy.
 const MIN_WORKLOADS: usize = 2;
@@ -45,6 +54,8 @@ const MIN_WORKLOADS: usize = 2;
 const MANY_WORKLOADS: usize = 5;
 /// Number of errors in the log of a DNS pod that points to its upstream. Single packets get lost.
 const MIN_UPSTREAM_ERRORS: usize = 5;
+/// Clients fail when their cached answers and their connections expire.
+const MAX_CACHE_TIME: SignedDuration = SignedDuration::from_mins(10);
 
 /// Returns the Service of the cluster DNS.
 pub(crate) fn service<'a>(index: &Index<'a>) -> Option<&'a Service> {
@@ -59,6 +70,11 @@ pub(crate) fn reference(index: &Index<'_>) -> ResourceRef {
         || ResourceRef::new("Service", "kube-system", "kube-dns"),
         ResourceRef::of,
     )
+}
+
+/// Returns whether an object is the Service of the cluster DNS, or a workload behind it.
+pub(crate) fn is_server(index: &Index<'_>, object: &ResourceRef) -> bool {
+    index.with_backends(&reference(index)).contains(object)
 }
 
 /// Returns whether the DNS server shows a failure of its own, or has been changed.
@@ -181,6 +197,10 @@ pub(crate) fn fix_upstream(index: &Index<'_>, own_namespace: &str, error: &str) 
 }
 
 /// Recognizes `[ERROR] plugin/errors: 2 example.com. A: read udp 10.0.0.5:4123->10.1.0.2:53: ...`.
+fn is_upstream_error(line: &str) -> bool {
+    line.contains("plugin/errors") && line.contains(":53: ")
+}
+
 fn logs_upstream_errors(index: &Index<'_>) -> bool {
     let Some(service) = service(index) else {
         return false;
@@ -189,7 +209,7 @@ fn logs_upstream_errors(index: &Index<'_>) -> bool {
     pods.flat_map(|server| pod::containers(server)).any(|container| {
         let reference = container.reference();
         let lines = index.cluster.logs.lines(&reference);
-        let errors = lines.filter(|line| line.contains("plugin/errors") && line.contains(":53: "));
+        let errors = lines.filter(|line| is_upstream_error(line));
         errors.count() >= MIN_UPSTREAM_ERRORS
     })
 }
@@ -205,7 +225,8 @@ pub(crate) fn gets_no_answer(index: &Index<'_>, symptom: &Symptom) -> bool {
     let is_of_node = symptom.consequence_of.iter().any(|cause| cause.kind == "Node");
     let blames_server = symptom.cause == Cause::DNSResolutionFailed
         && evidence.any(|evidence| is_unanswered(&evidence.text) || is_wrong_answer(&evidence.text));
-    (blames_server || (began_without_server(index, symptom) && is_about_lookup(symptom)))
+    let has_failing_server = || began_without_server(index, symptom) || began_with_upstream_errors(index, symptom);
+    (blames_server || (is_about_lookup(symptom) && has_failing_server()))
         && !is_of_node
         && (index.workload(&symptom.resource)).is_none_or(|client| use_cluster_dns(index, client).is_none())
 }
@@ -223,14 +244,32 @@ fn began_without_server(index: &Index<'_>, symptom: &Symptom) -> bool {
     })
 }
 
+/// Returns whether an unchanged client has begun to fail while the cluster DNS reports new errors.
+fn began_with_upstream_errors(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let start = symptom.start().unwrap_or(index.now);
+    let servers = service(index).into_iter().flat_map(|it| index.selected_by(it));
+    let containers = servers.flat_map(|it| index.cluster.log_counts.containers(&it.resource));
+    let mut errors = containers.flat_map(|(_, counts)| counts.patterns.values());
+    let is_present = errors.any(|it| {
+        is_upstream_error(&it.example)
+            && (-ENDPOINT_DELAY..=MAX_CACHE_TIME).contains(&start.duration_since(it.time))
+            && it.goes_on(it.time..index.now, MIN_UPSTREAM_ERRORS)
+    });
+    is_present && !is_server(index, &symptom.resource) && !fails_after_own_change(index, &symptom.resource, start)
+}
+
 fn is_about_lookup(symptom: &Symptom) -> bool {
-    let is_lookup = |line: &str| match connection_fault(line) {
-        Some(ConnectionFault::Unresolved | ConnectionFault::UnansweredLookup) => true,
-        Some(_) => line.contains(":53: "),
-        None => false,
-    };
     symptom.cause == Cause::DNSResolutionFailed
-        || (may_be_of_callee(symptom.cause) && logged_line(symptom).is_some_and(is_lookup))
+        || (may_be_of_callee(symptom.cause) && logged_line(symptom).is_some_and(tells_of_lookup))
+}
+
+/// Returns whether an error is about a lookup, also in words that no pattern knows.
+pub(crate) fn tells_of_lookup(error: &str) -> bool {
+    let is_known = matches!(
+        connection_fault(error),
+        Some(ConnectionFault::Unresolved | ConnectionFault::UnansweredLookup)
+    );
+    is_known || error.contains(":53: ") || has_any(&words(error), LOOKUP)
 }
 
 /// Returns whether the error of a lookup blames the DNS server, and not the name.

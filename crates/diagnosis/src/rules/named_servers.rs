@@ -61,17 +61,17 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         name_host(index, symptom);
         // These are guesses, so they group the symptom but do not change its text.
         if symptom.blames.is_none() {
-            symptom.blames =
-                server_in_other_errors(index, symptom).or_else(|| host_named_by_others(index, symptom, &blamed));
+            symptom.blames = server_in_other_errors(index, symptom).or_else(|| implied_host(index, symptom, &blamed));
         }
     }
 }
 
-/// Returns the only host of a workload's settings, if other errors name it, and its own failed
-/// connection names no server.
-fn host_named_by_others(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
+/// Returns the only host of a workload's settings for an error that names no server. Either other
+/// errors name that host, or the error is a database's own word that it is full.
+fn implied_host(index: &Index<'_>, symptom: &Symptom, blamed: &BTreeSet<ResourceRef>) -> Option<ResourceRef> {
     let line = logged_line(symptom)?;
-    let host = only_server(index, &symptom.resource).filter(|it| blamed.contains(it))?;
+    let host = only_server(index, &symptom.resource)
+        .filter(|it| blamed.contains(it) || (is_host(it) && built_in::is_of_full_database(line)))?;
     let is_unnamed = (servers::tells_of_absence(line) || is_about_database(symptom.cause))
         && !servers::has_address(line)
         && servers::unresolved_name(line).is_none();

@@ -17,7 +17,7 @@ use crate::{
         pod_context::needs_check,
     },
     graph::errors::{has_own_error, logged_line, may_be_of_callee, ports},
-    logs::{built_in::connection_fault, pattern::ConnectionFault},
+    logs::{built_in::connection_fault, pattern::ConnectionFault, servers::tells_of_absence},
     model::{Cause, Change, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
     roots::Root,
     rules::is_network_plugin,
@@ -58,7 +58,8 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
 
 fn may_be_cut_off(problem: &Root) -> bool {
     let is_of_node = matches!(problem.cause, Cause::VolumeMountFailed | Cause::NetworkLatency);
-    is_of_node || (may_be_of_callee(problem.cause) && !has_own_error(problem))
+    let has_lost_server = || !has_own_error(problem) || logged_line(problem).is_some_and(tells_of_absence);
+    is_of_node || (may_be_of_callee(problem.cause) && has_lost_server())
 }
 
 fn finds_no_route(problem: &Root) -> bool {

@@ -20,7 +20,7 @@ use crate::{
 
 /// Clients notice a failure when their tokens or connections expire, so each can be this much later
 /// than the one before it.
-const MAX_GAP: SignedDuration = SignedDuration::from_mins(5);
+pub(super) const MAX_GAP: SignedDuration = SignedDuration::from_mins(5);
 /// Older problems have been reported one by one, or were there before Opsdeck.
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(15);
 /// Fewer outside hosts can fail at the same time by chance.
@@ -28,9 +28,10 @@ const MIN_SILENT_HOSTS: usize = 3;
 const SAME_ERROR: &str = "same-error";
 const NO_ANSWER: &str = "no-answer";
 
-type Member<'r> = (usize, Failure<'r>);
+pub(super) type Member<'r> = (usize, Failure<'r>);
 
-pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
+/// Returns the present failures of unchanged clients, the earliest first.
+pub(super) fn members<'r>(index: &Index<'_>, problems: &[(usize, &'r Root)]) -> Vec<Member<'r>> {
     let mut resumed = index.cluster.past.resumption.iter().flat_map(|it| it.reported.keys());
     let is_resumed = resumed.any(|(root, _)| root.is_shared_error());
     let is_current = |problem: &Root| {
@@ -45,8 +46,13 @@ pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> 
     let mut members: Vec<Member<'_>> = current.map(|&(at, it)| (at, Failure::of(index, it))).collect();
     members.retain(|(_, it)| !it.errors.is_empty() && it.can_be_affected(index));
     members.sort_by_key(|(_, it)| it.start);
+    members
+}
 
-    let (silent, others): (Vec<_>, Vec<_>) = members.into_iter().partition(|(_, it)| gets_no_answer(it));
+pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
+    let (silent, others): (Vec<_>, Vec<_>) = members(index, problems)
+        .into_iter()
+        .partition(|(_, it)| gets_no_answer(it));
     let past = &index.cluster.past;
     let are_linked = |(_, a): &Member<'_>, (_, b): &Member<'_>| {
         let [own, other] = [a, b].map(|it| past.roots.get(&it.problem.resource).filter(|it| it.is_shared_error()));
@@ -63,7 +69,7 @@ fn as_problems<'r>(members: &[Member<'r>]) -> Vec<(usize, &'r Root)> {
     members.iter().map(|(at, it)| (*at, it.problem)).collect()
 }
 
-fn of_same_error(index: &Index<'_>, members: &[Member<'_>], others: &[Wave]) -> Option<Wave> {
+pub(super) fn of_same_error(index: &Index<'_>, members: &[Member<'_>], others: &[Wave]) -> Option<Wave> {
     let problems = as_problems(members);
     let former = former_root(index, &problems, |it| {
         it.is_shared_error() && it.name.starts_with(SAME_ERROR)

@@ -1,0 +1,33 @@
+//! Rates the loss of a workload that somebody has scaled to zero.
+
+use std::collections::BTreeSet;
+
+use jiff::SignedDuration;
+
+use super::Root;
+use crate::{
+    facts::{Index, Workload},
+    graph::claims,
+    model::{Cause, ResourceRef, Severity},
+    rules::dns,
+};
+
+/// An environment is turned off workload by workload, and a server can be the first.
+const SHUTDOWN_TIME: SignedDuration = SignedDuration::from_secs(45);
+/// One client that still works in part can have been left behind on purpose.
+const MIN_CLIENTS: usize = 2;
+
+pub(super) fn rate(index: &Index<'_>, root: &mut Root) {
+    if root.cause != Cause::ScaledToZero || dns::is_server(index, &root.resource) {
+        return;
+    }
+    let scalings = claims::changes_of(index, &root.resource).filter(|it| it.field == "spec.replicas");
+    let stopped_at = scalings.filter_map(|it| it.time).max().or(root.since);
+    let is_running = |object: &&ResourceRef| index.workload(object).is_some_and(Workload::is_running);
+    let clients = BTreeSet::from_iter(root.affected.iter().filter(is_running)).len();
+    if stopped_at.is_some_and(|time| index.age(time) < SHUTDOWN_TIME) {
+        root.symptom.severity = root.severity.min(Severity::High);
+    } else if root.severity == Severity::High && clients >= MIN_CLIENTS {
+        root.symptom.severity = Severity::Critical;
+    }
+}

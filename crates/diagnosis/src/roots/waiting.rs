@@ -1,0 +1,114 @@
+//! Delays new failures whose cause can still show, so that one cause opens one incident.
+
+use std::{cmp::Reverse, collections::BTreeSet};
+
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::WorkloadKind;
+
+use super::{Root, failure::Failure, shared::SAME_START};
+use crate::{
+    expected::{PROBE_REPORT_TIME, unless_reported},
+    facts::{Index, SourceState, Unread, pod::containers, stores::is_store},
+    graph::errors::{is_host, logged_line, may_be_of_callee},
+    logs::built_in::connection_fault,
+    model::{Cause, Reason, Severity},
+    rules::settle::has_settled,
+};
+
+/// The first outage waits this long for others with the same cause, and still pages within 10 s.
+const FIRST_WAIT: SignedDuration = SignedDuration::from_secs(6);
+/// Further failures wait until the logs of the other users have been read.
+const FURTHER_WAIT: SignedDuration = SignedDuration::from_secs(45);
+
+pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
+    let is_new = |it: &Root| seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START);
+    let is_present = |it: &Root| it.expected.is_none_or(|it| it.reason == Reason::Unconfirmed);
+    let new = problems
+        .iter_mut()
+        .filter(|it| it.is_relevant() && it.part_of.is_none() && is_present(it) && is_new(it));
+    let (mut effects, mut outages): (Vec<_>, Vec<_>) = new.partition(|it| can_be_effect(index, it));
+    outages.retain(|it| it.severity == Severity::Critical && can_be_cause(index, it));
+
+    let all = || effects.iter().chain(&outages);
+    let is_alone = all().map(|it| &it.resource).collect::<BTreeSet<_>>().len() == 1;
+    // A server that fails its probe, and a silent node, are reported later than their clients.
+    let is_more_to_come = all().any(|it| it.expected.is_some() || !has_settled(index, it));
+    let further_wait = if is_more_to_come {
+        PROBE_REPORT_TIME
+    } else {
+        FURTHER_WAIT
+    };
+    let has_paged = outages.iter().any(|it| is_reported(index, it));
+
+    effects.retain(|it| it.expected.is_none() && (!is_alone || may_have_company(index, it)));
+    effects.sort_by_key(|it| {
+        let is_due = has_settled(index, it);
+        (!is_reported(index, it), !is_due, Reverse(it.severity), it.start())
+    });
+    for (rank, problem) in effects.into_iter().enumerate() {
+        let is_urgent = rank == 0 && !has_paged && (problem.severity == Severity::Critical || problem.blames.is_none());
+        let time = if is_urgent { FIRST_WAIT } else { further_wait };
+        let wait = seen_since(index, problem).map(|since| Reason::Unconfirmed.lasts(since, time));
+        problem.expected = unless_reported(index, problem, wait);
+    }
+}
+
+fn is_reported(index: &Index<'_>, problem: &Root) -> bool {
+    index.cluster.past.has_reported(&problem.resource, problem.cause)
+}
+
+/// A bug, a known cause and a failure after a release need no further explanation.
+fn can_be_effect(index: &Index<'_>, problem: &Root) -> bool {
+    let logs_failed_connection =
+        || may_be_of_callee(problem.cause) && logged_line(problem).and_then(connection_fault).is_some();
+    problem.blames.is_some()
+        || is_host(&problem.resource)
+        || logs_failed_connection()
+        || lacks_log(index, problem)
+        || may_have_lost_server(index, &Failure::of(index, problem))
+}
+
+fn may_have_lost_server(index: &Index<'_>, failure: &Failure<'_>) -> bool {
+    failure.can_be_affected(index) && !failure.is_own_crash()
+}
+
+/// The address of a data store is usually in a Secret, and that of an agent is nowhere.
+fn can_be_cause(index: &Index<'_>, problem: &Root) -> bool {
+    let object = &problem.resource;
+    !problem.affected.is_empty()
+        || WorkloadKind::runs_per_node(&object.kind)
+        || index.workload(object).is_none_or(is_store)
+        || !index.callers(object).is_empty()
+}
+
+/// Returns whether the only new failure names a server that other teams can use, too. A log that
+/// could not be read can name one.
+fn may_have_company(index: &Index<'_>, problem: &Root) -> bool {
+    let mut servers = problem.blames.iter().filter(|it| it.kind == "Service" || is_host(it));
+    servers.any(|it| it.namespace != problem.resource.namespace) || lacks_log(index, problem)
+}
+
+/// Returns the start of a problem. A process that takes over during a storm has yet to read the
+/// logs of the others.
+fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
+    let past = &index.cluster.past;
+    let start = past.start_of(&problem.resource, problem.start())?;
+    Some(past.resumption.as_ref().map_or(start, |it| start.max(it.at)))
+}
+
+fn lacks_log(index: &Index<'_>, problem: &Root) -> bool {
+    let is_unexplained =
+        problem.cause == Cause::ApplicationCrash && !problem.evidence.iter().any(|it| it.is_from_log());
+    if !is_unexplained {
+        return false;
+    }
+    let workload = index.workload(&problem.resource);
+    let mut all = workload
+        .into_iter()
+        .flat_map(|it| &it.pods)
+        .flat_map(|pod| containers(pod));
+    all.any(|container| {
+        let state = index.cluster.log_state(&container.reference());
+        matches!(state, SourceState::NotRead(Unread::Failed | Unread::OverBudget))
+    })
+}
