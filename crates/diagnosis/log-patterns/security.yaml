@@ -5,6 +5,7 @@
   any:
     - "certificate has expired"
     - "certificateexpiredexception"
+    - "certpathvalidatorexception: validity check failed"
     - "cert_has_expired"
     - "certificate expired"
     - "expired certificate"
@@ -18,6 +19,7 @@
   matches:
     - "x509: certificate has expired or is not yet valid"
     - "java.security.cert.CertificateExpiredException: NotAfter: Wed Dec 31 00:00:00 UTC 2025"
+    - "PKIX path validation failed: java.security.cert.CertPathValidatorException: validity check failed"
     - "Error: CERT_HAS_EXPIRED"
     - "invalid peer certificate: certificate expired"
     - "remote error: tls: expired certificate"

@@ -8,6 +8,7 @@ mod edges;
 pub(crate) mod errors;
 pub(crate) mod hosts;
 pub(crate) mod named_hosts;
+pub(crate) mod peers;
 mod proxies;
 
 use std::{borrow::Cow, collections::BTreeSet};

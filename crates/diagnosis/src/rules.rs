@@ -99,6 +99,7 @@ pub(crate) fn check(index: &Index<'_>) -> Checked {
     symptoms.extend(stopped);
     signals::add(index, &mut symptoms);
     controller_errors::add(index, &mut symptoms);
+    nodes::blame_failed_disk(index, &mut symptoms);
     named_servers::link(index, &mut symptoms);
     signals::blame_load(index, &mut symptoms);
     check_unused_again(index, &mut symptoms);

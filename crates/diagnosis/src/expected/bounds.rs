@@ -10,8 +10,12 @@ use crate::{
         entrances::{ENDPOINT_DELAY, Loss},
         stores::is_store,
     },
-    graph::errors::{has_own_error, may_be_of_callee, points_elsewhere},
-    model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, time::after},
+    graph::{
+        Relation,
+        errors::{has_own_error, may_be_of_callee, points_elsewhere, recent_errors},
+    },
+    logs::servers::has_address,
+    model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, text::has_word, time::after},
     rules::{
         losses::{self, MAX_LOSS_TIME},
         moves::MOVE_TIME,
@@ -67,15 +71,18 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
     let is_switchover = |loss: &&Loss| {
         let time = loss.period.until.unwrap_or(index.now).duration_since(loss.period.since);
         // Nothing takes over behind a selector with a mistake.
-        let has_target = loss.is_unchanged || !loss.workloads.is_empty() || has_peer(index, loss);
-        loss.period.has_standby && has_target && time <= SWITCHOVER_TIME
+        let has_target = loss.is_unchanged || !loss.workloads.is_empty();
+        time <= SWITCHOVER_TIME && ((loss.period.has_standby && has_target) || has_peer(index, loss))
     };
     let mut all = index.all_losses().filter(is_switchover).peekable();
     all.peek()?;
     let (client, services) = (index.workload(&symptom.resource), suspected(index, symptom));
+    let has_lost_unknown_server = services.is_empty() && has_lost_connection(index, symptom);
     let ends = all.filter_map(|loss| {
         let is_server = loss.workloads.contains(&symptom.resource) && symptom.cause.is_measured();
         let is_concerned = (is_server && loss.is_unchanged) || loss.services.iter().any(|it| services.contains(it));
+        let is_concerned =
+            is_concerned || (has_lost_unknown_server && is_store_of(index, loss, &symptom.resource.namespace));
         if !is_concerned || symptom.start().is_some_and(|start| !includes(loss, start)) {
             return None;
         }
@@ -86,6 +93,26 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
         })
     });
     Some(Reason::Switchover.until(ends.max()?))
+}
+
+/// The address of a data store is usually in a Secret, and a closed connection names none.
+fn has_lost_connection(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let is_unnamed = |error: &String| has_word(&error.to_lowercase(), "connection") && !has_address(error);
+    may_be_of_callee(symptom.cause) && symptom.blames.is_none() && recent_errors(index, symptom).iter().any(is_unnamed)
+}
+
+/// Returns whether a loss is that of a data store which a namespace owns, or is known to use.
+fn is_store_of(index: &Index<'_>, loss: &Loss, namespace: &str) -> bool {
+    let mut servers = loss
+        .workloads
+        .iter()
+        .chain(&loss.former)
+        .filter_map(|it| index.workload(it));
+    let mut users = index
+        .users(&loss.entrance, Relation::Calls)
+        .iter()
+        .chain([&loss.entrance]);
+    servers.any(is_store) && users.any(|it| it.namespace == namespace)
 }
 
 /// Delays a client whose server has just become unready, until that server is reported.
@@ -116,14 +143,11 @@ pub(super) fn unready_server(index: &Index<'_>, symptom: &Symptom) -> Option<Exp
     may_wait.then(|| Reason::Unconfirmed.until(end))
 }
 
-/// Returns whether a Service has left a data store beside which an equal one is ready. A switchover
-/// can select nothing while it promotes the other one.
+/// Returns whether a Service has lost a data store beside which an equal one is ready. A switchover
+/// can select nothing, or still the former primary, while it promotes the other one.
 fn has_peer(index: &Index<'_>, loss: &Loss) -> bool {
-    let mut stores = loss
-        .former
-        .iter()
-        .filter_map(|it| index.workload(it))
-        .filter(|it| is_store(it));
+    let lost = loss.former.iter().chain(&loss.workloads);
+    let mut stores = lost.filter_map(|it| index.workload(it)).filter(|it| is_store(it));
     stores.any(|former| {
         let mut neighbors = index.workloads_in(&former.resource.namespace);
         neighbors.any(|it| it.resource != former.resource && it.ready > 0 && it.image() == former.image())

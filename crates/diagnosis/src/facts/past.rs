@@ -34,6 +34,9 @@ pub struct Past {
     pub(crate) parts: HashMap<ResourceRef, (ResourceRef, Option<i64>)>,
     /// The root that has explained each affected object.
     pub(crate) roots: HashMap<ResourceRef, ResourceRef>,
+    /// The outages of clients, with the time of their first report. Such a finding can be missing
+    /// for a moment, when a pod restarts or becomes unready.
+    pub(crate) client_outages: HashMap<ResourceRef, Timestamp>,
     /// Present in the first minutes of a process that continues the incidents of another one.
     pub(crate) resumption: Option<Resumption>,
 }

@@ -61,6 +61,10 @@ impl Protocols {
         self
     }
 
+    pub(crate) fn has_port(&self, port: u16) -> bool {
+        self.0.contains(&port)
+    }
+
     pub(crate) fn is_empty(&self) -> bool {
         self.0.is_empty()
     }

@@ -11,6 +11,7 @@ use crate::model::{
 /// Texts in front of a name that cannot be resolved, in lower case.
 const UNRESOLVED_STARTS: &[&str] = &[
     "lookup ",
+    "getaddrinfo for ",
     "enotfound ",
     "eai_again ",
     "unknownhostexception: ",

@@ -8,7 +8,8 @@ use crate::{
     facts::{Index, Workload, stores::is_store},
     graph::{
         Edge, Relation,
-        errors::{has_own_error, is_address, may_be_of_callee, only_server, recent_errors},
+        errors::{has_own_error, is_address, is_host, may_be_of_callee, only_server, recent_errors},
+        peers::are_peers,
     },
     logs::{
         built_in::connection_fault,
@@ -29,6 +30,7 @@ use crate::{
 const SERVERS: &str = "api|backend|broker|cache|connect|connection|database|db|dependency|fetch|health|http|queue|ready|\
                        request|response|server|service|socket|sql|upstream|waiting";
 
+#[derive(Clone)]
 pub(super) struct Failure<'r> {
     pub problem: &'r Root,
     pub start: Timestamp,
@@ -109,8 +111,11 @@ impl<'r> Failure<'r> {
     }
 
     pub(super) fn is_like(&self, other: &Self) -> bool {
-        let is_unnamed = |it: &Self| !it.has_address && !it.is_refused();
-        let have_same_protocol = is_unnamed(self) && is_unnamed(other) && self.protocols.are_same_one(&other.protocols);
+        // An address that leads to no known server can be that of another one.
+        let is_comparable =
+            |it: &Self| !it.is_refused() && (!it.has_address || it.server.as_ref().is_some_and(is_host));
+        let have_same_protocol =
+            self.protocols.are_same_one(&other.protocols) && is_comparable(self) && is_comparable(other);
         !self.has_other_server(other) && (have_same_protocol || other.wordings.iter().any(|it| self.has_wording(it)))
     }
 
@@ -150,7 +155,9 @@ impl<'r> Failure<'r> {
     /// An IP address can be that of any name.
     fn has_other_server(&self, other: &Self) -> bool {
         let servers = self.server.as_ref().zip(other.server.as_ref());
-        servers.is_some_and(|(own, other)| own != other && is_address(&own.name) == is_address(&other.name))
+        servers.is_some_and(|(own, other)| {
+            own != other && !are_peers(own, other) && is_address(&own.name) == is_address(&other.name)
+        })
     }
 }
 

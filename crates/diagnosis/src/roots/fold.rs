@@ -255,8 +255,10 @@ fn without_hiding(problems: &[Root], explanations: Vec<Option<usize>>) -> Vec<Op
 
 /// Returns the objects that a failing workload needs. Leaves out workloads with ready pods.
 fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
+    let is_effect = matches!(problem.cause.info().depth, Depth::Effect | Depth::Symptom);
+    // A pool also runs empty while its database is gone.
     let can_follow =
-        matches!(problem.cause.info().depth, Depth::Effect | Depth::Symptom) && problem.cause != Cause::DeletionStuck;
+        (is_effect && problem.cause != Cause::DeletionStuck) || problem.cause == Cause::DatabaseConnectionsExhausted;
     let mut dependencies = problem.consequence_of.clone();
     if can_follow && let Some(workload) = index.workload(&problem.resource) {
         // An error that names one server speaks against those of other teams.

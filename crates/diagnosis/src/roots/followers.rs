@@ -68,11 +68,14 @@ fn find(index: &Index<'_>, roots: &[Root]) -> Vec<(usize, usize, FoldReason)> {
             continue;
         }
         let calls = index.needs(&problem.resource, Relation::Calls);
-        let possible = || others().filter(|it| !it.has_released(index, &problem.resource));
-        let found = possible().filter_map(|it| Some((it.link(index, &failure, &calls)?, it)));
+        let is_unchanged = |outage: &Outage<'_>| !outage.has_released(index, &problem.resource);
+        let found = others().filter_map(|it| Some((it.link(index, &failure, &calls)?, it)));
+        let found = found.filter(|(_, it)| is_unchanged(it));
         let mut best = found.min_by_key(|(link, _)| *link != FoldReason::NamedInError);
         if best.is_none() && calls.is_empty() && failure.has_lost_unknown_server(index) {
-            let simultaneous: Vec<_> = possible().filter(|it| it.coincides_with(&failure)).collect();
+            let simultaneous: Vec<_> = others()
+                .filter(|it| it.coincides_with(&failure) && is_unchanged(it))
+                .collect();
             if let [only] = simultaneous[..] {
                 best = Some((FoldReason::SameTime, only));
             }
@@ -92,7 +95,8 @@ fn may_take(root: &Root, follower: &Root) -> bool {
         || foreign.any(|it| it.namespace != follower.resource.namespace)
 }
 
-/// Lets the incident of a host, a change or an error merge into the new root of its workloads.
+/// Lets the incident of a host, a change or an error merge into the new root of its workloads. So
+/// does that of a client whose finding is missing for a moment.
 pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
     let present: BTreeSet<ResourceRef> = roots.iter().map(|it| it.resource.clone()).collect();
     for root in roots
@@ -101,7 +105,10 @@ pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
     {
         let former = root.affected.iter().filter_map(|it| index.cluster.past.roots.get(it));
         let ended = former.filter(|it| (is_host(it) || it.has_parts()) && !present.contains(*it));
-        let ended: Vec<ResourceRef> = ended.cloned().collect();
+        let clients = index.users(&root.resource, Relation::Calls).iter();
+        let missing =
+            clients.filter(|it| index.cluster.past.client_outages.contains_key(*it) && !present.contains(*it));
+        let ended: Vec<ResourceRef> = ended.chain(missing).cloned().collect();
         root.symptom.affected.extend(ended);
     }
 }

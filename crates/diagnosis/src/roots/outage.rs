@@ -12,14 +12,20 @@ use super::{
 };
 use crate::{
     changes::releases::Release,
-    facts::{Index, Workload, service::offered_ports, stores::is_store},
+    facts::{
+        Index, Workload,
+        pod::{is_ready, node_name},
+        service::offered_ports,
+        stores::is_store,
+    },
     graph::{
         Edge, Relation, claims,
         errors::{errors_since, is_address, is_host, ports},
+        peers::have_same_domain,
     },
     logs::{protocols::Protocols, servers, wording::Wording},
     model::{Cause, FoldReason, Infrastructure, ResourceRef, Severity, text::has_word},
-    rules::dns,
+    rules::{dns, is_network_plugin},
 };
 
 /// Others follow a problem with so many affected objects, or a workload without a ready pod.
@@ -39,10 +45,15 @@ pub(super) struct Outage<'r> {
     is_down: bool,
     /// The failed server with its Services, and the other names under which clients know it.
     servers: BTreeSet<ResourceRef>,
+    /// The hosts of the routes that have lost their backend. A team can give its route any host,
+    /// so they explain only failures that begin with the outage.
+    routes: BTreeSet<ResourceRef>,
     /// The affected workloads with their Services.
     affected: BTreeSet<ResourceRef>,
     /// The affected workloads with their errors.
     wordings: Vec<(ResourceRef, Wording)>,
+    /// The servers in the errors of the affected workloads, with their ports.
+    quoted: Vec<(String, Option<u16>)>,
     /// Those of the failed server.
     protocols: Protocols,
     /// Each workload needs the cluster DNS, although none has it in its settings.
@@ -67,16 +78,20 @@ impl<'r> Outage<'r> {
             services.chain([object]).cloned().collect::<Vec<_>>()
         };
         let workloads = || root.affected.iter().filter_map(|it| index.workload(it));
-        let errors = workloads().take(MAX_COMPARED).flat_map(|it| {
-            let own = [it.resource.name.as_str(), it.resource.namespace.as_str()];
-            errors_since(index, it, start)
-                .into_iter()
-                .map(move |error| (it.resource.clone(), Wording::of(&error, &own)))
-        });
+        let (mut wordings, mut quoted) = (Vec::new(), quoted_servers(root));
+        for workload in workloads().take(MAX_COMPARED) {
+            let own = &workload.resource;
+            for error in errors_since(index, workload, start) {
+                wordings.push((own.clone(), Wording::of(&error, &[own.name.as_str(), &own.namespace])));
+                if has_word(&error, &root.resource.name) {
+                    quoted.extend(servers::servers(&error));
+                }
+            }
+        }
         let aliases = root.affected.iter().filter(|it| is_host(it)).cloned();
         let losses = index.losses(&root.resource.namespace).iter();
         let lost = losses.filter(|it| it.period.until.is_none() && it.workloads.contains(&root.resource));
-        let aliases = aliases.chain(lost.filter_map(|it| Some(Infrastructure::Host.named(it.host.as_ref()?))));
+        let routes = lost.filter_map(|it| Some(Infrastructure::Host.named(it.host.as_ref()?)));
         Some(Self {
             position,
             root,
@@ -84,7 +99,9 @@ impl<'r> Outage<'r> {
             is_down,
             servers: with_services(&root.resource).into_iter().chain(aliases).collect(),
             affected: workloads().flat_map(|it| with_services(&it.resource)).collect(),
-            wordings: errors.collect(),
+            routes: routes.collect(),
+            wordings,
+            quoted,
             protocols: protocols_of(index, root),
             is_of_dns: dns::is_server(index, &root.resource),
         })
@@ -92,21 +109,32 @@ impl<'r> Outage<'r> {
 
     /// Returns whether the problem of another host is this one under a different name.
     pub(super) fn has_address_of(&self, other: &Root) -> bool {
-        let (host, address) = (&self.root.resource, &other.resource.name);
-        let delay = other.start().map(|it| it.duration_since(self.start));
-        if self.is_down && self.servers.contains(&other.resource) {
-            return delay.is_some_and(|it| it >= -MAX_LEAD);
-        }
-        let is_timely = delay.is_some_and(|it| it.abs() <= MAX_LEAD);
-        if !is_host(host) || is_address(&host.name) || !is_address(address) || !is_timely {
+        let Some(delay) = other.start().map(|it| it.duration_since(self.start)) else {
+            return false;
+        };
+        let is_ours = self.routes.contains(&other.resource) || self.has_address(&other.resource, other);
+        is_ours && (-MAX_LEAD..=SAME_START).contains(&delay)
+    }
+
+    /// Returns whether an IP address in the errors of a problem is that of this named host. Unless
+    /// other errors tell the address of the host, its port decides.
+    fn has_address(&self, address: &ResourceRef, problem: &Root) -> bool {
+        let host = &self.root.resource;
+        if !is_host(host) || is_address(&host.name) || !is_address(&address.name) {
             return false;
         }
-        let own = quoted_servers(self.root);
-        if own.iter().any(|(name, _)| is_address(name)) {
-            return own.iter().any(|(name, _)| name == address);
+        let mut known = self
+            .quoted
+            .iter()
+            .map(|(name, _)| name)
+            .filter(|it| is_address(it))
+            .peekable();
+        if known.peek().is_some() {
+            return known.any(|it| *it == address.name);
         }
-        let mut ports = quoted_servers(other).into_iter().filter_map(|(_, port)| port);
-        ports.any(|port| !WEB_PORTS.contains(&port) && own.iter().any(|(_, it)| *it == Some(port)))
+        let mut ports = quoted_servers(problem).into_iter().filter_map(|(_, port)| port);
+        let is_quoted = |port: u16| !WEB_PORTS.contains(&port) && self.quoted.iter().any(|(_, it)| *it == Some(port));
+        ports.any(|port| is_quoted(port) || self.protocols.has_port(port))
     }
 
     /// `calls` are the servers in the settings of the client.
@@ -118,18 +146,34 @@ impl<'r> Outage<'r> {
         let is_ours = |object: &ResourceRef| self.servers.contains(object) || self.affected.contains(object);
         let is_mentioned =
             |server: &ResourceRef| is_host(server) && failure.errors.iter().any(|it| has_word(it, &server.name));
+        let is_named = problem.blames.as_ref().is_some_and(is_ours) || self.servers.iter().any(is_mentioned);
+        let names_route = || delay <= MAX_DELAY && self.routes.iter().any(is_mentioned);
         // A server that checks a password works.
         let is_refused_login = problem.cause == Cause::DatabaseAuthenticationFailed;
-        if !is_refused_login && (problem.blames.as_ref().is_some_and(is_ours) || self.servers.iter().any(is_mentioned))
-        {
+        let names_address = || delay <= SAME_START && problem.blames.iter().any(|it| self.has_address(it, problem));
+        if !is_refused_login && (is_named || names_route() || names_address()) {
             return Some(FoldReason::NamedInError);
         }
 
+        // The workloads of one error stay together when its server becomes known.
+        let former = |workload| index.cluster.past.roots.get(workload).filter(|it| it.is_shared_error());
+        let own = former(&problem.resource).filter(|_| !self.root.resource.is_shared_error());
+        if own.is_some() && self.affected.iter().any(|it| former(it) == own) {
+            return Some(FoldReason::SameError);
+        }
         if self.is_of_dns && failure.errors.iter().any(|it| dns::tells_of_lookup(it)) {
             return Some(FoldReason::Dependency);
         }
 
-        let server_calls = || calls.iter().filter(|edge| self.servers.contains(&edge.to));
+        if !failure.is_own_crash() && self.has_cut_off(index, &problem.resource) {
+            return Some(FoldReason::Dependency);
+        }
+
+        let server_calls = || {
+            calls
+                .iter()
+                .filter(|edge| self.servers.contains(&edge.to) || self.routes.contains(&edge.to))
+        };
         let can_be_ours = |other: &ResourceRef| {
             let has_port = |edge: &Edge, port| edge.port.map_or(WEB_PORTS.contains(&port), |own| own == port);
             is_address(&other.name) && ports(problem).any(|port| server_calls().any(|edge| has_port(edge, port)))
@@ -153,6 +197,22 @@ impl<'r> Outage<'r> {
         (is_alike && delay <= MAX_DELAY).then_some(FoldReason::SameError)
     }
 
+    /// Returns whether a workload runs only on nodes where the network plugin is not ready.
+    fn has_cut_off(&self, index: &Index<'_>, workload: &ResourceRef) -> bool {
+        let agent = &self.root.resource;
+        // Any team can give its DaemonSet the name of a plugin.
+        if !agent.namespace.starts_with("kube-") || !is_network_plugin(agent) {
+            return false;
+        }
+        let agents = index.workload(&self.root.resource).into_iter().flat_map(|it| &it.pods);
+        let broken: BTreeSet<&str> = agents
+            .filter(|pod| !is_ready(pod))
+            .filter_map(|pod| node_name(pod))
+            .collect();
+        let nodes = index.needs(workload, Relation::RunsOn);
+        !nodes.is_empty() && nodes.iter().all(|edge| broken.contains(edge.to.name.as_str()))
+    }
+
     /// Returns whether errors that name only a kind of server are about this one.
     fn is_meant_by(&self, index: &Index<'_>, failure: &Failure<'_>, delay: SignedDuration) -> bool {
         // A server without a pod refuses nobody, so its clients only mention their login.
@@ -160,7 +220,8 @@ impl<'r> Outage<'r> {
             return false;
         }
         if let Some(configured) = &failure.server {
-            return self.servers.contains(configured) && delay <= MAX_DELAY;
+            let is_ours = self.servers.contains(configured) || have_same_domain(configured, &self.root.resource);
+            return is_ours && delay <= MAX_DELAY;
         }
         // The address is in a Secret. A team's own server explains nothing in other namespaces.
         let client = &failure.problem.resource;
@@ -173,10 +234,14 @@ impl<'r> Outage<'r> {
     /// Returns whether a client that has lost an unknown server at this time can have lost this one.
     pub(super) fn coincides_with(&self, failure: &Failure<'_>) -> bool {
         let delay = failure.start.duration_since(self.start);
-        let workloads = || self.affected.iter().filter(|it| it.kind != "Service");
+        let workloads = || {
+            self.affected
+                .iter()
+                .filter(|it| it.kind != "Service" && !claims::has_say(it, &self.root.resource))
+        };
         let namespaces: BTreeSet<_> = workloads().map(|it| &it.namespace).collect();
         let limit = if workloads().count() >= MANY {
-            MAX_DELAY
+            SAME_START
         } else {
             MAX_LEAD
         };

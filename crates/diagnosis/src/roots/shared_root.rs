@@ -13,7 +13,7 @@ use super::{
 use crate::{
     expected::{HEARTBEAT_SPREAD, unless_reported},
     facts::Index,
-    graph::Relation,
+    graph::{Relation, peers::are_peers},
     model::{Cause, Fix, FoldReason, Infrastructure, Reason, ResourceRef, Severity, Symptom},
 };
 
@@ -44,6 +44,7 @@ pub(super) fn new(index: &Index<'_>, group: Group, mut members: Vec<Root>) -> Ro
     witnesses.failing.extend(members.iter().map(|it| it.resource.clone()));
     let (resource, cause) = identity(index, &thing);
     let (kind, name, count) = (Infrastructure::of(&thing), &thing.name, witnesses.failing.len());
+    let is_peer = |other: &ResourceRef| *other != thing && are_peers(other, &thing);
     let (detail, fix) = match kind {
         Some(Infrastructure::Zone | Infrastructure::NodePool) => {
             let all = index.users(&thing, Relation::BelongsTo).len();
@@ -58,7 +59,11 @@ pub(super) fn new(index: &Index<'_>, group: Group, mut members: Vec<Root>) -> Ro
             Fix::new("Check the registry, its limits and the route to it. Until it works, keep the running pods."),
         ),
         Some(Infrastructure::Host) => (
-            phrase!("{count} workloads fail to use {name}, which is outside of the cluster."),
+            if members.iter().flat_map(|it| &it.consequence_of).any(is_peer) {
+                phrase!("{count} workloads fail to use {name} or its peers, which are outside of the cluster.")
+            } else {
+                phrase!("{count} workloads fail to use {name}, which is outside of the cluster.")
+            },
             Fix::new("Check that host, and the network between the cluster and it."),
         ),
         None if is_down(index, &thing) => (

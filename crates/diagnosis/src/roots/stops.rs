@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::SignedDuration;
 
-use super::Root;
+use super::{Root, shared::SAME_START};
 use crate::{
     facts::{Index, Workload},
     graph::claims,
@@ -22,12 +22,17 @@ pub(super) fn rate(index: &Index<'_>, root: &mut Root) {
         return;
     }
     let scalings = claims::changes_of(index, &root.resource).filter(|it| it.field == "spec.replicas");
-    let stopped_at = scalings.filter_map(|it| it.time).max().or(root.since);
+    // Controllers that undo each other's scaling get no new time.
+    let times = scalings
+        .filter_map(|it| it.time)
+        .filter(|it| index.age(*it) <= SAME_START);
+    let stopped_at = times.min().or(root.since);
     let is_running = |object: &&ResourceRef| index.workload(object).is_some_and(Workload::is_running);
-    let clients = BTreeSet::from_iter(root.affected.iter().filter(is_running)).len();
+    let clients: BTreeSet<_> = root.affected.iter().filter(is_running).collect();
+    let is_needed = clients.len() >= MIN_CLIENTS && claims::are_enough(clients, &root.resource);
     if stopped_at.is_some_and(|time| index.age(time) < SHUTDOWN_TIME) {
         root.symptom.severity = root.severity.min(Severity::High);
-    } else if root.severity == Severity::High && clients >= MIN_CLIENTS {
+    } else if root.severity == Severity::High && is_needed {
         root.symptom.severity = Severity::Critical;
     }
 }

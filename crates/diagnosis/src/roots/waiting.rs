@@ -7,18 +7,20 @@ use opsdeck_api::WorkloadKind;
 
 use super::{Root, failure::Failure, shared::SAME_START};
 use crate::{
-    expected::{PROBE_REPORT_TIME, unless_reported},
+    expected::PROBE_REPORT_TIME,
     facts::{Index, SourceState, Unread, pod::containers, stores::is_store},
     graph::errors::{is_host, logged_line, may_be_of_callee},
     logs::built_in::connection_fault,
-    model::{Cause, Reason, Severity},
-    rules::settle::has_settled,
+    model::{Cause, Reason, Severity, time::after},
+    rules::{losses, settle::has_settled},
 };
 
 /// The first outage waits this long for others with the same cause, and still pages within 10 s.
 const FIRST_WAIT: SignedDuration = SignedDuration::from_secs(6);
 /// Further failures wait until the logs of the other users have been read.
 const FURTHER_WAIT: SignedDuration = SignedDuration::from_secs(45);
+/// Failed requests show about a minute after their start, and their errors can be read later.
+const MEASURED_WAIT: SignedDuration = SignedDuration::from_secs(100);
 
 pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
     let is_new = |it: &Root| seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START);
@@ -30,15 +32,12 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
     outages.retain(|it| it.severity == Severity::Critical && can_be_cause(index, it));
 
     let all = || effects.iter().chain(&outages);
-    let is_alone = all().map(|it| &it.resource).collect::<BTreeSet<_>>().len() == 1;
+    let present: BTreeSet<_> = all().map(|it| &it.resource).collect();
+    let has_earlier = index.cluster.past.client_outages.keys().any(|it| !present.contains(it));
+    let is_alone = present.len() == 1 && !has_earlier;
     // A server that fails its probe, and a silent node, are reported later than their clients.
     let is_more_to_come = all().any(|it| it.expected.is_some() || !has_settled(index, it));
-    let further_wait = if is_more_to_come {
-        PROBE_REPORT_TIME
-    } else {
-        FURTHER_WAIT
-    };
-    let has_paged = outages.iter().any(|it| is_reported(index, it));
+    let has_paged = has_earlier || outages.iter().any(|it| is_reported(index, it));
 
     effects.retain(|it| it.expected.is_none() && (!is_alone || may_have_company(index, it)));
     effects.sort_by_key(|it| {
@@ -47,21 +46,54 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
     });
     for (rank, problem) in effects.into_iter().enumerate() {
         let is_urgent = rank == 0 && !has_paged && (problem.severity == Severity::Critical || problem.blames.is_none());
-        let time = if is_urgent { FIRST_WAIT } else { further_wait };
-        let wait = seen_since(index, problem).map(|since| Reason::Unconfirmed.lasts(since, time));
-        problem.expected = unless_reported(index, problem, wait);
+        let time = if is_urgent {
+            FIRST_WAIT
+        } else if problem.severity == Severity::Critical
+            && index.workload(&problem.resource).is_some_and(|it| it.ready > 0)
+        {
+            MEASURED_WAIT
+        } else if is_more_to_come && problem.resource.kind != "Node" {
+            PROBE_REPORT_TIME
+        } else {
+            FURTHER_WAIT
+        };
+        let wait = end_of_wait(index, problem, time).map(|end| Reason::Unconfirmed.until(end));
+        problem.expected = wait.filter(|it| it.holds(index.now) && !is_reported(index, problem));
     }
 }
 
+/// A process that takes over during a storm has yet to read the logs of the others. Otherwise, no
+/// wait outlasts the time within which a lost service pages.
+fn end_of_wait(index: &Index<'_>, problem: &Root, time: SignedDuration) -> Option<Timestamp> {
+    let past = &index.cluster.past;
+    let end = after(past.start_of(&problem.resource, problem.start())?, time);
+    let end = losses::of_symptom(index, problem).map_or(end, |loss| end.min(losses::deadline(loss)));
+    let resumed = past.resumption.as_ref().map(|it| after(it.at, time.min(FURTHER_WAIT)));
+    Some(resumed.map_or(end, |it| it.max(end)))
+}
+
+/// A cause that takes over an incident continues its page.
 fn is_reported(index: &Index<'_>, problem: &Root) -> bool {
-    index.cluster.past.has_reported(&problem.resource, problem.cause)
+    let mut reported = index.cluster.past.reported.keys();
+    reported.any(|(object, _)| *object == problem.resource || problem.affected.contains(object))
 }
 
 /// A bug, a known cause and a failure after a release need no further explanation.
 fn can_be_effect(index: &Index<'_>, problem: &Root) -> bool {
     let logs_failed_connection =
         || may_be_of_callee(problem.cause) && logged_line(problem).and_then(connection_fault).is_some();
+    let reported = || index.cluster.past.reported.keys();
+    let has_peer = || {
+        let mut nodes = reported().filter(|(_, cause)| *cause == Cause::KubeletUnavailable);
+        problem.cause == Cause::KubeletUnavailable && nodes.any(|(node, _)| *node != problem.resource)
+    };
+    // Only its errors tell whether a failed release is part of a known change.
+    let lacks_errors = || {
+        problem.cause.is_measured() && logged_line(problem).is_none() && reported().any(|(it, _)| it.is_shared_change())
+    };
     problem.blames.is_some()
+        || has_peer()
+        || lacks_errors()
         || is_host(&problem.resource)
         || logs_failed_connection()
         || lacks_log(index, problem)
@@ -88,8 +120,7 @@ fn may_have_company(index: &Index<'_>, problem: &Root) -> bool {
     servers.any(|it| it.namespace != problem.resource.namespace) || lacks_log(index, problem)
 }
 
-/// Returns the start of a problem. A process that takes over during a storm has yet to read the
-/// logs of the others.
+/// Returns the start of a problem, or the later start of this process.
 fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
     let past = &index.cluster.past;
     let start = past.start_of(&problem.resource, problem.start())?;

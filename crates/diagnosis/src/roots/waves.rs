@@ -4,9 +4,9 @@
 //! is the same for all kinds: the wave gets one root, which names the change and its extent.
 
 mod agents;
-mod certificates;
 mod errors;
 mod pools;
+mod servers;
 mod sidecars;
 mod templates;
 
@@ -30,8 +30,14 @@ const MAX_NAME_LENGTH: usize = 50;
 /// Returns the waves among the problems, each of which is given with its position.
 type Kind = fn(&Index<'_>, &[(usize, &Root)]) -> Vec<Wave>;
 
-/// These changes break the connections of workloads, whose errors then blame healthy servers.
-pub(super) const OF_PLATFORM: &[Kind] = &[agents::find, sidecars::find, pools::find, certificates::find];
+/// These causes break the connections of workloads, whose errors then blame healthy servers.
+pub(super) const OF_PLATFORM: &[Kind] = &[
+    agents::find,
+    sidecars::find,
+    pools::find,
+    servers::of_certificates,
+    servers::of_zones,
+];
 /// A server that unchanged clients cannot use either explains more than these changes.
 pub(super) const OF_TEAMS: &[Kind] = &[sidecars::find_suspected, templates::find];
 /// The same error tells least about its cause.

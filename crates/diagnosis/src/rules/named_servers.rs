@@ -5,6 +5,7 @@ use std::{
     net::Ipv4Addr,
 };
 
+use jiff::SignedDuration;
 use opsdeck_api::phrase;
 
 use super::{dns, services::blocked_exit};
@@ -14,6 +15,7 @@ use crate::{
     graph::{
         Relation, claims,
         errors::{is_address, is_host, logged_line, may_be_of_callee, only_server, recent_errors, target},
+        peers::are_peers,
     },
     logs::{
         built_in::{self, is_timeout},
@@ -25,6 +27,9 @@ use crate::{
         text::{has_word, join},
     },
 };
+
+/// The clients of one cluster of hosts notice its failure within this time.
+const MAX_PEER_DELAY: SignedDuration = SignedDuration::from_mins(5);
 
 /// Notes for each symptom the Service or the outside host that its error names.
 pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
@@ -52,7 +57,7 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         .filter_map(|it| it.blames.clone())
         .filter(is_host)
         .collect();
-    for symptom in symptoms {
+    for symptom in symptoms.iter_mut() {
         let address = symptom.blames.as_ref().filter(|it| is_host(it));
         let mut stated = address.and_then(|it| names.get(&it.name)).into_iter().flatten();
         if let Some((named, _)) = stated.find(|(_, all)| claims::are_enough(all.iter().copied(), &symptom.resource)) {
@@ -62,6 +67,31 @@ pub(crate) fn link(index: &Index<'_>, symptoms: &mut [Symptom]) {
         // These are guesses, so they group the symptom but do not change its text.
         if symptom.blames.is_none() {
             symptom.blames = server_in_other_errors(index, symptom).or_else(|| implied_host(index, symptom, &blamed));
+        }
+    }
+    unite_peers(index, symptoms);
+}
+
+/// Lets one numbered host stand for the peers that have failed with it. A reported one stays.
+fn unite_peers(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    let past = &index.cluster.past;
+    let reported = past.reported.iter().map(|((object, _), since)| (object, *since));
+    let blamed: BTreeSet<_> = symptoms
+        .iter()
+        .filter_map(|it| Some((it.blames.as_ref()?, it.start())))
+        .collect();
+    let hosts = reported.chain(blamed).filter(|(it, _)| is_host(it));
+    let hosts: Vec<_> = hosts
+        .map(|(it, start)| (it.clone(), start.unwrap_or(index.now)))
+        .collect();
+    for symptom in symptoms {
+        let Some(own) = &symptom.blames else { continue };
+        let (start, former) = (symptom.start().unwrap_or(index.now), past.roots.get(&symptom.resource));
+        let first = hosts.iter().find(|(host, since)| {
+            (former == Some(host) || start.duration_since(*since).abs() <= MAX_PEER_DELAY) && are_peers(host, own)
+        });
+        if let Some((first, _)) = first.filter(|(host, _)| host != own) {
+            symptom.consequence_of.extend(symptom.blames.replace(first.clone()));
         }
     }
 }

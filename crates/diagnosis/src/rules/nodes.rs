@@ -2,6 +2,7 @@
 
 mod common;
 mod cordon;
+mod disk;
 mod plugin;
 mod sandbox;
 
@@ -10,7 +11,7 @@ use opsdeck_api::{WorkloadKind, phrase};
 
 pub(crate) use self::plugin::is_plugin as is_network_plugin;
 pub(super) use self::{
-    common::join_common_faults, cordon::blame_cordoned_node, plugin::blame_network_plugin,
+    common::join_common_faults, cordon::blame_cordoned_node, disk::blame_failed_disk, plugin::blame_network_plugin,
     sandbox::check as check_sandbox,
 };
 use super::{dns, explanation::list, logs, waiting};

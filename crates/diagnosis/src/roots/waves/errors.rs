@@ -50,16 +50,18 @@ pub(super) fn members<'r>(index: &Index<'_>, problems: &[(usize, &'r Root)]) -> 
 }
 
 pub(super) fn find(index: &Index<'_>, problems: &[(usize, &Root)]) -> Vec<Wave> {
-    let (silent, others): (Vec<_>, Vec<_>) = members(index, problems)
-        .into_iter()
-        .partition(|(_, it)| gets_no_answer(it));
+    let mut members = members(index, problems);
+    let mut waves = of_networks(
+        index,
+        members.iter().filter(|(_, it)| gets_no_answer(it)).cloned().collect(),
+    );
+    members.retain(|(at, _)| waves.iter().all(|wave| !wave.members.contains(at)));
     let past = &index.cluster.past;
     let are_linked = |(_, a): &Member<'_>, (_, b): &Member<'_>| {
         let [own, other] = [a, b].map(|it| past.roots.get(&it.problem.resource).filter(|it| it.is_shared_error()));
         (own.is_some() && own == other) || (b.start.duration_since(a.start) <= MAX_GAP && a.is_like(b))
     };
-    let mut waves = of_networks(index, silent);
-    for members in group(others, are_linked) {
+    for members in group(members, are_linked) {
         waves.extend(of_same_error(index, &members, &waves));
     }
     waves
@@ -91,7 +93,7 @@ pub(super) fn of_same_error(index: &Index<'_>, members: &[Member<'_>], others: &
     // "Health check fails" would tell less than that the errors are the same.
     let mut causes = problems.iter().map(|(_, it)| it.cause);
     let known_title = causes
-        .find(|it| it.info().basis == Basis::RepeatedError)
+        .find(|it| it.info().basis == Basis::RepeatedError || *it == Cause::DNSResolutionFailed)
         .map(Cause::title);
     Some(Wave {
         root: root_for(index, ResourceRef::shared_error(&name), &problems),

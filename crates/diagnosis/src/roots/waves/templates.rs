@@ -30,7 +30,7 @@ const CHART_LABELS: [&str; 2] = ["helm.sh/chart", "chart"];
 const PARTS_OF_IMAGE: [&str; 3] = [
     "x509|pkix|certificate|certificates|ssl|openssl",
     "shared libraries|shared library|shared object|glibc|musl|libc|libcrypto|libssl|libstdc|exec format",
-    "time zone|timezone|zoneinfo|tzdata|locale",
+    "time zone|timezone|zoneinfo|tzdata|tzdb|tzinfo|missing location|locale",
 ];
 /// These can also be the mistake of one team.
 const MAYBE_OF_IMAGE: &str =

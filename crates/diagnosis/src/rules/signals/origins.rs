@@ -8,12 +8,15 @@ use super::deviations::{Deviations, Level, LoggedError, OtherLines};
 use crate::{
     changes::{Distance, Facts, Fit, Weight, recent::RecentChanges, topics::Topic, weigh},
     facts::{Index, Workload, metadata::created, pod::ready_since},
-    graph::Relation,
+    graph::{
+        Relation,
+        errors::{is_address, is_host},
+    },
     logs::{
         built_in,
         sampled::{ends_service, is_fatal_to_requests, team_error},
     },
-    model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER},
+    model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER, settings::words},
     rules::{is_store, logs},
 };
 
@@ -331,7 +334,9 @@ impl<'i, 'a> Trace<'i, 'a> {
         let own = self.deviations(&workload.resource);
         let is_known = |own: &Deviations<'_>| {
             let error = own.error.as_ref();
-            own.cpu.is_some() || error.is_some_and(|error| is_fatal_to_requests(&error.pattern.example))
+            let is_telling =
+                |line: &str| is_fatal_to_requests(line) || names_outside_service(self.index, workload, line);
+            own.cpu.is_some() || error.is_some_and(|error| is_telling(&error.pattern.example))
         };
         // A tenant's log must not set the start or severity of another namespace's problem.
         let (start, severity) = match own.and_then(|own| own.start().zip(own.severity())) {
@@ -451,6 +456,16 @@ impl Origin<'_, '_> {
 /// Returns the weight of an unchanged callee that fails. The change of a caller must exceed it.
 fn weight_of_deviations() -> Option<Weight> {
     weigh(&Facts::new(Fit::Possible, Distance::Own, None))
+}
+
+/// Returns whether an error names the vendor of a host in the settings, as `Stripe::APIError` does.
+fn names_outside_service(index: &Index<'_>, workload: &Workload<'_>, line: &str) -> bool {
+    let (calls, words) = (index.needs(&workload.resource, Relation::Calls), words(line));
+    let hosts = calls
+        .iter()
+        .filter(|edge| is_host(&edge.to) && !is_address(&edge.to.name));
+    let mut vendors = hosts.filter_map(|edge| edge.to.name.rsplit('.').nth(1));
+    vendors.any(|vendor| words.iter().any(|word| word == vendor))
 }
 
 /// A database or a broker that refuses a login works as it should.
