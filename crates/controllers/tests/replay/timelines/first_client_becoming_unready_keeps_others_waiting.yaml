@@ -5,13 +5,11 @@ start:
   - deployment: post/sorter
 at 1m:
   - {log: shop/cart, every: 2s, lines: ["ERROR com.mysql.cj.jdbc.exceptions.CommunicationsException: Communications link failure"]}
-at 1m8s:
-  - log: bank/ledger
-    every: 2s
-    lines: ["OperationalError: (2003, \"Can't connect to MySQL server on 'main.db.example.net:3306' (110)\")"]
 at 1m30s:
   - unready: shop/cart
-at 1m45s:
+at 1m35s:
+  - {crash: bank/ledger, lines: ["Error: connect ETIMEDOUT main.db.example.net:3306"]}
+at 1m55s:
   - {crash: zoo/tickets, lines: ["Error: connect ETIMEDOUT main.db.example.net:3306"]}
 at 2m30s:
   - {crash: post/sorter, lines: ["panic: dial tcp 192.0.2.40:3306: connect: connection timed out"]}
