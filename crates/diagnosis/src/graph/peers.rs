@@ -24,7 +24,7 @@ mod tests {
     use crate::model::Infrastructure;
 
     #[test]
-    fn peers_differ_only_in_the_numbers_of_their_first_label() {
+    fn peers_differ_only_in_numbers() {
         let are_peers = |a, b| super::are_peers(&Infrastructure::Host.named(a), &Infrastructure::Host.named(b));
         assert!(are_peers("b-1.events.example.com", "b-12.events.example.com"));
         assert!(!are_peers("orders.db.example.com", "billing.db.example.com"));

@@ -12,12 +12,7 @@ use super::{
 };
 use crate::{
     changes::releases::Release,
-    facts::{
-        Index, Workload,
-        pod::{is_ready, node_name},
-        service::offered_ports,
-        stores::is_store,
-    },
+    facts::{Index, Workload, service::offered_ports, stores::is_store},
     graph::{
         Edge, Relation, claims,
         errors::{errors_since, is_address, is_host, ports},
@@ -25,7 +20,7 @@ use crate::{
     },
     logs::{protocols::Protocols, servers, wording::Wording},
     model::{Cause, FoldReason, Infrastructure, ResourceRef, Severity, text::has_word},
-    rules::{dns, is_network_plugin},
+    rules::dns,
 };
 
 /// Others follow a problem with so many affected objects, or a workload without a ready pod.
@@ -157,15 +152,12 @@ impl<'r> Outage<'r> {
 
         // The workloads of one error stay together when its server becomes known.
         let former = |workload| index.cluster.past.roots.get(workload).filter(|it| it.is_shared_error());
-        let own = former(&problem.resource).filter(|_| !self.root.resource.is_shared_error());
-        if own.is_some() && self.affected.iter().any(|it| former(it) == own) {
+        let own = former(&problem.resource);
+        let is_server = !self.root.resource.is_shared_error();
+        if is_server && own.is_some() && self.affected.iter().any(|it| former(it) == own) {
             return Some(FoldReason::SameError);
         }
         if self.is_of_dns && failure.errors.iter().any(|it| dns::tells_of_lookup(it)) {
-            return Some(FoldReason::Dependency);
-        }
-
-        if !failure.is_own_crash() && self.has_cut_off(index, &problem.resource) {
             return Some(FoldReason::Dependency);
         }
 
@@ -197,22 +189,6 @@ impl<'r> Outage<'r> {
         (is_alike && delay <= MAX_DELAY).then_some(FoldReason::SameError)
     }
 
-    /// Returns whether a workload runs only on nodes where the network plugin is not ready.
-    fn has_cut_off(&self, index: &Index<'_>, workload: &ResourceRef) -> bool {
-        let agent = &self.root.resource;
-        // Any team can give its DaemonSet the name of a plugin.
-        if !agent.namespace.starts_with("kube-") || !is_network_plugin(agent) {
-            return false;
-        }
-        let agents = index.workload(&self.root.resource).into_iter().flat_map(|it| &it.pods);
-        let broken: BTreeSet<&str> = agents
-            .filter(|pod| !is_ready(pod))
-            .filter_map(|pod| node_name(pod))
-            .collect();
-        let nodes = index.needs(workload, Relation::RunsOn);
-        !nodes.is_empty() && nodes.iter().all(|edge| broken.contains(edge.to.name.as_str()))
-    }
-
     /// Returns whether errors that name only a kind of server are about this one.
     fn is_meant_by(&self, index: &Index<'_>, failure: &Failure<'_>, delay: SignedDuration) -> bool {
         // A server without a pod refuses nobody, so its clients only mention their login.
@@ -231,7 +207,7 @@ impl<'r> Outage<'r> {
         is_shared && !has_own && !failure.has_address && delay <= SAME_START
     }
 
-    /// Returns whether a client that has lost an unknown server at this time can have lost this one.
+    /// Returns whether this outage is wide, and began with the loss of an unknown server.
     pub(super) fn coincides_with(&self, failure: &Failure<'_>) -> bool {
         let delay = failure.start.duration_since(self.start);
         let workloads = || {
