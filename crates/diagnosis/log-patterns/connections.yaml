@@ -343,6 +343,7 @@
     - "nobrokersavailable"
     - "brokerunreachableexception"
     - "maxretriesperrequesterror"
+    - "typeerror: fetch failed"
     - "server login has been failing"
     - "unreachable"
   unless: ["unreachable code"]
@@ -356,6 +357,7 @@
       Ele não consegue se conectar a um servidor. Verifique se esse servidor está em execução, seu
       endereço na configuração e as políticas de rede no caminho.
   matches:
+    - "TypeError: fetch failed"
     - "FATAL: Cannot connect to cart:7070"
     - "Can't connect to cart:7070"
     - "ERROR could not connect to the broker"

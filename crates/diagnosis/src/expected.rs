@@ -5,6 +5,7 @@
 
 mod bounds;
 mod nodes;
+mod previews;
 mod runs;
 mod starts;
 
@@ -31,6 +32,7 @@ const CHECKS: &[Check] = &[
     starts::new_application,
     nodes::silent_server,
     bounds::unready_server,
+    bounds::lost_backend,
 ];
 
 /// A symptom, and the reason for which it is no incident.
@@ -76,6 +78,7 @@ fn assess_one(index: &Index<'_>, mut symptom: Symptom) -> Assessed {
         symptom.fix = symptom.fix.map(Fix::without_rollback);
     }
     let present = bounds::limit(index, &mut symptom, present);
+    previews::limit(index, &mut symptom);
     let expected = unless_reported(index, &symptom, present);
     Assessed { symptom, expected }
 }

@@ -82,7 +82,7 @@ pub use crate::{
         dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
         metadata::{IGNORE_ANNOTATION, REPOSITORY_ANNOTATION, REVISION_ANNOTATION},
         old_revision::OldRevision,
-        past::Past,
+        past::{ClientSymptoms, Past},
         pod::{PERMANENT_ERRORS, has_restarted, ready_since},
         readings::{add_workload_states, log_coverage, nodes_to_sample},
         selection::{DNS_LABEL, DNS_NAMESPACE, is_of_cluster_dns, workloads_of_services},

@@ -26,10 +26,10 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
 
     let Checked { symptoms, starting } = rules::check(index);
     let assessed = expected::assess(index, symptoms, &mut decisions);
-    let roots = roots::find(index, assessed, &mut decisions);
+    let (roots, clients) = roots::find(index, assessed, &mut decisions);
 
     let candidates = Candidates::new(index, &roots);
-    let mut report = Report::new(index, decisions);
+    let mut report = Report::new(index, decisions, clients);
     for root in roots {
         let clues = clues::collect(index, &root);
         let suspects = suspects::search(index, &candidates, &root);

@@ -5,6 +5,8 @@ mod failure;
 mod fold;
 mod followers;
 mod outage;
+mod recall;
+mod routers;
 mod shared;
 mod shared_root;
 mod stops;
@@ -28,6 +30,7 @@ use crate::{
         Index,
         metadata::{IGNORE_ANNOTATION, annotation},
         objects::find_objects,
+        past::ClientSymptoms,
     },
     graph::errors::may_be_of_callee,
     model::{Cause, Decision, Expectation, FoldReason, Infrastructure, Reason, ResourceRef, Symptom, WithholdReason},
@@ -41,6 +44,8 @@ pub(crate) struct Root {
     pub effects: Vec<Effect>,
     /// The shared change whose root stands for this problem, which only keeps its own remedies.
     pub part_of: Option<ResourceRef>,
+    /// The symptom is from an earlier diagnosis. It supports a root, but does not become one.
+    is_recalled: bool,
 }
 
 /// A symptom that has become part of a root.
@@ -58,6 +63,7 @@ impl Root {
             expected,
             effects: Vec::new(),
             part_of: None,
+            is_recalled: false,
         }
     }
 
@@ -81,8 +87,13 @@ impl Deref for Root {
     }
 }
 
-/// Returns the roots that concern a selected namespace, most likely root cause first.
-pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut Vec<Decision>) -> Vec<Root> {
+/// Returns the roots that concern a selected namespace, most likely root cause first, and the
+/// symptoms that the next diagnosis can recall.
+pub(crate) fn find(
+    index: &Index<'_>,
+    assessed: Vec<Assessed>,
+    decisions: &mut Vec<Decision>,
+) -> (Vec<Root>, ClientSymptoms) {
     let exclusions = Exclusions::new(index);
     // Each symptom is a root until another one explains it.
     let mut roots: Vec<Root> = assessed
@@ -92,6 +103,7 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
     let ignored = roots.extract_if(.., |root| exclusions.contain(&root.resource, root.cause));
     decisions.extend(ignored.map(|root| Decision::withheld(&root, WithholdReason::Ignored)));
 
+    let clients = recall::add(index, &mut roots);
     let mut roots = reduce(index, roots);
     let is_ignored = |root: &ResourceRef, cause: Cause| exclusions.contain(root, cause);
     let has_waves = waves::join(index, &mut roots, waves::OF_PLATFORM, is_ignored);
@@ -106,7 +118,9 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
     }
     followers::add_former_roots(index, &mut roots);
     roots.iter_mut().for_each(|root| stops::rate(index, root));
+    routers::join(index, &mut roots);
     waiting::await_others(index, &mut roots);
+    roots.retain(|it| !it.is_recalled);
     for root in &mut roots {
         workers::name_stalled(index, root);
     }
@@ -118,7 +132,7 @@ pub(crate) fn find(index: &Index<'_>, assessed: Vec<Assessed>, decisions: &mut V
         !is_selected(&root.resource) && !root.affected.iter().any(is_selected)
     });
     decisions.extend(outside.map(|root| Decision::withheld(&root, WithholdReason::NotSelected)));
-    roots
+    (roots, clients)
 }
 
 fn reduce(index: &Index<'_>, mut roots: Vec<Root>) -> Vec<Root> {

@@ -1,7 +1,7 @@
 //! The loss of a Service or route bounds every other reason, and a short switchover is one itself.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::phrase;
+use opsdeck_api::{WorkloadKind, phrase};
 
 use super::starts::{START_MARGIN, dependencies, next_try};
 use crate::{
@@ -13,6 +13,7 @@ use crate::{
     graph::{
         Relation,
         errors::{has_own_error, may_be_of_callee, points_elsewhere, recent_errors},
+        routers::passes_on_errors,
     },
     logs::servers::has_address,
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, text::has_word, time::after},
@@ -95,6 +96,24 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
     Some(Reason::Switchover.until(ends.max()?))
 }
 
+/// Gives a router the time that a lost Service has, if its errors have begun with that loss. Only
+/// the move behind a route is worth more than two minutes.
+pub(super) fn lost_backend(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
+    let router = index
+        .workload(&symptom.resource)
+        .filter(|_| passes_on_errors(index, symptom))?;
+    let start = symptom.start()?;
+    let ends = index.all_losses().filter(|it| includes(it, start)).map(|loss| {
+        let end = loss
+            .period
+            .until
+            .map(|ready| next_try(router, loss.period.since, ready));
+        let limit = if loss.host.is_some() { MOVE_TIME } else { MAX_LOSS_TIME };
+        end.unwrap_or_else(|| losses::deadline(loss)).min(after(start, limit))
+    });
+    Some(Reason::DependencyStarting.until(ends.max()?))
+}
+
 /// The address of a data store is usually in a Secret, and a closed connection names none.
 fn has_lost_connection(index: &Index<'_>, symptom: &Symptom) -> bool {
     let is_unnamed = |error: &String| has_word(&error.to_lowercase(), "connection") && !has_address(error);
@@ -133,6 +152,7 @@ pub(super) fn unready_server(index: &Index<'_>, symptom: &Symptom) -> Option<Exp
     let can_be_cause = |object: &ResourceRef| {
         let mut servers = loss.workloads.iter().filter_map(|it| index.workload(it));
         object.namespace.is_empty()
+            || WorkloadKind::runs_per_node(&object.kind)
             || index.workload(object).is_some_and(is_store)
             || servers.any(|server| index.callees(server).contains(object))
     };

@@ -85,3 +85,11 @@ pub(crate) fn registry_of(image: &str) -> ResourceRef {
     let address = Image(image).registry();
     Infrastructure::Registry.named(address.split_once(':').map_or(address, |(host, _)| host))
 }
+
+/// Returns whether a registry is run by a vendor, and so cannot be in the cluster.
+pub(crate) fn is_public_registry(registry: &ResourceRef) -> bool {
+    let domains =
+        "amazonaws.com azurecr.io docker.io ecr.aws gcr.io ghcr.io gitlab.com k8s.io microsoft.com pkg.dev quay.io";
+    let host = format!(".{}", registry.name);
+    domains.split(' ').any(|domain| host.ends_with(&format!(".{domain}")))
+}

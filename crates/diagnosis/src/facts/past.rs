@@ -9,7 +9,7 @@ use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
 use super::{entrances::History, migrations::Migration};
-use crate::model::{Cause, Expectation, ResourceRef};
+use crate::model::{Cause, Expectation, ResourceRef, Symptom};
 
 /// A container without a readiness probe is ready for moments before it crashes.
 pub(crate) const MIN_SERVING_TIME: SignedDuration = SignedDuration::from_secs(10);
@@ -34,12 +34,14 @@ pub struct Past {
     pub(crate) parts: HashMap<ResourceRef, (ResourceRef, Option<i64>)>,
     /// The root that has explained each affected object.
     pub(crate) roots: HashMap<ResourceRef, ResourceRef>,
-    /// The outages of clients, with the time of their first report. Such a finding can be missing
-    /// for a moment, when a pod restarts or becomes unready.
-    pub(crate) client_outages: HashMap<ResourceRef, Timestamp>,
+    pub(crate) clients: ClientSymptoms,
     /// Present in the first minutes of a process that continues the incidents of another one.
     pub(crate) resumption: Option<Resumption>,
 }
+
+/// The last symptom of each failing client, with the time of the diagnosis that has found it.
+#[derive(Clone, Debug, Default, PartialEq)]
+pub struct ClientSymptoms(pub(crate) Vec<(Timestamp, Symptom)>);
 
 #[derive(Clone, Debug)]
 pub(crate) struct Resumption {

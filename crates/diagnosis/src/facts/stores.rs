@@ -2,7 +2,10 @@
 
 use super::{Workload, service::offered_ports};
 use crate::{
-    logs::engines::{ENGINES, Engine},
+    logs::{
+        engines::{ENGINES, Engine},
+        protocols::Protocols,
+    },
     model::{settings::words, text::has_any},
 };
 
@@ -36,4 +39,10 @@ pub(crate) fn is_store(workload: &Workload<'_>) -> bool {
         .containers()
         .flat_map(|it| it.image.iter().chain(it.command.iter().flatten().take(1)));
     is_database(workload) || programs.any(|program| has_any(&words(program), STORES))
+}
+
+pub(crate) fn spoken_by(server: &Workload<'_>) -> Protocols {
+    let offered = server.services.iter().flat_map(|it| offered_ports(it));
+    let ports = offered.filter_map(|it| u16::try_from(it.port).ok());
+    Protocols::named_in(server.image().into_iter().chain([server.resource.name.as_str()])).with_ports(ports)
 }

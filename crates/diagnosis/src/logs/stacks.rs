@@ -76,12 +76,17 @@ pub(super) fn is_exception(message: &str) -> bool {
     let text = message.strip_prefix("---> ").unwrap_or(message);
     let word = text.split(' ').next().unwrap_or_default();
     let name = word.trim_end_matches(':');
-    if !name.chars().all(|c| c.is_ascii_alphanumeric() || "._$".contains(c)) {
+    let is_error = name.ends_with("Error") || name.ends_with("Exception");
+    // PHP and Ruby have their own separators.
+    let separators = if is_error { "._$\\:" } else { "._$" };
+    if !name
+        .chars()
+        .all(|c| c.is_ascii_alphanumeric() || separators.contains(c))
+    {
         return text.ends_with("Error)");
     }
     let has_message = word.ends_with(':');
     let class = name.rsplit_once('.').map(|(_, class)| class);
     let is_class = class.is_some_and(|class| class.starts_with(|c: char| c.is_ascii_uppercase()));
-    let is_error = name.ends_with("Error") || name.ends_with("Exception");
     (is_error && (has_message || is_class)) || (is_class && has_message)
 }

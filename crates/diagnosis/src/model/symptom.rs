@@ -10,7 +10,7 @@ use super::{cause::Cause, evidence::Evidence, fix::Fix, resource::ResourceRef, s
 pub(crate) const MIN_CONFIDENCE: f32 = 0.5;
 
 /// The result of a rule. It has nothing that a later stage learns, so no rule can read that.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, PartialEq)]
 pub(crate) struct Symptom {
     pub cause: Cause,
     /// The object to fix.

@@ -16,8 +16,7 @@ use crate::{
         },
         pod::{ready_since, revision, start_duration},
     },
-    logs::sampled::is_about_database,
-    model::{Cause, Expectation, Reason, ResourceRef, Severity, time::after},
+    model::{Cause, Expectation, Reason, ResourceRef, time::after},
     report::{Diagnosis, Finding},
     rules::{losses::MAX_LOSS_TIME, moves::MOVE_TIME},
 };
@@ -76,7 +75,7 @@ impl Past {
             reported: reported.collect(),
             parts: relevant.clone().filter_map(part).collect(),
             roots: roots(diagnosis),
-            client_outages: client_outages(&cluster.past, diagnosis, now),
+            clients: diagnosis.clients.clone(),
             resumption,
             migrations: migrations::to_keep(cluster, now),
             starts: relevant.filter_map(start_of).collect(),
@@ -91,19 +90,6 @@ impl Past {
         let deadlines = starts.flat_map(|since| [MAX_LOSS_TIME, MOVE_TIME].map(|time| after(since, time)));
         deadlines.filter(|time| *time > self.time).min()
     }
-}
-
-fn client_outages(past: &Past, diagnosis: &Diagnosis, now: Timestamp) -> HashMap<ResourceRef, Timestamp> {
-    let mut outages = past.client_outages.clone();
-    outages.retain(|_, reported_at| now.duration_since(*reported_at) < MAX_LOSS_TIME);
-    let is_new = |it: &&Finding| it.expected.is_none() && !past.has_reported(&it.resource, it.cause);
-    let is_of_client = |it: &&Finding| it.blames.is_some() || is_about_database(it.cause);
-    for finding in diagnosis.findings.iter().filter(is_new).filter(is_of_client) {
-        if finding.severity == Severity::Critical {
-            outages.entry(finding.resource.clone()).or_insert(now);
-        }
-    }
-    outages
 }
 
 fn roots(diagnosis: &Diagnosis) -> HashMap<ResourceRef, ResourceRef> {

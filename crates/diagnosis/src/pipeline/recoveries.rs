@@ -91,10 +91,16 @@ impl Recoveries {
         let starting: BTreeSet<_> = diagnosis.starting.iter().map(ResourceRef::key).collect();
         let over = diagnosis.findings.iter().filter(|finding| is_over(finding));
         let over: BTreeSet<_> = over.map(|finding| finding.resource.key()).collect();
+        // A controller tries again to create its pods only after its back-off.
+        let refusals = diagnosis
+            .unsettled
+            .iter()
+            .filter(|it| it.cause == Cause::AdmissionWebhookUnavailable);
+        let blocked: BTreeSet<_> = refusals.flat_map(|it| &it.affected).map(ResourceRef::key).collect();
         self.0.retain(|workload, causes| {
             causes.retain(|cause, repair| {
                 let may_start = now.duration_since(*repair.gone_since.get_or_insert(now)) < MAX_START_TIME;
-                let is_starting = may_start && starting.contains(&cause.key());
+                let is_starting = may_start && (starting.contains(&cause.key()) || blocked.contains(&workload.key()));
                 repair.at = repair.at.or((!is_starting).then_some(now));
                 !present.contains(&(workload.key(), cause.key()))
                     && (over.contains(&workload.key())
@@ -149,6 +155,7 @@ impl Recoveries {
         let can_follow = |cause: &ResourceRef| match Infrastructure::of(cause) {
             // A rollback ends the shared change of a workload, while its former pods still fail.
             _ if cause.has_parts() || is_over(finding) => true,
+            _ if finding.is_of_own_release => false,
             _ if !finding.cause.is_root()
                 || may_be_of_callee(finding.cause)
                 || finding.cause == Cause::AutoscalerAtMaximum =>
@@ -156,6 +163,8 @@ impl Recoveries {
                 true
             }
             Some(Infrastructure::Zone | Infrastructure::NodePool) => finding.resource.kind == "Node",
+            // The registry can run in the cluster.
+            None if finding.cause == Cause::RegistryUnreachable => true,
             _ => finding.blames.as_ref() == Some(cause),
         };
         let mut repairs = self.0.get(&without_group(&finding.resource)).into_iter().flatten();

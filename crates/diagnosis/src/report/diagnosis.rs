@@ -7,7 +7,7 @@ use jiff::Timestamp;
 use super::{Finding, decisions};
 use crate::{
     clues::Clues,
-    facts::{Index, Workload},
+    facts::{Index, Workload, past::ClientSymptoms},
     model::{Decision, Expectation, Outcome, Reason, ResourceRef},
     remedies::Remedies,
     roots::Root,
@@ -48,6 +48,8 @@ pub struct Diagnosis {
     pub healthy_by_namespace: BTreeMap<String, usize>,
     /// The reasons why problems are no findings of their own, or have no remedy.
     pub decisions: Vec<Decision>,
+    /// For the next diagnosis.
+    pub clients: ClientSymptoms,
 }
 
 /// A diagnosis to which the roots are added one by one, most likely first.
@@ -58,9 +60,10 @@ pub(crate) struct Report<'i, 'a> {
 
 impl<'i, 'a> Report<'i, 'a> {
     /// `decisions` are those about the symptoms that belong to no root.
-    pub(crate) fn new(index: &'i Index<'a>, decisions: Vec<Decision>) -> Self {
+    pub(crate) fn new(index: &'i Index<'a>, decisions: Vec<Decision>, clients: ClientSymptoms) -> Self {
         let diagnosis = Diagnosis {
             decisions,
+            clients,
             ..Diagnosis::default()
         };
         Self { index, diagnosis }

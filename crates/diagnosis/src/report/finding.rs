@@ -14,6 +14,11 @@ use crate::{
     clues::{Clues, ruled_out::is_contradicted},
     expected::names_no_error,
     facts::{Index, metadata},
+    graph::{
+        errors::{has_own_error, logged_line},
+        routers::is_router,
+    },
+    logs::servers::tells_of_absence,
     model::{
         Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
         clue::{Clue, RuledOut},
@@ -98,6 +103,9 @@ pub struct Finding {
     /// The name of the current revision, if its rollout is the first suspect.
     #[serde(skip)]
     pub(crate) failed_revision: Option<String>,
+    /// That revision fails with an error that no server explains.
+    #[serde(skip)]
+    pub(crate) is_of_own_release: bool,
     /// The start of the problem, which for a crash loop is before the last crash.
     #[serde(skip)]
     pub(crate) start: Option<Timestamp>,
@@ -113,11 +121,20 @@ pub struct Finding {
     /// The further objects whose owners the problem concerns.
     #[serde(skip)]
     backends: Vec<ResourceRef>,
+    /// The affected ingress controllers that work, and only pass on the errors of this problem.
+    #[serde(skip)]
+    routers: Vec<ResourceRef>,
 }
 
 impl Finding {
     /// Findings with less confidence are only shown on request.
     pub const MIN_CONFIDENCE: f32 = symptom::MIN_CONFIDENCE;
+
+    /// Returns the affected objects of other namespaces whose teams the problem harms.
+    pub fn foreign_objects(&self) -> impl Iterator<Item = &ResourceRef> {
+        let harmed = self.affected.iter().filter(|it| !self.routers.contains(it));
+        harmed.filter(|it| !it.namespace.is_empty() && it.namespace != self.resource.namespace)
+    }
 
     pub(super) fn new(index: &Index<'_>, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) -> Self {
         let Root {
@@ -151,6 +168,11 @@ impl Finding {
         }
         let mut ruled_out = clues.ruled_out;
         ruled_out.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
+        let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
+        let routers = affected.filter(|it| it.has_all_replicas() && is_router(it));
+        let routers = routers.map(|it| it.resource.clone()).collect();
+        let is_own_error = has_own_error(&symptom) && !logged_line(&symptom).is_some_and(tells_of_absence);
+        let is_of_own_release = suspects.failed_revision.is_some() && is_own_error;
         let workload = index.workload(&symptom.resource);
         let measured_at = match symptom.signals.first() {
             Some((object, signal)) if symptom.cause.is_measured() => {
@@ -166,6 +188,8 @@ impl Finding {
             clues: clues.best,
             ruled_out,
             changes: suspects.changes,
+            is_of_own_release,
+            routers,
             failed_revision: suspects.failed_revision,
             fix: remedies.fix,
             remedies: proposed,
@@ -192,6 +216,7 @@ impl Finding {
             start: symptom.start(),
             names_no_error: names_no_error(&symptom),
             backends: symptom.backends().to_vec(),
+            routers: Vec::new(),
             cause: symptom.cause,
             resource: symptom.resource,
             severity: symptom.severity,
@@ -216,6 +241,7 @@ impl Finding {
             ruled_out: Vec::new(),
             changes: Vec::new(),
             failed_revision: None,
+            is_of_own_release: false,
             remedies: Vec::new(),
             by_time_alone: Vec::new(),
             objections: Vec::new(),

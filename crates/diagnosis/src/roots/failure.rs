@@ -5,14 +5,16 @@ use jiff::Timestamp;
 use super::Root;
 use crate::{
     changes::{releases::fails_after_own_change, topics::Topic},
-    facts::{Index, Workload, stores::is_store},
+    facts::{
+        Index, Workload,
+        stores::{is_store, spoken_by},
+    },
     graph::{
         Edge, Relation,
         errors::{has_own_error, is_address, is_host, may_be_of_callee, only_server, recent_errors},
         peers::are_peers,
     },
     logs::{
-        built_in::connection_fault,
         grouping::signature,
         protocols::Protocols,
         sampled::is_about_database,
@@ -72,37 +74,40 @@ impl<'r> Failure<'r> {
     /// Returns whether the code of the workload has failed, whatever else fails at the same time.
     fn is_bug(&self) -> bool {
         let topic = self.errors.first().and_then(|it| Topic::of_line(it));
-        // Node.js reports a failed connection as a `TypeError` with a cause.
-        let has_failed_connection = |error: &String| connection_fault(error).is_some_and(|it| it.is_failure());
-        matches!(topic, Some(Topic::Bug | Topic::Code)) && !self.errors.iter().any(has_failed_connection)
+        matches!(topic, Some(Topic::Bug | Topic::Code))
     }
 
     /// Returns whether the errors are about a login or a certificate, which a server has checked.
     pub(super) fn is_refused(&self) -> bool {
         let mut topics = self.errors.iter().filter_map(|it| Topic::of_line(it));
-        topics.any(|it| matches!(it, Topic::Login | Topic::Tls))
+        self.problem.cause == Cause::DatabaseAuthenticationFailed
+            || topics.any(|it| matches!(it, Topic::Login | Topic::Tls))
     }
 
-    /// Returns whether a server does not respond, and nothing tells which one.
+    /// Returns whether a server does not respond, or requests fail, and nothing tells why.
     pub(super) fn has_lost_unknown_server(&self, index: &Index<'_>) -> bool {
         let mut neighbors = index.workloads_in(&self.problem.resource.namespace);
-        self.errors.first().is_some_and(|it| tells_of_absence(it))
+        let is_measured = self.problem.cause.is_measured();
+        self.errors.first().map_or(is_measured, |it| tells_of_absence(it))
             && self.server.is_none()
-            && !self.has_address
             && !self.is_refused()
             && neighbors.all(|it| !is_store(it) || it.has_all_replicas())
+    }
+
+    /// Returns whether errors without an address can be about a store, and about no other one of
+    /// the client's namespace.
+    pub(super) fn can_mean(&self, index: &Index<'_>, store: &ResourceRef, protocols: &Protocols) -> bool {
+        let mut neighbors = index
+            .workloads_in(&self.problem.resource.namespace)
+            .filter(|it| is_store(it));
+        !self.has_address && !neighbors.any(|it| it.resource != *store && spoken_by(it).overlap(protocols))
     }
 
     /// Returns whether the cause can be outside of the workload, because that runs as before.
     pub(super) fn can_be_affected(&self, index: &Index<'_>) -> bool {
         let problem = self.problem;
-        let is_of_client = may_be_of_callee(problem.cause)
-            || matches!(
-                problem.cause,
-                Cause::DatabaseAuthenticationFailed | Cause::CertificateUntrusted
-            );
         let has_changed = || fails_after_own_change(index, &problem.resource, self.start);
-        is_of_client
+        is_of_client(problem.cause)
             && problem.is_relevant()
             && problem.part_of.is_none()
             && index.workload(&problem.resource).is_some_and(Workload::is_running)
@@ -159,6 +164,11 @@ impl<'r> Failure<'r> {
             own != other && !are_peers(own, other) && is_address(&own.name) == is_address(&other.name)
         })
     }
+}
+
+/// Returns whether a server can give its clients this cause, by failing or by refusing them.
+pub(super) fn is_of_client(cause: Cause) -> bool {
+    may_be_of_callee(cause) || matches!(cause, Cause::DatabaseAuthenticationFailed | Cause::CertificateUntrusted)
 }
 
 /// Returns the only server in the settings of a client that speaks one of these protocols.

@@ -5,11 +5,12 @@ use std::{
     collections::HashMap,
 };
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use super::{Effect, Root, autoscalers, failure::Failure, workers};
 use crate::{
+    changes::releases::{Release, fails_after_own_change},
     facts::{
         Index, Workload,
         pod::{is_ready, node_name, ready_since},
@@ -98,7 +99,10 @@ pub(super) fn absorb(index: &Index<'_>, root: &mut Root, effect: Root, link: Fol
 fn explanations(index: &Index<'_>, problems: &[Root]) -> Vec<Option<(usize, FoldReason)>> {
     let mut with_effect_on: HashMap<&ResourceRef, Vec<usize>> = HashMap::new();
     // A problem that is not shown must not hide another one.
-    let relevant = problems.iter().enumerate().filter(|(_, problem)| problem.is_relevant());
+    let relevant = problems
+        .iter()
+        .enumerate()
+        .filter(|(_, it)| it.is_relevant() && !it.is_recalled);
     for (position, problem) in relevant {
         for resource in [&problem.resource].into_iter().chain(&problem.affected) {
             with_effect_on.entry(resource).or_default().push(position);
@@ -201,7 +205,11 @@ fn is_independent(index: &Index<'_>, problem: &Root, other: &Root) -> bool {
     if (problem.cause == Cause::DependencyUnavailable && is_harmless) || (is_claim(problem, other) && has_time) {
         return true;
     }
-    if crashes_by_itself(index, problem, other) {
+    let is_client = problem.resource != other.resource && may_be_of_callee(problem.cause);
+    let outage = index
+        .workload(&other.resource)
+        .and(index.cluster.past.start_of(&other.resource, other.start()));
+    if crashes_by_itself(index, problem, other) || (is_client && has_failed_release(index, &problem.resource, outage)) {
         return true;
     }
     let is_foreign = other.resource.namespace != problem.resource.namespace;
@@ -222,8 +230,18 @@ fn crashes_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
     let (past, failure) = (&index.cluster.past, Failure::of(index, client));
     let outage = past.start_of(&server.resource, server.start());
     let is_simultaneous = outage.is_none_or(|it| failure.start.duration_since(it).abs() <= MAX_LAG);
-    let has_belonged = past.roots.get(&client.resource) == Some(&server.resource);
+    let has_belonged = past.roots.get(&client.resource) == Some(&server.resource)
+        && !fails_after_own_change(index, &client.resource, client.start().unwrap_or(index.now));
     failure.is_own_crash() && !failure.names(&server.resource) && !is_simultaneous && !has_belonged
+}
+
+/// Returns whether a client runs a release that began during an outage, and has failed by itself.
+pub(super) fn has_failed_release(index: &Index<'_>, client: &ResourceRef, outage: Option<Timestamp>) -> bool {
+    let has_failed = index.cluster.past.failed_revisions().contains_key(client);
+    let mut times = index.workload(client).filter(|_| has_failed).zip(outage).into_iter();
+    times.any(|(workload, start)| {
+        Release::before(index, workload, index.now, index.age(start)).is_some_and(|it| it.time >= start)
+    })
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.

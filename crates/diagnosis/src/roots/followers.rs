@@ -3,7 +3,10 @@
 //! A rule reads one line of a client, and needs the address in a form that it knows. Once an outage
 //! is established, the search can go the other way: from its addresses and errors to the clients.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+};
 
 use super::{
     Root,
@@ -14,53 +17,76 @@ use super::{
 use crate::{
     facts::Index,
     graph::{Relation, claims, errors::is_host},
-    model::{FoldReason, ResourceRef},
+    model::{FoldReason, Infrastructure, ResourceRef},
 };
+
+/// A follower and its outage, each by its position.
+struct Link {
+    follower: usize,
+    outage: usize,
+    reason: FoldReason,
+}
 
 pub(super) fn join(index: &Index<'_>, roots: &mut Vec<Root>) {
     // A follower has callers of its own.
     while roots.len() > 1 {
         let mut links = find(index, roots);
-        if links.is_empty() {
-            break;
-        }
         // Of two problems that follow each other, the reported or else the earlier one stays.
-        links.sort_by_key(|(follower, ..)| {
-            let it = &roots[*follower];
+        links.sort_by_key(|link| {
+            let it = &roots[link.follower];
             (
                 index.cluster.past.has_reported(&it.resource, it.cause),
                 Reverse(it.start()),
             )
         });
+        let witnesses = witnesses(roots, &links);
+        let count = roots.len();
         let mut remaining: Vec<Option<Root>> = roots.drain(..).map(Some).collect();
-        for (follower, outage, link) in links {
+        for link in links {
             // An earlier link can have raised the severity of the follower.
-            let pair = remaining[outage].as_ref().zip(remaining[follower].as_ref());
-            if pair.is_some_and(|(root, follower)| may_take(root, follower))
-                && let Some(follower) = remaining[follower].take()
-                && let Some(root) = &mut remaining[outage]
+            let pair = remaining[link.outage].as_ref().zip(remaining[link.follower].as_ref());
+            let others = witnesses.get(&link.outage).map_or(&[][..], Vec::as_slice);
+            if pair.is_some_and(|(root, follower)| may_take(root, follower, others))
+                && let Some(follower) = remaining[link.follower].take()
+                && let Some(root) = &mut remaining[link.outage]
             {
-                absorb(index, root, follower, link);
+                absorb(index, root, follower, link.reason);
             }
         }
         roots.extend(remaining.into_iter().flatten());
+        if roots.len() == count {
+            break;
+        }
     }
 }
 
-/// Returns the position of each follower, that of its outage, and the link between them.
-fn find(index: &Index<'_>, roots: &[Root]) -> Vec<(usize, usize, FoldReason)> {
+/// Returns the followers of each outage.
+fn witnesses(roots: &[Root], links: &[Link]) -> BTreeMap<usize, Vec<ResourceRef>> {
+    let mut all = BTreeMap::<_, Vec<_>>::new();
+    for link in links {
+        all.entry(link.outage)
+            .or_default()
+            .push(roots[link.follower].resource.clone());
+    }
+    all
+}
+
+/// Returns the best link of each follower.
+fn find(index: &Index<'_>, roots: &[Root]) -> Vec<Link> {
     let all = || roots.iter().enumerate();
     let mut outages: Vec<_> = all().filter_map(|(at, it)| Outage::new(index, at, it)).collect();
     outages.sort_by_key(|it| it.start);
     let mut links = Vec::new();
     for (position, problem) in all().filter(|(_, it)| !outages.is_empty() && it.is_relevant()) {
-        let others = || {
-            let possible = outages.iter().filter(|it| it.position != position);
-            possible.filter(|it| may_take(it.root, problem))
+        let others = || outages.iter().filter(|it| it.position != position);
+        let link = |(reason, outage): (FoldReason, &Outage<'_>)| Link {
+            follower: position,
+            outage: outage.position,
+            reason,
         };
-        if is_host(&problem.resource) {
+        if is_host(&problem.resource) || Infrastructure::of(&problem.resource) == Some(Infrastructure::Registry) {
             let named = others().find(|it| it.has_address_of(problem));
-            links.extend(named.map(|it| (position, it.position, FoldReason::FailedTogether)));
+            links.extend(named.map(|it| link((FoldReason::FailedTogether, it))));
             continue;
         }
         let failure = Failure::of(index, problem);
@@ -71,7 +97,8 @@ fn find(index: &Index<'_>, roots: &[Root]) -> Vec<(usize, usize, FoldReason)> {
         let is_unchanged = |outage: &Outage<'_>| !outage.has_released(index, &problem.resource);
         let found = others().filter_map(|it| Some((it.link(index, &failure, &calls)?, it)));
         let found = found.filter(|(_, it)| is_unchanged(it));
-        let mut best = found.min_by_key(|(link, _)| *link != FoldReason::NamedInError);
+        let mut best =
+            found.min_by_key(|(reason, it)| (!may_take(it.root, problem, &[]), *reason != FoldReason::NamedInError));
         if best.is_none() && calls.is_empty() && failure.has_lost_unknown_server(index) {
             let simultaneous: Vec<_> = others()
                 .filter(|it| it.coincides_with(&failure) && is_unchanged(it))
@@ -80,23 +107,26 @@ fn find(index: &Index<'_>, roots: &[Root]) -> Vec<(usize, usize, FoldReason)> {
                 best = Some((FoldReason::SameTime, only));
             }
         }
-        links.extend(best.map(|(link, outage)| (position, outage.position, link)));
+        links.extend(best.map(link));
     }
     links
 }
 
 /// A team's word must not raise the severity in another namespace, and its outage must not end in
-/// an incident that pages nobody. Two teams are enough.
-fn may_take(root: &Root, follower: &Root) -> bool {
-    let mut foreign = root.affected.iter().filter(|it| !claims::has_say(it, &root.resource));
+/// an incident that pages nobody. Two teams are enough, also among the `others` that follow it.
+fn may_take(root: &Root, follower: &Root, others: &[ResourceRef]) -> bool {
+    let mut foreign = root
+        .affected
+        .iter()
+        .chain(others)
+        .filter(|it| !claims::has_say(it, &root.resource));
     root.resource.namespace.is_empty()
         || claims::has_say(&follower.resource, &root.resource)
         || follower.severity <= root.severity
         || foreign.any(|it| it.namespace != follower.resource.namespace)
 }
 
-/// Lets the incident of a host, a change or an error merge into the new root of its workloads. So
-/// does that of a client whose finding is missing for a moment.
+/// Lets the incident of a host, a change or an error merge into the new root of its workloads.
 pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
     let present: BTreeSet<ResourceRef> = roots.iter().map(|it| it.resource.clone()).collect();
     for root in roots
@@ -105,10 +135,7 @@ pub(super) fn add_former_roots(index: &Index<'_>, roots: &mut [Root]) {
     {
         let former = root.affected.iter().filter_map(|it| index.cluster.past.roots.get(it));
         let ended = former.filter(|it| (is_host(it) || it.has_parts()) && !present.contains(*it));
-        let clients = index.users(&root.resource, Relation::Calls).iter();
-        let missing =
-            clients.filter(|it| index.cluster.past.client_outages.contains_key(*it) && !present.contains(*it));
-        let ended: Vec<ResourceRef> = ended.chain(missing).cloned().collect();
+        let ended: Vec<ResourceRef> = ended.cloned().collect();
         root.symptom.affected.extend(ended);
     }
 }

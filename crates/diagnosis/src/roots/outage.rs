@@ -9,16 +9,21 @@ use super::{
     failure::Failure,
     fold::MAX_LEAD,
     shared::{MANY, SAME_START},
+    stops,
 };
 use crate::{
     changes::releases::Release,
-    facts::{Index, Workload, service::offered_ports, stores::is_store},
+    facts::{
+        Index, Workload,
+        image::is_public_registry,
+        stores::{is_store, spoken_by},
+    },
     graph::{
         Edge, Relation, claims,
         errors::{errors_since, is_address, is_host, ports},
         peers::have_same_domain,
     },
-    logs::{protocols::Protocols, servers, wording::Wording},
+    logs::{built_in::connection_fault, pattern::ConnectionFault, protocols::Protocols, servers, wording::Wording},
     model::{Cause, FoldReason, Infrastructure, ResourceRef, Severity, text::has_word},
     rules::dns,
 };
@@ -36,12 +41,12 @@ pub(super) struct Outage<'r> {
     pub position: usize,
     pub root: &'r Root,
     pub start: Timestamp,
-    /// The root is a workload without a ready pod.
-    is_down: bool,
-    /// The failed server with its Services, and the other names under which clients know it.
+    /// The root, and then the workloads that it has left without a ready pod.
+    lost: Vec<Server>,
+    /// The lost servers with their Services, and the other names under which clients know them.
     servers: BTreeSet<ResourceRef>,
     /// The hosts of the routes that have lost their backend. A team can give its route any host,
-    /// so they explain only failures that begin with the outage.
+    /// so they explain only failures that begin with the outage, and have got a response.
     routes: BTreeSet<ResourceRef>,
     /// The affected workloads with their Services.
     affected: BTreeSet<ResourceRef>,
@@ -49,32 +54,64 @@ pub(super) struct Outage<'r> {
     wordings: Vec<(ResourceRef, Wording)>,
     /// The servers in the errors of the affected workloads, with their ports.
     quoted: Vec<(String, Option<u16>)>,
-    /// Those of the failed server.
-    protocols: Protocols,
     /// Each workload needs the cluster DNS, although none has it in its settings.
     is_of_dns: bool,
 }
 
+struct Server {
+    resource: ResourceRef,
+    protocols: Protocols,
+    /// It is a workload without a ready pod.
+    is_down: bool,
+}
+
+impl Server {
+    fn of_root(index: &Index<'_>, root: &Root) -> Self {
+        let is_down = index.workload(&root.resource).is_some_and(is_down);
+        Self {
+            resource: root.resource.clone(),
+            protocols: protocols_of(index, root),
+            is_down: is_down || root.cause == Cause::ScaledToZero,
+        }
+    }
+
+    /// Clients have the names of protocols in their own names, too, so only a store speaks one.
+    fn of_affected(workload: &Workload<'_>) -> Option<Self> {
+        (is_down(workload) && !workload.services.is_empty()).then(|| Self {
+            resource: workload.resource.clone(),
+            protocols: if is_store(workload) {
+                spoken_by(workload)
+            } else {
+                Protocols::default()
+            },
+            is_down: true,
+        })
+    }
+}
+
 impl<'r> Outage<'r> {
     pub(super) fn new(index: &Index<'_>, position: usize, root: &'r Root) -> Option<Self> {
-        let is_down = index
-            .workload(&root.resource)
-            .is_some_and(|it| it.is_running() && it.ready == 0);
-        let is_established = is_down || root.affected.len() >= MIN_AFFECTED;
-        // A node explains only its own pods, and their callers follow those.
+        let workloads = || root.affected.iter().filter_map(|it| index.workload(it));
+        let mut lost = vec![Server::of_root(index, root)];
+        lost.extend(workloads().filter_map(Server::of_affected));
+        let routes = lost_routes(index, &lost);
+        // A node explains only its own pods, and the clients of those that were the last ones.
         let is_of_nodes = root.resource.kind == "Node" || root.cause == Cause::NodeGroupUnavailable;
-        let is_present = root.expected.is_none() && root.part_of.is_none() && root.severity >= Severity::High;
-        if !is_established || is_of_nodes || !is_present || !root.is_relevant() {
+        let is_wide = !is_of_nodes && root.affected.len() >= MIN_AFFECTED;
+        let is_established = is_wide || !routes.is_empty() || lost.iter().any(|it| it.is_down);
+        // Only its clients tell whether a stopped workload is needed.
+        let is_severe = root.severity >= Severity::High || root.cause == Cause::ScaledToZero;
+        let is_present = root.is_relevant() && root.expected.is_none() && root.part_of.is_none() && !root.is_recalled;
+        if !is_established || !is_severe || !is_present {
             return None;
         }
-        let start = index.cluster.past.start_of(&root.resource, root.start())?;
+        let start = index.cluster.past.start_of(&root.resource, stops::start(index, root))?;
         let with_services = |object: &ResourceRef| {
             let services = index.users(object, Relation::Selects).iter();
             services.chain([object]).cloned().collect::<Vec<_>>()
         };
-        let workloads = || root.affected.iter().filter_map(|it| index.workload(it));
         let (mut wordings, mut quoted) = (Vec::new(), quoted_servers(root));
-        for workload in workloads().take(MAX_COMPARED) {
+        for workload in workloads().filter(|_| !is_of_nodes).take(MAX_COMPARED) {
             let own = &workload.resource;
             for error in errors_since(index, workload, start) {
                 wordings.push((own.clone(), Wording::of(&error, &[own.name.as_str(), &own.namespace])));
@@ -84,30 +121,30 @@ impl<'r> Outage<'r> {
             }
         }
         let aliases = root.affected.iter().filter(|it| is_host(it)).cloned();
-        let losses = index.losses(&root.resource.namespace).iter();
-        let lost = losses.filter(|it| it.period.until.is_none() && it.workloads.contains(&root.resource));
-        let routes = lost.filter_map(|it| Some(Infrastructure::Host.named(it.host.as_ref()?)));
+        let servers = lost.iter().flat_map(|it| with_services(&it.resource));
         Some(Self {
             position,
             root,
             start,
-            is_down,
-            servers: with_services(&root.resource).into_iter().chain(aliases).collect(),
+            servers: servers.chain(aliases).collect(),
+            lost,
             affected: workloads().flat_map(|it| with_services(&it.resource)).collect(),
-            routes: routes.collect(),
+            routes,
             wordings,
             quoted,
-            protocols: protocols_of(index, root),
             is_of_dns: dns::is_server(index, &root.resource),
         })
     }
 
-    /// Returns whether the problem of another host is this one under a different name.
+    /// Returns whether the problem of a host or a registry is this one under a different name.
     pub(super) fn has_address_of(&self, other: &Root) -> bool {
         let Some(delay) = other.start().map(|it| it.duration_since(self.start)) else {
             return false;
         };
-        let is_ours = self.routes.contains(&other.resource) || self.has_address(&other.resource, other);
+        let is_route = self.routes.iter().any(|it| it.name == other.resource.name)
+            && !is_public_registry(&other.resource)
+            && has_reached_router(other.evidence.iter().map(|it| it.text.as_str()));
+        let is_ours = is_route || self.has_address(&other.resource, other);
         is_ours && (-MAX_LEAD..=SAME_START).contains(&delay)
     }
 
@@ -115,7 +152,7 @@ impl<'r> Outage<'r> {
     /// other errors tell the address of the host, its port decides.
     fn has_address(&self, address: &ResourceRef, problem: &Root) -> bool {
         let host = &self.root.resource;
-        if !is_host(host) || is_address(&host.name) || !is_address(&address.name) {
+        if !is_host(host) || !is_host(address) || is_address(&host.name) || !is_address(&address.name) {
             return false;
         }
         let mut known = self
@@ -129,7 +166,7 @@ impl<'r> Outage<'r> {
         }
         let mut ports = quoted_servers(problem).into_iter().filter_map(|(_, port)| port);
         let is_quoted = |port: u16| !WEB_PORTS.contains(&port) && self.quoted.iter().any(|(_, it)| *it == Some(port));
-        ports.any(|port| is_quoted(port) || self.protocols.has_port(port))
+        ports.any(|port| is_quoted(port) || self.lost[0].protocols.has_port(port))
     }
 
     /// `calls` are the servers in the settings of the client.
@@ -142,7 +179,8 @@ impl<'r> Outage<'r> {
         let is_mentioned =
             |server: &ResourceRef| is_host(server) && failure.errors.iter().any(|it| has_word(it, &server.name));
         let is_named = problem.blames.as_ref().is_some_and(is_ours) || self.servers.iter().any(is_mentioned);
-        let names_route = || delay <= MAX_DELAY && self.routes.iter().any(is_mentioned);
+        let may_use_route = !self.routes.is_empty() && has_reached_router(failure.errors.iter().map(String::as_str));
+        let names_route = || may_use_route && delay <= MAX_DELAY && self.routes.iter().any(is_mentioned);
         // A server that checks a password works.
         let is_refused_login = problem.cause == Cause::DatabaseAuthenticationFailed;
         let names_address = || delay <= SAME_START && problem.blames.iter().any(|it| self.has_address(it, problem));
@@ -164,7 +202,7 @@ impl<'r> Outage<'r> {
         let server_calls = || {
             calls
                 .iter()
-                .filter(|edge| self.servers.contains(&edge.to) || self.routes.contains(&edge.to))
+                .filter(|edge| self.servers.contains(&edge.to) || (may_use_route && self.routes.contains(&edge.to)))
         };
         let can_be_ours = |other: &ResourceRef| {
             let has_port = |edge: &Edge, port| edge.port.map_or(WEB_PORTS.contains(&port), |own| own == port);
@@ -176,8 +214,10 @@ impl<'r> Outage<'r> {
         // The deciding line of a client changes while it fails and recovers.
         let has_belonged = index.cluster.past.roots.get(&problem.resource) == Some(&self.root.resource);
         let is_prompt_client = server_calls().next().is_some() && delay <= MAX_LEAD && !is_refused_login;
-        let is_about_server = is_prompt_client && (failure.may_be_about_server() || failure.names(&self.root.resource));
-        if has_belonged || is_about_server || self.is_meant_by(index, failure, delay) {
+        let names_server = || self.lost.iter().any(|it| failure.names(&it.resource));
+        let is_about_server = is_prompt_client && (failure.may_be_about_server() || names_server());
+        let is_meant = || self.lost.iter().any(|it| self.is_meant_by(index, it, failure, delay));
+        if has_belonged || is_about_server || is_meant() {
             return Some(FoldReason::Dependency);
         }
 
@@ -190,24 +230,27 @@ impl<'r> Outage<'r> {
     }
 
     /// Returns whether errors that name only a kind of server are about this one.
-    fn is_meant_by(&self, index: &Index<'_>, failure: &Failure<'_>, delay: SignedDuration) -> bool {
+    fn is_meant_by(&self, index: &Index<'_>, server: &Server, failure: &Failure<'_>, delay: SignedDuration) -> bool {
         // A server without a pod refuses nobody, so its clients only mention their login.
-        if !self.protocols.overlap(&failure.protocols) || (failure.is_refused() && !self.is_down) {
+        if !server.protocols.overlap(&failure.protocols) || (failure.is_refused() && !server.is_down) {
             return false;
         }
         if let Some(configured) = &failure.server {
-            let is_ours = self.servers.contains(configured) || have_same_domain(configured, &self.root.resource);
+            let is_ours = self.servers.contains(configured) || have_same_domain(configured, &server.resource);
             return is_ours && delay <= MAX_DELAY;
         }
         // The address is in a Secret. A team's own server explains nothing in other namespaces.
         let client = &failure.problem.resource;
-        let is_shared = claims::are_enough(&self.affected, client) || claims::has_say(&self.root.resource, client);
-        let mut neighbors = index.workloads_in(&client.namespace).filter(|it| is_store(it));
-        let has_own = neighbors.any(|it| it.resource != self.root.resource && spoken_by(it).overlap(&self.protocols));
-        is_shared && !has_own && !failure.has_address && delay <= SAME_START
+        let has_other_users = if server.resource == self.root.resource {
+            claims::are_enough(&self.affected, client)
+        } else {
+            claims::are_enough(index.callers(&server.resource), client)
+        };
+        let is_shared = has_other_users || claims::has_say(&server.resource, client);
+        is_shared && failure.can_mean(index, &server.resource, &server.protocols) && delay <= SAME_START
     }
 
-    /// Returns whether this outage is wide, and began with the loss of an unknown server.
+    /// Returns whether this outage is wide, and began with a failure that names no server.
     pub(super) fn coincides_with(&self, failure: &Failure<'_>) -> bool {
         let delay = failure.start.duration_since(self.start);
         let workloads = || {
@@ -216,16 +259,15 @@ impl<'r> Outage<'r> {
                 .filter(|it| it.kind != "Service" && !claims::has_say(it, &self.root.resource))
         };
         let namespaces: BTreeSet<_> = workloads().map(|it| &it.namespace).collect();
-        let limit = if workloads().count() >= MANY {
+        let limit = if workloads().count() >= MANY && !failure.errors.is_empty() {
             SAME_START
         } else {
             MAX_LEAD
         };
-        let is_server = self.is_down || self.is_of_dns || self.root.cause == Cause::DependencyUnavailable;
-        is_server
-            && namespaces.len() > 1
-            && (-MAX_LEAD..=limit).contains(&delay)
-            && (failure.protocols.is_empty() || self.is_of_dns)
+        let is_server = self.lost[0].is_down || self.is_of_dns || self.root.cause == Cause::DependencyUnavailable;
+        // Each call begins with a lookup, whatever its protocol and its address are.
+        let can_be_ours = self.is_of_dns || (failure.protocols.is_empty() && !failure.has_address);
+        is_server && can_be_ours && namespaces.len() > 1 && (-MAX_LEAD..=limit).contains(&delay)
     }
 
     /// A release during an outage can have a fault of its own.
@@ -236,6 +278,34 @@ impl<'r> Outage<'r> {
     }
 }
 
+fn is_down(workload: &Workload<'_>) -> bool {
+    workload.is_running() && workload.ready == 0
+}
+
+/// Returns the hosts of the routes that lead to the lost servers, and to no ready pod.
+fn lost_routes(index: &Index<'_>, lost: &[Server]) -> BTreeSet<ResourceRef> {
+    let losses = lost.iter().flat_map(|Server { resource, .. }| {
+        let all = index.losses(&resource.namespace).iter();
+        all.filter(move |it| {
+            it.entrance == *resource || it.services.contains(resource) || it.workloads.contains(resource)
+        })
+    });
+    let hosts = losses.filter(|it| it.period.until.is_none()).flat_map(|it| &it.host);
+    hosts.map(|it| Infrastructure::Host.named(it)).collect()
+}
+
+/// A router answers for a backend without pods, so a host that takes no connection is elsewhere.
+fn has_reached_router<'e>(errors: impl Iterator<Item = &'e str>) -> bool {
+    use ConnectionFault::{ConnectTimeout, Refused, UnansweredLookup, Unreachable, Unresolved};
+    let mut faults = errors.filter_map(connection_fault);
+    !faults.any(|it| {
+        matches!(
+            it,
+            ConnectTimeout | Refused | UnansweredLookup | Unreachable | Unresolved
+        )
+    })
+}
+
 /// Returns the servers in the quoted errors of a problem, with their ports.
 fn quoted_servers(problem: &Root) -> Vec<(String, Option<u16>)> {
     problem
@@ -243,12 +313,6 @@ fn quoted_servers(problem: &Root) -> Vec<(String, Option<u16>)> {
         .iter()
         .flat_map(|it| servers::servers(&it.text))
         .collect()
-}
-
-fn spoken_by(server: &Workload<'_>) -> Protocols {
-    let offered = server.services.iter().flat_map(|it| offered_ports(it));
-    let ports = offered.filter_map(|it| u16::try_from(it.port).ok());
-    Protocols::named_in(server.image().into_iter().chain([server.resource.name.as_str()])).with_ports(ports)
 }
 
 /// Only the errors of its clients tell what an outside host speaks.

@@ -11,7 +11,7 @@ use opsdeck_api::phrase;
 
 use super::{
     Root,
-    fold::{MAX_LEAD, absorb},
+    fold::{MAX_LEAD, absorb, has_failed_release},
     shared_root,
     witnesses::{self, Witnesses},
 };
@@ -19,7 +19,7 @@ use crate::{
     facts::{Index, node},
     graph::{
         Relation, claims,
-        errors::{has_own_error, is_address, may_be_of_callee, ports},
+        errors::{has_own_error, is_address, is_host, may_be_of_callee, ports},
     },
     model::{Cause, FoldReason, Infrastructure, Reason, ResourceRef},
     rules::losses,
@@ -37,6 +37,8 @@ pub(super) struct Group {
     pub witnesses: Witnesses,
     /// False if the failures are only the word of one namespace.
     is_confirmed: bool,
+    /// The thing has a problem of its own, or an incident.
+    is_known: bool,
     /// The ports in the errors that name the thing.
     ports: BTreeSet<u16>,
 }
@@ -173,6 +175,7 @@ impl Group {
                 since,
                 witnesses,
                 is_confirmed,
+                is_known: is_down || is_known,
                 ports: problems.iter().flat_map(|it| ports(it)).collect(),
             })
         })
@@ -183,6 +186,10 @@ impl Group {
         let mut witnesses = self.witnesses.failing.iter();
         let may_join = self.is_confirmed || witnesses.any(|it| it.namespace == problem.resource.namespace);
         if !problem.is_relevant() || !may_join || self.since.duration_since(start) > MAX_LEAD {
+            return false;
+        }
+        let is_server = self.thing.kind == "Service" || is_host(&self.thing);
+        if is_server && self.is_known && has_failed_release(index, &problem.resource, Some(self.since)) {
             return false;
         }
         if things(index, problem).contains(&self.thing) {
@@ -211,7 +218,14 @@ impl Group {
 fn about_client(index: &Index<'_>, group: &Group, mut members: Vec<Root>) -> Option<Root> {
     // The object of an incident must not change when further clients fail.
     let is_reported = |it: &Root| index.cluster.past.has_reported(&it.resource, it.cause);
-    let rank = |it: &Root| (it.expected.is_some(), it.blames.is_none(), !is_reported(it));
+    let rank = |it: &Root| {
+        (
+            it.is_recalled,
+            it.expected.is_some(),
+            it.blames.is_none(),
+            !is_reported(it),
+        )
+    };
     members.sort_by_cached_key(|it| (rank(it), it.resource.clone()));
     let mut members = members.into_iter();
     let mut first = members.next()?;

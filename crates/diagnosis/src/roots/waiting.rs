@@ -8,10 +8,13 @@ use opsdeck_api::WorkloadKind;
 use super::{Root, failure::Failure, shared::SAME_START};
 use crate::{
     expected::PROBE_REPORT_TIME,
-    facts::{Index, SourceState, Unread, pod::containers, stores::is_store},
-    graph::errors::{is_host, logged_line, may_be_of_callee},
+    facts::{Index, SourceState, Unread, entrances::Loss, pod::containers, stores::is_store},
+    graph::{
+        errors::{is_host, logged_line, may_be_of_callee},
+        routers::passes_on_errors,
+    },
     logs::built_in::connection_fault,
-    model::{Cause, Reason, Severity, time::after},
+    model::{Cause, Reason, ResourceRef, Severity, text::has_word, time::after},
     rules::{losses, settle::has_settled},
 };
 
@@ -23,6 +26,15 @@ const FURTHER_WAIT: SignedDuration = SignedDuration::from_secs(45);
 const MEASURED_WAIT: SignedDuration = SignedDuration::from_secs(100);
 
 pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
+    let failing: BTreeSet<ResourceRef> = problems
+        .iter()
+        .filter(|it| it.is_relevant())
+        .map(|it| it.resource.clone())
+        .collect();
+    let has_failing_server = |it: &Root| {
+        let mut servers = it.blames.iter().flat_map(|server| index.with_backends(server));
+        servers.any(|server| failing.contains(&server))
+    };
     let is_new = |it: &Root| seen_since(index, it).is_some_and(|start| index.age(start) <= SAME_START);
     let is_present = |it: &Root| it.expected.is_none_or(|it| it.reason == Reason::Unconfirmed);
     let new = problems
@@ -33,26 +45,46 @@ pub(super) fn await_others(index: &Index<'_>, problems: &mut [Root]) {
 
     let all = || effects.iter().chain(&outages);
     let present: BTreeSet<_> = all().map(|it| &it.resource).collect();
-    let has_earlier = index.cluster.past.client_outages.keys().any(|it| !present.contains(it));
-    let is_alone = present.len() == 1 && !has_earlier;
+    let is_alone = present.len() == 1;
     // A server that fails its probe, and a silent node, are reported later than their clients.
     let is_more_to_come = all().any(|it| it.expected.is_some() || !has_settled(index, it));
-    let has_paged = has_earlier || outages.iter().any(|it| is_reported(index, it));
+    let is_store_down = |it: &Root| {
+        index
+            .workload(&it.resource)
+            .is_some_and(|it| is_store(it) && it.ready == 0)
+    };
+    let pages_now = |it: &Root| it.expected.is_none() && has_settled(index, it) && is_store_down(it);
+    let has_paged = outages.iter().any(|it| is_reported(index, it) || pages_now(it));
 
-    effects.retain(|it| it.expected.is_none() && (!is_alone || may_have_company(index, it)));
+    effects
+        .retain(|it| it.expected.is_none() && (!is_alone || may_have_company(index, it) || may_follow_loss(index, it)));
     effects.sort_by_key(|it| {
         let is_due = has_settled(index, it);
-        (!is_reported(index, it), !is_due, Reverse(it.severity), it.start())
+        (
+            !is_reported(index, it),
+            !is_due,
+            !it.is_recalled,
+            Reverse(it.severity),
+            it.start(),
+        )
     });
     for (rank, problem) in effects.into_iter().enumerate() {
-        let is_urgent = rank == 0 && !has_paged && (problem.severity == Severity::Critical || problem.blames.is_none());
+        let is_first = rank == 0
+            && !has_paged
+            && !has_failing_server(problem)
+            && !passes_on_errors(index, problem)
+            && !may_follow_loss(index, problem);
+        let is_urgent = is_first && (problem.severity == Severity::Critical || problem.blames.is_none());
         let time = if is_urgent {
             FIRST_WAIT
         } else if problem.severity == Severity::Critical
             && index.workload(&problem.resource).is_some_and(|it| it.ready > 0)
         {
             MEASURED_WAIT
-        } else if is_more_to_come && problem.resource.kind != "Node" {
+        } else if (is_more_to_come
+            || ((has_paged || may_follow_loss(index, problem)) && has_lost_unnamed_server(problem)))
+            && problem.resource.kind != "Node"
+        {
             PROBE_REPORT_TIME
         } else {
             FURTHER_WAIT
@@ -98,6 +130,22 @@ fn can_be_effect(index: &Index<'_>, problem: &Root) -> bool {
         || logs_failed_connection()
         || lacks_log(index, problem)
         || may_have_lost_server(index, &Failure::of(index, problem))
+}
+
+/// Only the errors of other clients can tell which server it is, and these take a minute to count.
+fn has_lost_unnamed_server(problem: &Root) -> bool {
+    problem.blames.is_none() && logged_line(problem).and_then(connection_fault).is_some()
+}
+
+/// Returns whether an error has the name of a workload that has just lost its last ready pod.
+fn may_follow_loss(index: &Index<'_>, problem: &Root) -> bool {
+    let Some(line) = logged_line(problem).filter(|_| has_lost_unnamed_server(problem)) else {
+        return false;
+    };
+    let line = line.to_lowercase();
+    let is_new = |it: &&Loss| it.period.until.is_none() && index.age(it.period.since) < PROBE_REPORT_TIME;
+    let mut lost = index.all_losses().filter(is_new).flat_map(|it| &it.workloads);
+    lost.any(|it| *it != problem.resource && has_word(&line, &it.name))
 }
 
 fn may_have_lost_server(index: &Index<'_>, failure: &Failure<'_>) -> bool {

@@ -5,6 +5,8 @@
 
 mod agents;
 mod errors;
+mod logins;
+mod nodes;
 mod pools;
 mod servers;
 mod sidecars;
@@ -35,6 +37,8 @@ pub(super) const OF_PLATFORM: &[Kind] = &[
     agents::find,
     sidecars::find,
     pools::find,
+    nodes::find,
+    logins::find,
     servers::of_certificates,
     servers::of_zones,
 ];
@@ -96,7 +100,7 @@ impl Wave {
         let extent = extent(index, &members);
         let is_of_root = |it: &&mut Option<Root>| {
             it.as_ref()
-                .is_some_and(|it| it.resource == self.root && it.is_relevant())
+                .is_some_and(|it| it.resource == self.root && it.is_relevant() && !it.is_recalled)
         };
         let mut root = match problems.iter_mut().find(is_of_root).and_then(Option::take) {
             Some(mut own) => {
@@ -117,7 +121,7 @@ impl Wave {
         };
         let mut roots = Vec::new();
         for member in members {
-            if self.keeps_parts {
+            if self.keeps_parts && !member.is_recalled {
                 roots.push(Root {
                     part_of: Some(self.root.clone()),
                     ..Root::new(member.symptom.clone(), member.expected)

@@ -15,7 +15,7 @@ pub use installation::OldProblems;
 pub use skipped::{NoIncident, SkippedFinding};
 
 use self::{
-    impacts::{Roots, foreign_objects},
+    impacts::Roots,
     insights::{update_insight, update_replicas},
 };
 use super::{
@@ -189,7 +189,7 @@ impl IncidentTracker {
             let is_shared = previous
                 .is_some_and(|issue| issue.namespace() != stored.own_namespace || is_more_severe(finding, issue))
                 && finding.serving_since.is_none()
-                && foreign_objects(finding).next().is_some();
+                && finding.foreign_objects().next().is_some();
             let ended_at = ended_at.map(|at| {
                 if is_shared {
                     Some(at.unwrap_or(now).min(now))

@@ -30,9 +30,10 @@ impl Facts {
         let mut victims = BTreeMap::<_, Vec<_>>::new();
         for finding in diagnosis.findings.iter().filter(|it| it.is_relevant()) {
             let root = &finding.resource;
-            let foreign =
-                (finding.affected.iter()).filter(|it| !it.namespace.is_empty() && it.namespace != root.namespace);
-            for object in foreign.filter(|it| root.kind != "Node" || stopped.contains(*it)) {
+            for object in finding
+                .foreign_objects()
+                .filter(|it| root.kind != "Node" || stopped.contains(*it))
+            {
                 victims.entry(reference(root)).or_default().push(reference(object));
             }
         }

@@ -16,7 +16,7 @@ use crate::{
         pod::{is_ready, node_name, not_ready_since},
         pod_context::needs_check,
     },
-    graph::errors::{has_own_error, logged_line, may_be_of_callee, ports},
+    graph::errors::{has_own_error, is_host, logged_line, may_be_of_callee, ports},
     logs::{built_in::connection_fault, pattern::ConnectionFault, servers::tells_of_absence},
     model::{Cause, Change, Fix, ResourceRef, settings::words, text::has_any, time::TIME_TOLERANCE},
     roots::Root,
@@ -62,9 +62,15 @@ fn may_be_cut_off(problem: &Root) -> bool {
     is_of_node || (may_be_of_callee(problem.cause) && has_lost_server())
 }
 
-fn finds_no_route(problem: &Root) -> bool {
-    let fault = logged_line(problem).and_then(connection_fault);
-    fault.is_some_and(ConnectionFault::is_of_network)
+/// Returns whether a workload finds no route, or gets no answer from a Service whose pods are ready.
+fn is_cut_off(index: &Index<'_>, problem: &Root) -> bool {
+    let Some(fault) = logged_line(problem).and_then(connection_fault) else {
+        return false;
+    };
+    let backends = problem.blames.iter().flat_map(|it| index.with_backends(it));
+    let servers: Vec<_> = backends.filter_map(|it| index.workload(&it)).collect();
+    let are_ready = !servers.is_empty() && servers.iter().all(|it| it.is_running() && it.has_all_replicas());
+    fault.is_of_network() || (fault == ConnectionFault::Timeout && are_ready)
 }
 
 impl<'i, 'a> Agent<'i, 'a> {
@@ -109,15 +115,17 @@ impl<'i, 'a> Agent<'i, 'a> {
     fn wave(&self, index: &Index<'_>, candidates: &[(usize, &Root)]) -> Option<Wave> {
         let agent = &self.workload.resource;
         let is_proven = self.is_essential && (self.is_failing || is_known(index, agent));
-        // One server has one port. Clients that reach no port at all have lost their network.
-        let cut_off = candidates
-            .iter()
-            .filter(|(_, it)| self.is_essential && finds_no_route(it));
-        let unreached_ports: BTreeSet<u16> = cut_off.filter_map(|(_, it)| ports(it).next()).collect();
-        let are_servers_unrelated = unreached_ports.len() > 1;
+        // One server has one name and one port. Clients that reach none have lost their network.
+        let cut_off = || {
+            let all = candidates.iter().map(|(_, it)| *it);
+            all.filter(|it| self.is_essential && is_cut_off(index, it))
+        };
+        let unreached_ports: BTreeSet<u16> = cut_off().filter_map(|it| ports(it).next()).collect();
+        let unreached: BTreeSet<_> = cut_off().flat_map(|it| &it.blames).filter(|it| !is_host(it)).collect();
+        let are_servers_unrelated = unreached_ports.len() > 1 || unreached.len() > 1;
         let mut members = candidates.to_vec();
         members.retain(|(_, problem)| {
-            let may_be_of_server = problem.blames.is_some() && !(are_servers_unrelated && finds_no_route(problem));
+            let may_be_of_server = problem.blames.is_some() && !(are_servers_unrelated && is_cut_off(index, problem));
             let workloads = failing(index, problem);
             let explained = workloads
                 .iter()

@@ -190,7 +190,7 @@ impl<'a> Roots<'a> {
                 None => (severity, BTreeMap::new(), BTreeMap::new()),
             };
         let mut bytes = json!([namespaces, owners]).to_string().len();
-        for object in foreign_objects(finding) {
+        for object in finding.foreign_objects() {
             // Names get only a part of the room, because each namespace stands for a team.
             let names = namespaces.get(&object.namespace).map(BTreeSet::len);
             let is_named = names < Some(MAX_NAMES_PER_NAMESPACE) && bytes < RECORD.max_bytes / 2;
@@ -236,11 +236,6 @@ impl<'a> Roots<'a> {
     fn now(&self) -> Timestamp {
         whole_second(self.observation.time)
     }
-}
-
-/// Returns the affected objects in other namespaces.
-pub(super) fn foreign_objects(finding: &Finding) -> impl Iterator<Item = &ResourceRef> {
-    (finding.affected.iter()).filter(|it| !it.namespace.is_empty() && it.namespace != finding.resource.namespace)
 }
 
 /// Returns None for an unchanged record, and for a full Issue, whose other writes must go on.

@@ -1,0 +1,23 @@
+# The controller works, so the silenced outage affects no other team.
+start:
+  - node: node-1
+  - deployment: auth/login, edge/traefik
+  - {metric: edge/traefik, success_ratio: 1}
+  - apply:
+      apiVersion: networking.k8s.io/v1
+      kind: Ingress
+      metadata: {name: login, namespace: auth}
+      spec:
+        rules:
+          - host: id.example.com
+            http: {paths: [{path: /, pathType: Prefix, backend: {service: {name: login, port: {number: 8080}}}}]}
+at 1m:
+  - {silence: Upgrade, with: {namespace: auth, duration: 30m}}
+at 2m:
+  - {crash: auth/login, reason: OOMKilled, exit: 137}
+  - {metric: edge/traefik, success_ratio: 0.05}
+end: 4m30s
+expect:
+  incidents: [{object: auth/login}]
+  pages: []
+  proposals: []
