@@ -10,7 +10,6 @@ pub(crate) mod hosts;
 pub(crate) mod named_hosts;
 pub(crate) mod peers;
 mod proxies;
-pub(crate) mod routers;
 
 use std::{borrow::Cow, collections::BTreeSet};
 

@@ -29,6 +29,7 @@ mod queues;
 mod reasons;
 mod removed_apis;
 mod rollouts;
+pub(crate) mod routers;
 mod runtime;
 mod scheduling;
 mod services;

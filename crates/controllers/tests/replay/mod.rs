@@ -183,6 +183,7 @@ replays! {
     overload_at_autoscaler_maximum_is_one_incident,
     own_crash_during_outage_of_server_pages,
     owners_get_their_messages,
+    plain_refusal_follows_store_of_its_team,
     pods_older_than_rotated_secret_restart,
     pool_without_capacity_pages_once,
     preempted_pool_without_successors_pages_once,

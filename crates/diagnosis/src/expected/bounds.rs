@@ -13,13 +13,13 @@ use crate::{
     graph::{
         Relation,
         errors::{has_own_error, may_be_of_callee, points_elsewhere, recent_errors},
-        routers::passes_on_errors,
     },
     logs::servers::has_address,
     model::{Cause, Expectation, Reason, ResourceRef, Severity, Symptom, text::has_word, time::after},
     rules::{
         losses::{self, MAX_LOSS_TIME},
         moves::MOVE_TIME,
+        routers::passes_on_errors,
     },
 };
 

@@ -14,10 +14,7 @@ use crate::{
     clues::{Clues, ruled_out::is_contradicted},
     expected::names_no_error,
     facts::{Index, metadata},
-    graph::{
-        errors::{has_own_error, logged_line},
-        routers::is_router,
-    },
+    graph::errors::{has_own_error, logged_line},
     logs::servers::tells_of_absence,
     model::{
         Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
@@ -26,6 +23,7 @@ use crate::{
     },
     remedies::{Remedies, objections::Objection},
     roots::Root,
+    rules::routers::is_router,
     suspects::{Suspects, certainty},
 };
 

@@ -15,7 +15,9 @@ use crate::{
         peers::are_peers,
     },
     logs::{
+        built_in::connection_fault,
         grouping::signature,
+        pattern::ConnectionFault,
         protocols::Protocols,
         sampled::is_about_database,
         servers::{has_address, tells_of_absence},
@@ -92,6 +94,15 @@ impl<'r> Failure<'r> {
             && self.server.is_none()
             && !self.is_refused()
             && neighbors.all(|it| !is_store(it) || it.has_all_replicas())
+    }
+
+    /// Returns whether a connection is refused, and the errors tell nothing about the server.
+    pub(super) fn is_plain_refusal(&self) -> bool {
+        let fault = self.errors.first().and_then(|it| connection_fault(it));
+        fault == Some(ConnectionFault::Refused)
+            && self.server.is_none()
+            && !self.has_address
+            && self.protocols.is_empty()
     }
 
     /// Returns whether errors without an address can be about a store, and about no other one of

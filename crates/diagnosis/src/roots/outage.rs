@@ -231,6 +231,17 @@ impl<'r> Outage<'r> {
 
     /// Returns whether errors that name only a kind of server are about this one.
     fn is_meant_by(&self, index: &Index<'_>, server: &Server, failure: &Failure<'_>, delay: SignedDuration) -> bool {
+        let client = &failure.problem.resource;
+        // A plain "connection refused" is about the team's own store, if that has just gone.
+        let is_own_store =
+            server.is_down && server.resource.namespace == client.namespace && !server.protocols.is_empty();
+        if is_own_store
+            && delay <= MAX_LEAD
+            && failure.is_plain_refusal()
+            && !index.workload(client).is_some_and(is_store)
+        {
+            return true;
+        }
         // A server without a pod refuses nobody, so its clients only mention their login.
         if !server.protocols.overlap(&failure.protocols) || (failure.is_refused() && !server.is_down) {
             return false;
@@ -240,7 +251,6 @@ impl<'r> Outage<'r> {
             return is_ours && delay <= MAX_DELAY;
         }
         // The address is in a Secret. A team's own server explains nothing in other namespaces.
-        let client = &failure.problem.resource;
         let has_other_users = if server.resource == self.root.resource {
             claims::are_enough(&self.affected, client)
         } else {

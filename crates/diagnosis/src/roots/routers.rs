@@ -8,9 +8,9 @@ use super::{
 };
 use crate::{
     facts::Index,
-    graph::{Relation, claims, routers::passes_on_errors},
+    graph::{Relation, claims},
     model::{FoldReason, ResourceRef},
-    rules::settle::has_settled,
+    rules::{routers::passes_on_errors, settle::has_settled},
 };
 
 pub(super) fn join(index: &Index<'_>, roots: &mut Vec<Root>) {

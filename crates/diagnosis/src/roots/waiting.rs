@@ -9,13 +9,10 @@ use super::{Root, failure::Failure, shared::SAME_START};
 use crate::{
     expected::PROBE_REPORT_TIME,
     facts::{Index, SourceState, Unread, entrances::Loss, pod::containers, stores::is_store},
-    graph::{
-        errors::{is_host, logged_line, may_be_of_callee},
-        routers::passes_on_errors,
-    },
+    graph::errors::{is_host, logged_line, may_be_of_callee},
     logs::built_in::connection_fault,
     model::{Cause, Reason, ResourceRef, Severity, text::has_word, time::after},
-    rules::{losses, settle::has_settled},
+    rules::{losses, routers::passes_on_errors, settle::has_settled},
 };
 
 /// The first outage waits this long for others with the same cause, and still pages within 10 s.

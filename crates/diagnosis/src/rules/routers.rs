@@ -1,10 +1,10 @@
 //! Ingress controllers and gateways. They call each Service that has a route, and their access logs
 //! and metrics have the errors of all.
 
-use super::errors::has_own_error;
 use crate::{
     changes::releases::fails_after_own_change,
     facts::{Index, Workload},
+    graph::errors::has_own_error,
     model::{Cause, Symptom, settings::words, text::has_any},
 };
 
