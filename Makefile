@@ -44,7 +44,7 @@ test: ## Run the Rust, conformance and browser tests, and the lints other than C
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
 test-system: ## Run Clippy, the tests with a real API server, and the tutorial and a repair on a real node; needs root
-	@scripts/test.sh bundle build scenarios +clippy cluster tutorial
+	@scripts/test.sh bundle build scenarios cluster +clippy tutorial
 
 test-all: export OPSDECK_EMBED_BUNDLE := true
 test-all: test ## Run all tests with the release bundle, as before a release; needs root

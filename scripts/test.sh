@@ -89,17 +89,15 @@ chart() {
 }
 
 # The features of the server build and the browser build exclude each other.
-# `make test-system` runs tests with deadlines at the same time. So Clippy has the lowest priority,
-# and a directory of its own, because Cargo locks that.
+# With a low priority, because `make test-system` runs tests with deadlines at the same time.
 clippy() {
   need lint_rust || return 0
-  local lint=(nice -n 19 cargo clippy --locked --target-dir "$TARGET/clippy")
   # The build script would otherwise build the bundle once more.
-  OPSDECK_EMBED_BUNDLE=false "${lint[@]}" --workspace --all-targets -- -D warnings
+  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --all-targets --locked -- -D warnings
   # --all-targets leaves out a target with `test = false`.
-  OPSDECK_EMBED_BUNDLE=false "${lint[@]}" --workspace --test cluster -- -D warnings
-  "${lint[@]}" --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --profile wasm-dev \
-    -- -D warnings
+  OPSDECK_EMBED_BUNDLE=false nice cargo clippy --workspace --test cluster --locked -- -D warnings
+  nice cargo clippy --package opsdeck-app --features hydrate --target wasm32-unknown-unknown --profile wasm-dev \
+    --locked -- -D warnings
 }
 
 # --- Builds
