@@ -97,19 +97,19 @@ pub(super) fn switchover(index: &Index<'_>, symptom: &Symptom) -> Option<Expecta
 }
 
 /// Gives a router the time that a lost Service has, if its errors have begun with that loss. Only
-/// the move behind a route is worth more than two minutes.
+/// the loss of a route can give it more than two minutes.
 pub(super) fn lost_backend(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
-    let router = index
-        .workload(&symptom.resource)
-        .filter(|_| passes_on_errors(index, symptom))?;
-    let start = symptom.start()?;
+    if !passes_on_errors(index, symptom) {
+        return None;
+    }
+    let (router, start) = (index.workload(&symptom.resource)?, symptom.start()?);
     let ends = index.all_losses().filter(|it| includes(it, start)).map(|loss| {
-        let end = loss
-            .period
-            .until
-            .map(|ready| next_try(router, loss.period.since, ready));
+        let end = match loss.period.until {
+            Some(ready) => next_try(router, loss.period.since, ready),
+            None => losses::deadline(loss),
+        };
         let limit = if loss.host.is_some() { MOVE_TIME } else { MAX_LOSS_TIME };
-        end.unwrap_or_else(|| losses::deadline(loss)).min(after(start, limit))
+        end.min(after(start, limit))
     });
     Some(Reason::DependencyStarting.until(ends.max()?))
 }

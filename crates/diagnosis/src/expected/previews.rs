@@ -43,7 +43,7 @@ mod tests {
     use super::is_preview;
 
     #[test]
-    fn a_preview_has_the_number_of_its_change() {
+    fn preview_names_need_a_number() {
         for name in ["pr-17", "shop-pr4815", "preview-12", "web-mr-3-login"] {
             assert!(is_preview(name), "{name}");
         }

@@ -237,11 +237,11 @@ fn crashes_by_itself(index: &Index<'_>, client: &Root, server: &Root) -> bool {
 
 /// Returns whether a client runs a release that began during an outage, and has failed by itself.
 pub(super) fn has_failed_release(index: &Index<'_>, client: &ResourceRef, outage: Option<Timestamp>) -> bool {
-    let has_failed = index.cluster.past.failed_revisions().contains_key(client);
-    let mut times = index.workload(client).filter(|_| has_failed).zip(outage).into_iter();
-    times.any(|(workload, start)| {
-        Release::before(index, workload, index.now, index.age(start)).is_some_and(|it| it.time >= start)
-    })
+    let Some((workload, start)) = index.workload(client).zip(outage) else {
+        return false;
+    };
+    index.cluster.past.failed_revisions().contains_key(client)
+        && Release::before(index, workload, index.now, index.age(start)).is_some_and(|it| it.time >= start)
 }
 
 /// Returns whether a team's variables or logs link its problem to that of another namespace.

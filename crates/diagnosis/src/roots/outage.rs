@@ -111,7 +111,9 @@ impl<'r> Outage<'r> {
             services.chain([object]).cloned().collect::<Vec<_>>()
         };
         let (mut wordings, mut quoted) = (Vec::new(), quoted_servers(root));
-        for workload in workloads().filter(|_| !is_of_nodes).take(MAX_COMPARED) {
+        // The workloads on a node have no error in common.
+        let compared = if is_of_nodes { 0 } else { MAX_COMPARED };
+        for workload in workloads().take(compared) {
             let own = &workload.resource;
             for error in errors_since(index, workload, start) {
                 wordings.push((own.clone(), Wording::of(&error, &[own.name.as_str(), &own.namespace])));

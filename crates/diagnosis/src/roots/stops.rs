@@ -33,7 +33,7 @@ pub(super) fn rate(index: &Index<'_>, root: &mut Root) {
     }
 }
 
-/// Returns the start of a problem. A stopped workload and an empty Service have no pod that tells it.
+/// Returns the start of a problem. No pod tells that of a stopped workload or an empty Service.
 pub(super) fn start(index: &Index<'_>, root: &Root) -> Option<Timestamp> {
     let of_loss = || losses::of_symptom(index, root).map(|it| it.period.since);
     if root.cause != Cause::ScaledToZero {

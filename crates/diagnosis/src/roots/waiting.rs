@@ -136,10 +136,10 @@ fn has_lost_unnamed_server(problem: &Root) -> bool {
 
 /// Returns whether an error has the name of a workload that has just lost its last ready pod.
 fn may_follow_loss(index: &Index<'_>, problem: &Root) -> bool {
-    let Some(line) = logged_line(problem).filter(|_| has_lost_unnamed_server(problem)) else {
+    if !has_lost_unnamed_server(problem) {
         return false;
-    };
-    let line = line.to_lowercase();
+    }
+    let line = logged_line(problem).unwrap_or_default().to_lowercase();
     let is_new = |it: &&Loss| it.period.until.is_none() && index.age(it.period.since) < PROBE_REPORT_TIME;
     let mut lost = index.all_losses().filter(is_new).flat_map(|it| &it.workloads);
     lost.any(|it| *it != problem.resource && has_word(&line, &it.name))

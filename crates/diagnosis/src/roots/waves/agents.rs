@@ -62,7 +62,7 @@ fn may_be_cut_off(problem: &Root) -> bool {
     is_of_node || (may_be_of_callee(problem.cause) && has_lost_server())
 }
 
-/// Returns whether a workload finds no route, or gets no answer from a Service whose pods are ready.
+/// Returns whether a workload finds no route, or gets no answer from a ready server.
 fn is_cut_off(index: &Index<'_>, problem: &Root) -> bool {
     let Some(fault) = logged_line(problem).and_then(connection_fault) else {
         return false;
