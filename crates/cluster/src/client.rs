@@ -10,7 +10,7 @@ mod oidc;
 mod pages;
 pub(crate) mod prefetch;
 mod renewal;
-mod retry;
+pub(crate) mod retry;
 mod transport;
 
 pub use self::kubeconfig::{ClusterAccess, runs_in_pod};

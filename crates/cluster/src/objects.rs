@@ -1,6 +1,7 @@
 //! Keeps a copy of the objects that the diagnosis reads.
 
 mod discovery;
+mod freshness;
 mod kinds;
 mod list;
 mod namespaces;
@@ -250,6 +251,16 @@ impl ObjectWatches {
             Ok(Ok(_)) => Ok(()),
             Ok(Err(error)) => Err(self.unreachable(&cause_with_advice(&error))),
             Err(_) => Err(self.unreachable(&"it does not respond")),
+        }
+    }
+
+    /// Fails while a built-in kind can lack changes, because its watch has not resumed.
+    ///
+    /// Such objects still show problems, but cannot tell whether a change has helped.
+    pub fn check_current(&self) -> Result<(), Unreachable> {
+        match self.required.iter().find(|kind| !kind.is_current()) {
+            Some(kind) => Err(self.unreachable(&format!("the watch of {} is interrupted", kind.plural))),
+            None => Ok(()),
         }
     }
 

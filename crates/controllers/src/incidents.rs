@@ -133,6 +133,7 @@ impl Detector {
         }
         let now = context.now();
         let unread_kinds = self.diagnoser.watches.unread_kinds();
+        let is_outdated = self.diagnoser.watches.check_current().is_err();
         let diagnosed = self.diagnose(context, snapshot, now).await;
         let (cluster, diagnosis, alerts) = diagnosed.inspect_err(|_| self.set_notice(DIAGNOSIS_FAILED))?;
         if let Some(directory) = &self.directory {
@@ -191,12 +192,15 @@ impl Detector {
             diagnosis: &diagnosis,
             time: now,
         };
-        verdicts.update(&watches.journal(), diagnosed, &context.catalog.snapshot(), |it| {
-            watches.part(it)
-        });
+        if !is_outdated {
+            verdicts.update(&watches.journal(), diagnosed, &context.catalog.snapshot(), |it| {
+                watches.part(it)
+            });
+        }
         self.diagnoser.took += started.elapsed();
         if !self.latest.is_closed() {
             let mut observed = spawn_blocking(move || Observed::new(cluster, diagnosis, unread_kinds, now)).await?;
+            observed.is_outdated = is_outdated;
             observed.alerts = alerts;
             observed.prometheus = self.diagnoser.prometheus.as_ref().and_then(|it| it.coverage(now));
             self.latest.send_replace(Some(Arc::new(observed)));

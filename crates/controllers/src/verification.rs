@@ -148,7 +148,7 @@ impl Verification {
 
     async fn check(&mut self, takes_writes: bool) -> Result<(), Error> {
         self.outage = match self.diagnoser.check_access().await {
-            Ok(()) => None,
+            Ok(()) => self.diagnoser.watches.check_current().err().map(|it| it.to_string()),
             Err(AccessError::PodsForbidden) => return Err(self.forbidden("pods".into())),
             Err(AccessError::Unreachable(error)) => Some(error.to_string()),
         };

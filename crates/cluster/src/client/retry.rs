@@ -4,7 +4,7 @@
 
 use http::{Method, Request, Response, StatusCode, header::RETRY_AFTER};
 use kube::{Client, client::Body};
-use std::time::Duration;
+use std::{sync::Arc, time::Duration};
 use tokio::time::sleep;
 use tower::service_fn;
 
@@ -14,7 +14,11 @@ const DEFAULT_DELAY: Duration = Duration::from_secs(1);
 /// A request fails at once if the server asks for a longer delay.
 const MAX_DELAY: Duration = Duration::from_secs(60);
 
-pub(super) fn client(inner: Client) -> Client {
+/// An extension of a request, which is called before each wait for another attempt.
+#[derive(Clone)]
+pub(crate) struct OnThrottled(pub(crate) Arc<dyn Fn() + Send + Sync>);
+
+pub(crate) fn client(inner: Client) -> Client {
     let namespace = inner.default_namespace().to_owned();
     Client::new(service_fn(move |request| send(inner.clone(), request)), namespace)
 }
@@ -31,6 +35,9 @@ async fn send(client: Client, request: Request<Body>) -> kube::Result<Response<B
             return Ok(response);
         };
         drop(response);
+        if let Some(OnThrottled(notify)) = head.extensions.get::<OnThrottled>() {
+            notify();
+        }
         sleep(delay).await;
         retries += 1;
     }

@@ -1,6 +1,7 @@
 //! Starts the lists of each kind, and copies their objects into a [`Cluster`].
 
 use super::{
+    freshness::Freshness,
     list::{Handling, List, ListState, Objects, ReadMode, Reader},
     parsed::{AnyObject, Kept, Trimmed},
     source::Source,
@@ -39,6 +40,7 @@ const WHOLE_PAGE_SIZE: u32 = 25;
 pub(super) struct WatchedKind {
     pub(super) kind: String,
     pub(super) plural: String,
+    freshness: Vec<Freshness>,
     states: Vec<watch::Receiver<ListState>>,
     copy_to: Box<CopyObjects>,
     _tasks: JoinSet<()>,
@@ -240,13 +242,16 @@ impl WatchedKind {
         };
         let handling = Arc::new(handling);
         let (mut states, mut stores, mut tasks) = (Vec::new(), Vec::new(), JoinSet::new());
+        let mut freshness_of_lists = Vec::new();
         for namespace in namespaces {
             let metadata = json!({"namespace": namespace});
             let unnamed = json!({"apiVersion": resource.api_version, "kind": resource.kind, "metadata": metadata});
             let tracked = ObjectVersion::new(unnamed).filter(|_| reader.mode != ReadMode::Once);
+            let freshness = Freshness::default();
             let client = match reader.mode {
-                ReadMode::Once if !handling.is_optional => with_prefetch(reader.client.clone()),
-                _ => reader.client.clone(),
+                ReadMode::Once if handling.is_optional => reader.client.clone(),
+                ReadMode::Once => with_prefetch(reader.client.clone()),
+                ReadMode::Watch | ReadMode::Remember => freshness.observe(reader.client.clone()),
             };
             let list = List {
                 reader: reader.clone(),
@@ -258,8 +263,10 @@ impl WatchedKind {
                 in_journal: tracked.map(|unnamed| unnamed.resource),
                 handling: handling.clone(),
                 state: watch::Sender::new(ListState::Pending),
+                freshness: freshness.clone(),
                 objects: watch::Sender::new(Objects::new()),
             };
+            freshness_of_lists.push(freshness);
             states.push(list.state.subscribe());
             stores.push(list.objects.subscribe());
             tasks.spawn(list.run());
@@ -284,6 +291,7 @@ impl WatchedKind {
         Self {
             kind: resource.kind.clone(),
             plural: resource.plural.clone(),
+            freshness: freshness_of_lists,
             states,
             copy_to: Box::new(copy_to),
             _tasks: tasks,
@@ -304,6 +312,10 @@ impl WatchedKind {
         let incomplete = self.states().filter(|state| *state != ListState::Listed);
         let worst = incomplete.max_by_key(|state| *state == ListState::Forbidden);
         worst.unwrap_or(ListState::Listed)
+    }
+
+    pub(super) fn is_current(&self) -> bool {
+        self.freshness.iter().all(Freshness::is_current)
     }
 
     pub(super) fn is_pending(&self) -> bool {

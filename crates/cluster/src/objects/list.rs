@@ -1,6 +1,9 @@
 //! Keeps one list current: the objects of one kind, in one namespace or in all.
 
-use super::source::{Events, Source};
+use super::{
+    freshness::Freshness,
+    source::{Events, Source},
+};
 use crate::{
     client::{WATCH_TIMEOUT, root_cause},
     journal::Journal,
@@ -45,6 +48,8 @@ const RELIST_INTERVAL: Duration = Duration::from_secs(10);
 const RELIST_PAUSE_FACTOR: u32 = 5;
 /// The last objects of a built-in kind count as current while its lists fail for less than this.
 const MAX_FAILURE_TIME: Duration = Duration::from_secs(60);
+/// Lists replace a watch that has got only errors for this long, as behind a faulty proxy.
+const MAX_WATCH_FAILURE_TIME: Duration = Duration::from_mins(2);
 /// An administrator can grant a missing permission later.
 const PERMISSION_RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// Optional kinds are often refused on purpose, and each attempt is in the audit log.
@@ -132,6 +137,7 @@ pub(super) struct List<K, S> {
     pub(super) in_journal: Option<ResourceRef>,
     pub(super) handling: Arc<Handling<K, S>>,
     pub(super) state: watch::Sender<ListState>,
+    pub(super) freshness: Freshness,
     pub(super) objects: watch::Sender<Objects<S>>,
 }
 
@@ -202,6 +208,10 @@ where
             };
             failing_since = failing_since.or(Some(started)).filter(|_| state != ListState::Listed);
             let is_brief = failing_since.is_some_and(|since| since.elapsed() < MAX_FAILURE_TIME);
+            match state {
+                ListState::Failed(_) => self.freshness.set_interrupted(),
+                _ => self.freshness.set_listed(),
+            }
             self.set_state(state.clone(), is_brief);
             let pause = match state {
                 _ if self.reader.mode == ReadMode::Once => return,
@@ -360,8 +370,10 @@ where
                 Some(Ok(Event::Delete(object))) => self.update(key(&object), None),
                 Some(Ok(_)) | None => return WatchEnd::Expired,
                 Some(Err(error)) if self.is_refusal(&error) => return WatchEnd::Refused,
-                // The stream starts the watch again.
-                Some(Err(_)) => {}
+                // The watch goes on after an invalid object.
+                Some(Err(watcher::Error::WatchFailed(kube::Error::SerdeError(_)))) => {}
+                // The stream starts the watch again after a backoff.
+                Some(Err(_)) => self.freshness.set_interrupted(),
             }
         }
     }
@@ -400,6 +412,9 @@ where
         };
         match StatusCode::from_u16(status.code) {
             Ok(StatusCode::FORBIDDEN | StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) => true,
+            // Lists would add to the overload.
+            Ok(StatusCode::TOO_MANY_REQUESTS) => self.handling.is_optional,
+            _ if self.freshness.failure_time() >= MAX_WATCH_FAILURE_TIME => true,
             Ok(StatusCode::GONE) => false,
             _ => self.handling.is_optional,
         }

@@ -1,6 +1,7 @@
 //! Reads a simulated API server, with a paused clock.
 
 use super::{Clock, ObjectWatches, ReadMode, Touched};
+use crate::client::retry;
 use http::{Request, Response, header::ACCEPT};
 use kube::{Client, client::Body};
 use serde_json::{Value, json};
@@ -81,7 +82,7 @@ impl ApiServer {
         let server = self.clone();
         let client = Client::new(service_fn(move |request| server.clone().respond(request)), "shop");
         let namespaces = namespaces.iter().map(|&name| name.to_owned()).collect();
-        let mut watches = ObjectWatches::start(client, namespaces, mode, Clock::system());
+        let mut watches = ObjectWatches::start(retry::client(client), namespaces, mode, Clock::system());
         watches.wait_until_listed(|_, _| {}).await.unwrap();
         watches
     }
@@ -336,6 +337,65 @@ async fn lasting_list_failure_stops_the_diagnosis() {
     sleep(Duration::from_secs(120)).await;
     watches.wait_until_listed(|_, _| {}).await.unwrap_err();
     assert_eq!(watches.unread_kinds(), ["Pod"]);
+}
+
+#[tokio::test(start_paused = true)]
+async fn objects_are_outdated_until_watch_resumes() {
+    const WATCH: &str = "watch /api/v1/pods";
+    // The client repeats a throttled request without an error.
+    for status in [429, 503] {
+        let server = ApiServer::default();
+        server.reply(WATCH, Reply::Status(status));
+        let watches = server.read(&[], ReadMode::Watch).await;
+        sleep(Duration::from_secs(5)).await;
+        server.reply(WATCH, Reply::Modified(object("web")));
+        watches.probe().await.unwrap();
+        let error = watches.check_current().unwrap_err().to_string();
+        assert!(error.ends_with("the watch of pods is interrupted"), "{error}");
+
+        let deadline = Instant::now() + Duration::from_secs(90);
+        while watches.check_current().is_err() {
+            assert!(Instant::now() < deadline, "the watch has not resumed");
+            sleep(Duration::from_millis(100)).await;
+        }
+        assert_eq!(watches.cluster().pods.len(), 1);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn lists_replace_watch_that_keeps_failing() {
+    let server = ApiServer::default();
+    server.reply("watch /api/v1/pods", Reply::Status(502));
+    let watches = server.read(&[], ReadMode::Watch).await;
+    server.reply("/api/v1/pods", list(&[object("web")]));
+    sleep(Duration::from_mins(4)).await;
+    for _ in 0..60 {
+        watches.check_current().unwrap();
+        sleep(Duration::from_secs(1)).await;
+    }
+    assert_eq!(watches.cluster().pods.len(), 1);
+}
+
+#[tokio::test(start_paused = true)]
+async fn polled_kind_is_current_while_listed() {
+    let server = ApiServer::default();
+    server.reply("watch /api/v1/pods", Reply::Status(403));
+    let watches = server.read(&[], ReadMode::Watch).await;
+    for (reply, is_current) in [(list(&[]), true), (Reply::Status(500), false), (list(&[]), true)] {
+        server.reply("/api/v1/pods", reply);
+        sleep(Duration::from_secs(65)).await;
+        assert_eq!(watches.check_current().is_ok(), is_current);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn invalid_object_interrupts_no_watch() {
+    let (server, mut pod) = (ApiServer::default(), object("web"));
+    pod["spec"] = "invalid".into();
+    server.reply("watch /api/v1/pods", Reply::Modified(pod));
+    let watches = server.read(&[], ReadMode::Watch).await;
+    sleep(Duration::from_secs(20)).await;
+    watches.check_current().unwrap();
 }
 
 #[tokio::test(start_paused = true)]

@@ -425,6 +425,20 @@ async fn outage_ends_command_as_inconclusive() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn outdated_objects_prove_nothing() {
+    const OUTAGE: SignedDuration = SignedDuration::from_mins(10);
+    let observe = |now| {
+        let mut observed = healthy(now);
+        observed.is_outdated = now < noon() + OUTAGE;
+        observed
+    };
+    let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+    let record = run_observed(&cluster, |_| true, observe).await;
+    assert_eq!(record.state, FixState::Fixed);
+    assert!(record.ended_at() >= Some(noon() + OUTAGE + TIMES.soak), "{record:?}");
+}
+
+#[tokio::test(start_paused = true)]
 async fn vote_needs_no_current_catalog() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     // The workflow reads the real clock.

@@ -18,6 +18,8 @@ pub struct Observed {
     pub time: Timestamp,
     /// Kinds whose objects could not be read, such as `Node`.
     pub unread_kinds: Vec<String>,
+    /// True if a watch was interrupted, so that the objects can be older than `time`.
+    pub is_outdated: bool,
     /// The workloads of the incidents that alerts have opened.
     pub alerts: AlertEvidence,
     /// None without a Prometheus.
@@ -39,6 +41,7 @@ impl Observed {
             diagnosis,
             time,
             unread_kinds,
+            is_outdated: false,
             alerts: AlertEvidence::default(),
             prometheus: None,
             census: OnceLock::new(),

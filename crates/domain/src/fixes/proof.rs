@@ -1,7 +1,10 @@
 //! Starts and checks the proof of a fix.
 
 use super::{FixRecord, IncidentRef, incident::Incident};
-use opsdeck_remediation::{Progress, proof::Proof};
+use opsdeck_remediation::{
+    Progress,
+    proof::{Proof, Verdict},
+};
 
 impl Incident<'_> {
     /// Records the problems and the signals before the change.
@@ -19,6 +22,11 @@ impl Incident<'_> {
 
     /// Stores the next verdict of the proof. `progress` is None if the cluster has not responded.
     pub fn check_proof(&self, record: &mut FixRecord, progress: Option<&Progress>) {
+        // The progress is read from the API server, so its failure needs no current diagnosis.
+        let has_failed = matches!(progress, Some(Progress::Failed(_)));
+        if !has_failed && self.observed.is_some_and(|observed| observed.is_outdated) {
+            return record.set_verdict(Verdict::Paused, self.now);
+        }
         if self.observed.is_some_and(|observed| !observed.sees(&record.incident)) {
             return record.wait_for_kind(self.settings.times.timeout, self.now);
         }

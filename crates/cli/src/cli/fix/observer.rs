@@ -34,6 +34,7 @@ impl Observer {
                 sleep(INTERVAL.max(diagnoser.pause())).await;
                 // Outdated objects could make a problem seem gone.
                 if diagnoser.check_access().await.is_ok()
+                    && diagnoser.watches.check_current().is_ok()
                     && diagnoser
                         .watches
                         .unread_kinds()

@@ -10,6 +10,8 @@ use crate::{
     shared::scenarios,
     testbed::wait_until,
 };
+use kube::api::DeleteParams;
+use opsdeck_remediation::proof::PAUSED;
 use opsdeck_testkit::proxy::Mode;
 use serde_json::{Map, Value, json};
 use std::time::Duration;
@@ -173,10 +175,10 @@ async fn own_namespace_sets_the_floor() {
     shop.wait_for_state(&fix, "Fixed").await;
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn harmful_fix_is_undone_after_outage() {
-    const PROOF_TIMEOUT: Duration = Duration::from_secs(10);
+    const PROOF_TIMEOUT: Duration = Duration::from_secs(15);
     let (directory, timeout) = (tempfile::TempDir::new().unwrap(), format!("{PROOF_TIMEOUT:?}"));
     let args = [
         "--proof-timeout",
@@ -188,13 +190,36 @@ async fn harmful_fix_is_undone_after_outage() {
     let case = lab.case("shop").await;
     let incident = case.break_web().await;
     case.proposal(&incident, 1).await;
+    let simulate = async |is_on| {
+        let metadata = &deployment(WEB, is_on)["metadata"];
+        case.apply("Deployment", json!({ "metadata": metadata })).await;
+    };
+    simulate(false).await;
     let fix = case.propose_image(&incident, "bad-too").await;
     case.approve(INES, &fix).await;
     case.wait_for_state(&fix, "Verifying").await;
+    // The outage begins in the middle of the rollout, so the last objects show no failing pod.
+    let set_observed = async |generation: i64| {
+        let status = json!({"metadata": {"name": WEB}, "status": {"observedGeneration": generation}});
+        case.apply("Deployment", status).await;
+    };
+    set_observed(case.web().await.1).await;
+    let pods = api(&lab.client, "Pod", Some(&case.namespace));
+    let at_once = DeleteParams::default().grace_period(0);
+    pods.delete("web-bad", &at_once).await.unwrap();
+    let has_failing_pod = || case.get("/workloads/web").text.contains("ErrImagePull");
+    wait_until("the server has seen the deletion", async || !has_failing_pod()).await;
     proxy.set_mode(Mode::Closed);
+    // The simulated controller rolls out only a generation that it has not observed.
+    set_observed(1).await;
+    simulate(true).await;
     // The length of the outage is the input of this test.
-    tokio::time::sleep_until(Instant::now() + PROOF_TIMEOUT + Duration::from_secs(2)).await;
+    tokio::time::sleep_until(Instant::now() + PROOF_TIMEOUT).await;
     proxy.set_mode(Mode::Forward);
+    let path = format!("/remediations/{}/fix", text(&fix["name"]));
+    let is_paused = || case.get(&path).body["spec"]["message"] == PAUSED;
+    wait_until("the watches have resumed", async || !is_paused()).await;
     let failed = case.wait_for_state(&fix, "Failed").await;
+    assert!(text(&failed["message"]).contains("image not found"), "{failed}");
     assert_eq!(case.web().await.0, "bad", "{failed}");
 }
