@@ -56,6 +56,9 @@ esbuild --log-level=warning --minify --allow-overwrite --outdir="$new" "$new/app
 esbuild --log-level=warning --minify --bundle --format=esm --outdir="$new" app/js/page.js
 node scripts/browser-translations.mjs | esbuild --minify --charset=utf8 >"$new/pt-BR.js"
 [ "$profile" = wasm-dev ] || node scripts/compress.mjs "$new"
+# The server puts this hash into the URLs of the bundle, so that browsers can keep the files.
+cat "$new"/*.{css,js,wasm} |
+  node --print 'require("node:crypto").createHash("sha256").update(fs.readFileSync(0)).digest("hex").slice(0, 12)' >"$new/bundle.hash"
 
 rm -rf "$SITE"
 mv "$new" "$SITE"

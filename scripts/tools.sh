@@ -57,7 +57,7 @@ install_crate() {
   local root=${*: -1}
   env -u CARGO_TARGET_DIR -u CARGO_BUILD_TARGET -u CARGO_BUILD_TARGET_DIR -u CARGO_BUILD_RUSTFLAGS \
     -u CARGO_ENCODED_RUSTFLAGS -u RUSTFLAGS -u RUSTC_WORKSPACE_WRAPPER CARGO_PROFILE_DEV_DEBUG=0 \
-    CARGO_INCREMENTAL=0 PATH="$root/bin:$PATH" \
+    CARGO_PROFILE_DEV_DEBUG_ASSERTIONS=false CARGO_INCREMENTAL=0 PATH="$root/bin:$PATH" \
     "${CARGO:-cargo}" install --debug "${@:1:$#-1}" --root "$root" --target-dir "$root/target"
   rm -rf "$root/target"
 }
@@ -72,9 +72,10 @@ install_npm_package() {
   npm install --loglevel=error --no-save --no-audit --no-fund --prefix "$2" "$1"
 }
 
+# The tests import few of the modules, so compiling all would take longer than it saves.
 install_python_packages() {
   PIP_ROOT_USER_ACTION=ignore python3 -m pip install --quiet --disable-pip-version-check --no-deps \
-    --requirement "$1" --target "$2"
+    --no-compile --requirement "$1" --target "$2"
 }
 
 # install_conda_programs PACKAGE=VERSION… ROOT. Keeps only the programs: they need no libraries

@@ -16,6 +16,7 @@ fn main() -> Result<(), Box<dyn Error>> {
         .input_path(input)
         .out_name("app")
         .omit_default_module_path(false)
+        .demangle(names == "keep-names")
         .remove_name_section(names == "remove-names")
         .generate(folder)?)
 }

@@ -31,12 +31,16 @@ pub(crate) use translation::sentences as to_portuguese;
 
 use crate::state::AppState;
 use axum::Router;
+use std::sync::LazyLock;
 
 /// Returns the API as a router. Authentication happens before, in `middleware`.
 pub fn router(app: AppState) -> Router {
-    let routes = Router::from(routes::routes()).method_not_allowed_fallback(fallback::method_not_allowed);
-    Router::new()
-        .nest(route::PREFIX, routes)
-        .fallback(fallback::unknown_path)
-        .with_state(app)
+    // Building the routes also builds all their schemas, and the tests start hundreds of servers.
+    static ROUTES: LazyLock<Router<AppState>> = LazyLock::new(|| {
+        let routes = Router::from(routes::routes()).method_not_allowed_fallback(fallback::method_not_allowed);
+        Router::new()
+            .nest(route::PREFIX, routes)
+            .fallback(fallback::unknown_path)
+    });
+    ROUTES.clone().with_state(app)
 }

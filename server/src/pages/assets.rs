@@ -7,25 +7,20 @@ use axum::{
     response::{IntoResponse, Response},
 };
 use http::{HeaderMap, HeaderValue, StatusCode, header};
-use std::{
-    borrow::Cow,
-    hash::{DefaultHasher, Hasher as _},
-    sync::Arc,
-};
+use std::{borrow::Cow, sync::Arc};
 
 /// The files that pages load. Their URL changes with their content.
 const BUNDLE: [&str; 5] = ["app.js", "app_bg.wasm", "main.css", "page.js", "pt-BR.js"];
+/// The file in which `scripts/bundle.sh` stores the hash of the bundle.
+const HASH_FILE: &str = "bundle.hash";
 
 /// Returns the directory in the URLs of the bundle, which contains the hash of its files.
 pub(super) fn bundle_directory() -> Arc<str> {
-    let mut hasher = DefaultHasher::new();
-    for name in BUNDLE {
-        match site_file(name) {
-            Some(file) => hasher.write(&file),
-            None => tracing::warn!(file = name, "the dashboard's bundle is missing: run `make bundle`"),
-        }
-    }
-    format!("pkg-{:012x}", hasher.finish() >> 16).into()
+    let Some(hash) = site_file(HASH_FILE) else {
+        tracing::warn!("the dashboard's bundle is missing: run `make bundle`");
+        return "pkg-missing".into();
+    };
+    format!("pkg-{}", String::from_utf8_lossy(&hash).trim()).into()
 }
 
 pub(super) async fn bundled_file(Path(file): Path<String>, headers: HeaderMap) -> Response {
@@ -42,6 +37,7 @@ pub(super) fn public_file(path: &str, headers: &HeaderMap) -> Option<Response> {
         && !name.ends_with(".html")
         && !name.ends_with(".br")
         && !name.ends_with(".gz")
+        && name != HASH_FILE
         && !BUNDLE.contains(&name);
     if !is_public {
         return None;

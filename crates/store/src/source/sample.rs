@@ -36,7 +36,9 @@ const WORKLOADS: [&str; 8] = [
 
 /// Returns all sample objects, with times relative to `now`.
 pub fn objects(now: Timestamp) -> Vec<Value> {
-    manifests_in(&MANIFESTS, now)
+    // JSON is parsed much faster than YAML, and hundreds of tests load the samples.
+    static JSON: LazyLock<String> = LazyLock::new(|| json_of(&MANIFESTS));
+    resolve_json(&JSON, now)
 }
 
 /// Returns the first sample Instance, which is healthy.
@@ -51,14 +53,17 @@ fn text(file: &str) -> &'static str {
     (MANIFESTS.get_file(file).and_then(File::contents_utf8)).expect("the sample exists")
 }
 
-fn manifests_in(folder: &Dir<'_>, now: Timestamp) -> Vec<Value> {
+/// Returns the manifests of a folder as a JSON array with relative times.
+fn json_of(folder: &Dir<'_>) -> String {
     let files = folder
         .files()
         .filter(|file| file.path().extension().is_some_and(|extension| extension == "yaml"));
     let manifests = files.filter_map(File::contents_utf8);
-    manifests
-        .flat_map(|manifest| parse(&resolve_times(manifest, now)))
-        .collect()
+    manifests.flat_map(parse).collect::<Value>().to_string()
+}
+
+fn resolve_json(objects: &str, now: Timestamp) -> Vec<Value> {
+    serde_json::from_str(&resolve_times(objects, now)).expect("the samples are valid JSON")
 }
 
 /// Returns the cluster in `samples/recording`, as if it had been recorded at `now`.
@@ -78,7 +83,7 @@ fn read_recording(folders: &[&str], now: Timestamp) -> Recording {
 /// Returns the manifests of [`recording`] with all their fields.
 pub fn recorded_objects(now: Timestamp) -> Vec<Value> {
     let folder = MANIFESTS.get_dir("recording").expect("the folder exists");
-    manifests_in(folder, now)
+    resolve_json(&json_of(folder), now)
 }
 
 /// Returns the changes that have led to the problems of [`recording`], and one of a file.
@@ -165,7 +170,7 @@ impl Template {
             .replace(&self.incident, &format!("{}-{number}", self.incident))
             .replace(self.workload, WORKLOADS[number as usize % WORKLOADS.len()])
             .replace("INC-", &format!("INC-{number}"));
-        serde_json::from_str(&resolve_times(&objects, now)).expect("a template is valid JSON")
+        resolve_json(&objects, now)
     }
 }
 
@@ -177,7 +182,7 @@ fn parse(manifest: &str) -> Vec<Value> {
 /// Replaces relative times such as `now-2h30m` by timestamps.
 fn resolve_times(manifest: &str, now: Timestamp) -> String {
     static RELATIVE_TIME: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"\bnow([+-][0-9][0-9dhms]*)\b").expect("a valid expression"));
+        LazyLock::new(|| Regex::new(r"(?-u)\bnow([+-][0-9][0-9dhms]*)\b").expect("a valid expression"));
     let now = Timestamp::from_second(now.as_second()).unwrap_or(now);
     let resolved = RELATIVE_TIME.replace_all(manifest, |found: &Captures<'_>| {
         let span: Span = found[1].parse().expect("a duration such as 2h30m");

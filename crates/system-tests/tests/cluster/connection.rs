@@ -1,6 +1,7 @@
 //! `opsdeck diagnose` connects wherever kubectl connects.
 
 use crate::{
+    shared::scenarios,
     testbed::{ADMIN, TestCluster, wait_until},
     watches::access,
 };
@@ -33,16 +34,26 @@ use tokio_rustls::TlsAcceptor;
 /// Only the proxy of these tests knows this server.
 const HIDDEN_SERVER: &str = "api.cluster.invalid:6443";
 
+scenarios! {
+    #[ignore = "needs kube-apiserver"]
+    TestCluster = TestCluster::start(), Setup::new;
+    proxies_are_used_as_by_kubectl,
+    version_1_certificate_signs_in,
+    missing_kubeconfig_files_are_skipped,
+    plugin_runs_again_only_when_needed,
+    oidc_token_is_refreshed_and_stored,
+}
+
 /// A cluster, and a directory for kubeconfigs and plugins.
-struct Setup {
-    cluster: TestCluster,
+struct Setup<'a> {
+    cluster: &'a TestCluster,
     directory: TempDir,
 }
 
-impl Setup {
-    async fn start() -> Self {
+impl<'a> Setup<'a> {
+    async fn new(cluster: &'a TestCluster, _name: &str) -> Self {
         Self {
-            cluster: TestCluster::start().await,
+            cluster,
             directory: TempDir::new().unwrap(),
         }
     }
@@ -170,10 +181,7 @@ async fn accept_socks(client: &mut BufReader<TcpStream>) -> io::Result<bool> {
     Ok(target == HIDDEN_SERVER)
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn proxies_are_used_as_by_kubectl() {
-    let setup = Setup::start().await;
+async fn proxies_are_used_as_by_kubectl(setup: &Setup<'_>) {
     let proxy = start_proxy(setup.cluster.ports.api).await;
     let http = format!("http://mira:p%40ss@{proxy}");
     let server = format!("https://{HIDDEN_SERVER}");
@@ -189,7 +197,7 @@ async fn proxies_are_used_as_by_kubectl() {
     assert!(error.contains(&format!("through the proxy {proxy}: ")), "{error}");
     assert!(error.contains("Check the proxy") && !error.contains("guess"), "{error}");
 
-    let https = format!("https://mira:p%40ss@{}", add_tls(&setup.cluster, proxy.clone()).await);
+    let https = format!("https://mira:p%40ss@{}", add_tls(setup.cluster, proxy.clone()).await);
     for url in [&http, &https, &format!("socks5://{proxy}")] {
         let kubeconfig = kubeconfig(json!({"server": server, "proxy-url": url}));
         diagnose(&kubeconfig, &[("NO_PROXY", "*")]).await.unwrap();
@@ -203,10 +211,7 @@ async fn proxies_are_used_as_by_kubectl() {
         .unwrap();
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn version_1_certificate_signs_in() {
-    let setup = Setup::start().await;
+async fn version_1_certificate_signs_in(setup: &Setup<'_>) {
     let (certificate, key) = setup.cluster.admin_certificate();
     let data = |file| BASE64_STANDARD.encode(fs::read(file).unwrap());
     for user in [
@@ -222,10 +227,7 @@ async fn version_1_certificate_signs_in() {
     assert!(error.contains("invalid client certificate or key"), "{error}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn missing_kubeconfig_files_are_skipped() {
-    let setup = Setup::start().await;
+async fn missing_kubeconfig_files_are_skipped(setup: &Setup<'_>) {
     fs::write(setup.file("empty"), "current-context: \"\"\nclusters: null\n").unwrap();
     let files = [
         setup.file("missing"),
@@ -239,10 +241,7 @@ async fn missing_kubeconfig_files_are_skipped() {
     assert!(error.contains("there is no kubeconfig at"), "{error}");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn plugin_runs_again_only_when_needed() {
-    let setup = Setup::start().await;
+async fn plugin_runs_again_only_when_needed(setup: &Setup<'_>) {
     let (certificate, key) = setup.cluster.admin_certificate();
     let [certificate, key] = [certificate, key].map(|file| fs::read_to_string(file).unwrap());
     let certificate = json!({"clientCertificateData": certificate, "clientKeyData": key});
@@ -304,11 +303,8 @@ async fn start_issuer(cluster: &TestCluster) -> (String, Arc<Mutex<Vec<String>>>
     result
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn oidc_token_is_refreshed_and_stored() {
-    let setup = Setup::start().await;
-    let (issuer, forms) = start_issuer(&setup.cluster).await;
+async fn oidc_token_is_refreshed_and_stored(setup: &Setup<'_>) {
+    let (issuer, forms) = start_issuer(setup.cluster).await;
     let mut settings = json!({
         "idp-issuer-url": issuer, "idp-certificate-authority": setup.cluster.certificate(),
         "client-id": "kubectl", "client-secret": "secret", "id-token": "expired", "refresh-token": "first",

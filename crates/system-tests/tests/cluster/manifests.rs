@@ -3,6 +3,7 @@
 use crate::{
     OPSDECK,
     helm::helm,
+    shared::scenarios,
     testbed::{self, ADMIN, TestCluster, wait_until},
     watches::access,
 };
@@ -10,7 +11,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::{ObjectWatches, ReadMode};
 use opsdeck_controllers::diagnoser::Diagnoser;
 use serde_json::Value;
-use std::{fs, process::Command};
+use std::{fs, process::Command, slice};
 use tempfile::TempDir;
 
 const SHOP: &str = "
@@ -58,26 +59,40 @@ spec: {maxReplicas: 5, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, n
 const UNUSUAL: &str = "
 apiVersion: v1
 kind: ConfigMap
-metadata: {name: foreign, namespace: default}
+metadata: {name: 'foreign-{{ .Release.Namespace }}', namespace: default}
 ---
 apiVersion: v1
 kind: Service
 metadata: {name: cache, labels: {app: cache, app: cache}}
 spec: {unknown: 1, ports: [{port: 6379}]}
 ";
-const INSTALL: &str = "$HELM upgrade --install shop . -n shop";
+const INSTALL: &str = "$HELM upgrade --install shop . -n $NAMESPACE";
 
-struct Shop {
-    cluster: TestCluster,
+scenarios! {
+    #[ignore = "needs kube-apiserver"]
+    TestCluster = TestCluster::start(), Shop::new;
+    edits_differ_from_last_applied,
+    release_reveals_replaced_and_deleted_objects,
+    upgrade_differs_from_previous_revision,
+    server_reads_description_of_upgrade,
+}
+
+struct Shop<'a> {
+    cluster: &'a TestCluster,
+    namespace: String,
     chart: TempDir,
 }
 
-impl Shop {
-    async fn start() -> Self {
-        let (cluster, chart) = (TestCluster::start().await, TempDir::new().unwrap());
-        cluster.create_namespace("shop").await;
+impl<'a> Shop<'a> {
+    async fn new(cluster: &'a TestCluster, name: &str) -> Self {
+        let (namespace, chart) = (name.replace('_', "-"), TempDir::new().unwrap());
+        cluster.create_namespace(&namespace).await;
         fs::create_dir(chart.path().join("templates")).unwrap();
-        let shop = Self { cluster, chart };
+        let shop = Self {
+            cluster,
+            namespace,
+            chart,
+        };
         shop.write("Chart.yaml", "{apiVersion: v2, name: shop, version: 1.0.0}");
         shop.write("templates/shop.yaml", SHOP);
         shop.write("templates/unusual.yaml", UNUSUAL);
@@ -91,14 +106,14 @@ impl Shop {
     fn run(&self, script: &str) {
         let mut shell = self.cluster.shell(script);
         shell.current_dir(&self.chart).env("HELM", helm().get_program());
-        let output = shell.output().unwrap();
+        let output = shell.env("NAMESPACE", &self.namespace).output().unwrap();
         assert!(output.status.success(), "{output:?}");
     }
 
     /// Returns the sorted result of `opsdeck changes`.
     fn changes(&self, token: &str) -> Vec<String> {
         let mut command = Command::new(OPSDECK);
-        command.args(["changes", "-n", "shop", "-o", "json", "--kubeconfig"]);
+        command.args(["changes", "-n", &self.namespace, "-o", "json", "--kubeconfig"]);
         let output = command.arg(self.cluster.kubeconfig(token)).output().unwrap();
         assert!(
             output.status.success() && !format!("{output:?}").contains("-password"),
@@ -116,18 +131,15 @@ impl Shop {
     }
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn edits_differ_from_last_applied() {
-    let shop = Shop::start().await;
-    shop.run("kubectl -n shop apply -f templates/shop.yaml");
+async fn edits_differ_from_last_applied(shop: &Shop<'_>) {
+    shop.run("kubectl -n $NAMESPACE apply -f templates/shop.yaml");
     assert_eq!(shop.changes(ADMIN), [""; 0]);
 
     shop.run(
-        r#"kubectl -n shop scale deploy/web --replicas 4
-        kubectl -n shop set env deploy/web DB_PASSWORD=second-password
-        kubectl -n shop patch service web -p '{"spec": {"externalTrafficPolicy": "Local"}}'
-        kubectl -n shop patch configmap settings -p '{"data": {"mode": "slow"}}'"#,
+        r#"kubectl -n $NAMESPACE scale deploy/web --replicas 4
+        kubectl -n $NAMESPACE set env deploy/web DB_PASSWORD=second-password
+        kubectl -n $NAMESPACE patch service web -p '{"spec": {"externalTrafficPolicy": "Local"}}'
+        kubectl -n $NAMESPACE patch configmap settings -p '{"data": {"mode": "slow"}}'"#,
     );
     let expected = [
         "settings data.mode kubectl-patch",
@@ -140,7 +152,7 @@ async fn edits_differ_from_last_applied() {
     assert_eq!(changes, expected);
 
     let access = access(shop.cluster.kubeconfig(ADMIN));
-    let watches = ObjectWatches::read(&access, &["shop".into()], ReadMode::Watch).await;
+    let watches = ObjectWatches::read(&access, slice::from_ref(&shop.namespace), ReadMode::Watch).await;
     let mut diagnoser = Diagnoser::new(watches.unwrap());
     diagnoser.check_access().await.unwrap();
     // Nothing creates pods here, so the Deployment has a problem after a while.
@@ -150,14 +162,11 @@ async fn edits_differ_from_last_applied() {
         cluster.drifts.iter().map(|drift| drift.changes.len()).sum::<usize>()
     };
     assert_eq!(drifted().await, expected.len());
-    shop.run("kubectl -n shop apply -f templates/shop.yaml");
+    shop.run("kubectl -n $NAMESPACE apply -f templates/shop.yaml");
     wait_until("only the added field differs", async || drifted().await == 1).await;
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn release_reveals_replaced_and_deleted_objects() {
-    let shop = Shop::start().await;
+async fn release_reveals_replaced_and_deleted_objects(shop: &Shop<'_>) {
     shop.run(INSTALL);
     assert_eq!(shop.changes(ADMIN), [""; 0]);
 
@@ -166,10 +175,10 @@ async fn release_reveals_replaced_and_deleted_objects() {
         &SHOP.replace("tolerations: []", "nodeSelector: {disk: tape}"),
     );
     shop.run(
-        "kubectl -n shop replace --force --cascade=background -f broken.yaml
-        kubectl -n shop delete service cache
-        kubectl -n shop create role lister --verb list --resource pods,services,deployments,secrets
-        kubectl -n shop create rolebinding lister --role lister --group system:authenticated",
+        "kubectl -n $NAMESPACE replace --force --cascade=background -f broken.yaml
+        kubectl -n $NAMESPACE delete service cache
+        kubectl -n $NAMESPACE create role lister --verb list --resource pods,services,deployments,secrets
+        kubectl -n $NAMESPACE create rolebinding lister --role lister --group system:authenticated",
     );
     let expected = [
         "cache metadata.deletionTimestamp ?",
@@ -179,24 +188,18 @@ async fn release_reveals_replaced_and_deleted_objects() {
     assert_eq!(shop.changes(testbed::OPSDECK), [""; 0]);
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn upgrade_differs_from_previous_revision() {
-    let shop = Shop::start().await;
+async fn upgrade_differs_from_previous_revision(shop: &Shop<'_>) {
     shop.run(INSTALL);
     shop.write("templates/shop.yaml", &SHOP.replace("fast", "slow"));
     shop.run(INSTALL);
     let upgrade = "settings data.mode helm".to_owned();
     assert!(shop.changes(ADMIN).contains(&upgrade));
 
-    shop.run("$HELM rollback shop -n shop");
+    shop.run("$HELM rollback shop -n $NAMESPACE");
     assert!(!shop.changes(ADMIN).contains(&upgrade));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
-async fn server_reads_description_of_upgrade() {
-    let shop = Shop::start().await;
+async fn server_reads_description_of_upgrade(shop: &Shop<'_>) {
     shop.run(INSTALL);
     let watches = ObjectWatches::connect(&access(shop.cluster.kubeconfig(ADMIN)), &[]).await;
     let mut diagnoser = Diagnoser::new(watches.unwrap()).reading_helm_descriptions(true);

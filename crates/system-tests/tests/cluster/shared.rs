@@ -27,14 +27,17 @@ impl<T> Shared<T> {
 
 /// Declares one test for each function, in a module `scenarios`. `$argument` makes the argument of
 /// a function from the fixture and the name of the function.
+///
+/// The stage `scenarios` runs all its tests at once. A leading `#[ignore]` selects another stage,
+/// whose few threads pass the fixture on, because they take the tests in the order of their names.
 macro_rules! scenarios {
-    ($fixture:ty = $start:expr, $argument:expr; $($function:ident),+ $(,)?) => {
+    (#[$ignore:meta] $fixture:ty = $start:expr, $argument:expr; $($function:ident),+ $(,)?) => {
         mod scenarios {
             use super::*;
 
             static FIXTURE: $crate::shared::Shared<$fixture> = $crate::shared::Shared::new();
             $(
-                #[ignore = "scenarios: needs etcd and kube-apiserver"]
+                #[$ignore]
                 #[test]
                 fn $function() {
                     FIXTURE.run($start, async |fixture| {
@@ -44,6 +47,9 @@ macro_rules! scenarios {
                 }
             )+
         }
+    };
+    ($fixture:ty = $($rest:tt)+) => {
+        scenarios! { #[ignore = "scenarios: needs etcd and kube-apiserver"] $fixture = $($rest)+ }
     };
 }
 pub(crate) use scenarios;

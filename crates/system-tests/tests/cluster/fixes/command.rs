@@ -7,6 +7,7 @@ use super::{
 use crate::{
     OPSDECK,
     server::INES,
+    shared::scenarios,
     testbed::{ADMIN, wait_until},
 };
 use jiff::Timestamp;
@@ -14,6 +15,15 @@ use opsdeck_testkit::process::Process;
 use serde_json::{Value, json};
 use std::{fs, process::Command};
 use tempfile::NamedTempFile;
+
+scenarios! {
+    #[ignore = "needs kube-apiserver"]
+    Lab = Lab::start(1, &[]), Lab::case;
+    helpful_fix_is_proven,
+    useless_fix_is_undone,
+    interrupted_proof_keeps_change,
+    server_and_command_offer_next_remedy,
+}
 
 /// A run of the command that rolls back a bad image.
 pub(super) struct Run {
@@ -68,23 +78,15 @@ impl Run {
     }
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn helpful_fix_is_proven() {
-    let lab = Lab::start(1, &[]).await;
-    let case = lab.case("helpful").await;
-    let mut run = Run::start(&case, &["--soak-time", "1s"]).await;
+async fn helpful_fix_is_proven(case: &Case<'_>) {
+    let mut run = Run::start(case, &["--soak-time", "1s"]).await;
     run.assert_ends(0, "Fixed").await;
     run.wait_for("Applied: Roll back Deployment web").await;
     assert_eq!(case.web().await, ("good".into(), 3));
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn useless_fix_is_undone() {
-    let lab = Lab::start(1, &[]).await;
-    let case = lab.case("useless").await;
-    let mut run = Run::start(&case, &["--soak-time", "1h", "--proof-timeout", "5s"]).await;
+async fn useless_fix_is_undone(case: &Case<'_>) {
+    let mut run = Run::start(case, &["--soak-time", "1h", "--proof-timeout", "5s"]).await;
     run.wait_for("The problem is gone. Watching for 1h.").await;
     let pod = json!({"metadata": {"name": format!("{WEB}-good")}, "status": pod_status("shop:good", false)});
     case.apply("Pod", pod).await;
@@ -93,12 +95,8 @@ async fn useless_fix_is_undone() {
     assert_eq!(case.web().await, ("bad".into(), 4));
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn interrupted_proof_keeps_change() {
-    let lab = Lab::start(1, &[]).await;
-    let case = lab.case("interrupted").await;
-    let mut run = Run::start(&case, &["--soak-time", "1h"]).await;
+async fn interrupted_proof_keeps_change(case: &Case<'_>) {
+    let mut run = Run::start(case, &["--soak-time", "1h"]).await;
     run.wait_for("Applied:").await;
     run.process.send_sigterm();
     let message = run.assert_ends(1, "Inconclusive").await;
@@ -107,13 +105,10 @@ async fn interrupted_proof_keeps_change() {
     assert_eq!(case.web().await, ("good".into(), 3));
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn server_and_command_offer_next_remedy() {
+async fn server_and_command_offer_next_remedy(server: &Case<'_>) {
     // The failing pod of the first remedy ends its proof. A short time limit would also end that of
     // the second one.
-    let lab = Lab::start(1, &[]).await;
-    let (terminal, server) = (lab.case("terminal").await, lab.case("server").await);
+    let terminal = server.lab.case("terminal").await;
     terminal.break_web_with(json!(["serve"])).await;
     let incident = server.break_web_with(json!(["serve"])).await;
     // A proof knows new pods by their creation time, which has whole seconds.
@@ -127,7 +122,7 @@ async fn server_and_command_offer_next_remedy() {
         server.wait_for_state(&fix, state).await;
     }
     run.assert_ends(0, "Undone").await;
-    for case in [terminal, server] {
+    for case in [&terminal, server] {
         assert_eq!(case.web().await, ("good".into(), 5));
     }
 }
