@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run build build-static dist test test-system test-all test-rust test-cluster test-e2e test-node test-shops \
+.PHONY: help run build build-static dist test test-system test-slow test-all test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
 	measure-busy bench lint fmt deny bundle shots
 
@@ -9,7 +9,11 @@ TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
 CARGO_TEST := cargo test --workspace --locked
 # Incremental compilation slows down a first build, and fills gigabytes. While you edit, set it to 1.
 export CARGO_INCREMENTAL ?= 0
-LINTS := format lint_shell lint_workflows lint_python lint_js chart
+# rustc is faster if its allocator, jemalloc, uses huge pages.
+ifneq ($(wildcard /sys/kernel/mm/transparent_hugepage),)
+export MALLOC_CONF ?= thp:always,metadata_thp:always
+endif
+LINTS := +format,lint_shell,lint_workflows,lint_python lint_js chart
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
@@ -43,19 +47,22 @@ test: ## Run the Rust, conformance and browser tests, and the lints other than C
 	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
-test-system: ## Run Clippy, the tests with a real API server, and the tutorial and a repair on a real node; needs root
+test-system: ## Run Clippy, the tests with a real API server, and the tutorials with their repairs on a real node; needs root
 	@scripts/test.sh bundle build scenarios cluster +clippy tutorial
+
+test-slow: ## Run the slow tests that make test and make test-system leave out
+	@scripts/test.sh bundle build +slow_e2e slow_rust slow_cluster
 
 test-all: export OPSDECK_EMBED_BUNDLE := true
 test-all: test ## Run all tests with the release bundle, as before a release; needs root
-	@scripts/test.sh embed archive size clippy scenarios +every_page cluster \
+	@scripts/test.sh embed archive size clippy scenarios +every_page,slow_e2e slow_rust cluster slow_cluster \
 		+in_pod,alerting,model,contract overload argo_cd +static real_node upgrade shops image
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust
 
 test-cluster: ## Run the Rust tests that need a Kubernetes API server or helm; select some with ARGS=watches
-	@scripts/test.sh scenarios cluster
+	@scripts/test.sh scenarios cluster slow_cluster
 
 test-e2e: ## Run the browser tests; select some with ARGS='-g approval'
 	@scripts/test.sh bundle build e2e
@@ -83,6 +90,7 @@ soak: export OPSDECK_SEED := $(or $(OPSDECK_SEED),$(shell echo $$((RANDOM * 3276
 soak: build ## Attack the release binary, and repeat the random, race and crash tests with a new seed, or with OPSDECK_SEED=n
 	@echo "== To repeat this run: make soak OPSDECK_SEED=$$OPSDECK_SEED"
 	@PROPTEST_RNG_SEED=$$OPSDECK_SEED PROPTEST_CASES=$${PROPTEST_CASES:-2048} $(CARGO_TEST) --quiet
+	@PROPTEST_RNG_SEED=$$OPSDECK_SEED PROPTEST_CASES=$${PROPTEST_CASES:-2048} scripts/test.sh slow_rust
 	@OPSDECK_BIN="$(TARGET_DIR)/release/opsdeck" scripts/test.sh contract
 	@OPSDECK_BIN="$(TARGET_DIR)/release/opsdeck" scripts/ignored-tests.sh it soak --nocapture --test-threads 1
 	@scripts/tools.sh cluster

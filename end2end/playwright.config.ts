@@ -2,6 +2,7 @@ import { defineConfig } from "@playwright/test";
 import { availableParallelism } from "node:os";
 
 const EVERY_PAGE = "every-page.spec.ts";
+const SLOW = /@slow/;
 
 export default defineConfig({
   globalSetup: "./global-setup.ts",
@@ -37,7 +38,8 @@ export default defineConfig({
     },
   },
   projects: [
-    { name: "tests", testDir: "tests", testIgnore: EVERY_PAGE },
+    { name: "tests", testDir: "tests", testIgnore: EVERY_PAGE, grepInvert: SLOW },
+    { name: "slow", testDir: "tests", grep: SLOW },
     { name: "every-page", testDir: "tests", testMatch: EVERY_PAGE },
     { name: "shots", testDir: "shots", testMatch: "*.shots.ts" },
   ],

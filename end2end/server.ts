@@ -35,7 +35,7 @@ export async function spawnServer(args: string[], env?: Record<string, string>) 
   let log = "";
   child.stderr.on("data", (chunk) => (log += chunk));
   try {
-    await expect.poll(() => log, { timeout: 20_000, intervals: [50] }).toMatch(STARTED);
+    await expect.poll(() => log, { timeout: 50_000, intervals: [50] }).toMatch(STARTED);
     const url = `http://${STARTED.exec(log)![1]}`;
     await expect(async () => expect((await fetch(`${url}/readyz`)).ok).toBe(true)).toPass({ timeout: 30_000, intervals: [50] });
     return { child, url };

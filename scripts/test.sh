@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# test.sh STAGE…: runs the stages in order and stops at the first failure. Prints durations, skipped
-# stages and test counts. Stages that start a server use the binary of `build` or `embed`.
+# test.sh STAGE…: runs the stages in order and stops at the first failure. Prints the duration of
+# each stage, its share of the run, and its number of tests. Stages that start a server use the
+# binary of `build` or `embed`.
 #
 # +STAGE,STAGE… runs these stages in the background, beside the following ones, because many tests
 # mostly wait for timers. Their output and their failure follow when the current stage has ended.
@@ -139,6 +140,11 @@ rust() {
   [ ! -s "$log/unreferenced" ] || die "unused snapshots, delete them: $(tr '\n' ' ' <"$log/unreferenced")"
 }
 
+slow_rust() {
+  scripts/tools.sh rust
+  scripts/ignored-tests.sh all slow ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
+}
+
 # cluster_tests GROUP THREADS: runs a group of the binary `cluster`, or counts it if the stage is skipped.
 cluster_tests() {
   local command=(scripts/ignored-tests.sh cluster "$1" ${arguments[@]+"${arguments[@]}"}) number
@@ -152,6 +158,8 @@ cluster_tests() {
 
 # More threads than cores, because most of these tests wait for timers.
 cluster() { cluster_tests cluster 4; }
+
+slow_cluster() { cluster_tests slow 4; }
 
 # All at once, because scenarios that run at the same time share their API server.
 scenarios() { cluster_tests scenarios 64; }
@@ -205,6 +213,8 @@ browser_tests() {
 
 e2e() { browser_tests test; }
 
+slow_e2e() { browser_tests slow; }
+
 every_page() { browser_tests every-page; }
 
 shots() { browser_tests shots; }
@@ -231,9 +241,7 @@ node_tests() {
     --durations=0 "$@" ${arguments[@]+"${arguments[@]}"} 2>&1 | tee "$log/$stage.log"
 }
 
-tutorial() {
-  node_tests deploy/tests/test_tutorial.py deploy/tests/shops/repairs
-}
+tutorial() { node_tests deploy/tests/test_tutorial.py; }
 
 real_node() { node_tests deploy/tests --ignore deploy/tests/shops --ignore deploy/tests/test_upgrade.py; }
 
@@ -278,11 +286,19 @@ count() {
     END { print sum + 0 }'
 }
 
+# Stages in the background overlap with others, so the shares can add up to more than 100 %.
+print_stages() {
+  local name seconds result total=$((SECONDS > 0 ? SECONDS : 1))
+  while read -r name seconds result; do
+    printf '== %-14s %4d s %3d %%%s\n' "$name" "$seconds" $((100 * seconds / total)) "${result:+  $result}"
+  done <"$log/report"
+}
+
 summary() {
   local status=$? totals skipped_stages
   [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
   echo
-  cat "$log/report"
+  print_stages
   if [ $status != 0 ]; then
     stage=$(cat "$log/$lane.stage")
     say "$stage FAILED"
@@ -290,7 +306,7 @@ summary() {
     grep . "$log/$stage.log" 2>/dev/null | grep -E -m 1 -A 14 '^---- .* ----$|^  1\) ' || true
   fi
   totals="$(count passed "$log"/*.log) passed, $(count failed "$log"/*.log) failed"
-  skipped_stages=$(awk '$5 == "SKIPPED" { printf " %s", $2 }' "$log/report")
+  skipped_stages=$(awk '$3 == "SKIPPED" { printf " %s", $1 }' "$log/report")
   [ "$skipped_stages" = "" ] || totals+=", SKIPPED:$skipped_stages"
   printf '== %-14s %4d s\n%s\n' total $SECONDS "$totals"
   exit $status
@@ -305,11 +321,12 @@ run_stage() {
   say "$stage"
   "$stage"
   if [ -n "$skipped" ]; then
-    result="  SKIPPED $skipped"
+    result="SKIPPED $skipped"
   elif [ -f "$log/$stage.log" ]; then
-    result="  $(count passed "$log/$stage.log") tests"
+    result="$(count passed "$log/$stage.log") tests"
   fi
-  printf '== %-14s %4d s%s\n' "$stage" $((SECONDS - start)) "$result" >>"$log/report"
+  [ "$lane" = foreground ] || result+=" (in the background)"
+  echo "$stage $((SECONDS - start)) ${result//$'\n'/ }" >>"$log/report"
 }
 
 start_in_background() {

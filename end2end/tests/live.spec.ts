@@ -131,7 +131,7 @@ test.describe("an open page", () => {
   test.describe("without connection", () => {
     test.use({ expectedMessages: [/ERR_|Failed to load resource/] });
 
-    test("shows when it was last live", async ({ page }) => {
+    test("shows when it was last live", { tag: "@slow" }, async ({ page }) => {
       await using server = await startServer({ keys: KEYS, objects: [incident("checkout-oom", 70)] });
       using proxy = await startProxy(server.url);
       await page.goto(`${proxy.url}/incidents/shop/checkout-oom`);
@@ -148,7 +148,7 @@ test.describe("an open page", () => {
       await expect(page.getByText(/bot/).first()).toBeVisible();
     });
 
-    test("reconnects when its connections no longer respond", async ({ page }) => {
+    test("reconnects when its connections no longer respond", { tag: "@slow" }, async ({ page }) => {
       test.slow();
       await using server = await startServer({ keys: KEYS, objects: [incident("checkout-oom", 70)] });
       using proxy = await startProxy(server.url);

@@ -76,7 +76,7 @@ test("draft survives live updates", async ({ page }) => {
   await expect(page.getByLabel("Duration")).toHaveValue("8h");
 });
 
-test("many reloads leave requests for actions", async ({ page }) => {
+test("many reloads leave requests for actions", { tag: "@slow" }, async ({ page }) => {
   test.slow();
   await using server = await startServer({ keys: KEYS, objects: OBJECTS, args: ["--rate-limit-key", "60"] });
   await openSignedIn(page, server.url);

@@ -24,7 +24,7 @@ test("tour leads from overview to resolved incident", async ({ page }) => {
   await expect(main).toContainText("fare-rules");
 });
 
-test("tour solves the unknown cause", async ({ page }) => {
+test("tour solves the unknown cause", { tag: "@slow" }, async ({ page }) => {
   // The proof waits for logs from after the change.
   test.slow();
   await using preview = await startPreview();

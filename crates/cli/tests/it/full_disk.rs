@@ -93,6 +93,7 @@ impl Site {
 }
 
 #[tokio::test]
+#[ignore = "slow: waits a minute for the page"]
 async fn full_disk_pages_warns_and_recovers() {
     let (slack, heartbeat) = (
         Receiver::start(Vendor::SlackWebhook).without_rate_limit(),

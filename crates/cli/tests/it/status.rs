@@ -259,6 +259,7 @@ proptest! {
     #![proptest_config(ProptestConfig { cases: 12, max_shrink_iters: 200, ..ProptestConfig::default() })]
 
     #[test]
+    #[ignore = "slow: renders the pages after each of hundreds of events"]
     fn surfaces_agree_after_random_events(events in prop::collection::vec(event(), 0..70)) {
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build();
         runtime.unwrap().block_on(async {

@@ -61,6 +61,7 @@ async fn run(lab: &mut Lab, rounds: usize) -> Cluster {
 }
 
 #[tokio::test(start_paused = true)]
+#[ignore = "slow: a large cluster"]
 async fn failures_among_10_000_pods_are_noticed() {
     let mut lab = old_cluster(2800, 10_000, Pace::Adaptive);
     let cluster = run(&mut lab, 23).await;

@@ -100,6 +100,7 @@ proptest! {
     }
 
     #[test]
+    #[ignore = "slow: compares hundreds of diagnoses"]
     fn scoped_diagnosis_equals_full_one(faults in any::<[Index; 3]>(), changes in vec(any::<Option<Index>>(), 0..20)) {
         let all = of_teams(faults);
         let (mut scope, mut objects) = (Scope::default(), vec![quiet_pod()]);

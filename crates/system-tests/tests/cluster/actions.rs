@@ -39,7 +39,7 @@ struct Setup {
 }
 
 #[tokio::test]
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: runs every action"]
 async fn actions_run_as_shown() {
     let setup = Setup::new().await;
     let covered: BTreeSet<_> = CASES

@@ -69,7 +69,7 @@ async fn limited_sender_avoids_opsdeck_namespace() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: starts several replicas"]
 async fn replicas_share_incidents_beside_the_operator() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

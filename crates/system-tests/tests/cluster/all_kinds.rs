@@ -62,7 +62,7 @@ async fn read(cluster: &TestCluster, token: &str, mode: ReadMode) -> ObjectWatch
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn later_kinds_and_changes_are_seen() {
     let (cluster, client) = start_cluster().await;
     let service = json!({"metadata": {"name": "cart"}, "spec": {"selector": {"app": "cart"}, "ports": [{"port": 80}]}});
@@ -93,7 +93,7 @@ async fn later_kinds_and_changes_are_seen() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn broken_conversion_webhook_is_not_checked() {
     let (cluster, client) = start_cluster().await;
     install_widget(&client, "example.com").await;

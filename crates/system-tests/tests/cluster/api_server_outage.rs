@@ -27,7 +27,7 @@ async fn annotate(client: &Client, name: &str, note: &str) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn outage_serves_cached_reads_and_rejects_writes() {
     let mut cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;
@@ -88,7 +88,7 @@ async fn outage_serves_cached_reads_and_rejects_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn expired_resource_version_causes_relist() {
     let mut cluster = TestCluster::start().await;
     cluster.install_crds(|kind| kind == Kind::Issue).await;
@@ -138,7 +138,7 @@ async fn expired_resource_version_causes_relist() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn silently_dead_connections_are_replaced() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|kind| kind == Kind::Issue).await;
@@ -180,7 +180,7 @@ async fn silently_dead_connections_are_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn pings_end_only_dead_watches() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|kind| kind == Kind::Issue).await;

@@ -173,7 +173,7 @@ async fn votes_time_and_windows_decide_requests() {
     assert_eq!(audited_decisions(&cluster).await, [2, 1, 1]);
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_leader_leaves_each_decision_once() {
     const EACH: u64 = 15;

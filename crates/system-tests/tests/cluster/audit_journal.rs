@@ -122,7 +122,7 @@ async fn create_objects(client: &Client) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 async fn stored_changes_are_audited_after_kill() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;
@@ -219,7 +219,7 @@ async fn stored_changes_are_audited_after_kill() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn journal_resumes_when_its_secret_returns() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

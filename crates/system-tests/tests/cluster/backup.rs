@@ -136,7 +136,7 @@ fn responses(server: &TestServer) -> Vec<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: starts several API servers"]
 async fn restored_cluster_equals_original() {
     let (source, target) = tokio::join!(TestCluster::start(), TestCluster::start());
     source.install_crds(|_| true).await;
@@ -212,7 +212,7 @@ fn incident(name: &str, state: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: runs many commands"]
 async fn failed_runs_are_reported_and_repeatable() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

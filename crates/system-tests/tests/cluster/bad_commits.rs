@@ -41,7 +41,7 @@ enum Argo {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver, helm, Kustomize and Gitea"]
+#[ignore = "slow: runs Gitea"]
 async fn bad_commits_are_named_and_reverted() {
     try_cases(Argo::StandIn, |case| {
         ["cart", "accounts", "wishlist", "gifts", "recipes"].contains(&&*case.service)
@@ -62,7 +62,7 @@ async fn further_layouts_beside_real_argo_cd() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver, helm, Kustomize and Gitea"]
+#[ignore = "slow: runs Gitea"]
 async fn releases_of_neighbours_stay() {
     try_cases(Argo::StandIn, |case| {
         ["quotes", "labels", "routes", "refunds", "prices"].contains(&&*case.service)

@@ -155,7 +155,7 @@ async fn only_listed_secret_reaches_own_address() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn channels_follow_secrets_policies_and_permissions() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

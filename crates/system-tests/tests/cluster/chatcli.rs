@@ -116,7 +116,7 @@ async fn wait_for_incidents(server: &TestServer, expected: &[&str]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn named_instance_feeds_incidents() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

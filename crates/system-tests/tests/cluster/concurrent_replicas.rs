@@ -87,7 +87,7 @@ async fn start_replicas(cluster: &TestCluster) -> [TestServer; 2] {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: repeats a race"]
 async fn concurrent_actions_are_audited_once() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;

@@ -294,7 +294,7 @@ async fn incident_follows_the_cluster() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 async fn new_leader_lets_caller_recover() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|_| true).await;
@@ -354,7 +354,7 @@ async fn new_leader_lets_caller_recover() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: writes many or large objects"]
 async fn unusual_objects_do_not_hide_incidents() {
     const EVENTS: usize = 1000;
     let cluster = TestCluster::start().await;
@@ -445,7 +445,7 @@ async fn kill_leaders_during_storm(rounds: usize, pods_per_round: usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 async fn killed_leader_leaves_each_incident_once() {
     kill_leaders_during_storm(1, 20).await;
 }

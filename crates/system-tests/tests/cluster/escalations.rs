@@ -21,7 +21,7 @@ fn status(server: &TestServer, path: &str) -> Value {
     server.get(&format!("{path}?namespace={NAMESPACE}")).body["status"].take()
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn totals_survive_a_change_of_leader() {
     let cluster = TestCluster::start().await;

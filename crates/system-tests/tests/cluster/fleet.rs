@@ -38,7 +38,7 @@ const WEST: usize = 3;
 const IDLE: usize = 3;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn hub_follows_members_and_notices_silence() {
     let of_member = |kind| matches!(kind, Kind::Issue | Kind::RemediationPlan);
     let (hub, east, mut west) = tokio::join!(start(|_| true), start(of_member), start(of_member));
@@ -224,7 +224,7 @@ fn foreign_alert_joins_no_workload(server: &TestServer) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: writes many large objects"]
 async fn large_issues_keep_member_connected() {
     let cluster = start(|_| true).await;
     cluster.create_namespace(NAMESPACE).await;

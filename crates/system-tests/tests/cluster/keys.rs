@@ -62,7 +62,7 @@ impl KeyWatchingReplica {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn api_keys_follow_secret_and_config_map() {
     const SECRET: &str = "chatcli-operator-secrets";
     const CONFIG_MAP: &str = "chatcli-operator-config";
@@ -134,7 +134,7 @@ async fn release_keeps_admin_key_and_incidents() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn replicas_share_the_first_admin_key() {
     const SECRET: &str = "opsdeck-keys";
 

@@ -92,7 +92,7 @@ async fn wait_for_state(server: &TestServer, state: &str) {
     wait_until(&format!("the controller `approvals` is {state}"), has_state).await;
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: starts several replicas"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn stopping_leader_gives_up_lease() {
     let cluster = start_cluster().await;
@@ -121,7 +121,7 @@ async fn stopping_leader_gives_up_lease() {
     wait_for_state(&follower, "running").await;
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn disconnected_leader_stops_before_successor_starts() {
     let cluster = start_cluster().await;
@@ -136,7 +136,7 @@ async fn disconnected_leader_stops_before_successor_starts() {
     wait_for_state(&first, "standby").await;
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn state_follows_both_leases() {
     let cluster = start_cluster().await;

@@ -139,7 +139,7 @@ async fn secret_appears_by_key_only() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 async fn journal_survives_restart_unless_forged() {
     let (cluster, client) = start_cluster().await;
     cluster.install_crds(|_| true).await;

@@ -27,7 +27,7 @@ const CONCURRENT_SCHEDULES: usize = 5;
 const KINDS: [Kind; 2] = [Kind::Issue, Kind::ConfigMap];
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits through an outage"]
 async fn catalog_recovers_from_network_faults() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|kind| kind == Kind::Issue).await;

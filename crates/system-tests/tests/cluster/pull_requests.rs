@@ -65,7 +65,7 @@ spec:\r
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver, helm and Gitea"]
+#[ignore = "slow: runs Gitea"]
 async fn fixes_go_through_gitea() {
     let setup = Setup::start_with(&WORKLOADS, |_| Vec::new()).await;
     owners::install(&setup);

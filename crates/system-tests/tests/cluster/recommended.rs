@@ -133,7 +133,7 @@ fn settings(port: &str) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver and helm"]
+#[ignore = "slow: installs the chart"]
 async fn created_key_restores_config_map() {
     let release = Release::install("recommended.yaml", "configmaps").await;
     for (verb, resource, subresource) in [
@@ -168,7 +168,7 @@ async fn created_key_restores_config_map() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver and helm"]
+#[ignore = "slow: installs the chart"]
 async fn incident_names_value_for_unread_kind() {
     let release = Release::install("values.yaml", "none").await;
     let incident = release.break_config_map().await;
@@ -182,7 +182,7 @@ async fn incident_names_value_for_unread_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver and helm"]
+#[ignore = "slow: installs the chart"]
 async fn replicas_share_silences_keys_and_owners() {
     let release = Release::install("values.yaml", "none").await;
     let second = serve(&release.kubeconfig, "two", "none").await;

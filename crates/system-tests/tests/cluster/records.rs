@@ -246,7 +246,7 @@ async fn unsigned_records_continue_after_upgrade() {
     assert!(it.settled("web", "acknowledged").await.to_string().contains("future"));
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: writes many or large objects"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn full_issue_and_channels_stop_nothing() {
     let it = Installation::start("opsdeck-fixes").await;

@@ -86,7 +86,7 @@ async fn catalog_follows_every_kind() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 async fn missing_kind_is_unavailable_until_installed() {
     const INSTANCES: &str = "/api/v1/instances";
 

@@ -104,7 +104,7 @@ async fn writes_are_conditional_and_visible() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: repeats a race"]
 async fn concurrent_writers_lose_no_update() {
     let cluster = TestCluster::start().await;
     cluster.install_crds(|kind| kind == Kind::Issue).await;

@@ -30,6 +30,7 @@ fn is_undone(rollout: &Cluster, line: &str) -> bool {
 }
 
 #[test]
+#[ignore = "slow: diagnoses each sample of each pattern twice"]
 fn known_lines_keep_the_rollback() {
     let variable = |value: &str| json!([{"name": "POOL_SIZE", "value": value}]);
     let mut mistakes = Vec::new();

@@ -44,7 +44,7 @@ fn run(kubeconfig: &Path, args: &str, code: i32) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: starts several API servers"]
 async fn several_contexts_are_diagnosed_together() {
     let (cluster, client) = start_cluster().await;
     let (lab, lab_client) = start_cluster().await;

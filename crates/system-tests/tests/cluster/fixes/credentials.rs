@@ -213,7 +213,7 @@ async fn fill_secret(lab: &Lab, name: &str, entry: &str, content: impl Fn(&str) 
     secrets(lab).patch(name, &PatchParams::default(), &patch).await.unwrap();
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: writes many or large objects"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn full_secrets_stop_no_freeze() {
     let lab = Lab::start(1, &[]).await;

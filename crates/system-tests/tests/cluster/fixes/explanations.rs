@@ -25,7 +25,7 @@ use serde_json::{Value, json};
 use std::{fs, process::Command};
 use tempfile::NamedTempFile;
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: waits for timers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn model_delays_and_changes_nothing() {
     let (model, key) = (ModelStandIn::start(), NamedTempFile::new().unwrap());

@@ -16,7 +16,7 @@ use opsdeck_testkit::wait::TIMEOUT;
 use serde_json::{Value, json};
 use tokio::time::timeout;
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: kills and restarts servers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn killed_leader_repeats_no_action() {
     let lab = Lab::start(2, &[super::drills::LISTED]).await;

@@ -14,7 +14,7 @@ use serde_json::json;
 const LOGIN: &str = "user: shop\npassword: swordfish\n";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver"]
+#[ignore = "slow: starts several replicas"]
 async fn edited_file_appears_on_every_replica() {
     let lab = Lab::start(2, &["--remediation=configmaps"]).await;
     let case = lab.case("editor").await;

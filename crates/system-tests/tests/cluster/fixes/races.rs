@@ -20,7 +20,7 @@ const RACES_PER_LANE: usize = 25;
 
 static EDITS_BEFORE_WRITE: AtomicUsize = AtomicUsize::new(0);
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: repeats a race"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn racing_edit_never_gets_unshown_change() {
     let lab = Lab::start(1, &[]).await;

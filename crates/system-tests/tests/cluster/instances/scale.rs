@@ -59,7 +59,7 @@ async fn reconcile_all(lab: &Lab) -> (TestServer, Duration) {
     (server, elapsed)
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: writes many or large objects"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unchanged_instances_cause_no_writes() {
     let lab = Lab::new("").await;

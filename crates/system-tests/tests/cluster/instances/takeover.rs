@@ -79,7 +79,7 @@ async fn create_objects(lab: &Lab, uid: &Value) {
         .await;
 }
 
-#[ignore = "needs etcd and kube-apiserver"]
+#[ignore = "slow: takes over from the ChatCLI operator"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn takeover_keeps_objects_and_rolls_once() {
     let lab = Lab::new("chat/wide=shop,chat/deleted=shop").await;

@@ -16,7 +16,7 @@ const NAMESPACE: &str = "helped";
 const VERDICT_TIMEOUT: Duration = Duration::from_secs(480);
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-#[ignore = "needs kube-apiserver, helm and Gitea"]
+#[ignore = "slow: waits five minutes for the verdict"]
 async fn bad_deploy_ends_with_comment_on_issue() {
     let setup = Setup::start_with(&[NAMESPACE], |gitea| {
         let url = gitea.repository_url();

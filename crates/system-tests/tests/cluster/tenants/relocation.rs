@@ -20,7 +20,7 @@ async fn names_in_own_namespace(lab: &Lab) -> Vec<Value> {
     issues.iter().map(|issue| issue["metadata"]["name"].clone()).collect()
 }
 
-#[ignore = "needs kube-apiserver and helm"]
+#[ignore = "slow: kills and restarts servers"]
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn node_incident_moves_once_without_page() {
     let (lab, now) = (Lab::new().await, Timestamp::now());
