@@ -161,8 +161,9 @@ cluster() { cluster_tests cluster 4; }
 
 slow_cluster() { cluster_tests slow 4; }
 
-# All at once, because scenarios that run at the same time share their API server.
-scenarios() { cluster_tests scenarios 64; }
+# Scenarios that run at the same time share their API server. With all at once, two cores are so
+# busy that a diagnosis lags many seconds behind the steps of a test.
+scenarios() { cluster_tests scenarios 12; }
 
 # These tests wait for minutes, until an outage has begun and ended.
 overload() { cluster_tests overload 4; }

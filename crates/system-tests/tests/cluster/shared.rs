@@ -28,8 +28,8 @@ impl<T> Shared<T> {
 /// Declares one test for each function, in a module `scenarios`. `$argument` makes the argument of
 /// a function from the fixture and the name of the function.
 ///
-/// The stage `scenarios` runs all its tests at once. A leading `#[ignore]` selects another stage,
-/// whose few threads pass the fixture on, because they take the tests in the order of their names.
+/// The threads pass the fixture on, because they take the tests in the order of their names. A
+/// leading `#[ignore]` selects another stage than `scenarios`.
 macro_rules! scenarios {
     (#[$ignore:meta] $fixture:ty = $start:expr, $argument:expr; $($function:ident),+ $(,)?) => {
         mod scenarios {
