@@ -47,6 +47,7 @@ pub mod period;
 pub mod phrases;
 pub mod policy;
 pub mod postmortem;
+pub mod remark;
 pub mod remediation;
 pub mod reminder;
 pub mod request;

@@ -117,6 +117,7 @@ pub use crate::{
         expectation::{Expectation, Reason},
         fix::Fix,
         quantity,
+        remark::Remark,
         remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
         resource::{ContainerRef, Infrastructure, ResourceRef},
         shares,

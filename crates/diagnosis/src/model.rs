@@ -11,6 +11,7 @@ pub(crate) mod expectation;
 pub(crate) mod fix;
 mod groups;
 pub mod quantity;
+pub(crate) mod remark;
 pub(crate) mod remedy;
 pub(crate) mod resource;
 pub(crate) mod settings;

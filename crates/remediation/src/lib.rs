@@ -12,7 +12,7 @@ pub mod availability;
 pub mod commands;
 pub mod diff;
 mod draft;
-mod effects;
+mod equivalents;
 mod handover;
 mod leftovers;
 mod lookup;
@@ -25,11 +25,12 @@ mod progress;
 pub mod proof;
 pub mod propose;
 mod reads;
+mod remarks;
 pub mod revisions;
 pub mod stated;
 
 pub use draft::{Draft, DryRun, FixContext, Step, undo};
-pub use effects::Effect;
+pub use equivalents::Equivalent;
 pub use lookup::{is_stopped, workload};
 pub use object::FIELD_MANAGER;
 pub use opsdeck_api::{

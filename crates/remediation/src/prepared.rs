@@ -1,6 +1,11 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
-use opsdeck_api::{Phrase, Phrases, approval::DiffLine, phrase};
+use opsdeck_api::{
+    Phrase, Phrases,
+    approval::DiffLine,
+    phrase,
+    remark::{EffectKind, FixEffect},
+};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_fields::FieldChange;
 use opsdeck_masking::Credentials;
@@ -35,6 +40,9 @@ pub struct PreparedFix {
     pub rights: Rights,
     /// Tells how many replicas keep serving.
     pub availability: Option<String>,
+    /// The gravest comes first. Fixes of earlier releases have none.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub effects: Vec<FixEffect>,
     /// The conditions of success, one sentence each.
     pub success: Vec<String>,
     pub is_reversible: bool,
@@ -270,6 +278,10 @@ impl PreparedFix {
         let mut operations = self.operations.clone();
         operations.iter_mut().for_each(|it| it.lasting_fingerprint = None);
         digest(json!(operations))
+    }
+
+    pub fn destroys_data(&self) -> bool {
+        self.effects.iter().any(|effect| effect.kind == EffectKind::DataLoss)
     }
 
     /// Returns whether both fixes start with the same request, and patch the same objects. The

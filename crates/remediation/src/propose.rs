@@ -2,7 +2,7 @@
 
 mod edits;
 
-use crate::{actions::WHOLE_OBJECT, effects};
+use crate::{actions::WHOLE_OBJECT, equivalents};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding, Remedy, ResourceRef};
 use opsdeck_fields::FieldPath;
@@ -71,7 +71,7 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
 
 /// Returns the proposal to restore a revision. None if the kind of the workload has no rollback.
 pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option<Proposal> {
-    let action = effects::rollback(built_in_kind(workload)?);
+    let action = equivalents::rollback(built_in_kind(workload)?);
     let revision = revision.to_string();
     Some(Proposal::new(workload, action?, [("toRevision", &revision)], reason))
 }
@@ -131,7 +131,7 @@ pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Optio
         } => {
             let template = WorkloadKind::template_path(&workload.kind);
             let field = format!("{template}.spec.containers.resources");
-            let set_resources = effects::setter(built_in_kind(workload)?, &field);
+            let set_resources = equivalents::setter(built_in_kind(workload)?, &field);
             let reason = phrase!(
                 "The container {} needs more memory, and there is room for {}.",
                 container,
@@ -157,12 +157,12 @@ pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Optio
                 "The pods are older than the last change of {}. A restart treats the symptom.",
                 input
             );
-            Proposal::new(workload, effects::restart(built_in_kind(workload)?)?, [], reason)
+            Proposal::new(workload, equivalents::restart(built_in_kind(workload)?)?, [], reason)
         }
         Remedy::ReplacePods { workload } => {
             let reason =
                 phrase!("The log shows a leak, or a connection that is not renewed. New pods only treat the symptom.");
-            Proposal::new(workload, effects::restart(built_in_kind(workload)?)?, [], reason)
+            Proposal::new(workload, equivalents::restart(built_in_kind(workload)?)?, [], reason)
         }
         Remedy::Uncordon { node } => {
             let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
@@ -221,7 +221,7 @@ fn set_fields(
 }
 
 fn scale(workload: &ResourceRef, replicas: &str, finding: &Finding) -> Option<Proposal> {
-    let scale = effects::setter(built_in_kind(workload)?, "spec.replicas");
+    let scale = equivalents::setter(built_in_kind(workload)?, "spec.replicas");
     let reason = match finding.cause {
         Cause::ScaledToZero => "The replicas were set to 0, so the Service has no pods.",
         Cause::TrafficOverload => "The requests have risen beyond what the replicas can serve.",

@@ -112,7 +112,7 @@ impl Incident<'_> {
             subjects.map(|subject| (Role::Named, action.action.clone(), *subject))
         });
         let fixes = undone.and_then(|plan| plan.record.fix()).into_iter().chain([fix]);
-        let effects = fixes.flat_map(PreparedFix::effects).map(|effect| {
+        let effects = fixes.flat_map(PreparedFix::equivalents).map(|effect| {
             let role = if effect.is_side_effect {
                 Role::SideEffect
             } else {

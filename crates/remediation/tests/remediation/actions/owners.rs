@@ -102,7 +102,7 @@ fn budget_protects_only_ready_pods() {
     world.0.push(budget.clone());
     let eviction = world.prepare("DeletePod", &[("pod", "web-2-a")]);
     assert_eq!(titles(&eviction), ["Evict Pod web-2-a"]);
-    assert_eq!(eviction.effects()[0].action.as_str(), "DeletePod");
+    assert_eq!(eviction.equivalents()[0].action.as_str(), "DeletePod");
 
     *world.0.last_mut().unwrap() = with(budget, json!({"status": {"desiredHealthy": 2, "expectedPods": 2}}));
     assert_eq!(titles(&world.prepare("DeletePod", &[])), ["Delete Pod web-2-b"]);

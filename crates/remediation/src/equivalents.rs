@@ -65,7 +65,7 @@ fn rollout_actions(kind: &str) -> Option<[ActionType; 2]> {
 
 /// An action whose effect a fix has, whether or not the fix names it.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Effect<'a> {
+pub struct Equivalent<'a> {
     pub object: &'a ObjectRef,
     pub action: ActionType,
     /// The change is a means of another action, such as the cordon of a drain.
@@ -73,8 +73,8 @@ pub struct Effect<'a> {
 }
 
 impl PreparedFix {
-    /// Returns the effects of all operations.
-    pub fn effects(&self) -> Vec<Effect<'_>> {
+    /// Returns the actions whose effects the operations have.
+    pub fn equivalents(&self) -> Vec<Equivalent<'_>> {
         // With these actions, the proposer chooses the fields.
         let is_free = (self.actions.iter()).any(|action| matches!(action.action, RevertField | ApplyManifest));
         let mut effects = Vec::new();
@@ -90,7 +90,7 @@ impl PreparedFix {
             let is_patch = matches!(operation.request, Request::Patch { .. });
             let all = same.map(|action| (action, !(is_free && is_patch)));
             for (action, is_side_effect) in all.chain(similar.map(|action| (action, true))) {
-                let effect = Effect {
+                let effect = Equivalent {
                     object: &operation.object,
                     action,
                     is_side_effect,

@@ -1,0 +1,40 @@
+//! The facts that an approver reads beside the diff of a fix.
+
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// The origin of a remark. Remarks are shown in this order.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum RemarkKind {
+    /// A text by a person: an annotation, a comment, a note or the description of a Helm release.
+    Note,
+    Event,
+    Job,
+    InitContainer,
+    Log,
+    /// A kind of a later release is read as this one.
+    #[serde(other)]
+    Other,
+}
+
+/// A cost of a fix besides its diff.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct FixEffect {
+    pub kind: EffectKind,
+    /// A clause that continues "It also", such as `replaces 2 pods, one at a time`.
+    pub text: String,
+}
+
+/// The gravest kind comes first.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum EffectKind {
+    DataLoss,
+    Downtime,
+    OtherEdits,
+    EndedPods,
+    /// A kind of a later release is read as this one.
+    #[serde(other)]
+    Other,
+}
