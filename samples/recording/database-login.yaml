@@ -8,13 +8,16 @@ metadata:
   uid: 87cfa4a6-fadf-5e34-8a71-bece8728084f
   creationTimestamp: now-90d
   generation: 19
-  annotations: {deployment.kubernetes.io/revision: "19"}
+  annotations:
+    deployment.kubernetes.io/revision: "19"
+    shop.example/note: The database team moves our accounts today. Ask Mira which login is current.
   managedFields:
     - manager: kubectl-client-side-apply
       operation: Update
       time: now-42m
       fieldsType: FieldsV1
       fieldsV1:
+        f:metadata: {f:annotations: {f:shop.example/note: {}}}
         f:spec:
           f:template:
             f:spec:
@@ -82,7 +85,9 @@ metadata:
   namespace: travel
   uid: ca79720e-83f0-53f7-b2c2-f80b46f13280
   creationTimestamp: now-42m
-  annotations: {deployment.kubernetes.io/revision: "19"}
+  annotations:
+    deployment.kubernetes.io/revision: "19"
+    shop.example/note: The database team moves our accounts today. Ask Mira which login is current.
   ownerReferences:
     - apiVersion: apps/v1
       kind: Deployment

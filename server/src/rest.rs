@@ -1,6 +1,7 @@
 //! The REST API under `/api/v1`. `routes.rs` lists every operation with its required role; the
 //! other modules are shared by all routes.
 
+mod approval_items;
 mod csv;
 mod error;
 mod fallback;

@@ -1,9 +1,12 @@
 //! The card that shows the fix of an incident, from the proposal to the undo.
 
 mod advice;
+mod briefing;
 mod buttons;
 mod details;
 mod state;
+
+pub(crate) use self::briefing::briefing;
 
 use self::{buttons::buttons, details::details, state::state_label};
 use crate::{

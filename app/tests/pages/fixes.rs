@@ -6,6 +6,7 @@ use opsdeck_api::{
     controller::ControllerReport,
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     fix::{Fix, FixApproval, FixOperation, FixSettings, FixState, GitOps, IncidentFixes},
+    remark::{EffectKind, FixEffect, FixRemark, RemarkKind},
     remediation::RemediationItem,
 };
 
@@ -327,4 +328,32 @@ async fn reported_repair_replaces_withdrawn_fix() {
     let page = api.render("/incidents/shop/web-oom-kill-1").await;
     page.assert_contains(r#"<p class="message">Rolled back."#);
     page.assert_contains("Other fixes (1)");
+}
+
+#[tokio::test]
+async fn remarks_and_effects_are_shown_as_text() {
+    let mut fix = fix(FixState::WaitingForApproval);
+    card(vec![fix.clone()], None).await.assert_lacks("Read first");
+    fix.remarks.push(FixRemark {
+        kind: RemarkKind::Note,
+        source: "Annotation note".into(),
+        time: None,
+        quote: "<b>戻さないで".into(),
+        object: None,
+        withheld: false,
+    });
+    fix.more_remarks = 2;
+    fix.effects.push(FixEffect {
+        kind: EffectKind::DataLoss,
+        text: "deletes spool".into(),
+    });
+    let page = card(vec![fix], None).await;
+    for text in [
+        "Read first",
+        "&lt;b&gt;戻さないで",
+        "and 2 more",
+        "<strong>deletes spool",
+    ] {
+        page.assert_contains(text);
+    }
 }

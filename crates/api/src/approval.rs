@@ -5,7 +5,10 @@ mod voter;
 pub use voter::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
 
 use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
-use crate::{Number, ResourceRef};
+use crate::{
+    Number, ResourceRef,
+    remark::{FixEffect, FixRemark},
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -173,6 +176,24 @@ pub struct ApprovalItem {
     /// Hash of the requested actions and the plan. Send it with a vote, so that the vote is
     /// rejected if the plan has changed.
     pub plan_hash: Option<String>,
+    /// The title of a fix that Opsdeck runs.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fix_title: Option<String>,
+    /// Tells why the fix should help.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub fix_reason: Option<String>,
+    /// The change of a fix that Opsdeck runs. Other requests have theirs at `/diff`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub diff: Vec<DiffLine>,
+    /// At most five texts or pieces of work to read before a vote. Notes of people come first.
+    #[serde(default)]
+    pub remarks: Vec<FixRemark>,
+    /// The number of further remarks.
+    #[serde(default)]
+    pub more_remarks: usize,
+    /// The costs of the fix besides its diff, the gravest first.
+    #[serde(default)]
+    pub effects: Vec<FixEffect>,
 }
 
 /// A vote in the upstream format.

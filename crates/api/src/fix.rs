@@ -1,6 +1,10 @@
 //! Fixes of incidents, from the proposal to the undo.
 
-use crate::{Action, Phrases, ResourceRef, WorkloadKind, approval::DiffLine};
+use crate::{
+    Action, Phrases, ResourceRef, WorkloadKind,
+    approval::{DiffLine, LineChange},
+    remark::{FixEffect, FixRemark},
+};
 use serde::{Deserialize, Serialize};
 use std::fmt;
 use utoipa::ToSchema;
@@ -74,11 +78,20 @@ pub struct Fix {
     pub risk: String,
     /// Tells how many replicas keep serving.
     pub availability: Option<String>,
+    /// At most five texts or pieces of work to read before a vote. Notes of people come first.
+    #[serde(default)]
+    pub remarks: Vec<FixRemark>,
+    /// The number of further remarks.
+    #[serde(default)]
+    pub more_remarks: usize,
+    /// The costs of the fix besides its diff, the gravest first.
+    #[serde(default)]
+    pub effects: Vec<FixEffect>,
     /// The conditions of success.
     pub success: Vec<String>,
     /// Tells how the fix is undone, or why it cannot be.
     pub undo: String,
-    /// If Opsdeck applies the fix and it fails, Opsdeck undoes every operation.
+    /// If Opsdeck applies the fix and it fails, Opsdeck undoes every operation, and no data is lost.
     #[serde(default)]
     pub reversible: bool,
     pub can_undo: bool,
@@ -103,6 +116,21 @@ pub struct Fix {
     pub ended_at: Option<String>,
     #[serde(skip)]
     pub phrases: Phrases,
+}
+
+impl Fix {
+    /// Returns the diffs of all operations, each below its title.
+    pub fn diff(&self) -> Vec<DiffLine> {
+        let mut lines = Vec::new();
+        for operation in &self.operations {
+            lines.push(DiffLine {
+                change: LineChange::Unchanged,
+                text: format!("# {}", operation.title),
+            });
+            lines.extend_from_slice(&operation.diff);
+        }
+        lines
+    }
 }
 
 crate::words! {

@@ -1,7 +1,25 @@
 //! The facts that an approver reads beside the diff of a fix.
 
+use crate::ResourceRef;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+/// A text or a piece of work that came with the suspected change, or after it.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct FixRemark {
+    pub kind: RemarkKind,
+    /// The place of a text, or the sentences about a Job or an init container.
+    pub source: String,
+    #[schema(format = DateTime)]
+    pub time: Option<String>,
+    /// Untrusted text on one line, with secrets masked. Can be empty.
+    pub quote: String,
+    /// Null if the object is outside the namespaces of the caller.
+    pub object: Option<ResourceRef>,
+    /// The caller lacks the rights for the quote, or for the whole remark.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub withheld: bool,
+}
 
 /// The origin of a remark. Remarks are shown in this order.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]

@@ -3,6 +3,7 @@
 use crate::text::{cut, json_width, one_line, printable};
 use opsdeck_api::{diagnosis::Certainty, incident::Stage, notification::EventKind};
 use opsdeck_domain::notifications::{
+    briefing::Briefing,
     message::{IncidentFacts, Message, Subject, SummaryLine},
     replies::Buttons,
 };
@@ -18,6 +19,8 @@ const MAX_TEXT_BYTES: usize = 1200;
 const MAX_DETAIL_BYTES: usize = 800;
 /// If the details of an incident are larger together, the long ones get equal shares of this.
 const MAX_ALL_DETAILS_BYTES: usize = 4200;
+/// The label and the markup of a remark, for which the other details make room.
+const FIELD_MARKUP_BYTES: usize = 150;
 const MAX_LINK_BYTES: usize = 1000;
 const MAX_SUMMARY_BYTES: usize = 6000;
 const MAX_SUMMARY_LINE_BYTES: usize = 500;
@@ -42,6 +45,8 @@ pub(crate) struct Content {
     /// Labels and URLs.
     pub(crate) links: Vec<Field>,
     pub(crate) buttons: Buttons,
+    /// The remarks and effects above the buttons of a vote. Unlike details, they are complete.
+    pub(crate) briefing: Briefing,
     pub(crate) mentions: Vec<String>,
 }
 
@@ -62,6 +67,7 @@ impl Content {
             links: Vec::from_iter(link(message.link.as_deref()).map(|url| ("Open in Opsdeck".into(), url))),
             ..Self::default()
         };
+        let mut room = MAX_ALL_DETAILS_BYTES;
         match &message.subject {
             // The readers of a note have the details already.
             Subject::Incident(EventKind::Commented, incident) => content.facts.extend(facts(incident)),
@@ -69,6 +75,13 @@ impl Content {
                 content.buttons = incident.buttons.clone();
                 content.facts.extend(facts(incident));
                 content.details.extend(details(incident, message));
+                if matches!(incident.buttons.vote, Some(Ok(_))) {
+                    content.briefing = incident.briefing.clone();
+                } else {
+                    let fields = briefing(&incident.briefing);
+                    room = room.saturating_sub(fields.len() * FIELD_MARKUP_BYTES);
+                    content.details.extend(fields);
+                }
                 content
                     .details
                     .push(("Owner".into(), cut(&incident.owner, MAX_NAME_BYTES, json_width)));
@@ -98,11 +111,11 @@ impl Content {
         clean(&mut content.facts, |value| line(value, MAX_FACT_BYTES));
         clean(&mut content.details, |value| paragraph(value, MAX_DETAIL_BYTES));
         let width = |(_, value): &Field| value.chars().map(json_width).sum::<usize>();
-        let is_crowded = content.details.iter().map(width).sum::<usize>() > MAX_ALL_DETAILS_BYTES;
+        let is_crowded = content.details.iter().map(width).sum::<usize>() > room;
         if is_crowded && matches!(message.subject, Subject::Incident(..)) {
             let (short, long): (Vec<_>, Vec<_>) =
                 content.details.iter().map(width).partition(|it| *it <= MAX_NAME_BYTES);
-            let share = MAX_ALL_DETAILS_BYTES.saturating_sub(short.iter().sum()) / long.len().max(1);
+            let share = room.saturating_sub(short.iter().sum()) / long.len().max(1);
             clean(&mut content.details, |value| cut(value, share, json_width));
         }
         content
@@ -207,6 +220,19 @@ fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
     let mut details = details.map(field).to_vec();
     details.push((other_changes_label(incident), incident.other_changes.join("\n")));
     details
+}
+
+/// Each remark is a field, so that a long one cannot displace the others.
+fn briefing(Briefing { remarks, effects }: &Briefing) -> Vec<Field> {
+    let label = |number| match number {
+        1 => "Read first".into(),
+        _ => format!("Read first ({number})").into(),
+    };
+    let mut fields: Vec<Field> = (1..).map(label).zip(remarks.iter().cloned()).collect();
+    if !effects.is_empty() {
+        fields.push(("The fix also".into(), effects.join("\n")));
+    }
+    fields
 }
 
 /// Labels are not escaped, so only a valid name becomes a part of one.

@@ -24,6 +24,7 @@ pub mod proposal;
 pub mod public_freezes;
 pub mod pull_request;
 mod record;
+pub mod remarks;
 pub mod repair;
 pub mod reported;
 pub mod revert;

@@ -1,6 +1,7 @@
 //! Decides who is told about an incident, with which message, and when.
 
 pub mod batches;
+pub mod briefing;
 pub mod channels;
 pub mod events;
 mod figures;

@@ -8,7 +8,7 @@ use opsdeck_api::{
     kinds::{Filter, FilterValues, KindInfo},
 };
 use opsdeck_domain::{origin, wire::resource_meta};
-use opsdeck_resources::Kind;
+use opsdeck_resources::{ApprovalRequest, Kind};
 use opsdeck_store::{
     catalog::{Indexed, Page, Row, Selection, Snapshot, Sort},
     json,
@@ -49,12 +49,22 @@ impl ApiRequest {
             }
             let (page, size) = (self.params.page(), self.params.page_size());
             let rows = table.page(selection, page, size)?;
-            if !self.translates(K::KIND) {
+            let plans = if K::KIND == Kind::ApprovalRequest {
+                self.app.fixes.plans(snapshot)
+            } else {
+                Arc::default()
+            };
+            if !self.translates(K::KIND) && plans.is_empty() {
                 return Ok(json_bytes(list_body(&rows, page, size)));
             }
             let items = rows.rows.iter().map(|row| {
-                let translated = self.translate_item(K::KIND, snapshot, &row.item);
-                translated.unwrap_or_else(|| row.item.to_vec())
+                let changed = if K::KIND == Kind::ApprovalRequest {
+                    let request = snapshot.get::<ApprovalRequest>(row.namespace(), row.object.name());
+                    request.and_then(|request| self.item_with_fix(request, &row.item, &plans))
+                } else {
+                    self.translate_item(K::KIND, snapshot, &row.item)
+                };
+                changed.unwrap_or_else(|| row.item.to_vec())
             });
             let items: Vec<u8> = items.collect::<Vec<_>>().join(&b',');
             Ok(json_bytes(

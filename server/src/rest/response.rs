@@ -56,6 +56,10 @@ impl ApiRequest {
         for kind in kinds {
             snapshot.revision_of(*kind).hash(&mut hasher);
         }
+        // The item of a request has parts of its fix that are not in its row.
+        if kinds.contains(&Kind::ApprovalRequest) && !self.app.fixes.plans(snapshot).is_empty() {
+            snapshot.revision_of(Kind::RemediationPlan).hash(&mut hasher);
+        }
         (self.caller.role_name(), &self.caller.grants).hash(&mut hasher);
         (next_change, &self.target, self.wants_csv).hash(&mut hasher);
         let tag = format!("W/\"{:08x}-{:016x}\"", snapshot.epoch(), hasher.finish());

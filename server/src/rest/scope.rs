@@ -11,7 +11,7 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::remediation::Workflow;
 use opsdeck_domain::{
-    fixes::{Plan, Proposed},
+    fixes::{Plan, Proposed, remarks::QuoteRights},
     visibility::{Visibility, changes_node},
 };
 use opsdeck_resources::Typed as _;
@@ -29,6 +29,15 @@ impl ApiRequest {
     /// Returns whether the caller may read live logs in a namespace that it sees.
     pub(super) fn may_read_logs(&self, namespace: &str) -> bool {
         self.app.mcp || self.caller.grants.role_in(namespace) >= Some(Role::Operator)
+    }
+
+    /// Follows [`Self::may_read_logs`]. The values of ConfigMaps are only for those who can vote.
+    fn quote_rights(&self) -> QuoteRights {
+        let operated = self.caller.grants.scope(Role::Operator);
+        QuoteRights {
+            logs: if self.app.mcp { self.scope() } else { operated.clone() },
+            config_maps: operated,
+        }
     }
 
     /// Excludes viewers, because a manifest can hold a credential that the masking misses.
@@ -65,6 +74,7 @@ impl ApiRequest {
             explainer: self.explainer(),
             caller: &self.caller.principal,
             scope: self.scope(),
+            quotes: self.quote_rights(),
         }
     }
 

@@ -106,6 +106,8 @@ impl ApiRequest {
         let mut texts = vec![&mut fix.title, &mut fix.reason, &mut fix.message, &mut fix.undo];
         texts.extend(fix.availability.iter_mut().chain(&mut fix.history));
         texts.extend(fix.success.iter_mut().chain(&mut fix.warnings));
+        texts.extend(fix.remarks.iter_mut().map(|remark| &mut remark.source));
+        texts.extend(fix.effects.iter_mut().map(|effect| &mut effect.text));
         let operations = fix.operations.iter_mut().chain(&mut fix.undo_operations);
         texts.extend(operations.map(|operation| &mut operation.title));
         if let Some(gitops) = &mut fix.gitops {

@@ -101,10 +101,13 @@ impl ApiRequest {
 
     /// Returns the response to a write: the object as a GET would show it.
     pub(super) fn write_response<K: Indexed>(&self, object: &K) -> Response {
-        let item = self.item(object);
+        self.write_response_with(object, &self.item(object))
+    }
+
+    pub(super) fn write_response_with<K: Indexed>(&self, object: &K, item: &[u8]) -> Response {
         let redacted = self.snapshot().redacted(object);
         let meta = resource_meta(redacted.as_ref().unwrap_or(object).meta());
-        self.with_warnings(json_bytes(object_body::<K>(&item, Some(&item), Some(&meta))))
+        self.with_warnings(json_bytes(object_body::<K>(item, Some(item), Some(&meta))))
     }
 
     /// Returns the API item of this version of the object.

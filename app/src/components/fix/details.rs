@@ -1,6 +1,9 @@
 //! The texts and the diff of a fix.
 
-use super::state::{is_open, is_revert, track};
+use super::{
+    briefing::briefing,
+    state::{is_open, is_revert, track},
+};
 use crate::{
     components::{
         approval::TimeLeft,
@@ -15,7 +18,10 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::fix::{Fix, FixApproval, FixOperation, FixState, Suggester};
+use opsdeck_api::{
+    fix::{Fix, FixApproval, FixOperation, FixState, Suggester},
+    remark::EffectKind,
+};
 
 /// Shows the diff as it was approved, its consequences, and the progress. `links` join the details.
 pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
@@ -34,7 +40,13 @@ pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
     let (facts, more_facts) = facts(fix);
     let is_manual = matches!(fix.state, FixState::Suggested | FixState::Refused);
     let is_waiting = matches!(fix.state, FixState::WaitingForApproval | FixState::Approved);
-    let more = view! { <div class="stack tight">{more_facts} {is_waiting.then(|| commands(fix))} {links}</div> };
+    let briefing = briefing(&fix.remarks, fix.more_remarks, &fix.effects);
+    let (briefing, past_briefing) = if fix.applied_at.is_none() && fix.ended_at.is_none() {
+        (Some(briefing), None)
+    } else {
+        (None, Some(briefing))
+    };
+    let more = view! { <div class="stack tight">{past_briefing} {more_facts} {is_waiting.then(|| commands(fix))} {links}</div> };
     view! {
         <div class="body stack tight">
             {suggested.map(|text| view! { <p class="warn">{text}</p> })}
@@ -44,6 +56,7 @@ pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
             {fix.undo_operations.iter().map(|item| operation(item, true)).collect_view()}
             {unchecked.map(|text| view! { <p class="faint small">{text}</p> })}
             {warnings.into_iter().map(|text| view! { <p class="warn">{text.clone()}</p> }).collect_view()}
+            {briefing}
             {facts} {is_manual.then(|| commands(fix))} {collapsed(tr("Details and alternatives"), more)} {track(fix)}
             {non_empty(&fix.message).map(|message| view! { <p class="message">{with_code(message)} {until}</p> })}
         </div>
@@ -79,10 +92,14 @@ fn facts(fix: &Fix) -> (AnyView, AnyView) {
     // The last condition is about the problem itself.
     let proof = fix.success.split_last();
     let has_quorum = is_open(fix) && fix.approval.iter().any(|it| it.required_approvers > 1);
+    let has_pod_effect = fix
+        .effects
+        .iter()
+        .any(|it| matches!(it.kind, EffectKind::Downtime | EffectKind::EndedPods));
     let (mut shown, mut folded) = (Vec::new(), Vec::new());
     for (label, value, is_shown) in [
         (tr("Reason"), plain(&fix.reason).filter(|_| is_from_rules(fix)), false),
-        (tr("Effect"), text(&fix.availability), is_ahead),
+        (tr("Effect"), text(&fix.availability), is_ahead && !has_pod_effect),
         (tr("Risk"), plain(&capitalize(tr(&fix.risk))), fix.risk == "high"),
         (
             tr("Proof"),

@@ -27,7 +27,7 @@ pub(super) fn message(content: &Content) -> Value {
         json!({"type": "context", "elements": elements})
     }));
     blocks.extend(content.omitted.as_deref().and_then(section));
-    blocks.extend(buttons::blocks(&content.buttons));
+    blocks.extend(buttons::blocks(&content.buttons, &content.briefing));
     body(content, blocks)
 }
 

@@ -3,7 +3,10 @@
 
 use super::blocks::section;
 use jiff::Timestamp;
-use opsdeck_domain::notifications::replies::{ButtonTarget, Buttons};
+use opsdeck_domain::notifications::{
+    briefing::Briefing,
+    replies::{ButtonTarget, Buttons},
+};
 use serde_json::{Value, json};
 
 const DIFF_BLOCK: &str = "diff";
@@ -81,7 +84,7 @@ impl Click {
 }
 
 /// Returns the diff and the buttons. No other text of a message can look like a block of code.
-pub(super) fn blocks(buttons: &Buttons) -> Vec<Value> {
+pub(super) fn blocks(buttons: &Buttons, briefing: &Briefing) -> Vec<Value> {
     let mut blocks = Vec::new();
     let mut elements = Vec::from_iter(
         buttons
@@ -95,6 +98,7 @@ pub(super) fn blocks(buttons: &Buttons) -> Vec<Value> {
             let code = json!({"type": "rich_text_preformatted", "elements": [{"type": "text", "text": fix.diff}]});
             blocks.extend(section(&fix.notes));
             blocks.push(json!({"type": "rich_text", "block_id": DIFF_BLOCK, "elements": [code]}));
+            blocks.extend(briefing_blocks(briefing));
             elements.extend([Button::Approve, Button::Reject].map(|button| button.element(&fix.target)));
         }
         Some(Err(reason)) => blocks.extend(section(&reason.to_string())),
@@ -103,6 +107,17 @@ pub(super) fn blocks(buttons: &Buttons) -> Vec<Value> {
     if !elements.is_empty() {
         blocks.push(json!({"type": "actions", "elements": elements}));
     }
+    blocks
+}
+
+fn briefing_blocks(Briefing { remarks, effects }: &Briefing) -> Vec<Value> {
+    let mut blocks = Vec::new();
+    if !remarks.is_empty() {
+        blocks.push(json!({"type": "header", "text": {"type": "plain_text", "text": "Read first", "emoji": false}}));
+        blocks.extend(remarks.iter().filter_map(|remark| section(remark)));
+    }
+    let sentences: Vec<_> = effects.iter().map(|effect| format!("It also {effect}.")).collect();
+    blocks.extend(section(&sentences.join("\n")));
     blocks
 }
 

@@ -1,4 +1,5 @@
 use super::*;
+use opsdeck_domain::notifications::replies::ShownFix;
 use opsdeck_testkit::receivers::Mode;
 use serde_json::{Value, json};
 use std::time::Duration;
@@ -222,5 +223,27 @@ async fn test_message_shows_the_answer() {
         let fixture = Fixture::new(vendor);
         assert_eq!(fixture.send(&message("A test", Subject::Test)).await.answer, answer);
         assert!(fixture.last().body.contains("A test"));
+    }
+}
+
+#[tokio::test]
+async fn slack_shows_remarks_as_plain_text() {
+    let fix = ShownFix {
+        target: serde_json::from_value(json!({"namespace": "shop", "name": "a", "uid": "b", "hash": "c"})).unwrap(),
+        request: "a".into(),
+        diff: "+ replicas: 2".into(),
+        notes: String::new(),
+    };
+    for vote in [None, Some(Ok(fix))] {
+        let message = incident_with(EventKind::ApprovalWaiting, |facts| {
+            facts.briefing.remarks = vec![MARKUP.into()];
+            facts.briefing.effects = vec!["deletes spool".into()];
+            facts.buttons.vote.clone_from(&vote);
+        });
+        let fixture = Fixture::new(Vendor::SlackApi);
+        fixture.deliver(&message, None).await;
+        for part in ["Read first", "&lt;!channel&gt;", "deletes spool"] {
+            assert_eq!(types_with(&fixture.last().json, part), ["plain_text"], "{part}");
+        }
     }
 }

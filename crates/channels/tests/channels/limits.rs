@@ -1,5 +1,5 @@
 use super::*;
-use opsdeck_domain::notifications::page_key::PageKey;
+use opsdeck_domain::notifications::{briefing::Briefing, page_key::PageKey};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::TestRunner};
 
 /// These grow when they are escaped or encoded, or vanish when they are cleaned.
@@ -32,6 +32,10 @@ pub(super) fn messages(text: &str, link_length: usize, count: usize) -> [Message
     let facts = IncidentFacts {
         page_key: PageKey::Plain,
         buttons: Default::default(),
+        briefing: Briefing {
+            remarks: vec![text(); 6],
+            effects: vec![text(); 4],
+        },
         owner: text(),
         on_call: text(),
         mentions: [text()].into(),

@@ -50,7 +50,8 @@ pub struct FixArgs {
     #[command(flatten)]
     pub connection: ConnectionArgs,
     /// Apply the fixes without asking. Leaves out high-risk fixes, other namespaces, and objects
-    /// that Argo CD, Flux or Helm manage, unless KIND/NAME names the object.
+    /// that Argo CD, Flux or Helm manage, unless KIND/NAME names the object. Always leaves out fixes
+    /// that have remarks or destroy data.
     #[arg(short, long)]
     pub yes: bool,
     /// Show the fixes, and change nothing.

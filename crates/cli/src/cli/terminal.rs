@@ -2,8 +2,11 @@
 
 use anstyle::{AnsiColor, Style};
 use axum::BoxError;
-use opsdeck_api::approval::DiffLine;
-use opsdeck_domain::fixes::view;
+use opsdeck_api::{
+    approval::DiffLine,
+    remark::{FixEffect, FixRemark},
+};
+use opsdeck_domain::fixes::{remarks, view};
 use serde::Serialize;
 use std::{
     env,
@@ -92,6 +95,15 @@ impl Text {
                 self.block((PLAIN, &margin), (style, &format!("{sign} {}", visible(text))), None);
             }
         }
+    }
+
+    /// Adds the remarks and the effects of a fix. `more` is the number of further remarks.
+    pub(crate) fn briefing(&mut self, remarks: &[FixRemark], more: usize, effects: &[FixEffect]) {
+        self.entry(
+            "Read first: ",
+            remarks::lines(remarks, more).iter().map(|line| format!("- {line}")),
+        );
+        self.entry("It also: ", effects.iter().map(|effect| &effect.text));
     }
 
     /// Adds a label and a command in one line, without wrapping.

@@ -149,6 +149,9 @@ async fn csv_has_a_column_per_member() {
             // Members of upstream that repeat others.
             let repeated = ["action", "decisions", "reason", "requiredApprovers", "resource"];
             members.retain(|member| !repeated.contains(member));
+            // The parts of a fix depend on the rights of the caller, and a file is passed on.
+            let of_fix = ["diff", "effects", "fixReason", "fixTitle", "moreRemarks", "remarks"];
+            members.retain(|member| !of_fix.contains(member));
         }
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));

@@ -15,6 +15,7 @@ use opsdeck_domain::{
     audit::{AuditAction, Author},
     cipher::Cipher,
     explanations::{budget, spending},
+    fixes::remarks::QuoteRights,
     incidents::status::is_open,
     investigations::{Call, NOT_CONFINED, Next, Run, Situation, is_confined, record},
     object::conditional,
@@ -241,6 +242,7 @@ impl Turn<'_> {
             explainer: Ok(&self.controller.explainer),
             caller: &self.stored.run.started_by,
             scope: Scope::Namespaces(vec![self.issue.namespace().to_owned()]),
+            quotes: QuoteRights::NONE,
         }
     }
 }

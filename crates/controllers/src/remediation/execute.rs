@@ -92,7 +92,11 @@ impl Worker<'_> {
 
     /// Takes the next step of a running fix.
     pub(super) async fn run(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
-        let mut record = FixRecord::clone(&plan.record);
+        // A remark can come while the first operation waits for the cluster.
+        let mut record = incident.with_remarks(FixRecord::clone(&plan.record));
+        if !record.is_running() {
+            return self.save(plan, record).await.map(drop);
+        }
         if record.is_sending() && !self.is_check_due(format!("resend {}", uid(&*plan.object)), RESEND_INTERVAL) {
             return Ok(());
         }

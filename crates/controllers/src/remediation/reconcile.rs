@@ -213,7 +213,10 @@ impl<'a> Worker<'a> {
                 match plan.record.state {
                     _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
                     FixState::Preparing if plan.record.is_revert() => self
-                        .save(plan, revert::suggested(&plan.record, incident.now))
+                        .save(
+                            plan,
+                            incident.with_remarks(revert::suggested(&plan.record, incident.now)),
+                        )
                         .await
                         .map(drop),
                     FixState::Preparing if plan.record.repeats_reverted => {

@@ -15,6 +15,7 @@ use opsdeck_domain::{
     approvals::vote::NewVote,
     fixes::{
         Execution, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, approval, mirror,
+        remarks::QuoteRights,
     },
     principal::Principal,
 };
@@ -460,6 +461,7 @@ async fn vote_needs_no_current_catalog() {
         explainer: Err("There is no model."),
         caller: &Principal::key("ines"),
         scope: Scope::Cluster,
+        quotes: QuoteRights::NONE,
     };
     let vote = NewVote {
         choice: VoteChoice::Approved,

@@ -21,7 +21,7 @@ use opsdeck_domain::{
     explanations,
     fixes::{
         FixRecord, FixState, IncidentRef, Plan, Proposed, approval, incident::Incident, mirror, parts, proposal,
-        standalone, view,
+        remarks::QuoteRights, standalone, view,
     },
     investigations::Run,
     notifications::paging,
@@ -62,6 +62,7 @@ pub struct Workflow<'a> {
     pub caller: &'a Principal,
     /// The part of the cluster that the caller may see.
     pub scope: Scope,
+    pub quotes: QuoteRights,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -123,6 +124,8 @@ impl Workflow<'_> {
 
     pub fn show(&self, plan: &Plan) -> Fix {
         let mut fix = view::fix(plan, self.caller);
+        fix.remarks = plan.record.remarks.shown(&self.scope, &self.quotes);
+        fix.more_remarks = plan.record.remarks.more();
         let proof = view::proof_condition(&plan.record, self.store.settings.times.soak);
         fix.success.extend(proof.map(|proof| fix.phrases.add(proof)));
         if let Some(gitops) = &mut fix.gitops {

@@ -1,14 +1,17 @@
 //! The latest diagnosis, as the decisions about fixes see it.
 
-use super::IncidentRef;
+use super::{FixRecord, IncidentRef};
 use crate::incidents::{alerts::evidence::AlertEvidence, lifecycle::Observation, measure};
 use jiff::Timestamp;
-use opsdeck_diagnosis::{Census, Cluster, Diagnosis, Finding, census};
+use opsdeck_diagnosis::{Census, Cluster, Diagnosis, Finding, Remark, census};
 use opsdeck_remediation::{
     proof::Diagnosed,
     propose::{Proposal, proposals},
 };
-use std::sync::OnceLock;
+use std::{
+    collections::BTreeMap,
+    sync::{Mutex, OnceLock, PoisonError},
+};
 
 /// A diagnosis of the cluster, with the proposals of the rules.
 #[derive(Debug)]
@@ -27,6 +30,8 @@ pub struct Observed {
     /// The proposals for each finding, in the order of the findings.
     proposals: Vec<Vec<Proposal>>,
     census: OnceLock<Census>,
+    /// The remarks on each waiting fix, which has many rounds for one diagnosis.
+    remarks: Mutex<BTreeMap<String, Vec<Remark>>>,
 }
 
 impl Observed {
@@ -45,6 +50,7 @@ impl Observed {
             alerts: AlertEvidence::default(),
             prometheus: None,
             census: OnceLock::new(),
+            remarks: Mutex::default(),
         }
     }
 
@@ -58,6 +64,18 @@ impl Observed {
             }
             census
         })
+    }
+
+    /// Returns the remarks on a fix. Only the first call for the fix looks for them.
+    pub(super) fn remarks(&self, record: &FixRecord, finding: Option<&Finding>, start: Timestamp) -> Vec<Remark> {
+        let Some(fix) = record.fix() else { return Vec::new() };
+        let key = format!(
+            "{} {} {} {}",
+            record.incident.uid, record.proposed_at, fix.target, fix.title
+        );
+        let mut cache = self.remarks.lock().unwrap_or_else(PoisonError::into_inner);
+        let find = || fix.remarks(&self.cluster, finding, start, self.time);
+        cache.entry(key).or_insert_with(find).clone()
     }
 
     pub fn diagnosed(&self) -> Diagnosed<'_> {

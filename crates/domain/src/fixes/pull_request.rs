@@ -130,7 +130,7 @@ pub fn branch(plan: &Plan) -> String {
 /// `review` is None after the sync. `synced` is the part of the fix that is in Git, once the
 /// cluster has it.
 pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, incident: &Incident<'_>) -> FixRecord {
-    let (mut record, now) = (FixRecord::clone(&plan.record), incident.now);
+    let (mut record, now) = (incident.with_remarks(FixRecord::clone(&plan.record)), incident.now);
     if record.proof.is_none() {
         // The proof needs the problems from before the change.
         incident.start_proof(&mut record);

@@ -4,7 +4,7 @@ mod proposed;
 
 pub use proposed::{IncidentRef, Origin, Proposed};
 
-use super::{FixState, Overwrite, failed_values::Experiment, pull_request::PullRequest};
+use super::{FixState, Overwrite, failed_values::Experiment, pull_request::PullRequest, remarks::Remarks};
 use crate::{approvals::terms::Terms, principal::Principal, visibility::Visibility};
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, Phrases};
@@ -56,6 +56,8 @@ pub struct FixRecord {
     pub allowed_rights: Rights,
     /// None until the dry run has succeeded.
     pub change: Option<Execution>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    pub remarks: Remarks,
     /// None if the fix is only suggested.
     pub approval: Option<Approval>,
     /// Since when the diagnosis no longer calls for this proposal.
@@ -112,7 +114,7 @@ pub struct Execution {
 pub struct Approval {
     /// Name of the ApprovalRequest.
     pub request: String,
-    /// The start of the hash of the prepared fix.
+    /// The start of the hash of the prepared fix. A note that voids the votes changes it.
     pub hash: String,
     pub requested_at: Timestamp,
     /// A later change of a policy can only make them stricter, except for the hours of a window.
@@ -197,6 +199,7 @@ impl FixRecord {
             phrases: Phrases::default(),
             allowed_rights: Rights::None,
             change: None,
+            remarks: Remarks::default(),
             approval: None,
             unsupported_since: None,
             is_outdated: false,

@@ -82,6 +82,6 @@ impl Incident<'_> {
                 .phrases
                 .get(reverted.failure.as_ref().unwrap_or(&reverted.message)),
         );
-        offer
+        self.with_remarks(offer)
     }
 }

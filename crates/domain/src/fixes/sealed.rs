@@ -3,7 +3,7 @@
 //! The annotation then holds an outline of the record, which is enough for lists and messages, and
 //! the values as encrypted text.
 
-use super::{Execution, FixRecord, Origin, Proposed, view};
+use super::{Execution, FixRecord, Origin, Proposed, remarks::Remarks, view};
 use crate::{
     cipher::Cipher,
     masking::MASK,
@@ -11,7 +11,7 @@ use crate::{
     visibility::changes_node,
 };
 use opsdeck_remediation::{FieldChange, Operation, PathSegment, PreparedFix, Request, actions};
-use opsdeck_resources::Action;
+use opsdeck_resources::{Action, shared::is_default};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json, value::RawValue};
 
@@ -30,6 +30,8 @@ struct Values {
     alternatives: Vec<Proposed>,
     change: Option<PreparedFix>,
     undo: Option<PreparedFix>,
+    #[serde(default, skip_serializing_if = "is_default")]
+    remarks: Remarks,
 }
 
 /// Returns whether a record has a text that could be a credential, recognized or not. Other records
@@ -38,6 +40,7 @@ pub(super) fn has_values(record: &FixRecord) -> bool {
     let mut alternatives = record.alternatives.iter().flat_map(|proposal| &proposal.actions);
     writes_values(record)
         || record.is_revert()
+        || !record.remarks.is_empty()
         || alternatives.any(|action| action.params.contains_key("value"))
         || stored_actions(record) != record.proposal.actions
 }
@@ -91,6 +94,7 @@ pub(super) fn seal(record: &FixRecord, previous: Option<&str>, cipher: &Cipher) 
         alternatives: std::mem::take(&mut outline.alternatives),
         change: outline.change.as_mut().map(take_fix),
         undo: outline.undo.as_mut().map(take_fix),
+        remarks: std::mem::replace(&mut outline.remarks, record.remarks.outline()),
     };
     let previous = previous.and_then(|text| cipher.decrypt::<Box<RawValue>>(PURPOSE, text));
     let json = VALUES.encode(previous.as_deref().map(RawValue::get), &values)?;
@@ -107,6 +111,7 @@ pub(super) fn open(mut record: FixRecord, cipher: &Cipher) -> Option<FixRecord> 
     let json: Box<RawValue> = cipher.decrypt(PURPOSE, &sealed)?;
     let values = VALUES.decode(json.get()).ok()?;
     (record.proposal.actions, record.alternatives) = (values.actions, values.alternatives);
+    record.remarks = values.remarks;
     for (execution, fix) in [(&mut record.change, values.change), (&mut record.undo, values.undo)] {
         if let Some(execution) = execution {
             execution.fix = fix?;

@@ -69,10 +69,11 @@ impl FixRecord {
 
 /// The steps that make a record smaller, the most harmless first. None of them removes what is
 /// needed to approve, apply or undo the fix.
-pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 4] = [
+pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 5] = [
     drop_commands_and_phrases,
     shorten_history,
     drop_applied_diff,
+    drop_past_remarks,
     |record| record.alternatives.clear(),
 ];
 
@@ -100,6 +101,12 @@ fn drop_applied_diff(record: &mut FixRecord) {
             execution.fix.actions.clear();
             (execution.fix.operations.iter_mut()).for_each(|operation| operation.diff.clear());
         }
+    }
+}
+
+fn drop_past_remarks(record: &mut FixRecord) {
+    if record.applied_at().is_some() || record.has_ended() {
+        record.remarks = record.remarks.outline();
     }
 }
 

@@ -8,6 +8,7 @@ use crate::{
     },
     masking::{self, Credentials, MASK, is_sensitive_name, is_sensitive_variable},
     principal::Principal,
+    text::typed_line,
 };
 use jiff::SignedDuration;
 use opsdeck_api::{
@@ -15,6 +16,7 @@ use opsdeck_api::{
     approval::{ApprovalDiff, voter},
     fix::{Fix, FixApproval, FixOperation, GitOps},
     phrase,
+    remark::FixEffect,
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{DiffLine, LineChange, Manager, Operation, PreparedFix};
@@ -23,7 +25,7 @@ use serde_json::Value;
 
 const IMAGE: &str = "image: ";
 
-/// Returns the fix as this caller sees it.
+/// Returns the fix as this caller sees it, without the remarks, which depend on further rights.
 pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
     let (record, proposal) = (&*plan.record, &plan.record.proposal);
     let action = |action: Action| opsdeck_api::Action {
@@ -61,10 +63,12 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         fix.checked_by_server = prepared.is_checked_by_server;
         fix.risk = prepared.risk.name().into();
         fix.availability.clone_from(&prepared.availability);
+        fix.effects = effects(prepared);
         fix.success.clone_from(&prepared.success);
         fix.undo = record.undo_text().to_owned();
         fix.reversible = proposal.undoes.is_none()
             && prepared.is_reversible
+            && !prepared.destroys_data()
             && prepared.operations.iter().all(|it| it.is_reversible);
         fix.warnings.clone_from(&prepared.warnings);
         if record.is_containment() && !record.has_ended() {
@@ -81,6 +85,15 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
         }
     }
     fix
+}
+
+/// Returns the effects, each on one line. They can quote the values of the fix.
+pub fn effects(fix: &PreparedFix) -> Vec<FixEffect> {
+    let show = |effect: &FixEffect| FixEffect {
+        kind: effect.kind,
+        text: typed_line(&fix.credentials.mask(&effect.text)),
+    };
+    fix.effects.iter().map(show).collect()
 }
 
 /// Returns the last condition of success. None for an undo, and for a diagnostic command.
@@ -108,6 +121,7 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
 fn phrases(record: &FixRecord) -> Phrases {
     let mut phrases = record.phrases.clone();
     phrases.merge(&record.proposal.phrases);
+    phrases.merge(record.remarks.phrases());
     for Execution { fix, .. } in record.change.iter().chain(&record.undo) {
         phrases.merge(&fix.phrases);
         fix.manager.iter().for_each(|manager| phrases.merge(&manager.phrases));

@@ -87,6 +87,7 @@ pub fn prepared(
         record.end(FixState::Refused, reason, now);
         return record;
     };
+    record = incident.with_remarks(record);
     if let Some(obstacle) = incident.settings.obstacle_to(&fix) {
         record.set_state(FixState::Suggested, obstacle);
         return record;
@@ -133,8 +134,11 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
         record.is_outdated = record.proposal.is_by_opsdeck();
     } else if !record.is_revert() && record.allowed_rights != incident.settings.rights_on(&record.proposal.target) {
         withdraw_outdated(&mut record, "The rights or the mode of Opsdeck have changed.", now);
-    } else if record.state != FixState::Suggested {
-        decide(&mut record, plan, incident);
+    } else {
+        record = incident.with_remarks(record);
+        if record.state != FixState::Suggested {
+            decide(&mut record, plan, incident);
+        }
     }
     record
 }
@@ -248,7 +252,10 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
         return withdraw_outdated(record, reason, now);
     }
     let hold = hold(record, of_people.is_window_open(now), incident);
-    let obstacle = automatic_refusal(plan, incident).or(hold.clone());
+    let obstacle = record
+        .why_person_must_read()
+        .or_else(|| automatic_refusal(plan, incident))
+        .or(hold.clone());
     let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
         Outcome::Rejected => {
             let message = phrase!("Rejected by {}.", rejecters(&approval.votes));
@@ -264,7 +271,9 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
             (record.approval.iter_mut()).for_each(|approval| approval.is_suspended = message.is_some());
             return record.set_state(
                 FixState::WaitingForApproval,
-                message.unwrap_or(WAITS_FOR_APPROVAL.into()),
+                message
+                    .or(record.why_asked_again())
+                    .unwrap_or(WAITS_FOR_APPROVAL.into()),
             );
         }
         Outcome::WaitingForWindow => ApprovalState::Pending,

@@ -32,11 +32,16 @@ pub(super) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state
 pub(super) const AFTER_SILENCE: &str = "silence";
 /// The subject of the start that announces a silenced problem because it affects other namespaces.
 pub(super) const BEYOND_SILENCE: &str = "spread";
+/// The subject of the edit that adds a remark to a message with buttons. It is no kind of event,
+/// because earlier releases could not read a record with a new kind.
+pub(super) const NEW_REMARK: &str = "new remark";
 
 /// The warning comes this long before an approval request expires, or after two thirds of its time.
 const EXPIRY_WARNING: SignedDuration = SignedDuration::from_mins(10);
 /// A fix that a policy may approve waits for a person only if it still waits after this time.
 const AUTOMATIC_APPROVAL_TIME: SignedDuration = SignedDuration::from_secs(5);
+/// A log that keeps changing must not use up the rate limit of a channel.
+const MAX_REMARK_EDITS: u32 = 20;
 /// Keys outlast their objects, because the catalog of a new leader can lack an object for a moment.
 const MAX_OUTDATED_KEYS: usize = 32;
 
@@ -183,10 +188,7 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
     };
     // First, so that any other event decides the title of the message.
     if has_buttons {
-        incident
-            .plans
-            .iter()
-            .for_each(|plan| comparison.add_end_of_approval(plan));
+        incident.plans.iter().for_each(|plan| comparison.add_edit(plan));
     }
     let is_known = was_beyond && comparison.seen.is_beyond_silence;
     if was_silenced && !comparison.seen.is_silenced && !is_known {
@@ -336,10 +338,19 @@ impl Comparison<'_> {
         }
     }
 
-    fn add_end_of_approval(&mut self, plan: &RemediationPlan) {
-        let record = signature::unverified(plan).filter(|record| record.state != FixState::WaitingForApproval);
-        if record.is_some_and(|record| record.approval.is_some()) {
-            self.add_once(EventKind::ApprovalEnded, plan.name(), None);
+    /// Removes the buttons of a fix from its message, or adds a later remark above them.
+    fn add_edit(&mut self, plan: &RemediationPlan) {
+        let Some(record) = signature::unverified(plan).filter(|record| record.approval.is_some()) else {
+            return;
+        };
+        let additions = record.remarks.later_additions.min(MAX_REMARK_EDITS);
+        if record.state != FixState::WaitingForApproval {
+            self.add_repeated(EventKind::ApprovalEnded, plan.name(), record.repeated_requests(), None);
+        } else if additions > 0 {
+            let key = format!("{}/{NEW_REMARK}/{additions}", plan.name());
+            if let Some(event) = self.add_once(EventKind::ApprovalEnded, &key, None) {
+                NEW_REMARK.clone_into(&mut event.subject);
+            }
         }
     }
 
@@ -349,22 +360,27 @@ impl Comparison<'_> {
         if self.is_snoozed || !is_pending || evaluation.outcome(self.now) != Outcome::Pending {
             return;
         }
+        let (mut repetition, mut requested_at) = (0, request.created());
         if object::is_managed(request) {
             let record = context.fix_record(request);
             let record = record.filter(|record| record.state == FixState::WaitingForApproval);
+            repetition = record.as_ref().map_or(0, FixRecord::repeated_requests);
             let Some(approval) = record.and_then(|record| record.approval) else {
                 return;
             };
+            if repetition > 0 {
+                requested_at = Some(approval.requested_at);
+            }
             let decided_by = approval.requested_at.saturating_add(AUTOMATIC_APPROVAL_TIME).ok();
             if approval.terms.allows_automatic && !self.has_come(decided_by) {
                 return;
             }
         }
-        self.add_once(EventKind::ApprovalWaiting, request.name(), request.created());
+        self.add_repeated(EventKind::ApprovalWaiting, request.name(), repetition, requested_at);
         let warning = EXPIRY_WARNING.min(SignedDuration::from_mins(request.spec.timeout_minutes.into()) / 3);
         let warn_at = evaluation.expires_at().and_then(|at| at.checked_sub(warning).ok());
         if imported::imported_at(self.issue).is_none() && self.has_come(warn_at) {
-            self.add_once(EventKind::ApprovalExpiring, request.name(), warn_at);
+            self.add_repeated(EventKind::ApprovalExpiring, request.name(), repetition, warn_at);
         }
     }
 
@@ -412,6 +428,15 @@ impl Comparison<'_> {
         }
         self.seen.keys.push(key);
         Some(self.add(kind, subject, at))
+    }
+
+    /// Adds an event once for each time that the approvers are asked.
+    fn add_repeated(&mut self, kind: EventKind, subject: &str, repetition: usize, at: Option<Timestamp>) {
+        if repetition == 0 {
+            self.add_once(kind, subject, at);
+        } else if let Some(event) = self.add_once(kind, &format!("{subject}/{repetition}"), at) {
+            subject.clone_into(&mut event.subject);
+        }
     }
 
     /// Returns whether a time has come, and otherwise asks for a comparison at that time.

@@ -3,7 +3,7 @@
 //! Every text is plain and masked already. It can contain any character, so each channel escapes it
 //! for its own format.
 
-use super::{page_key::PageKey, record::Alert, replies::Buttons, routing::opens_alert};
+use super::{briefing::Briefing, page_key::PageKey, record::Alert, replies::Buttons, routing::opens_alert};
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
@@ -78,6 +78,7 @@ pub struct IncidentFacts {
     /// The recent changes that are not suspected, each as one line.
     pub other_changes: Vec<String>,
     pub fix: String,
+    pub briefing: Briefing,
     /// `fix` has run, or is running.
     pub is_fix_applied: bool,
     /// The page of the request that waits for votes on `fix`.

@@ -1,7 +1,8 @@
 //! Writes the message of a delivery, and the summary of a storm.
 
 use super::{
-    events::{AFTER_SILENCE, BEYOND_SILENCE, Incident, Request},
+    briefing::Briefing,
+    events::{AFTER_SILENCE, BEYOND_SILENCE, Incident, NEW_REMARK, Request},
     figures,
     message::{IncidentFacts, Message, Subject},
     notes, notices,
@@ -73,6 +74,7 @@ pub(super) fn headline(entry: &Entry) -> &'static str {
         EventKind::Resolved => "Incident resolved",
         EventKind::ApprovalWaiting => "Approval waiting",
         EventKind::ApprovalExpiring => "Approval about to expire",
+        EventKind::ApprovalEnded if entry.subject == NEW_REMARK => "Approval waiting",
         EventKind::ApprovalEnded => "Approval request closed",
         EventKind::FixSucceeded => "Fix succeeded",
         EventKind::FixFailed => "Fix failed",
@@ -291,6 +293,7 @@ fn facts(
             .collect(),
         other_changes: others.into_iter().take(MAX_CHANGES).map(describe).collect(),
         fix,
+        briefing: Briefing::default(),
         is_fix_applied: applied.is_some(),
         approval_link: None,
         approved_by: text(
@@ -348,7 +351,12 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
     let by = |verb: &str, key: &str| Some(format!("{verb} by {}.", issue.annotation(key)?));
     let sentences = |parts: [Option<String>; 2]| Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
     match entry.event {
-        E::Opened | E::ApprovalWaiting | E::ApprovalExpiring => None,
+        E::Opened | E::ApprovalExpiring => None,
+        E::ApprovalWaiting => {
+            let (request, context) = incident.requests.iter().find(|(it, _)| it.name() == entry.subject)?;
+            let record = context.fix_record(request)?;
+            (record.repeated_requests() > 0).then_some(record.message)
+        }
         E::Reopened => match by("Reopened", annotation::REOPENED_BY) {
             None => Some("The problem has returned.".into()),
             by => sentences([by, issue.annotation(annotation::REOPEN_REASON).map(str::to_owned)]),

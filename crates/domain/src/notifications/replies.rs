@@ -4,13 +4,13 @@ use super::{events::Incident, record::Entry, topic::Topic};
 use crate::{
     approvals::evaluate::Evaluation,
     audit::AuditAction,
-    fixes::{FixState, Plan, approval::plan_of, view},
+    fixes::{FixState, Plan, approval::plan_of, remarks::QuoteRights, view},
     incidents::{status, triage},
     object::{uid, whole_second},
     text::clean,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::fix::Suggester;
+use opsdeck_api::{access::Scope, fix::Suggester};
 use opsdeck_resources::{AuditEvent, Issue, Typed};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
@@ -106,6 +106,13 @@ impl ShownFix {
         };
         if approval.terms.requires_sign_in {
             return Err(NoVote::SignInRequired);
+        }
+        // Only cluster-wide channels have buttons.
+        let remarks = record
+            .remarks
+            .shown(&Scope::Cluster, &QuoteRights::of_channel(&Scope::Cluster));
+        if remarks.iter().any(|remark| remark.withheld) {
+            return Err(NoVote::NotShown);
         }
         let heading = format!("{} {}", fix.target.kind, fix.target.name);
         let mut lines = vec![match fix.target.namespace.as_str() {

@@ -33,6 +33,7 @@ pub fn fix(mut fix: Fix, scope: &Scope) -> Fix {
     let refusal = (fix.gitops.iter_mut()).flat_map(|gitops| &mut gitops.pull_request_refusal);
     let texts = refusal.chain(&mut fix.history).chain(&mut fix.warnings);
     mask(texts.chain([&mut fix.message, &mut fix.reason]), scope);
+    mask(fix.effects.iter_mut().map(|effect| &mut effect.text), scope);
     fix
 }
 

@@ -108,6 +108,7 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
         }),
         plan_hash: Some(current_hash(request, context)),
         state: request.current_state().to_string(),
+        ..ApprovalItem::default()
     }
 }
 

@@ -11,6 +11,7 @@ mod matching;
 mod merges;
 mod people;
 mod released;
+pub(crate) mod remarks;
 mod restraint;
 mod runbooks;
 mod storage;

@@ -7,7 +7,9 @@ use crate::{
 use opsdeck_api::{
     approval::{DiffLine, LineChange},
     fix::{Fix, FixOperation, FixState},
+    remark::FixRemark,
 };
+use opsdeck_masking::for_model;
 use schemars::JsonSchema;
 use serde::Serialize;
 use std::{iter::once, time::Duration};
@@ -52,12 +54,54 @@ pub(crate) struct FixReport {
     risk: Option<String>,
     #[serde(skip_serializing_if = "Vec::is_empty")]
     warnings: Vec<String>,
+    #[serde(flatten)]
+    briefing: Briefing,
     /// The change, from a dry run. Only propose_fix returns it.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     diff: Vec<String>,
     /// The output of diagnostic commands.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     output: Vec<String>,
+}
+
+#[derive(Debug, JsonSchema, Serialize)]
+pub(super) struct Briefing {
+    /// Written or run since the change. Show them to the user.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    remarks: Vec<String>,
+    /// Costs besides the diff.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    effects: Vec<String>,
+}
+
+// === impl Briefing ===
+
+impl From<&Fix> for Briefing {
+    fn from(fix: &Fix) -> Self {
+        let mut remarks: Vec<_> = fix.remarks.iter().map(remark).collect();
+        if fix.more_remarks > 0 {
+            remarks.push(format!("… and {} more", fix.more_remarks));
+        }
+        let effects = fix.effects.iter().map(|effect| text::short(&effect.text)).collect();
+        Self { remarks, effects }
+    }
+}
+
+/// The record limits a quote, and its end can matter.
+fn remark(remark: &FixRemark) -> String {
+    let source = text::short(&remark.source);
+    let time = remark
+        .time
+        .as_ref()
+        .map(|time| format!(" ({time})"))
+        .unwrap_or_default();
+    if remark.withheld {
+        format!("{source}{time}: withheld")
+    } else if remark.quote.is_empty() {
+        format!("{source}{time}")
+    } else {
+        format!("{source}{time}: “{}”", for_model(&remark.quote))
+    }
 }
 
 // === impl Outcome ===
@@ -107,6 +151,7 @@ impl FixReport {
             message: text::non_empty(&fix.message),
             risk: text::non_empty(&fix.risk),
             warnings: first_lines(reverted.chain(&fix.warnings).cloned(), MAX_WARNINGS),
+            briefing: fix.into(),
             diff: Vec::new(),
             output: first_lines(output.flat_map(|text| text.lines()).map(str::to_owned), MAX_DIFF_LINES),
         }

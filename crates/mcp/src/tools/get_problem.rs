@@ -1,6 +1,10 @@
 //! The tool `get_problem`.
 
-use super::{Tool, fix::Outcome, list_problems::Problem};
+use super::{
+    Tool,
+    fix::{Briefing, Outcome},
+    list_problems::Problem,
+};
 use crate::{
     client::{Client, Object, Result},
     coverage::Coverage,
@@ -92,6 +96,8 @@ struct FixSummary {
     proposed_by: String,
     target: String,
     actions: Vec<ActionSummary>,
+    #[serde(flatten)]
+    briefing: Briefing,
     #[serde(skip_serializing_if = "Option::is_none")]
     message: Option<String>,
 }
@@ -186,6 +192,7 @@ impl From<&Fix> for FixSummary {
             proposed_by: text::short(&fix.proposed_by),
             target: text::object(&fix.target),
             actions: actions.collect(),
+            briefing: fix.into(),
             message: text::non_empty(&fix.message),
         }
     }

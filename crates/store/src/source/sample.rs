@@ -110,10 +110,14 @@ pub fn journal(now: Timestamp) -> Journal {
             .iter()
             .find(|object| object["metadata"]["name"] == name)
             .expect("the sample exists");
-        let old = serde_json::from_str(&new.to_string().replace(text, earlier)).ok();
+        let mut old: Value = serde_json::from_str(&new.to_string().replace(text, earlier)).expect("valid JSON");
+        // A note has come with the last write.
+        if let Some(Value::Object(annotations)) = old.pointer_mut("/metadata/annotations") {
+            annotations.remove("shop.example/note");
+        }
         let write = &new["metadata"]["managedFields"][0];
         let [manager, time] = ["manager", "time"].map(|member| write[member].as_str().unwrap_or_default());
-        journal.record_manifests(old.as_ref(), Some(new), manager, time.parse().unwrap_or(now));
+        journal.record_manifests(Some(&old), Some(new), manager, time.parse().unwrap_or(now));
     }
     journal
 }

@@ -40,13 +40,25 @@ use opsdeck_store::catalog::{Snapshot, project::approval_context};
 /// List approval requests
 #[utoipa::path(get, path = "/approvals", responses((status = 200, body = List<ApprovalItem>)))]
 pub(crate) async fn list_approvals(request: ApiRequest) -> Result<Response, Error> {
+    request.load_key_for_approvals().await;
     request.list::<ApprovalRequest>().await
 }
 
 /// Get an approval request
 #[utoipa::path(get, path = "/approvals/{name}", responses((status = 200, body = Single<ApprovalItem>)))]
 pub(crate) async fn get_approval(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object::<ApprovalRequest>(&name)
+    request.load_key_for_approvals().await;
+    request.object_with::<ApprovalRequest, _>(&name, |row| {
+        let item = complete_item(&request, &row.object, &row.item);
+        Ok((item.clone(), item))
+    })
+}
+
+fn complete_item(request: &ApiRequest, approval: &ApprovalRequest, item: &[u8]) -> Vec<u8> {
+    let plans = request.app.fixes.plans(&request.snapshot());
+    request
+        .item_with_fix(approval, item, &plans)
+        .unwrap_or_else(|| item.to_vec())
 }
 
 /// Get the changes that a request makes to its workload
@@ -179,5 +191,7 @@ async fn vote_on_fix(
             own_proposal_refusal(&plan.record, &creator).map_or(Ok(()), Err)?;
         }
     }
-    Ok(request.write_response(&*request.fixes().vote(plan, shown, vote).await?))
+    let approval = request.fixes().vote(plan, shown, vote).await?;
+    let item = complete_item(request, &approval, &request.item(&*approval));
+    Ok(request.write_response_with(&*approval, &item))
 }

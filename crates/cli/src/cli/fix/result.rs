@@ -1,8 +1,17 @@
 //! The results of `opsdeck fix`. All their texts are masked.
 
-use opsdeck_api::{diagnosis::Basis, fix::FixOperation};
+use opsdeck_api::{
+    access::Scope,
+    diagnosis::Basis,
+    fix::FixOperation,
+    remark::{FixEffect, FixRemark},
+};
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_domain::fixes::{FixRecord, FixState, view};
+use opsdeck_domain::fixes::{
+    FixRecord, FixState,
+    remarks::{QuoteRights, Remarks},
+    view,
+};
 use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::Action;
 use serde::Serialize;
@@ -125,6 +134,9 @@ pub(super) struct ShownFix {
     pub checked_by_server: bool,
     pub risk: &'static str,
     pub availability: Option<String>,
+    pub remarks: Vec<FixRemark>,
+    pub more_remarks: usize,
+    pub effects: Vec<FixEffect>,
     pub success: Vec<String>,
     pub warnings: Vec<String>,
     pub undo: String,
@@ -151,11 +163,20 @@ impl ShownFix {
             checked_by_server: fix.is_checked_by_server,
             risk: fix.risk.name(),
             availability: fix.availability.clone(),
+            remarks: Vec::new(),
+            more_remarks: 0,
+            effects: view::effects(fix),
             success: masked(&fix.success),
             warnings: masked(&warnings),
             undo: view::masked(&fix.undo),
             commands: view::usable_commands(fix, &fix.commands),
             undo_commands: view::usable_commands(fix, &fix.undo_commands),
         }
+    }
+
+    /// The remarks were read with the rights of the user, so none is withheld.
+    pub(super) fn set_remarks(&mut self, remarks: &Remarks) {
+        self.remarks = remarks.shown(&Scope::Cluster, &QuoteRights::ALL);
+        self.more_remarks = remarks.more();
     }
 }

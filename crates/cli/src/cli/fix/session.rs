@@ -16,7 +16,13 @@ use jiff::Timestamp;
 use opsdeck_cluster::executor::{FixCluster as _, FixContext};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 use opsdeck_domain::{
-    fixes::{Observed, alternatives::MAX_OFFERS, view, waiting::ENDS_AUTHENTICATION},
+    fixes::{
+        Observed,
+        alternatives::MAX_OFFERS,
+        remarks::{Remarks, is_note_in},
+        view,
+        waiting::ENDS_AUTHENTICATION,
+    },
     incidents::basis::basis,
 };
 use opsdeck_remediation::{
@@ -267,8 +273,7 @@ impl<'a> Session<'a> {
             if !self.args.investigate {
                 output.problem(&problem.finding);
             }
-            output.fix(&shown);
-            let Some((outcome, message)) = self.objection(&fix, &problem, &freeze).await else {
+            let Some((outcome, message)) = self.review(&fix, &mut shown, &problem, &freeze).await else {
                 return Some(Confirmed { problem, fix, shown });
             };
             output.not_applied(&message, &shown.commands);
@@ -285,8 +290,46 @@ impl<'a> Session<'a> {
         None
     }
 
+    /// Shows a fix with its remarks, and returns the reason why it is not applied. A note that is
+    /// written while the question is open repeats the question once.
+    async fn review(
+        &self,
+        fix: &PreparedFix,
+        shown: &mut ShownFix,
+        problem: &Problem,
+        freeze: &FreezeState,
+    ) -> Option<(Outcome, String)> {
+        let mut remarks = Remarks::default();
+        for is_repeated in [false, true] {
+            let (observed, finding) = (self.runner.observer.latest(), &problem.finding);
+            let start = finding.since.unwrap_or(observed.time);
+            let found = fix.remarks(&observed.cluster, Some(finding), start, observed.time);
+            let news = remarks.add(&found, observed.time);
+            if is_repeated {
+                if !news.iter().any(|it| is_note_in(it, &fix.target.namespace)) {
+                    break;
+                }
+                self.runner
+                    .output
+                    .step(&fix.target, "Somebody has added a note. Read it first.");
+            }
+            shown.set_remarks(&remarks);
+            self.runner.output.fix(shown);
+            if let Some(reason) = self.objection(fix, &remarks, problem, freeze).await {
+                return Some(reason);
+            }
+        }
+        None
+    }
+
     /// Returns the reason why a fix is not applied.
-    async fn objection(&self, fix: &PreparedFix, problem: &Problem, freeze: &FreezeState) -> Option<(Outcome, String)> {
+    async fn objection(
+        &self,
+        fix: &PreparedFix,
+        remarks: &Remarks,
+        problem: &Problem,
+        freeze: &FreezeState,
+    ) -> Option<(Outcome, String)> {
         let target = &fix.target;
         let skip = |text: &str| Some((Outcome::Skipped, text.to_owned()));
         if !fix.is_checked_by_server {
@@ -305,6 +348,15 @@ impl<'a> Session<'a> {
                 true => skip("Not applied."),
                 false => skip("Not applied: there is no terminal to ask. Add --yes."),
             };
+        }
+        // Naming the object accepts a known risk. It does not show that anybody has read these.
+        if fix.destroys_data() {
+            return skip(
+                "--yes does not apply to a fix that destroys data. To apply it, run the command without --yes.",
+            );
+        }
+        if !remarks.is_empty() {
+            return skip("--yes does not apply to a fix with remarks. To apply it, run the command without --yes.");
         }
         let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);
         let is_serving = problem.finding.cause.is_measured();

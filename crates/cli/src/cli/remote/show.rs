@@ -83,6 +83,9 @@ fn write_fix(text: &mut Text, fix: &Fix) {
     let title = fix.title.strip_prefix(label).unwrap_or(&fix.title);
     let state = format!("{}. {}", fix.state.label(), fix.message);
     text.entry(label, [title, state.trim_end()]);
+    if fix.applied_at.is_none() && fix.ended_at.is_none() {
+        text.briefing(&fix.remarks, fix.more_remarks, &fix.effects);
+    }
 }
 
 /// Returns a text such as `, 6 min ago`. Empty for an unknown time.

@@ -15,9 +15,10 @@ use axum::BoxError;
 use clap::Args;
 use http::StatusCode;
 use opsdeck_api::{
-    approval::{ApprovalDiff, ApprovalItem, DiffLine, LineChange},
+    approval::{ApprovalDiff, ApprovalItem, DiffLine},
     fix::{Fix, FixState, IncidentFixes},
     incident::IncidentItem,
+    remark::{FixEffect, FixRemark},
 };
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -75,6 +76,7 @@ pub(super) enum Choice {
 
 /// A fix that waits for votes.
 #[derive(Debug, Serialize)]
+#[serde(rename_all = "camelCase")]
 struct Waiting {
     #[serde(skip)]
     plan: Option<String>,
@@ -83,6 +85,9 @@ struct Waiting {
     title: String,
     reason: String,
     diff: Vec<DiffLine>,
+    remarks: Vec<FixRemark>,
+    more_remarks: usize,
+    effects: Vec<FixEffect>,
     risk: Option<String>,
     availability: Option<String>,
     undo: String,
@@ -251,13 +256,6 @@ impl Waiting {
             .approval
             .as_ref()
             .filter(|_| fix.state == FixState::WaitingForApproval)?;
-        let diff = fix.operations.iter().flat_map(|operation| {
-            let heading = DiffLine {
-                change: LineChange::Unchanged,
-                text: format!("# {}", operation.title),
-            };
-            [heading].into_iter().chain(operation.diff.clone())
-        });
         let mut warnings = fix.warnings.clone();
         let of_owner = fix
             .gitops
@@ -275,7 +273,10 @@ impl Waiting {
             hash: approval.plan_hash.clone(),
             title: fix.title.clone(),
             reason: format!("Proposed by {}. {}", fix.proposed_by, fix.reason),
-            diff: diff.collect(),
+            diff: fix.diff(),
+            remarks: fix.remarks.clone(),
+            more_remarks: fix.more_remarks,
+            effects: fix.effects.clone(),
             risk: Some(fix.risk.clone()),
             availability: fix.availability.clone(),
             undo: fix.undo.clone(),
@@ -305,6 +306,9 @@ impl Waiting {
             hash: request.plan_hash?,
             reason: format!("Requested by {}.", request.requested_by),
             diff: diff.lines,
+            remarks: request.remarks,
+            more_remarks: request.more_remarks,
+            effects: request.effects,
             risk: request.blast_radius.map(|radius| radius.risk_level),
             availability: diff.availability,
             undo: request.rollback.unwrap_or_default(),
@@ -319,6 +323,7 @@ impl Waiting {
         text.entry("Risk: ", self.risk.iter().chain(&self.availability));
         text.entry("Undo: ", [&self.undo]);
         text.entry("Warning: ", self.warnings.iter().chain(&self.notice));
+        text.briefing(&self.remarks, self.more_remarks, &self.effects);
         text.entry("Hash: ", [&self.hash]);
     }
 }

@@ -189,3 +189,55 @@ async fn disconnect_ends_wait() {
     drop(streams);
     wait_until_within(Duration::from_secs(30), "a wait has ended", async || can_wait()).await;
 }
+
+#[tokio::test]
+async fn note_on_incident_reopens_approved_request() {
+    const NOTE: &str = "Alte Version kann das Format nicht lesen.";
+    let server = start().await;
+    let address = server.address;
+    let post = |path: &str, body: Value| {
+        let target = format!("/api/v1/{path}?namespace=travel");
+        client::send(address, "POST", &target, &[("x-api-key", ADMIN)], &body.to_string())
+            .unwrap()
+            .status
+    };
+    let fix = propose(address, AGENT, json!([])).unwrap();
+    let incident = fix["url"].as_str().unwrap().rsplit('/').next().unwrap();
+    let request = || get(address, &format!("/api/v1/approvals?issue={incident}")).body["items"][0].clone();
+    let reaches =
+        async |state: &str| wait_until("the request has the state", async || request()["state"] == state).await;
+    reaches("Pending").await;
+    let before = request();
+    assert_eq!(post("fix-settings/freeze", json!({"reason": "A test."})), 200);
+    assert_eq!(vote(address, ADMIN, &fix, "approve"), 200);
+    reaches("Approved").await;
+
+    assert_eq!(
+        post(&format!("incidents/{incident}/comment"), json!({"text": NOTE})),
+        200
+    );
+    reaches("Pending").await;
+    let item = request();
+    assert_eq!(
+        [&item["remarks"][0]["quote"], &item["fixTitle"], &item["given"]],
+        [&json!(NOTE), &fix["title"], &json!(0)]
+    );
+    assert!(item["diff"].to_string().contains("fare-search:5.14.0"), "{item}");
+    let arguments = json!({"fix": fix["fix"], "namespace": "travel", "seconds": 0});
+    assert!(
+        call(address, AGENT, "wait_for_fix", &arguments).unwrap()["remarks"]
+            .to_string()
+            .contains(NOTE)
+    );
+
+    let outdated = json!({"approver": "Ana", "planHash": before["planHash"]});
+    assert_eq!(
+        post(
+            &format!("approvals/{}/approve", item["name"].as_str().unwrap()),
+            outdated
+        ),
+        409
+    );
+    assert_eq!(vote(address, ADMIN, &fix, "approve"), 200);
+    reaches("Approved").await;
+}

@@ -12,6 +12,7 @@ use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_channels::{Outcome, Verdict};
 use opsdeck_domain::{
     notifications::{
+        briefing::Briefing,
         message::{Message, Subject},
         page_key::PageKey,
         paging,
@@ -82,8 +83,10 @@ impl Term<'_> {
                 (facts.namespace, facts.name) = (merged.namespace().to_owned(), merged.name().to_owned());
                 facts.page_key = PageKey::of(merged, snapshot.own_namespace());
             }
+            let plans = self.directory.fixes.plans(snapshot);
+            facts.briefing = Briefing::of(entry, &incident, &plans, &route.scope());
             if route.has_buttons {
-                facts.buttons = Buttons::of(entry, &incident, &self.directory.fixes.plans(snapshot));
+                facts.buttons = Buttons::of(entry, &incident, &plans);
             }
         }
         Ok(message)

@@ -95,6 +95,8 @@ pub fn remaining_steps<'a>(
         Some((policy, last)) => {
             if let Some(last @ (name, _)) = last {
                 match cached(name) {
+                    // The approvers of that request were asked again, which can take hours.
+                    Some(other) if is_managed(other) && other.current_state() == ApprovalState::Pending => {}
                     Some(other) if identity(other) == last && !is_counted(other) => return steps,
                     Some(_) => {}
                     None => steps.extend(Step::expect_absent(Kind::ApprovalRequest, name, request)),
@@ -183,9 +185,16 @@ fn audit_event(request: &ApprovalRequest, context: &ApprovalContext<'_>, outcome
         ("auto", status.auto_approved.to_string()),
         ("approvers", approvers.join(", ")),
     ];
+    // A request is decided once, unless a remark on its fix has asked the approvers again.
+    let name = match context
+        .fix_record(request)
+        .map_or(0, |record| record.repeated_requests())
+    {
+        0 => format!("audit-{outcome}-{}", uid(request)),
+        repetition => format!("audit-{outcome}-{}-{repetition}", uid(request)),
+    };
     audit::create_event(
-        // A request is decided once, so its uid makes the name unique.
-        format!("audit-{outcome}-{}", uid(request)),
+        name,
         AuditEventSpec {
             event_type: format!("approval_{outcome}"),
             actor,

@@ -15,7 +15,7 @@ fn ago(minutes: i64) -> Timestamp {
 }
 
 /// Calls `check` with an incident that is ten minutes old, and whose remedy is a restart.
-fn with_finding(edit: impl Fn(&mut Finding), all_plans: &[Plan], check: impl Fn(&Incident<'_>)) {
+pub(super) fn with_finding(edit: impl Fn(&mut Finding), all_plans: &[Plan], check: impl Fn(&Incident<'_>)) {
     let mut cluster = Cluster::default();
     let node = json!({"metadata": {"name": "one"}, "status": {"conditions": [{"type": "Ready", "status": "Unknown"}]}});
     cluster.add("Node", vec![node]).unwrap();

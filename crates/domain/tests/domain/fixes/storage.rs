@@ -17,7 +17,7 @@ use sha2::Sha256;
 
 const SIGNATURE: &str = "opsdeck.io/fix-signature";
 
-fn signer() -> Signer {
+pub(super) fn signer() -> Signer {
     Signer::new(b"one")
 }
 
@@ -28,7 +28,7 @@ fn released_signature(plan: &RemediationPlan, json: &str) -> String {
     hex::encode(mac.chain_update(signed).finalize().into_bytes())
 }
 
-fn signed(record: &Value) -> RemediationPlan {
+pub(super) fn signed(record: &Value) -> RemediationPlan {
     let (mut plan, json) = (RemediationPlan::clone(&fixtures::plan()), record.to_string());
     (plan.metadata.uid, plan.metadata.generation) = (Some("a".into()), Some(4));
     let signature = released_signature(&plan, &json);
@@ -36,7 +36,7 @@ fn signed(record: &Value) -> RemediationPlan {
     plan
 }
 
-fn written(plan: &RemediationPlan, record: &FixRecord) -> RemediationPlan {
+pub(super) fn written(plan: &RemediationPlan, record: &FixRecord) -> RemediationPlan {
     let Verb::Patch(patch) = signer().store(plan, record).unwrap().verb else {
         panic!("not a patch");
     };

@@ -1,10 +1,14 @@
 //! The events of an incident, and those of the past that are not sent.
 
 use super::{Case, Route, minutes};
-use opsdeck_api::notification::{DeliveryState, EventKind::*};
+use crate::fixes::remarks::{remark, requested};
+use opsdeck_api::{
+    notification::{DeliveryState, EventKind::*},
+    remark::RemarkKind,
+};
 use opsdeck_domain::stored::keys;
 use opsdeck_domain::{
-    fixes::{FixRecord, FixState, IncidentRef, Origin, Proposed},
+    fixes::{FixRecord, FixState, IncidentRef, Origin, Plan, Proposed, mirror},
     imported,
     notifications::{outbox, record::DeliveryRecord},
 };
@@ -359,4 +363,31 @@ fn local_channels_displace_no_others() {
     let first = &case.record.deliveries[0];
     assert_eq!((first.channel.as_str(), first.event), ("pagerduty", Opened));
     assert!(json!(case.record).to_string().len() <= 24_000);
+}
+
+#[test]
+fn remark_edits_message_and_note_asks_again() {
+    let (mut case, mut record) = (Case::new(&[Slack]), requested());
+    case.routes[0].has_buttons = true;
+    case.send();
+    for (found, expected) in [
+        (None, vec![ApprovalWaiting]),
+        (Some(remark(RemarkKind::Job, "a")), vec![ApprovalEnded]),
+        (
+            Some(remark(RemarkKind::Note, "b")),
+            vec![ApprovalEnded, ApprovalWaiting],
+        ),
+        (Some(remark(RemarkKind::Note, "c")), vec![ApprovalEnded]),
+    ] {
+        record.add_remarks(found.as_slice(), "shop", noon());
+        let object = fixtures::plan().annotated(keys::FIX, &json!(record).to_string());
+        case.plans = vec![RemediationPlan::clone(&object)];
+        let plan = Plan {
+            object: case.plans[0].clone().into(),
+            record: record.clone().into(),
+            is_intact: true,
+        };
+        case.requests = mirror::request(&plan).into_iter().collect();
+        assert_eq!(case.send(), expected);
+    }
 }

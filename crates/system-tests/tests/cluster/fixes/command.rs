@@ -79,7 +79,16 @@ impl Run {
 }
 
 async fn helpful_fix_is_proven(case: &Case<'_>) {
-    let mut run = Run::start(case, &["--soak-time", "1s"]).await;
+    case.break_web().await;
+    let with_note = |text: &str| json!({"metadata": {"name": WEB, "annotations": {"example.com/note": text}}});
+    case.apply("Deployment", with_note("Das neue Format liegt schon in der Ablage."))
+        .await;
+    let mut skipped = Run::spawn(case, &[&format!("deployment/{WEB}")]);
+    assert!(skipped.assert_ends(1, "Skipped").await.contains("a fix with remarks"));
+    skipped.wait_for("Das neue Format").await;
+    case.apply("Deployment", with_note("")).await;
+
+    let mut run = Run::spawn(case, &["--soak-time", "1s"]);
     run.assert_ends(0, "Fixed").await;
     run.wait_for("Applied: Roll back Deployment web").await;
     assert_eq!(case.web().await, ("good".into(), 3));

@@ -1,0 +1,51 @@
+//! The remarks and the effects of a fix, which stand above its buttons.
+
+use crate::{
+    components::time::{parse_time, short_time_view},
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::remark::{EffectKind, FixEffect, FixRemark, RemarkKind};
+
+pub(crate) fn briefing(remarks: &[FixRemark], more: usize, effects: &[FixEffect]) -> AnyView {
+    let others = (more > 0).then(|| view! { <li class="dim">{tr_format!("and {} more", more)}</li> });
+    let remarks = (!remarks.is_empty()).then(|| {
+        view! {
+            <p class="briefing"><b>{tr("Read first")}</b> " " {tr("written or run with this change, or since")}</p>
+            <ul class="remarks" aria-label=tr("Read first")>{remarks.iter().map(remark).collect_view()} {others}</ul>
+        }
+    });
+    let effects = (!effects.is_empty()).then(|| {
+        view! {
+            <p class="briefing"><b>{tr("It also")}</b></p>
+            <ul class="effects" aria-label=tr("It also")>{effects.iter().map(effect).collect_view()}</ul>
+        }
+    });
+    view! { {remarks} {effects} }
+}
+
+fn remark(remark: &FixRemark) -> AnyView {
+    let source = remark.source.clone();
+    let time = remark.time.as_deref().and_then(parse_time).map(short_time_view);
+    let quote =
+        (!remark.quote.is_empty()).then(|| view! { <blockquote dir="auto">{remark.quote.clone()}</blockquote> });
+    if quote.is_some() && !matches!(remark.kind, RemarkKind::Job | RemarkKind::InitContainer) {
+        return view! { <li>{quote} <p class="dim">{source} {time.is_some().then_some(" · ")} {time}</p></li> };
+    }
+    let lacks_role = remark.withheld && remark.object.is_some();
+    view! {
+        <li>
+            <p>{source}</p>
+            {quote}
+            {lacks_role.then(|| view! { <p class="dim">{tr("You need the role operator to read its text.")}</p> })}
+            {time.map(|time| view! { <p class="dim">{time}</p> })}
+        </li>
+    }
+}
+
+fn effect(effect: &FixEffect) -> AnyView {
+    if effect.kind == EffectKind::DataLoss {
+        return view! { <li><strong>{effect.text.clone()}</strong></li> };
+    }
+    view! { <li>{effect.text.clone()}</li> }
+}

@@ -1,0 +1,155 @@
+//! Collects the remarks on a fix until it starts, and takes back the approvals that they outdate.
+
+use super::{INCIDENT_KIND, digest, is_note_in};
+use crate::{
+    fixes::{FixRecord, FixState, StepKind, incident::Incident, parts},
+    incidents::{status::outage, triage},
+    object::uid,
+    text::clean,
+};
+use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase, remark::RemarkKind};
+use opsdeck_diagnosis::{Remark, ResourceRef};
+use opsdeck_remediation::PreparedFix;
+use opsdeck_resources::{ApprovalState, Issue, Typed as _, moment};
+
+const MAX_COMMENTS: usize = 20;
+
+impl Incident<'_> {
+    /// Returns the record with the notes of the incident, and the remarks of the latest diagnosis.
+    pub fn with_remarks(&self, mut record: FixRecord) -> FixRecord {
+        if !record.is_before_start() {
+            return record;
+        }
+        let mut found = self.notes(&record);
+        if let Some(observed) = self.observed {
+            let start = self.start_of_problem(&record);
+            found.extend(observed.remarks(&record, self.finding(), start));
+        }
+        record.add_remarks(&found, self.namespace, self.now);
+        record
+    }
+
+    fn start_of_problem(&self, record: &FixRecord) -> Timestamp {
+        // The Issue of a part or of a workload is derived, and so tells no start.
+        let is_stored = !record.incident.is_standalone() && parts::root_uid(&record.incident).is_none();
+        let began_at = match self.issue {
+            Some(issue) if is_stored => outage(issue).began_at,
+            _ => record.proposed_at,
+        };
+        let since = self.finding().and_then(|finding| finding.since);
+        since.map_or(began_at, |since| since.min(began_at))
+    }
+
+    /// People discuss a shared change on its own incident, and not on those of its parts.
+    fn notes(&self, record: &FixRecord) -> Vec<Remark> {
+        let root_uid = parts::root_uid(&record.incident);
+        let root = self
+            .open_issues
+            .iter()
+            .copied()
+            .find(|issue| Some(uid(*issue)) == root_uid);
+        root.or(self.issue)
+            .map(|issue| self.notes_of(issue))
+            .unwrap_or_default()
+    }
+
+    fn notes_of(&self, issue: &Issue) -> Vec<Remark> {
+        // An incident of several namespaces is only for the readers of the whole cluster.
+        let namespace = if issue.namespace() == self.namespace {
+            self.namespace
+        } else {
+            ""
+        };
+        let latest = triage::comments(issue).into_iter().rev().take(MAX_COMMENTS);
+        latest
+            .map(|comment| Remark {
+                id: format!("comment {} {} {}", comment.at, comment.by, comment.text),
+                kind: RemarkKind::Note,
+                object: ResourceRef::new(INCIDENT_KIND, namespace, issue.name()),
+                source: phrase!("Note by {} on the incident", clean(&comment.by)),
+                quote: clean(&comment.text),
+                quotes_config_map: false,
+                time: moment::parse(&comment.at),
+            })
+            .collect()
+    }
+}
+
+impl FixRecord {
+    /// Adds remarks of any origin to a fix that has not started. `namespace` is that of its plan.
+    pub fn add_remarks(&mut self, found: &[Remark], namespace: &str, now: Timestamp) {
+        if !self.is_before_start() {
+            return;
+        }
+        let news = self.remarks.add(found, now);
+        let is_rejected = self.evaluation().is_some_and(|votes| votes.is_rejected());
+        let Some(approval) = &mut self.approval else { return };
+        if news.is_empty() || is_rejected || self.state == FixState::WaitingForMerge {
+            return;
+        }
+        self.remarks.later_additions += 1;
+        let own = [namespace, &self.proposal.target.namespace];
+        let has_note = news.iter().any(|it| own.iter().any(|own| is_note_in(it, own)));
+        if approval.is_automatic {
+            self.ask_again(remarks_need_person(), now);
+        } else if has_note && !self.remarks.has_voided_votes {
+            self.remarks.has_voided_votes = true;
+            // A vote from a page or a message without the note has the former hash.
+            approval.hash = digest(&approval.hash);
+            self.ask_again(note_needs_votes(), now);
+        }
+    }
+
+    /// Tells why no policy and no mode may approve the fix.
+    pub fn why_person_must_read(&self) -> Option<Phrase> {
+        if self.fix().is_some_and(PreparedFix::destroys_data) {
+            return Some(phrase!("The fix destroys data, so a person must approve it."));
+        }
+        (!self.remarks.is_empty()).then(remarks_need_person)
+    }
+
+    pub(crate) fn why_asked_again(&self) -> Option<Phrase> {
+        self.remarks.has_voided_votes.then(note_needs_votes)
+    }
+
+    /// Returns how often the approvers were asked again.
+    pub(crate) fn repeated_requests(&self) -> usize {
+        self.steps
+            .iter()
+            .filter(|step| step.kind == StepKind::Requested)
+            .skip(1)
+            .count()
+    }
+
+    fn is_before_start(&self) -> bool {
+        let is_untouched = self
+            .change
+            .as_ref()
+            .is_some_and(|it| it.applied() == 0 && !it.is_sending);
+        let is_merged = self.pull_request.as_ref().is_some_and(|it| it.merged_at.is_some());
+        is_untouched && !is_merged && !self.has_ended()
+    }
+
+    fn ask_again(&mut self, reason: Phrase, now: Timestamp) {
+        let Some(approval) = &mut self.approval else { return };
+        approval.votes.clear();
+        approval.keys.clear();
+        approval.state = ApprovalState::Pending;
+        approval.is_automatic = false;
+        approval.decided_at = None;
+        // An approved fix can have waited for longer than a request lasts.
+        approval.requested_at = now;
+        let details = [("planHash".to_owned(), approval.hash.clone())].into();
+        self.log(StepKind::Requested, reason.as_str(), now).details = details;
+        self.set_state(FixState::WaitingForApproval, reason);
+    }
+}
+
+fn remarks_need_person() -> Phrase {
+    phrase!("The fix has remarks, so a person must read them and approve it.")
+}
+
+fn note_needs_votes() -> Phrase {
+    phrase!("Somebody has added a note, so only approvals after that note count.")
+}

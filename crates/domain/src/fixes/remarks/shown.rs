@@ -1,0 +1,124 @@
+//! The remarks on a fix as one reader may see them.
+
+use super::{Remarks, StoredRemark};
+use crate::{fixes::view, redaction};
+use opsdeck_api::{
+    Phrase, Phrases,
+    access::Scope,
+    phrase,
+    remark::{FixRemark, RemarkKind},
+};
+use opsdeck_resources::moment;
+
+/// The namespaces in which a reader gets the quotes that need more than the right to see a fix.
+#[derive(Clone, Debug)]
+pub struct QuoteRights {
+    pub logs: Scope,
+    pub config_maps: Scope,
+}
+
+impl QuoteRights {
+    pub const ALL: Self = Self {
+        logs: Scope::Cluster,
+        config_maps: Scope::Cluster,
+    };
+    pub const NONE: Self = Self {
+        logs: Scope::Namespaces(Vec::new()),
+        config_maps: Scope::Namespaces(Vec::new()),
+    };
+
+    /// An admin has chosen the readers of a cluster-wide channel. The author of a tenant's policy
+    /// may have no right to read logs.
+    pub(crate) fn of_channel(scope: &Scope) -> Self {
+        if *scope != Scope::Cluster {
+            return Self::NONE;
+        }
+        Self {
+            logs: Scope::Cluster,
+            ..Self::NONE
+        }
+    }
+
+    fn allow(&self, remark: &StoredRemark) -> bool {
+        // A kind of a later release can quote a log, too.
+        let quotes_log = !matches!(remark.kind, RemarkKind::Note | RemarkKind::Event);
+        let namespace = &remark.object.namespace;
+        (!quotes_log || self.logs.contains(namespace))
+            && (!remark.quotes_config_map || self.config_maps.contains(namespace))
+    }
+}
+
+impl Remarks {
+    pub fn shown(&self, scope: &Scope, rights: &QuoteRights) -> Vec<FixRemark> {
+        self.shown.iter().map(|remark| show(remark, scope, rights)).collect()
+    }
+
+    /// Returns the number of the remarks that are not shown.
+    pub fn more(&self) -> usize {
+        self.count.saturating_sub(self.shown.len())
+    }
+
+    pub(crate) fn phrases(&self) -> &Phrases {
+        &self.phrases
+    }
+}
+
+/// Returns one line for each remark, and one with the number of the others.
+pub fn lines(remarks: &[FixRemark], more: usize) -> Vec<String> {
+    let mut lines: Vec<_> = remarks.iter().map(line).collect();
+    if more > 0 {
+        lines.push(format!("and {more} more"));
+    }
+    lines
+}
+
+/// The quote comes last, so that it cannot imitate a source.
+fn line(remark: &FixRemark) -> String {
+    let time = remark.time.as_deref().and_then(moment::parse);
+    let time = time
+        .map(|at| at.strftime(" (%-d %b %H:%M UTC)").to_string())
+        .unwrap_or_default();
+    let source = remark.source.trim_end_matches('.');
+    if !remark.quote.is_empty() {
+        format!("{source}{time}: “{}”", remark.quote)
+    } else if remark.withheld && remark.object.is_some() {
+        format!("{source}{time}. Operators can read the text in Opsdeck.")
+    } else {
+        format!("{source}{time}")
+    }
+}
+
+fn show(remark: &StoredRemark, scope: &Scope, rights: &QuoteRights) -> FixRemark {
+    let object = &remark.object;
+    if !redaction::contains(scope, &object.kind, &object.namespace, &object.name) {
+        return FixRemark {
+            kind: remark.kind,
+            source: outside(remark.kind).into(),
+            time: None,
+            quote: String::new(),
+            object: None,
+            withheld: true,
+        };
+    }
+    let withheld = !remark.quote.is_empty() && !rights.allow(remark);
+    let quote = if withheld { "" } else { &remark.quote };
+    FixRemark {
+        kind: remark.kind,
+        source: redaction::text(&remark.source, scope).into_owned(),
+        time: remark.time.map(moment::format),
+        quote: redaction::text(quote, scope).into_owned(),
+        object: Some(view::reference(object)),
+        withheld,
+    }
+}
+
+fn outside(kind: RemarkKind) -> Phrase {
+    match kind {
+        RemarkKind::Note => phrase!("A note outside your namespaces"),
+        RemarkKind::Event => phrase!("An Event outside your namespaces"),
+        RemarkKind::Job => phrase!("A Job outside your namespaces"),
+        RemarkKind::InitContainer => phrase!("An init container outside your namespaces"),
+        RemarkKind::Log => phrase!("A log line outside your namespaces"),
+        RemarkKind::Other => phrase!("A remark outside your namespaces"),
+    }
+}
