@@ -10,7 +10,7 @@ metadata:
   generation: 19
   annotations:
     deployment.kubernetes.io/revision: "19"
-    shop.example/note: The database team moves our accounts today. Ask Mira which login is current.
+    shop.example/note: The database team moves our accounts today. Ask them which login is current.
   managedFields:
     - manager: kubectl-client-side-apply
       operation: Update
@@ -87,7 +87,7 @@ metadata:
   creationTimestamp: now-42m
   annotations:
     deployment.kubernetes.io/revision: "19"
-    shop.example/note: The database team moves our accounts today. Ask Mira which login is current.
+    shop.example/note: The database team moves our accounts today. Ask them which login is current.
   ownerReferences:
     - apiVersion: apps/v1
       kind: Deployment

@@ -2,7 +2,7 @@
 
 use crate::{ObjectWatches, signals::get_json};
 use futures_util::{StreamExt as _, stream};
-use opsdeck_diagnosis::{Cluster, ConfigCredentials, CredentialCache};
+use opsdeck_diagnosis::{Cluster, ConfigCredentials, CredentialCache, Diagnosis};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -25,9 +25,6 @@ impl CredentialReader {
     /// Only a server watches the values of ConfigMaps. A command lists them where it has log lines.
     pub async fn add_to(&mut self, cluster: &mut Cluster, watches: &ObjectWatches) {
         cluster.credential_cache = self.cache.clone();
-        if watches.remembers() || cluster.config_maps.is_empty() {
-            return;
-        }
         let counts = &cluster.log_counts;
         let mut due = BTreeSet::from_iter(cluster.logs.iter().map(|(it, _)| it.namespace.clone()));
         due.extend(
@@ -36,6 +33,21 @@ impl CredentialReader {
                 .filter(|it| counts.has_errors(it))
                 .map(|it| it.namespace.clone()),
         );
+        self.list(due, cluster, watches).await;
+    }
+
+    /// The remarks on a fix can quote notes and Events of a namespace in which no log has errors.
+    pub async fn add_for_fixes(&mut self, diagnosis: &Diagnosis, cluster: &mut Cluster, watches: &ObjectWatches) {
+        let remedies = diagnosis.findings.iter().flat_map(|it| &it.remedies);
+        let namespaces = remedies.map(|it| it.resource().namespace.clone());
+        let unlisted = namespaces.filter(|it| !it.is_empty() && !self.listed.contains_key(it));
+        self.list(unlisted.collect(), cluster, watches).await;
+    }
+
+    async fn list(&mut self, mut due: BTreeSet<String>, cluster: &mut Cluster, watches: &ObjectWatches) {
+        if watches.remembers() || cluster.config_maps.is_empty() {
+            return;
+        }
         due.retain(|name| (self.listed.get(name)).is_none_or(|(at, _)| at.elapsed() >= REFRESH_INTERVAL));
         let client = &watches.client();
         let reads = stream::iter(due).map(|namespace| async move {

@@ -131,9 +131,7 @@ impl Journal {
 
     /// Adds the changes of the last day, and the differences to the healthy states.
     pub fn add_to(&self, cluster: &mut Cluster, now: Timestamp) {
-        let (changes, drifts) = self.lock().inputs(now);
-        cluster.observed_changes = changes;
-        cluster.drifts = drifts;
+        (cluster.observed_changes, cluster.observed_notes, cluster.drifts) = self.lock().inputs(now);
     }
 
     /// Records a version of an object. `is_new` is true if the object did not exist before.

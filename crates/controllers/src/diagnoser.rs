@@ -197,6 +197,9 @@ impl Diagnoser {
         {
             (diagnosis, cluster) = self.find_problems(cluster, None, now).await?;
         }
+        self.credentials
+            .add_for_fixes(&diagnosis, &mut cluster, &self.watches)
+            .await;
         let mut expected_until = None;
         if !self.shows_expected {
             expected_until = diagnosis.withhold_expected(self.reports_single_runs);

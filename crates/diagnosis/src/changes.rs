@@ -10,6 +10,7 @@ pub(crate) mod differences;
 pub(crate) mod edit;
 pub(crate) mod failed;
 pub(crate) mod listing;
+mod notes;
 pub(crate) mod objects;
 pub(crate) mod observed;
 pub(crate) mod recent;

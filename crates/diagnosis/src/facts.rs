@@ -1,6 +1,7 @@
 //! The objects and logs of a cluster, what could not be read, and lookups between them.
 
 pub(crate) mod address;
+pub(crate) mod annotations;
 pub(crate) mod cluster;
 pub(crate) mod config;
 pub(crate) mod crash_loop;
@@ -25,6 +26,7 @@ pub(crate) mod pod;
 pub(crate) mod pod_context;
 pub(crate) mod readings;
 pub(crate) mod revisions;
+pub(crate) mod runs;
 pub(crate) mod selection;
 pub(crate) mod selector;
 pub(crate) mod service;

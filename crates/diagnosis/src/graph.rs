@@ -4,6 +4,7 @@
 //! built once for each relation, because a healthy cluster needs few of them.
 
 pub(crate) mod claims;
+pub(crate) mod data;
 mod edges;
 pub(crate) mod errors;
 pub(crate) mod hosts;
@@ -40,6 +41,11 @@ impl Index<'_> {
     /// Returns the objects on which an object depends in one way.
     pub(crate) fn needs(&self, object: &ResourceRef, relation: Relation) -> Vec<Edge> {
         edges::of(self, object, relation)
+    }
+
+    /// Like [`Self::needs`], for a workload that need not exist any more.
+    pub(crate) fn needs_of(&self, workload: &Workload<'_>, relation: Relation) -> Vec<Edge> {
+        edges::of_workload(self, workload, relation)
     }
 
     /// Returns the objects that depend on an object in one way.

@@ -42,7 +42,7 @@ mod roots;
 // Which change or state explains the root, and how surely?
 mod suspects;
 
-// Which remedy comes first?
+// Which remedy comes first, and what must its approver know?
 mod remedies;
 
 // What do people and controllers get?
@@ -98,6 +98,7 @@ pub use crate::{
         grouping::{LogPattern, LogPatterns, MAX_PATTERNS},
         lines::{Level as LogLevel, MAX_LINE_BYTES, split_time},
         messages::matching_message_ids,
+        prohibitions::is_meant_to_stay,
         records::{Record as LogRecord, records as log_records},
         team::LogRules,
     },
@@ -105,10 +106,9 @@ pub use crate::{
         access::{Reopening, reopening},
         cause::{Cause, CauseInfo, Sight},
         change::{
-            Change,
+            CREATED, Change, DELETED,
             drift::{Drift, GoodState},
             overlaps,
-            reasons::is_meant_to_stay,
         },
         clue::{Clue, RuledOut},
         command::{Command, Verb, quote},
@@ -116,6 +116,7 @@ pub use crate::{
         evidence::Evidence,
         expectation::{Expectation, Reason},
         fix::Fix,
+        note::{Note, NotePlace, first_words},
         quantity,
         remark::Remark,
         remedy::{FIELD_MANAGER, HANDED_OVER, Remedy, written_fields},
@@ -133,7 +134,7 @@ pub use crate::{
         targets::{LogTarget, Priority, config_maps_of_maintenance, leaving_logs, logs_to_sample, workloads_of_pods},
         wanted_logs::containers_to_explain,
     },
-    remedies::objections::Objection,
+    remedies::{holds::Hold, surroundings::Intervention},
     report::{
         Diagnosis, Finding,
         health::{Census, Concern, Member, census},

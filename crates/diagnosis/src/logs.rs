@@ -4,13 +4,10 @@
 //! lines. `grouping` counts the records that say the same. `judge` tells how severe and specific a
 //! record is, and `summary` ranks the records of a whole log. `built_in` and `team` then name them.
 
-pub(crate) mod backlog;
 pub(crate) mod built_in;
 pub(crate) mod bursts;
 mod client_text;
 pub(crate) mod conditions;
-mod counts;
-pub(crate) mod data_changes;
 pub(crate) mod engines;
 mod fields;
 mod formats;
@@ -19,10 +16,10 @@ pub(crate) mod judge;
 pub(crate) mod lines;
 mod matcher;
 pub(crate) mod messages;
-pub(crate) mod migrations;
 mod names;
 pub(crate) mod pattern;
 mod pattern_file;
+pub(crate) mod prohibitions;
 pub(crate) mod protocols;
 pub(crate) mod quotes;
 pub(crate) mod records;
@@ -33,7 +30,6 @@ pub(crate) mod stacks;
 pub(crate) mod summary;
 pub(crate) mod team;
 mod times;
-pub(crate) mod unsaved;
 pub(crate) mod wording;
 mod words;
 

@@ -10,6 +10,8 @@ pub(crate) mod evidence;
 pub(crate) mod expectation;
 pub(crate) mod fix;
 mod groups;
+pub(crate) mod note;
+pub(crate) mod prose;
 pub mod quantity;
 pub(crate) mod remark;
 pub(crate) mod remedy;

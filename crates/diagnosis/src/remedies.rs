@@ -4,13 +4,13 @@ mod advice;
 mod choice;
 mod commands;
 mod creation;
+pub(crate) mod holds;
 mod kubectl;
 mod last_resort;
-pub(crate) mod objections;
+pub(crate) mod remarks;
+pub(crate) mod surroundings;
 
-use opsdeck_api::Phrase;
-
-use self::{advice::Advisor, choice::Choice, commands::can_work, objections::Objection};
+use self::{advice::Advisor, choice::Choice, commands::can_work, holds::Hold};
 use crate::{
     facts::Index,
     model::{Fix, NoRemedyReason, Remedy},
@@ -25,11 +25,7 @@ pub(crate) struct Remedies {
     pub proposed: Result<Vec<Remedy>, NoRemedyReason>,
     /// The remedies that undo a change for which nothing but its time speaks.
     pub by_time_alone: Vec<Remedy>,
-    /// The remedies that undo a change which its author has explained.
-    pub explained: Vec<Remedy>,
-    pub objections: Vec<Objection>,
-    /// The sentence about the signs that were searched, for each proposed remedy that has one.
-    pub checked: Vec<(Remedy, Phrase)>,
+    pub holds: Vec<Hold>,
 }
 
 pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Remedies {
@@ -48,9 +44,7 @@ pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Rem
             fix: Advisor::new(index, root, suspects, &choice).fix(choice.remedies()),
             proposed: choice.outcome,
             by_time_alone: choice.by_time_alone,
-            objections: choice.objections,
-            checked: choice.checked,
-            explained: choice.explained,
+            holds: choice.holds,
         }
     };
     remedies.fit_to_object(index, root);
@@ -66,9 +60,7 @@ impl Remedies {
             fix,
             proposed: Err(reason),
             by_time_alone: Vec::new(),
-            objections: Vec::new(),
-            checked: Vec::new(),
-            explained: Vec::new(),
+            holds: Vec::new(),
         }
     }
 

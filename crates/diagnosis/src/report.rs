@@ -9,6 +9,7 @@ pub(crate) mod node;
 mod path;
 pub(crate) mod profile;
 pub(crate) mod reach;
+mod remarks;
 pub(crate) mod situation;
 pub(crate) mod standing;
 pub(crate) mod trends;

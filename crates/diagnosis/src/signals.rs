@@ -1,6 +1,6 @@
 //! Short time series of workloads and nodes, from metrics and from the lines of logs.
 
-mod log_counts;
+pub(crate) mod log_counts;
 mod series;
 
 use std::{

@@ -54,7 +54,7 @@ pub(crate) fn without_pods(pods: &[&Value], deleted: &[&Value]) -> Phrase {
 }
 
 /// A Deployment rounds percentages down, the other kinds round up.
-fn max_unavailable(kind: &str, strategy: &Value, replicas: i64) -> i64 {
+pub(crate) fn max_unavailable(kind: &str, strategy: &Value, replicas: i64) -> i64 {
     let limit = strategy.at("/rollingUpdate/maxUnavailable");
     let (default, rounding) = if kind == "Deployment" {
         (replicas / 4, 0)

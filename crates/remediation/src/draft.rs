@@ -14,7 +14,7 @@ use crate::{
     reads::refuse,
     stated,
 };
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, phrase, remark::EffectKind};
 use opsdeck_diagnosis::Cluster;
 use opsdeck_masking::Credentials;
 use opsdeck_resources::ActionType;
@@ -173,6 +173,10 @@ fn describe_undo(fix: &mut PreparedFix, steps: &[Step]) {
             false => phrase!("The rest cannot be undone: {}.", Phrase::from(reason)),
         };
         push_new(&mut sentences, sentence);
+    }
+    if !reversible.is_empty() {
+        let losses = fix.effects.iter().filter(|it| it.kind == EffectKind::DataLoss);
+        sentences.extend(losses.map(|loss| phrase!("The fix {}.", fix.phrases.get(&loss.text))));
     }
     fix.is_reversible = !reversible.is_empty();
     fix.undo = fix.phrases.add(Phrase::join(sentences, " "));

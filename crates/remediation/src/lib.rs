@@ -12,6 +12,7 @@ pub mod availability;
 pub mod commands;
 pub mod diff;
 mod draft;
+mod effects;
 mod equivalents;
 mod handover;
 mod leftovers;

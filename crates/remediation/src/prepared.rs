@@ -306,7 +306,9 @@ impl PreparedFix {
         let is_graver = current.caution > self.caution || current.risk > self.risk;
         let has_owner = |fix: &Self| fix.manager.is_some() || fix.owner.is_some();
         let may_have_migrated = |fix: &Self| fix.caution == Some(Caution::Migration);
-        let dangers: [fn(&Self) -> bool; 3] = [has_owner, may_have_migrated, |fix| fix.ends_authentication];
+        let dangers: [fn(&Self) -> bool; 4] = [has_owner, may_have_migrated, Self::destroys_data, |fix| {
+            fix.ends_authentication
+        }];
         if (is_automatic && is_graver) || dangers.iter().any(|has| has(current) && !has(self)) {
             return Some(phrase!("The fix has a new warning, so it needs a new approval."));
         }
@@ -328,6 +330,7 @@ impl PreparedFix {
         let sentences = [&self.title, &self.undo]
             .into_iter()
             .chain(&self.availability)
+            .chain(self.effects.iter().map(|effect| &effect.text))
             .chain(&self.warnings);
         let titles = self.operations.iter().map(|operation| &operation.title);
         self.phrases.retain(sentences.chain(&self.success).chain(titles));

@@ -18,7 +18,7 @@ pub struct Proposal {
     pub reason: Phrase,
     /// Nothing but its time speaks against the change that the actions undo, so a person decides.
     pub is_by_time_alone: bool,
-    /// The actions undo several edits, or one that its author has explained, so a person decides.
+    /// The actions undo several edits, so a person decides.
     pub may_be_deliberate: bool,
 }
 
@@ -60,10 +60,7 @@ pub fn proposals(finding: &Finding, cluster: &Cluster) -> Vec<Proposal> {
         if finding.by_time_alone.contains(remedy) {
             proposal = proposal.by_time_alone();
         }
-        if let Some((_, checked)) = finding.checked.iter().find(|(it, _)| it == remedy) {
-            proposal.reason = Phrase::join([proposal.reason, checked.clone()], " ");
-        }
-        proposal.may_be_deliberate = edits::undoes_several(remedy, finding) || finding.explained.contains(remedy);
+        proposal.may_be_deliberate = edits::undoes_several(remedy, finding);
         Some(proposal)
     };
     finding.remedies.iter().filter_map(proposal).collect()

@@ -1,9 +1,9 @@
 //! Finds the remarks on a fix, whoever has proposed it.
 
-use crate::PreparedFix;
+use crate::{FieldChange, PreparedFix, Request, fields};
 use jiff::Timestamp;
-use opsdeck_api::remark::RemarkKind;
-use opsdeck_diagnosis::{Cluster, Finding, Remark};
+use opsdeck_diagnosis::{CREATED, Cluster, DELETED, Finding, Intervention, Remark, ResourceRef};
+use serde_json::Value;
 
 impl PreparedFix {
     /// Returns all remarks in the order in which they are shown. `start` is that of the problem.
@@ -14,20 +14,52 @@ impl PreparedFix {
         start: Timestamp,
         now: Timestamp,
     ) -> Vec<Remark> {
-        let changes = finding.iter().flat_map(|it| &it.changes);
-        let remarks = changes.filter(|it| it.resource == self.target).filter_map(|change| {
-            Some(Remark {
-                id: format!("{} {:?}", change.resource, change.time),
-                kind: RemarkKind::Note,
-                object: change.resource.clone(),
-                source: change.resource.to_string().into(),
-                quote: cluster
-                    .credentials(&change.resource.namespace)
-                    .mask(change.reason.as_ref()?),
-                quotes_config_map: false,
-                time: change.time.or(Some(start.min(now))),
-            })
-        });
-        remarks.take(1).collect()
+        self.intervention().remarks(cluster, finding, start, now)
+    }
+
+    fn intervention(&self) -> Intervention {
+        let mut all = Intervention::default();
+        all.objects.push(self.target.clone());
+        for operation in &self.operations {
+            let written = &operation.object;
+            let object =
+                ResourceRef::new(&written.kind, &written.namespace, &written.name).in_api(&written.api_version);
+            match &operation.request {
+                Request::Patch { fields: changes } => {
+                    for change in changes.iter().flat_map(single_fields) {
+                        let field = fields::text(&change.path).into();
+                        all.fields.push((object.clone(), field, change.to.unwrap_or_default()));
+                    }
+                    if changes.iter().any(|change| ends_pods(&object, change)) {
+                        all.ended.push(object.clone());
+                    }
+                }
+                Request::Create { .. } => all.fields.push((object.clone(), DELETED.into(), Value::Null)),
+                Request::Delete { .. } | Request::Evict => {
+                    all.fields.push((object.clone(), CREATED.into(), Value::Null));
+                    all.ended.push(object.clone());
+                }
+                Request::CopySecret { .. } | Request::Exec { .. } => {}
+            }
+            if !all.objects.contains(&object) {
+                all.objects.push(object);
+            }
+        }
+        all
+    }
+}
+
+/// A patch can replace a whole list, while the diagnosis knows the changes of its items.
+fn single_fields(change: &FieldChange) -> Vec<FieldChange> {
+    let [from, to] = [&change.from, &change.to].map(|value| value.as_ref().unwrap_or(&Value::Null));
+    fields::reported_changes(change.path.clone(), from, to)
+}
+
+fn ends_pods(object: &ResourceRef, change: &FieldChange) -> bool {
+    let [from, to] = [&change.from, &change.to].map(|value| value.as_ref()?.as_i64());
+    match fields::text(&change.path).as_str() {
+        "spec.replicas" => to < from,
+        "spec.suspend" => object.kind == "Job" && change.to == Some(true.into()),
+        field => field.starts_with("spec.template"),
     }
 }

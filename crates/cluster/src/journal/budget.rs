@@ -26,7 +26,7 @@ pub(super) fn fit(records: &mut Records, budget: usize) -> BTreeSet<String> {
     let excess = remove_excess(&mut parts, budget, |(_, bytes, object, _)| (&object.namespace, *bytes));
     for (_, _, object, is_history) in &excess {
         match records.get_mut(object) {
-            Some(record) if *is_history => record.entries.clear(),
+            Some(record) if *is_history => (record.entries, record.notes) = Default::default(),
             _ => drop(records.remove(object)),
         }
     }

@@ -5,8 +5,8 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{failed_value::FailedValue, verdict::ChangeVerdict};
 use opsdeck_diagnosis::{
-    Change, Drift, FIELD_MANAGER, GoodState, ObjectVersion, ResourceRef, Standing, Standings, Write, manifest_changes,
-    overlaps,
+    Change, Drift, FIELD_MANAGER, GoodState, Note, ObjectVersion, ResourceRef, Standing, Standings, Write,
+    manifest_changes, overlaps,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -19,6 +19,7 @@ use std::sync::{
 const MAX_CHANGES_PER_FIELD: usize = 10;
 const MAX_CHANGES_PER_UPDATE: usize = 50;
 const MAX_CHANGES: usize = 100;
+const MAX_NOTES: usize = 20;
 const MAX_HISTORY_BYTES: usize = 512 * 1024;
 /// Estimates the memory of an entry or a record without its texts.
 const OVERHEAD_BYTES: usize = 512;
@@ -60,6 +61,9 @@ pub(super) struct Record {
     pub(super) is_deleted: bool,
     /// Oldest first.
     pub(super) entries: Vec<Arc<Entry>>,
+    /// The new annotations with a text, and the texts of a new ConfigMap. Oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub(super) notes: Vec<Note>,
     /// The last healthy manifest, with the start of its health.
     pub(super) good: Option<(Arc<str>, Timestamp)>,
     #[serde(default, skip_serializing_if = "Failures::is_empty")]
@@ -81,6 +85,10 @@ pub(super) struct Record {
 fn next_id() -> u64 {
     static NEXT: AtomicU64 = AtomicU64::new(1);
     NEXT.fetch_add(1, Ordering::Relaxed)
+}
+
+pub(super) fn note_bytes(note: &Note) -> usize {
+    OVERHEAD_BYTES + note.text.len()
 }
 
 fn parse(json: &str) -> Value {
@@ -159,6 +167,7 @@ impl Record {
             written: version.last_write(),
             is_deleted: false,
             entries: Vec::new(),
+            notes: Vec::new(),
             good: None,
             failures: Failures::default(),
             healthy_since: None,
@@ -190,7 +199,9 @@ impl Record {
         } else {
             version.changes_since(&parse(&self.manifest), self.written, now)
         };
-        let stated = version.reason_since(&parse(&self.manifest));
+        let old = parse(&self.manifest);
+        let stated = version.reason_since(&old);
+        let has_new_notes = self.update_notes(version, &old, now);
         let (was_good, has_changes) = (self.is_good(), !changes.is_empty());
         (self.manifest, self.uid, self.is_deleted) = (manifest.into(), version.metadata.uid.clone(), false);
         if has_changes {
@@ -206,7 +217,26 @@ impl Record {
             .take()
             .filter(|(_, time)| now.duration_since(*time) <= REASON_TIME);
         self.reason = stated.map(|reason| (reason, now)).or(earlier);
-        self.assign_reason(now) || has_changes
+        self.assign_reason(now) || has_changes || has_new_notes
+    }
+
+    /// Returns whether the notes have changed. Somebody who removes an annotation takes it back.
+    fn update_notes(&mut self, version: &ObjectVersion, old: &Value, now: Timestamp) -> bool {
+        let count = self.notes.len();
+        self.notes.retain(|note| version.has_place(&note.place));
+        let added = version.annotations_since(old, Some(now));
+        let has_changed = self.notes.len() < count || !added.is_empty();
+        self.add_notes(added);
+        has_changed
+    }
+
+    pub(super) fn add_notes(&mut self, notes: Vec<Note>) {
+        self.notes.extend(notes.into_iter().take(MAX_NOTES));
+        self.notes.drain(..self.notes.len().saturating_sub(MAX_NOTES));
+    }
+
+    pub(super) fn manifest(&self) -> Value {
+        parse(&self.manifest)
     }
 
     /// Marks the changes that have brought back a failed value which the object has at present.
@@ -308,6 +338,10 @@ impl Record {
             .partition(|entry| self.entries.first().is_none_or(|first| first.is_after(entry)));
         self.add_missed(&later);
         self.entries.splice(..0, earlier);
+        stored
+            .notes
+            .retain(|note| self.notes.iter().all(|own| own.text != note.text));
+        self.notes.splice(..0, stored.notes);
         self.failures.merge(stored.failures);
         self.mark_failed_values();
         // A healthy state from before the last change is the most recent one that has worked.
@@ -410,7 +444,11 @@ impl Record {
     }
 
     pub(super) fn history_bytes(&self) -> usize {
-        self.entries.iter().map(|entry| entry.bytes()).sum()
+        self.entries
+            .iter()
+            .map(|entry| entry.bytes())
+            .chain(self.notes.iter().map(note_bytes))
+            .sum()
     }
 
     pub(super) fn bytes(&self) -> usize {

@@ -2,12 +2,14 @@
 
 use super::{
     budget::fit,
-    record::{Entry, Record},
+    record::{Entry, Record, note_bytes},
     segments::Unsaved,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Change, Drift, ObjectVersion, ResourceRef, Standings, shares::remove_excess};
+use opsdeck_diagnosis::{Change, Drift, Note, ObjectVersion, ResourceRef, Standings, shares::remove_excess};
+use serde_json::Value;
 use std::{
+    cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -18,6 +20,7 @@ const MAX_BYTES: usize = 64 << 20;
 const MAX_INPUT_AGE: SignedDuration = SignedDuration::from_hours(24);
 const MAX_INPUT_BYTES: usize = 4_000_000;
 const MIN_INPUT_ITEM_BYTES: usize = 2000;
+const MAX_NOTE_BYTES: usize = 1_000_000;
 /// The limits are applied after this time, or after this growth.
 const CLEANUP_INTERVAL: SignedDuration = SignedDuration::from_mins(10);
 const CLEANUP_BYTES: usize = MAX_BYTES / 8;
@@ -25,6 +28,7 @@ const CLEANUP_BYTES: usize = MAX_BYTES / 8;
 const MAX_UNLISTED_TIME: SignedDuration = SignedDuration::from_hours(24);
 
 pub(super) type Records = BTreeMap<ResourceRef, Record>;
+type Inputs = (Vec<Change>, Vec<Note>, Vec<Drift>);
 
 #[derive(Default)]
 pub(super) struct State {
@@ -40,7 +44,7 @@ pub(super) struct State {
     pub(super) is_stored: bool,
     pub(super) has_new_entries: bool,
     /// Cache of [`State::inputs`].
-    pub(super) inputs: Option<(Vec<Change>, Vec<Drift>)>,
+    pub(super) inputs: Option<Inputs>,
     /// Namespaces in which an object can exist without a record.
     over_budget: BTreeSet<String>,
     cleaned: Timestamp,
@@ -92,12 +96,29 @@ impl State {
             let mut record = Record::new(version, !self.is_restored, now);
             if is_new {
                 record.add(version.creation(None, now), now);
+                record.add_notes(version.first_notes(&self.predecessor(version), now));
             }
             self.records.insert(object.clone(), record);
             self.note_change(object, false);
         }
         self.bytes_since_cleanup += bytes(self).saturating_sub(bytes_before);
         self.clean_up_if_due(now);
+    }
+
+    /// Kustomize and many charts give each version of a ConfigMap a name that ends with its hash.
+    /// Returns the manifest of the last version, or null.
+    fn predecessor(&self, version: &ObjectVersion) -> Value {
+        let (kind, namespace, name) = version.resource.key();
+        let ("ConfigMap", Some((stem, _))) = (kind, name.rsplit_once('-')) else {
+            return Value::Null;
+        };
+        let [first, end] = ['-', '.'].map(|next| ResourceRef::new(kind, namespace, &format!("{stem}{next}")));
+        let versions = self
+            .records
+            .range(first..end)
+            .filter(|(other, _)| other.name.len() == name.len());
+        let last = versions.map(|(_, record)| record).max_by_key(|record| record.changed());
+        last.map(Record::manifest).unwrap_or_default()
     }
 
     pub(super) fn delete(&mut self, object: &ResourceRef, now: Timestamp) {
@@ -160,13 +181,13 @@ impl State {
         entries
     }
 
-    /// Returns the recent changes and the drifts.
-    pub(super) fn inputs(&mut self, now: Timestamp) -> (Vec<Change>, Vec<Drift>) {
+    /// Returns the recent changes, the notes and the drifts.
+    pub(super) fn inputs(&mut self, now: Timestamp) -> Inputs {
         self.clean_up_if_due(now);
         let inputs = self
             .inputs
             .take()
-            .unwrap_or_else(|| (self.recent_changes(now), self.drifts()));
+            .unwrap_or_else(|| (self.recent_changes(now), self.notes(), self.drifts()));
         self.inputs.insert(inputs).clone()
     }
 
@@ -180,6 +201,17 @@ impl State {
             )
         });
         entries.iter().rev().map(|entry| entry.with_earlier()).collect()
+    }
+
+    /// Returns the notes of the objects that exist, newest first.
+    fn notes(&self) -> Vec<Note> {
+        let existing = self.records.values().filter(|record| !record.is_deleted);
+        let mut notes: Vec<&Note> = existing.flat_map(|record| &record.notes).collect();
+        notes.sort_by_key(|note| Reverse(note.time));
+        remove_excess(&mut notes, MAX_NOTE_BYTES, |note| {
+            (&note.object.namespace, note_bytes(note))
+        });
+        notes.into_iter().cloned().collect()
     }
 
     fn drifts(&self) -> Vec<Drift> {
@@ -208,7 +240,7 @@ impl State {
                 return true;
             }
             self.unsaved.add(object);
-            (record.entries, record.good, record.failures) = Default::default();
+            (record.entries, record.notes, record.good, record.failures) = Default::default();
             !record.is_deleted && is_listed(&self.lists, object)
         });
     }
@@ -226,6 +258,9 @@ impl State {
             record
                 .entries
                 .retain(|entry| now.duration_since(entry.time()) <= MAX_AGE);
+            record
+                .notes
+                .retain(|note| note.time.is_some_and(|time| now.duration_since(time) <= MAX_AGE));
             let has_expired = record.entries.len() < count;
             if has_expired && record.entries.is_empty() && !record.is_good() {
                 record.good = None;

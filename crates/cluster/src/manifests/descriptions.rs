@@ -9,7 +9,7 @@ use crate::ObjectWatches;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Client;
-use opsdeck_diagnosis::{Change, Cluster, Release, shares::take_turns};
+use opsdeck_diagnosis::{Change, Cluster, Note, NotePlace, Release, first_words, shares::take_turns};
 use opsdeck_macros::OpaqueDebug;
 use std::{
     cmp::Reverse,
@@ -29,8 +29,6 @@ const MAX_REVISIONS_PER_NAMESPACE: usize = 200;
 const MAX_OBJECTS_PER_REVISION: usize = 2000;
 /// A removal has the time at which the watch has delivered it.
 const END_TOLERANCE: SignedDuration = SignedDuration::from_mins(1);
-/// Each change gets a copy, and a tenant can write a description of any length.
-const MAX_DESCRIPTION_BYTES: usize = 2000;
 
 /// The revisions of a namespace, by the creation and the name of their Secret.
 type Revisions = BTreeMap<(Timestamp, String), Revision>;
@@ -50,7 +48,8 @@ struct ReadTimes(BTreeMap<String, (Instant, Duration)>);
 
 enum Revision {
     Read {
-        description: Option<String>,
+        /// The number of the revision, and its text.
+        description: Option<(u32, String)>,
         /// The [`object_id`] of each object.
         objects: BTreeSet<u64>,
         ended: Option<Timestamp>,
@@ -101,9 +100,15 @@ impl HelmDescriptions {
     pub fn add_to(&self, cluster: &mut Cluster) {
         for change in &mut cluster.observed_changes {
             let revisions = self.revisions.get(&change.resource.namespace);
-            if let Some(description) = revisions.and_then(|it| description_of(it, change)) {
+            if let Some((number, description)) = revisions.and_then(|it| description_of(it, change)) {
                 let reasons: Vec<&str> = [description].into_iter().chain(change.reason.as_deref()).collect();
                 change.reason = Some(reasons.join("; "));
+                change.notes.push(Note::new(
+                    &change.resource,
+                    NotePlace::Release(number),
+                    description,
+                    change.time,
+                ));
             }
         }
     }
@@ -136,7 +141,10 @@ impl Revision {
         Self::Read {
             objects: objects.take(MAX_OBJECTS_PER_REVISION).collect(),
             ended,
-            description: release.description.as_deref().map(|text| first_words(text).to_owned()),
+            description: release
+                .description
+                .as_deref()
+                .map(|text| (release.revision, first_words(text).to_owned())),
         }
     }
 }
@@ -149,7 +157,7 @@ fn object_id(kind: &str, name: &str) -> u64 {
 }
 
 /// Returns the description of the last revision before a change that has its object.
-fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<&'a str> {
+fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<(u32, &'a str)> {
     let time = time_of_helm(change)?;
     let object = object_id(&change.resource.kind, &change.resource.name);
     let mut releases = BTreeSet::new();
@@ -172,19 +180,10 @@ fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<&'a s
             if change.manager.is_none() && is_later {
                 return None;
             }
-            return description.as_deref();
+            return description.as_ref().map(|(number, text)| (*number, text.as_str()));
         }
     }
     None
-}
-
-/// Cuts between words, because a part of a password would not be masked.
-fn first_words(text: &str) -> &str {
-    if text.len() <= MAX_DESCRIPTION_BYTES {
-        return text;
-    }
-    let start = &text[..text.floor_char_boundary(MAX_DESCRIPTION_BYTES)];
-    start.rsplit_once(char::is_whitespace).map_or("…", |(words, _)| words)
 }
 
 /// A running or failed revision has Helm's own description.
@@ -253,7 +252,7 @@ mod tests {
     #[test]
     fn later_upgrade_gets_no_earlier_description() {
         let first = Revision::Read {
-            description: Some("Do not roll back".into()),
+            description: Some((1, "Do not roll back".into())),
             objects: [object_id("Deployment", "web")].into(),
             ended: None,
         };
@@ -266,7 +265,11 @@ mod tests {
             let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "web"});
             let change = json!({"resource": resource, "field": "spec.replicas", "time": at(minute).to_string()});
             let change: Change = serde_json::from_value(change).expect("a change");
-            assert_eq!(description_of(&revisions, &change), expected, "{minute}");
+            assert_eq!(
+                description_of(&revisions, &change).map(|(_, text)| text),
+                expected,
+                "{minute}"
+            );
         }
     }
 

@@ -21,7 +21,14 @@ const MAX_RELEASE_BYTES: u64 = 16 << 20;
 /// Applies to the manifests of all releases together.
 const MAX_MANIFEST_BYTES: usize = 16 << 20;
 /// The descriptions that Helm writes by itself.
-const OWN_DESCRIPTIONS: [&str; 3] = ["Install complete", "Upgrade complete", "Rollback to"];
+const OWN_DESCRIPTIONS: [&str; 6] = [
+    "Release \"",
+    "Rollback \"",
+    "Upgrade \"",
+    "Install complete",
+    "Upgrade complete",
+    "Rollback to",
+];
 const RECENT_UPGRADE: SignedDuration = SignedDuration::from_hours(1);
 
 /// The deployed releases, by the namespace and the UID of their Secret.

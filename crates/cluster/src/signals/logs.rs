@@ -19,6 +19,8 @@ const MAX_LINES: usize = 3000;
 const SHORT_READ_LINES: usize = 200;
 const SHORT_READ_TIME: SignedDuration = SignedDuration::from_secs(30);
 const MAX_BYTES: usize = 1 << 20;
+const START_BYTES: usize = 16 << 10;
+const MAX_FIRST_LINE_DELAY: SignedDuration = SignedDuration::from_mins(1);
 const MAX_CONCURRENT_READS: usize = 16;
 /// A round in which no read has succeeded ends after half of its time, or after so many failures.
 const MAX_FAILURES: usize = 32;
@@ -47,6 +49,7 @@ struct Progress {
     /// The last response has reached a limit. A gap in such a log is a rotation.
     is_busy: bool,
     needs_full_read: bool,
+    has_start: bool,
     credentials: Option<Credentials>,
 }
 
@@ -71,6 +74,7 @@ impl LogSampler {
         let history = self.containers.get(container).map(|progress| History {
             last: Some(progress.tried),
             has_credentials: progress.credentials.is_some(),
+            has_start: progress.has_start,
             needs_full_read: progress.needs_full_read,
         });
         history.unwrap_or_default()
@@ -102,11 +106,11 @@ impl LogSampler {
             {
                 let query = self.begin(read, now);
                 running.push(async move {
-                    let outcome = fetch(client, &query).await;
-                    (query, outcome.unwrap_or(Outcome::Failed))
+                    let (outcome, start) = tokio::join!(fetch(client, &query), fetch_start(client, query.read));
+                    (query, outcome.unwrap_or(Outcome::Failed), start)
                 });
             }
-            let Ok(Some((query, outcome))) = timeout_at(until, running.next()).await else {
+            let Ok(Some((query, outcome, start))) = timeout_at(until, running.next()).await else {
                 break;
             };
             failures = failures.map(|count| count + 1);
@@ -123,6 +127,10 @@ impl LogSampler {
                 Outcome::Forbidden => self.refused.extend([query.read.container.namespace.clone()]),
                 Outcome::Failed => {}
             }
+            if let Some((log, started)) = start.zip(query.read.started) {
+                self.counts
+                    .add_start(query.read.workload, query.read.container, started, &log);
+            }
         }
         cut
     }
@@ -135,6 +143,7 @@ impl LogSampler {
             (progress.started, progress.credentials) = (started, None);
         }
         (progress.tried, progress.needs_full_read) = (now, false);
+        progress.has_start |= read.with_start;
         let (window, lines) = match read.is_short {
             true => (SHORT_READ_TIME, SHORT_READ_LINES),
             false => (SIGNAL_WINDOW, MAX_LINES),
@@ -164,10 +173,8 @@ impl LogSampler {
         };
         let (rules, mut trial) = (&self.rules, LogCounts::default());
         trial.add(workload, container, covered.clone(), &text, rules, |_| String::new());
-        if query.read.started == Some(covered.start) {
-            trial.add_start(workload, container, &text, |_| String::new());
-        }
-        if !trial.has_errors(workload) && !trial.has_migration(workload) {
+        let is_new_start = query.read.started == Some(covered.start) && self.counts.lacks_wording_of(&trial, workload);
+        if !trial.has_errors(workload) && !trial.has_migration(workload) && !is_new_start {
             (self.counts).add(workload, container, covered, &text, rules, |_| String::new());
         } else if let Some(progress) = self.containers.get_mut(container) {
             progress.needs_full_read = true;
@@ -200,10 +207,10 @@ impl LogSampler {
             further.add(workload, container, covered, text, &self.rules, mask);
             self.counts.add_clues(further);
         } else {
-            let has_start = query.read.started == Some(covered.start);
+            let start = covered.start;
             self.counts.add(workload, container, covered, text, &self.rules, mask);
-            if has_start {
-                self.counts.add_start(workload, container, text, mask);
+            if query.read.started == Some(start) {
+                self.counts.add_start(workload, container, start, "");
             }
         }
     }
@@ -233,6 +240,23 @@ async fn fetch(client: &Client, query: &Query<'_>) -> Option<Outcome> {
     }
     let pod = read_pod(client, namespace, pod).await?;
     Some(Outcome::Read(log, is_rotated, Credentials::of([&pod])))
+}
+
+/// Returns the first lines of a container, unless the kubelet has rotated them away.
+async fn fetch_start(client: &Client, read: Read<'_>) -> Option<String> {
+    if !read.with_start {
+        return None;
+    }
+    let ContainerRef {
+        namespace,
+        pod,
+        container,
+    } = read.container;
+    let parameters = format!("container={container}&timestamps=true&limitBytes={START_BYTES}");
+    let (status, log) = request_log(client, namespace, pod, &parameters).await?;
+    let text = String::from_utf8_lossy(&log).into_owned();
+    let is_start = text.is_empty() || time_of(&text)?.duration_since(read.started?) <= MAX_FIRST_LINE_DELAY;
+    (status == StatusCode::OK && is_start).then_some(text)
 }
 
 /// Returns whether a log begins late, and would have filled a file before that at its present rate.

@@ -1,16 +1,19 @@
 //! Decides which logs a round reads.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{ContainerRef, LogTarget, Priority, ResourceRef, shares};
+use opsdeck_diagnosis::{ContainerRef, LogTarget, Priority, ResourceRef, SIGNAL_WINDOW, shares};
 
 /// The first pod of each workload is due after this time.
 const PASS_TIME: SignedDuration = SignedDuration::from_mins(3);
+/// A round reads the starts of this many logs, if it has requests left.
+const MAX_STARTS: usize = 8;
 
 /// The state of a container's log before a round.
 #[derive(Clone, Copy, Debug, Default)]
 pub(super) struct History {
     pub(super) last: Option<Timestamp>,
     pub(super) has_credentials: bool,
+    pub(super) has_start: bool,
     /// A short read has found errors, which only the time before them can judge.
     pub(super) needs_full_read: bool,
 }
@@ -24,6 +27,8 @@ pub(super) struct Read<'a> {
     pub(super) is_short: bool,
     /// The log is read only for clues, with the requests that the other reads leave.
     pub(super) is_further: bool,
+    /// The start of the log is read, too. It tells which lines of a new revision are usual.
+    pub(super) with_start: bool,
     priority: Priority,
     is_due: bool,
     history: History,
@@ -70,6 +75,7 @@ pub(super) fn next_reads(
                 started: *started,
                 is_short: is_large && is_routine && !is_further,
                 is_further,
+                with_start: false,
                 priority,
                 is_due: is_old && position < first_pod(target).count(),
                 history,
@@ -92,7 +98,16 @@ pub(super) fn next_reads(
         });
         budget -= take(members, budget.saturating_mul(quarters) / 4, &mut reads);
     }
-    take(waiting.iter_mut().collect(), budget, &mut reads);
+    budget -= take(waiting.iter_mut().collect(), budget, &mut reads);
+    let lacks_start = |read: &&mut Read<'_>| {
+        let is_old = read
+            .started
+            .is_some_and(|time| now.duration_since(time) > SIGNAL_WINDOW);
+        read.priority != Priority::Routine && is_old && !read.history.has_start
+    };
+    for read in reads.iter_mut().filter(lacks_start).take(budget.min(MAX_STARTS)) {
+        read.with_start = true;
+    }
     reads
 }
 

@@ -182,7 +182,7 @@ async fn logs_are_counted_masked_and_continued() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn only_a_start_tells_of_changed_data() {
+async fn start_is_noted_only_if_read() {
     for (started, is_start) in [("11:50:00", true), ("10:00:00", false)] {
         let mut lab = Lab::new(0, SERVER, |uri, elapsed| {
             if uri.contains("/log?") {
@@ -196,7 +196,12 @@ async fn only_a_start_tells_of_changed_data() {
         lab.cluster.add("Deployment", vec![deployment]).unwrap();
         lab.cluster.add("Pod", vec![pod]).unwrap();
         let counts = lab.sample().await.log_counts;
-        assert_eq!(counts.has_migration(&web()), is_start);
+        let stored = serde_json::to_string(&counts).unwrap();
+        assert_eq!(
+            stored.contains(&format!("\"completeSince\":\"2026-01-01T{started}Z")),
+            is_start,
+            "{stored}"
+        );
         assert!(!format!("{counts:?}").contains("swordfish"));
     }
 }
@@ -295,4 +300,28 @@ async fn kubelet_gives_usage_volumes_and_throttling() {
     );
     assert_eq!(value(&cluster, &claim("data"), Signal::VolumeUsedRatio), Some(0.75));
     assert_eq!(value(&cluster, &claim("unknown"), Signal::VolumeUsedRatio), None);
+}
+
+#[tokio::test(start_paused = true)]
+async fn start_of_suspect_is_read_once() {
+    let mut lab = Lab::new(0, SERVER, |uri, elapsed| {
+        if uri.ends_with("limitBytes=16384") {
+            return Some((200, "2026-01-01T10:00:01Z listening with swordfish\n".into()));
+        }
+        with_logs(uri, elapsed)
+    });
+    let [deployment, mut pod] = workload("web0");
+    pod["status"]["containerStatuses"][0]["state"]["running"]["startedAt"] = "2026-01-01T10:00:00Z".into();
+    lab.cluster.add("Deployment", vec![deployment]).unwrap();
+    lab.cluster.add("Pod", vec![pod]).unwrap();
+    let mut stored = String::new();
+    for _ in 0..3 {
+        stored = serde_json::to_string(&lab.sample().await.log_counts).unwrap();
+        advance(Duration::from_secs(10)).await;
+    }
+    assert_eq!(lab.requests("limitBytes=16384").len(), 1);
+    assert!(
+        stored.contains(r#""completeSince":"2026-01-01T10:00:00Z""#) && !stored.contains("swordfish"),
+        "{stored}"
+    );
 }

@@ -341,3 +341,44 @@ fn segment_removes_deleted_namespace() {
             .is_empty()
     );
 }
+
+fn notes(journal: &Journal) -> Vec<(String, Option<Timestamp>)> {
+    let mut cluster = Cluster::default();
+    journal.add_to(&mut cluster, at(20));
+    cluster
+        .observed_notes
+        .into_iter()
+        .map(|note| (note.text, note.time))
+        .collect()
+}
+
+#[test]
+fn new_annotation_is_kept_until_removed() {
+    let (before, after) = (Journal::default(), Journal::default());
+    let mut described = service(80);
+    described["metadata"]["annotations"]["about"] = "The storefront of the shop".into();
+    let mut noted = described.clone();
+    noted["metadata"]["annotations"]["x"] = "Bleibt bis Montag so".into();
+    write(&before, &described, 0);
+    write(&before, &noted, 5);
+
+    write(&after, &noted, 10);
+    after.restore(stored(&before), at(10));
+    assert_eq!(notes(&after), [("Bleibt bis Montag so".into(), Some(at(5)))]);
+    write(&after, &described, 11);
+    assert_eq!(notes(&after), []);
+}
+
+#[test]
+fn generated_config_map_has_only_new_comments() {
+    let generated = |name: &str, file: &str| {
+        let mut object = config_map(file);
+        object["metadata"]["name"] = name.into();
+        object
+    };
+    let journal = Journal::default();
+    write(&journal, &generated("web-5g7h2k9m4t", "# The port\nport=80"), 0);
+    let next = generated("web-8b2c6d4f9h", "# The port\nport=80\n# Bleibt so\nmail=off");
+    journal.record_manifests(None, Some(&next), "kubectl", at(5));
+    assert_eq!(notes(&journal), [("Bleibt so".into(), Some(at(5)))]);
+}

@@ -81,7 +81,7 @@ impl Worker<'_> {
         let mut named = (snapshot.insight_of(issue).and_then(commits::stored)).map_or_else(Vec::new, |it| it.commits);
         named.retain(|commit| !commit.by_time_alone);
         if revert::meant_to_stay(&named).is_some() {
-            return Err(NoFix::Objection);
+            return Err(NoFix::Hold);
         }
         while let Some(proposal) = proposals.next() {
             if !self.repeats_ruled_out_change(&proposal, incident).await {

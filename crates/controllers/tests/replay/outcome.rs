@@ -6,9 +6,13 @@ use super::{
     timeline::{Texts, show},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::access::Scope;
 use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::{
-    fixes::Plan,
+    fixes::{
+        Plan,
+        remarks::{self, QuoteRights},
+    },
     incidents::{report, status},
     origin,
 };
@@ -269,14 +273,22 @@ impl Outcome {
         let actions = Vec::from_iter(proposal.actions.iter().map(|action| action.action.as_str()));
         let parameters = proposal.actions.iter().flat_map(|action| &action.params);
         let parameters = Vec::from_iter(parameters.map(|(name, value)| format!("{name}={value}")));
+        let remarks = remarks::lines(&record.remarks.shown(&Scope::Cluster, &QuoteRights::ALL), 0);
         fields([
             ("at", self.time(Some(record.proposed_at))),
             ("object", object_name(&proposal.target.namespace, &proposal.target.name)),
             ("actions", actions.join(" ")),
             ("state", format!("{:?}", record.state)),
+            ("remarks", remarks.len().to_string()),
             (
                 "text",
-                format!("{} {} {}", parameters.join(" "), proposal.reason, record.message),
+                format!(
+                    "{} {} {} {}",
+                    parameters.join(" "),
+                    proposal.reason,
+                    record.message,
+                    remarks.join(" ")
+                ),
             ),
         ])
     }

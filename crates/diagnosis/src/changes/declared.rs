@@ -14,7 +14,10 @@ use crate::{
         Cluster,
         managers::{self, Manager},
     },
-    model::{Change, Drift, GoodState},
+    model::{
+        Change, Drift, GoodState,
+        note::{Note, NotePlace},
+    },
 };
 
 const LAST_APPLIED: &str = "kubectl.kubernetes.io/last-applied-configuration";
@@ -124,6 +127,17 @@ impl LiveObjects<'_> {
         for change in &mut changes {
             (change.time, change.manager) = (time, Some(HELM_MANAGER.into()));
             change.reason.clone_from(&release.description);
+            if let Some(text) = &release.description {
+                change.notes.push(Note::new(
+                    &old.resource,
+                    NotePlace::Release(release.revision),
+                    text,
+                    time,
+                ));
+            }
+            change
+                .notes
+                .extend(new.iter().flat_map(|it| it.annotations_since(&old.manifest, time)));
         }
         changes
     }
@@ -181,6 +195,7 @@ fn edits(declared: &ObjectVersion, live: &ObjectVersion, author: &str) -> Vec<Ch
             (change.time, change.manager) = (manager.time, Some(manager.name.into()));
         }
         change.reason = live.reason_since(&declared.manifest);
+        change.notes = live.annotations_since(&declared.manifest, change.time);
         let is_no_default = live.resource.group.is_empty() && defaults::has_known_defaults(&change.field);
         !change.earlier.as_ref().is_some_and(defaults::is_zero)
             || owner.is_some_and(|owner| is_no_default || (has_author && !is_author(owner)))

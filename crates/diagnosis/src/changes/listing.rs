@@ -33,7 +33,7 @@ pub fn list_changes(cluster: &Cluster, since: Timestamp, now: Timestamp) -> Vec<
     changes
 }
 
-pub(super) fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Change> {
+pub(crate) fn rollouts<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Change> {
     let revisions = revisions::of(index, workload);
     let timeline = Timeline::new(workload, &revisions);
     let steps = revisions.iter().enumerate().filter_map(|(position, revision)| {

@@ -9,16 +9,16 @@ use serde_json::{Map, Value, json};
 use super::diff::diff_in_full;
 use crate::{
     facts::{
-        BuiltInKind, managers,
+        BuiltInKind,
+        annotations::is_note,
+        managers,
         metadata::{CHANGE_CAUSE_ANNOTATION, REVISION_ANNOTATION, change_cause, created},
         tracked::tracked_fields,
     },
     model::{
         Change, ResourceRef,
-        change::{
-            CREATED, DELETED,
-            reasons::{is_memo, is_note},
-        },
+        change::{CREATED, DELETED},
+        note::first_words,
         remedy::written_fields,
     },
 };
@@ -63,7 +63,11 @@ impl ObjectVersion {
         let mut annotations = self.metadata.annotations.iter().flatten();
         let note =
             annotations.find(|(key, text)| *key != CHANGE_CAUSE_ANNOTATION && is_new(key, text) && is_note(key, text));
-        let texts: Vec<&str> = note.map(|(_, text)| text.as_str()).into_iter().chain(cause).collect();
+        let texts: Vec<&str> = note
+            .map(|(_, text)| first_words(text))
+            .into_iter()
+            .chain(cause)
+            .collect();
         let reason = texts.join("; ");
         (!reason.is_empty() && self.resource.kind != "Secret").then_some(reason)
     }
@@ -87,23 +91,12 @@ impl ObjectVersion {
         changes
     }
 
-    /// Returns the text for people that a ConfigMap holds, such as the notes of a shift.
-    fn memo(&self) -> Option<&str> {
-        if self.resource.kind != "ConfigMap" {
-            return None;
-        }
-        let data = self.manifest["data"].as_object()?;
-        data.iter()
-            .find_map(|(key, value)| value.as_str().filter(|text| is_memo(&self.resource.name, key, text)))
-    }
-
     /// Returns the creation, and then the changes since a deleted object of the same name.
     pub fn creation(&self, predecessor: Option<&Value>, now: Timestamp) -> Vec<Change> {
         let time = created(&self.metadata).unwrap_or(now);
         let managers = managers::managers(&self.resource.kind, &self.metadata);
         let first = managers.iter().min_by_key(|manager| manager.time.unwrap_or(now));
         let mut changes = vec![Change::of_object(self.resource.clone(), CREATED, time)];
-        changes[0].reason = self.memo().map(Into::into);
         // An error names the webhook, but not its configuration.
         if predecessor.is_none() && self.manifest["webhooks"].is_array() {
             changes.extend(field_changes(&self.resource, &Value::Null, &self.manifest));

@@ -39,7 +39,7 @@ use super::{
 };
 use crate::{
     logs::LogRules,
-    model::{Change, ContainerRef, Drift, ResourceRef},
+    model::{Change, ContainerRef, Drift, ResourceRef, note::Note},
     signals::{LogCounts, Signals},
 };
 
@@ -110,6 +110,8 @@ macro_rules! kinds {
             pub refused_logs: BTreeSet<String>,
             /// Changes that watches have seen, oldest first.
             pub observed_changes: Vec<Change>,
+            /// The notes that watches have seen in new annotations and new ConfigMaps.
+            pub observed_notes: Vec<Note>,
             /// The objects that differ from a good state, the most reliable source first.
             pub drifts: Vec<Drift>,
             /// True if only the one who has read the objects sees the findings, and no tenant.
@@ -155,6 +157,26 @@ macro_rules! kinds {
         })*)*
 
         impl Cluster {
+            /// Returns the objects of some namespaces, with all Services that they can call.
+            pub(crate) fn objects_in(&self, namespaces: &BTreeSet<&str>) -> Self {
+                let mut part = Self::default();
+                for namespace in namespaces {
+                    $($(part.$field.extend(self.$field.shared_in(namespace).cloned());)*)*
+                }
+                let is_selected = |object: &ResourceRef| namespaces.contains(object.namespace.as_str());
+                let revisions = self.old_replica_sets.iter().filter(|it| is_selected(&it.workload));
+                let hosts = self.config_hosts.iter().filter(|(object, _)| is_selected(object));
+                let custom = self.dynamic_objects.iter().filter(|it| namespaces.contains(namespace(&it.metadata)));
+                Self {
+                    old_replica_sets: revisions.cloned().collect(),
+                    config_hosts: hosts.map(|(object, hosts)| (object.clone(), hosts.clone())).collect(),
+                    dynamic_objects: custom.cloned().collect(),
+                    services: self.services.clone(),
+                    past: self.past.clone(),
+                    ..part
+                }
+            }
+
             /// Returns the metadata of an object of a built-in kind.
             pub fn find_metadata(&self, resource: &ResourceRef) -> Option<&ObjectMeta> {
                 None$($(.or_else(|| self.$field.find(resource).map(|object| &object.metadata)))*)*

@@ -36,6 +36,13 @@ pub(super) fn is_foreign(event: &Event) -> bool {
     event.event_time.is_some() && !other.is_empty() && own != other
 }
 
+/// Returns the program that has written an event, or an empty text.
+pub(crate) fn reporter(event: &Event) -> &str {
+    let source = event.source.as_ref().and_then(|it| it.component.as_deref());
+    let mut names = [event.reporting_component.as_deref(), source].into_iter().flatten();
+    names.find(|name| !name.is_empty()).unwrap_or_default()
+}
+
 pub(crate) fn is_warning(event: &Event) -> bool {
     event.type_.as_deref() == Some("Warning")
 }

@@ -1,4 +1,4 @@
-//! The migrations of which logs have told.
+//! The migrations of which the logs of well-known tools have told.
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
@@ -11,13 +11,7 @@ use super::{
     pod::{ContainerView, containers, runs_to_completion},
 };
 use crate::{
-    logs::{
-        data_changes::{change_at_start, change_in_step},
-        grouping::signature,
-        lines::split_time,
-        migrations::{Sign, is_migration},
-        records::Record,
-    },
+    logs::{lines::split_time, messages::Messages, records::Record},
     model::{ContainerRef, ResourceRef, shares, text::contains_any},
 };
 
@@ -35,7 +29,6 @@ const NAMES: [&str; 8] = [
 ];
 /// The logs of Jobs and init containers are read for this long. A hook's pod is soon deleted.
 const READ_TIME: SignedDuration = SignedDuration::from_mins(15);
-const MAX_FIRST_LINE_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const MAX_READS: usize = 10;
 const RETENTION: SignedDuration = SignedDuration::from_hours(24);
 const MAX_KEPT: usize = 500;
@@ -54,11 +47,10 @@ pub(crate) struct Migration {
     pub time: Timestamp,
     /// Not masked.
     pub line: String,
-    pub sign: Sign,
 }
 
 impl Migration {
-    fn new(cluster: &Cluster, container: ContainerRef, line: &str, sign: Sign) -> Option<Self> {
+    fn new(cluster: &Cluster, container: ContainerRef, line: &str) -> Option<Self> {
         let (pod, view) = find_container(cluster, &container)?;
         Some(Self {
             image: image(&view).to_owned(),
@@ -66,7 +58,6 @@ impl Migration {
             release: label(&pod.metadata, RELEASE_LABEL).map(Into::into),
             time: created(&pod.metadata).unwrap_or_default(),
             line: line.to_owned(),
-            sign,
             container,
         })
     }
@@ -89,9 +80,7 @@ impl Migration {
     /// Returns whether the same container has logged the same step, apart from its time.
     pub(crate) fn repeats(&self, other: &Self) -> bool {
         let [own, earlier] = [self, other].map(|it| Record::of(&it.line).line.message);
-        // The number of a step tells it from the last one, but a usual start can count anything.
-        let is_same = own == earlier || (self.sign == Sign::ChangeAtStart && signature(&own) == signature(&earlier));
-        self.container.container == other.container.container && is_same
+        self.container.container == other.container.container && own == earlier
     }
 }
 
@@ -119,11 +108,6 @@ fn find_container<'a>(cluster: &'a Cluster, container: &ContainerRef) -> Option<
     Some((pod, containers(pod).find(|it| it.status.name == container.container)?))
 }
 
-fn is_completed_step(cluster: &Cluster, container: &ContainerRef) -> bool {
-    find_container(cluster, container)
-        .is_some_and(|(pod, it)| it.has_completed() && (it.is_init || job_of(pod).is_some()))
-}
-
 pub(crate) fn is_named_like_migration(name: &str) -> bool {
     contains_any(name, &NAMES)
 }
@@ -137,14 +121,15 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
         .collect();
     let read = cluster.logs.containers().filter(|it| is_selected(&it.namespace));
     let read = read.filter_map(|container| {
-        let (line, sign) = sign_in_log(cluster, container)?;
-        Migration::new(cluster, container.clone(), line, sign)
+        let mut lines = cluster.logs.lines(container).map(|line| split_time(line).1);
+        let line = lines.rfind(|line| line.len() <= MAX_LINE_BYTES && Messages::Migrations.matches(line))?;
+        Migration::new(cluster, container.clone(), line)
     });
     let sampled = cluster
         .log_counts
         .migrations()
         .filter(|(it, ..)| is_selected(&it.namespace));
-    let sampled = sampled.filter_map(|(it, line, sign)| Migration::new(cluster, it, line, sign));
+    let sampled = sampled.filter_map(|(it, line)| Migration::new(cluster, it, line));
     for migration in read.chain(sampled) {
         // All replicas of a release can log the same step.
         let is_known = |known: &Migration| {
@@ -152,7 +137,6 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
                 && known.container.container == migration.container.container
                 && (&known.image, &known.job) == (&migration.image, &migration.job)
                 && (known.container == migration.container || known.line == migration.line)
-                && known.sign <= migration.sign
         };
         if !found.iter().any(is_known) {
             found.push(migration);
@@ -161,48 +145,12 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec
     found
 }
 
-fn sign_in_log<'a>(cluster: &'a Cluster, container: &ContainerRef) -> Option<(&'a str, Sign)> {
-    let runs: [Vec<&str>; 2] = cluster.logs.runs(container)?.map(|run| {
-        let lines = run.iter().map(|line| split_time(line).1);
-        lines.filter(|line| line.len() <= MAX_LINE_BYTES).collect()
-    });
-    if let Some(line) = runs.iter().flatten().rfind(|line| is_migration(line)) {
-        return Some((line, Sign::Explicit));
-    }
-    if is_completed_step(cluster, container) {
-        return Some((change_in_step(&runs.concat())?, Sign::ChangeInStep));
-    }
-    let [previous, current] = &runs;
-    let line = [(previous, true), (current, false)]
-        .into_iter()
-        .filter(|(_, is_previous)| has_start(cluster, container, *is_previous))
-        .find_map(|(run, _)| change_at_start(run))?;
-    Some((line, Sign::ChangeAtStart))
-}
-
-/// Of a long log, only the end is read.
-fn has_start(cluster: &Cluster, container: &ContainerRef, is_previous: bool) -> bool {
-    let Some(Some(first)) = cluster.logs.times(container, is_previous).first() else {
-        return true;
-    };
-    let Some((_, view)) = find_container(cluster, container) else {
-        return false;
-    };
-    let of_ended = view.terminated().and_then(|it| it.started_at.as_ref()).map(|it| it.0);
-    let start = if is_previous {
-        of_ended
-    } else {
-        view.started_at().or(of_ended)
-    };
-    start.is_none_or(|start| first.duration_since(start) <= MAX_FIRST_LINE_DELAY)
-}
-
 /// Returns the migrations that the next diagnosis must know. The next run of a crashing container
 /// finds nothing left to migrate.
 pub(crate) fn to_keep(cluster: &Cluster, now: Timestamp) -> Vec<Migration> {
     let mut all = find(cluster, |_| true);
     all.retain(|it| now.duration_since(it.time) < RETENTION);
-    all.sort_by_key(|it| (it.sign == Sign::ChangeAtStart, Reverse(it.time)));
+    all.sort_by_key(|it| Reverse(it.time));
     shares::remove_excess(&mut all, MAX_KEPT, |it| (&it.container.namespace, 1));
     all
 }
@@ -225,20 +173,21 @@ pub(crate) fn containers_to_read(cluster: &Cluster, now: Timestamp) -> Vec<Conta
         let is_other_job =
             !is_hook && job_of(pod).is_some() && controller(job.map_or(&pod.metadata, |job| &job.metadata)).is_none();
         let can_migrate = |it: &ContainerView<'_>| {
-            let has_main_image = || containers(pod).any(|main| !main.is_init && main.status.image == it.status.image);
-            let is_step = it.is_init && it.has_completed();
-            ((is_hook || is_other_job) && (it.is_running() || it.has_completed()))
-                || (is_step && (is_named_like_migration(&it.status.name) || has_main_image()))
+            let is_step = is_hook || is_other_job || (it.is_init && !it.is_native_sidecar());
+            is_step && (it.has_completed() || (it.is_running() && !it.is_init))
         };
         let owner = controller(&pod.metadata).map_or("", |owner| owner.name.as_str());
-        for container in containers(pod).filter(can_migrate).map(|it| it.reference()) {
+        for view in containers(pod).filter(can_migrate) {
+            let has_main_image = containers(pod).any(|main| !main.is_init && main.status.image == view.status.image);
+            let is_likely = is_hook || (view.is_init && (has_main_image || is_named_like_migration(&view.status.name)));
+            let container = view.reference();
             // The first pod of a revision finds the steps, and leaves none to the others.
             if seen.insert((owner, container.namespace.clone(), container.container.clone())) {
-                wanted.push((is_other_job, container));
+                wanted.push((is_likely, container));
             }
         }
     }
-    let (others, likely): (Vec<_>, Vec<_>) = wanted.into_iter().rev().partition(|(is_other_job, _)| *is_other_job);
+    let (likely, others): (Vec<_>, Vec<_>) = wanted.into_iter().rev().partition(|(is_likely, _)| *is_likely);
     let in_turns = [likely, others].into_iter().flat_map(|group| {
         let newest_first = group.into_iter().map(|(_, container)| container).collect();
         shares::take_turns(newest_first, |it: &ContainerRef| &it.namespace)
@@ -251,10 +200,7 @@ impl Cluster {
     /// log of that image was read.
     pub fn has_migrated(&self, workload: &ResourceRef, image: &str) -> Option<bool> {
         let migrations = find(self, |namespace| namespace == workload.namespace);
-        if migrations
-            .iter()
-            .any(|it| it.is_by(image) && it.sign != Sign::ChangeAtStart)
-        {
+        if migrations.iter().any(|it| it.is_by(image)) {
             return Some(true);
         }
         let mut all = self.pods.in_namespace(&workload.namespace).flat_map(containers);

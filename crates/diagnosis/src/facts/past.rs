@@ -8,7 +8,7 @@ use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
-use super::{entrances::History, migrations::Migration};
+use super::{entrances::History, migrations::Migration, runs::Run};
 use crate::model::{Cause, Expectation, ResourceRef, Symptom};
 
 /// A container without a readiness probe is ready for moments before it crashes.
@@ -28,6 +28,7 @@ pub struct Past {
     pub(crate) stops: HashMap<String, Range<Timestamp>>,
     pub(crate) faults: Faults,
     pub(crate) migrations: Vec<Migration>,
+    pub(crate) runs: Vec<Run>,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     pub(crate) starts: HashMap<ResourceRef, Timestamp>,
     /// The shared change of which each workload was a part, and the revision that it had.

@@ -14,6 +14,7 @@ use opsdeck_resources::built_in::{Json, template_to_text};
 use serde_json::Value;
 
 use super::{
+    annotations,
     index::Index,
     job::condition,
     metadata::{self, annotation, controller, created, name},
@@ -54,6 +55,7 @@ const JOB_LABELS: &[&str] = &[
 #[derive(Debug)]
 pub(crate) struct Revision<'a> {
     pub name: &'a str,
+    pub metadata: &'a ObjectMeta,
     pub number: Option<i64>,
     pub created: Option<Timestamp>,
     /// True if the template was rolled out more than once. `created` is the first time.
@@ -83,6 +85,7 @@ impl<'a> Revision<'a> {
         let rollout_revision = || annotation(metadata, ROLLOUT_REVISION_ANNOTATION)?.parse().ok();
         Self {
             name: name(metadata),
+            metadata,
             number: metadata::revision(metadata).or_else(rollout_revision),
             created: created(metadata),
             is_reused: history(metadata).next().is_some(),
@@ -237,6 +240,7 @@ pub(crate) fn old_revision(replica_set: &ReplicaSet) -> Option<ControllerRevisio
     let annotations: BTreeMap<_, _> = history(metadata)
         .chain(reason)
         .map(|(key, value)| (key.clone(), value.clone()))
+        .chain(annotations::to_keep("ReplicaSet", metadata))
         .collect();
     Some(ControllerRevision {
         revision: metadata::revision(metadata)?,

@@ -12,31 +12,25 @@ use k8s_openapi::{
 use opsdeck_api::WorkloadKind;
 
 use super::{
+    annotations::{self, HOLD_ANNOTATION},
     config::writes_data,
+    event::reporter,
     identity::IDENTITY_ANNOTATIONS,
     metadata::{
         CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REPOSITORY_ANNOTATION,
-        REVISION_ANNOTATION, TUNNEL_ANNOTATION, controller, label,
+        REVISION_ANNOTATION, TUNNEL_ANNOTATION, controller, label, owner,
     },
-    pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready},
+    pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready, runs_to_completion},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
-    tracked::{tracked_fields, trim_managers},
+    tracked::trim_managers,
 };
-use crate::model::{change::reasons::is_note, remedy::written_fields};
+use crate::model::remedy::written_fields;
 
 /// Trims the metadata of a built-in kind. Keeps the managers of the fields whose changes matter.
 pub(crate) fn trim_metadata_of(kind: &str, metadata: &mut ObjectMeta) {
+    let notes = annotations::to_keep(kind, metadata);
     let managers = trim_managers(kind, metadata.managed_fields.take());
     let uid = metadata.uid.take();
-    let mut notes = Vec::new();
-    if tracked_fields(kind).is_some() || kind == "PersistentVolumeClaim" {
-        let found = metadata
-            .annotations
-            .iter()
-            .flatten()
-            .filter(|(key, text)| is_note(key, text));
-        notes.extend(found.map(|(key, text)| (key.clone(), text.clone())));
-    }
     trim_metadata(metadata);
     metadata.managed_fields = managers;
     if !notes.is_empty() {
@@ -63,6 +57,7 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
     if let Some(annotations) = &mut metadata.annotations {
         let used = [
             CHANGE_CAUSE_ANNOTATION,
+            HOLD_ANNOTATION,
             IGNORE_ANNOTATION,
             REPOSITORY_ANNOTATION,
             ROLLOUT_REVISION_ANNOTATION,
@@ -80,9 +75,13 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
 }
 
 /// Reduces the metadata of a Secret or ConfigMap to name, labels, owners, times and the names of
-/// its keys. Annotations can contain the values.
+/// its keys. Annotations can contain the values, so only that of a hold stays.
 pub fn trim_config_metadata(metadata: &mut ObjectMeta) {
-    metadata.annotations = None;
+    let hold = metadata
+        .annotations
+        .take()
+        .and_then(|mut all| all.remove_entry(HOLD_ANNOTATION));
+    metadata.annotations = hold.map(|entry| [entry].into());
     if let Some(entries) = &mut metadata.managed_fields {
         entries.retain(writes_data);
     }
@@ -137,6 +136,8 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
     let is_stable = is_ready(pod) && !has_restarted(pod);
     // A recording can have a failing pod without its workload.
     let keeps_mounts = !is_ready(pod) && has_restarted(pod);
+    // The remarks on a fix ask which Secrets a single run has used.
+    let is_single_run = runs_to_completion(pod) && owner("Pod", &pod.metadata).is_none_or(|(kind, _)| kind != "Job");
     let Some(spec) = &mut pod.spec else { return };
     spec.preemption_policy = None;
     spec.service_account = None;
@@ -144,7 +145,7 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
     let has_template = controller(&pod.metadata).is_some_and(|owner| WorkloadKind::owns_pods(&owner.kind));
     if is_running {
         if let Some(volumes) = &mut spec.volumes {
-            volumes.retain(|volume| keeps_mounts || volume.persistent_volume_claim.is_some());
+            volumes.retain(|volume| keeps_mounts || is_single_run || volume.persistent_volume_claim.is_some());
             volumes.shrink_to_fit();
         }
         spec.volumes.take_if(|volumes| volumes.is_empty());
@@ -164,7 +165,9 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
         .iter_mut()
         .chain(spec.init_containers.iter_mut().flatten())
     {
-        container.env_from = None;
+        if !is_single_run {
+            container.env_from = None;
+        }
         container.security_context = None;
         container.image_pull_policy = None;
         container.termination_message_path = None;
@@ -221,8 +224,8 @@ fn trim_pod_status(status: &mut PodStatus, spec: Option<&PodSpec>) {
 
 pub(crate) fn trim_event(event: &mut Event) {
     event.metadata.labels = None;
+    event.reporting_component = Some(reporter(event).to_owned()).filter(|it| !it.is_empty());
     event.source = None;
-    event.reporting_component = None;
     event.reporting_instance = None;
     event.involved_object.uid = None;
     event.involved_object.resource_version = None;

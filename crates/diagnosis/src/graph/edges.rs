@@ -88,7 +88,7 @@ pub(super) fn of(index: &Index<'_>, object: &ResourceRef, relation: Relation) ->
     edges
 }
 
-fn of_workload(index: &Index<'_>, workload: &Workload<'_>, relation: Relation) -> Vec<Edge> {
+pub(super) fn of_workload(index: &Index<'_>, workload: &Workload<'_>, relation: Relation) -> Vec<Edge> {
     let own = |kind, name: &str| ResourceRef::new(kind, &workload.resource.namespace, name);
     match relation {
         Relation::Calls => calls(index, workload),

@@ -1,5 +1,5 @@
 //! The patterns of the folder `message-patterns`, for messages of Kubernetes, container runtimes,
-//! storage drivers and operators. A rule selects the file for the kind of message that it reads.
+//! storage drivers, operators and people. A rule selects the file for the kind that it reads.
 
 use std::sync::LazyLock;
 
@@ -35,12 +35,15 @@ files! {
     ImagePulls: "image-pulls",
     Issuers: "issuers",
     LoadBalancers: "load-balancers",
+    Migrations: "migrations",
     Mounts: "mounts",
     NamedVolumes: "named-volumes",
     NetworkPlugins: "network-plugins",
     NodeAutoscalers: "node-autoscalers",
+    Prohibitions: "prohibitions",
     Provisioning: "provisioning",
     Scheduler: "scheduler",
+    UnsavedData: "unsaved-data",
     Webhooks: "webhooks",
 }
 

@@ -2,7 +2,6 @@
 
 mod describe;
 pub(crate) mod drift;
-pub(crate) mod reasons;
 
 use std::sync::Arc;
 
@@ -13,6 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     access::{Reopening, reopening},
+    note::Note,
     quantity,
     remedy::FIELD_MANAGER,
     resource::ResourceRef,
@@ -20,8 +20,8 @@ use super::{
 };
 
 /// The fields of the changes that stand for the creation and the deletion of an object.
-pub(crate) const CREATED: &str = "metadata.creationTimestamp";
-pub(crate) const DELETED: &str = "metadata.deletionTimestamp";
+pub const CREATED: &str = "metadata.creationTimestamp";
+pub const DELETED: &str = "metadata.deletionTimestamp";
 /// The field of a change of a ConfigMap or a Secret.
 pub(crate) const DATA: &str = "data";
 /// Parts of the names of annotations that only serve to replace the pods.
@@ -77,6 +77,9 @@ pub struct Change {
     /// The earlier failure of the new value. Findings lack it, too.
     #[serde(skip)]
     pub failed_before: Option<Arc<FailedValue>>,
+    /// The annotations and the Helm description that came with the change. Findings lack them.
+    #[serde(skip)]
+    pub notes: Vec<Note>,
 }
 
 /// Returns whether one field is the other, or lies in it.
@@ -118,7 +121,7 @@ impl Change {
     }
 
     /// Returns the old and the new value, even if they are long.
-    fn texts(&self) -> [Option<&str>; 2] {
+    pub(crate) fn texts(&self) -> [Option<&str>; 2] {
         let [from, to] = self
             .long_texts
             .as_deref()
@@ -137,6 +140,21 @@ impl Change {
         reopening(&self.field, to, from)
     }
 
+    /// Returns whether the reason is the content of a new ConfigMap, which not everybody may read.
+    /// Only the journals of earlier releases have such reasons.
+    pub fn quotes_config_map(&self) -> bool {
+        self.resource.kind == "ConfigMap" && self.field == CREATED
+    }
+
+    /// Returns whether the change stops something, or can take its traffic away.
+    pub(crate) fn closes(&self) -> bool {
+        match self.field.as_str() {
+            "spec.replicas" => self.to.as_deref() == Some("0"),
+            "spec.suspend" | "spec.unschedulable" => self.to.as_deref() == Some("true"),
+            field => field == DELETED || self.resource.kind == "NetworkPolicy",
+        }
+    }
+
     pub(crate) fn is_by_opsdeck(&self) -> bool {
         self.manager.as_deref() == Some(FIELD_MANAGER)
     }
@@ -147,6 +165,7 @@ impl Change {
             earlier: None,
             long_texts: None,
             failed_before: None,
+            notes: Vec::new(),
             ..self
         }
     }

@@ -65,7 +65,7 @@ opsdeck_api::words! {
         Maintenance = "the node is in maintenance",
         Infrastructure = "no change of an object repairs a zone, a node pool, a registry or a host",
         Protection = "the suspected change restricts access or replaces a credential",
-        Objection = "something speaks against each remedy, and the advice quotes it",
+        Hold = "something speaks against each remedy, and the advice quotes it",
         RollbackRuledOut = "an earlier pod template would not help, or could do harm",
         AwaitsError = "several changes are suspected by their time alone, and no log has named the error yet",
         AwaitsRevision = "the new labels of the workload are in no revision yet",

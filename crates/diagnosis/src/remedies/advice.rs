@@ -2,7 +2,7 @@
 
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
-use super::{choice::Choice, commands::can_work, objections::Objection};
+use super::{choice::Choice, commands::can_work, holds::Hold};
 use crate::{
     changes::Blame,
     facts::{Index, revisions::can_roll_back},
@@ -20,7 +20,7 @@ pub(super) struct Advisor<'s, 'a> {
     suggested: &'s [Remedy],
     suspicion: Option<&'s Suspicion>,
     is_by_time_alone: bool,
-    objections: &'s [Objection],
+    holds: &'s [Hold],
 }
 
 impl<'s, 'a> Advisor<'s, 'a> {
@@ -40,8 +40,8 @@ impl<'s, 'a> Advisor<'s, 'a> {
             symptom,
             suspects,
             suggested: choice.suggested,
-            objections: &choice.objections,
-            suspicion: if is_waiting || !choice.objections.is_empty() {
+            holds: &choice.holds,
+            suspicion: if is_waiting || !choice.holds.is_empty() {
                 None
             } else {
                 suspects.suspicion.as_ref()
@@ -51,8 +51,8 @@ impl<'s, 'a> Advisor<'s, 'a> {
     }
 
     pub(super) fn fix(&self, remedies: &[Remedy]) -> Option<Fix> {
-        if let (Some(objection), []) = (self.objections.first(), remedies) {
-            return Some(self.without_remedy(objection));
+        if let (Some(hold), []) = (self.holds.first(), remedies) {
+            return Some(self.without_remedy(hold));
         }
         let mut fix = self.best_fix(remedies).or_else(|| self.symptom.fix.clone())?;
         // The text can repeat that of the rule as an alternative.
@@ -77,19 +77,19 @@ impl<'s, 'a> Advisor<'s, 'a> {
         } else if self.is_by_time_alone {
             fix.text = join([fix.text, "The change is suspected by its time alone.".into()]);
         }
-        if let Some(objection) = self.objections.iter().find(|it| it.does_harm) {
-            fix.text = join([fix.text, objection.text.clone()]);
+        if let Some(hold) = self.holds.iter().find(|it| it.does_harm) {
+            fix.text = join([fix.text, hold.text.clone()]);
         }
         Some(fix)
     }
 
     /// Returns the sign, and the advice of the rule unless that leads to the same harm.
-    fn without_remedy(&self, objection: &Objection) -> Fix {
-        let is_own = self.objections.iter().any(|it| self.suggested.contains(&it.remedy));
+    fn without_remedy(&self, hold: &Hold) -> Fix {
+        let is_own = self.holds.iter().any(|it| self.suggested.contains(&it.remedy));
         let own = if is_own { None } else { self.symptom.fix.clone() };
         let own = own.unwrap_or_default();
         let request = "A person can still request it.".into();
-        let text = join([objection.text.clone(), request, own.text.clone()]);
+        let text = join([hold.text.clone(), request, own.text.clone()]);
         if own.is_read_only() {
             return Fix { text, ..own };
         }

@@ -1,12 +1,11 @@
 //! Orders the remedies of the rule and of the suspects.
 
 use jiff::SignedDuration;
-use opsdeck_api::Phrase;
 
 use super::{
     commands::can_work,
+    holds::{Hold, Review},
     last_resort,
-    objections::{Objection, Review},
 };
 use crate::{
     changes::Blame,
@@ -26,10 +25,8 @@ pub(super) struct Choice<'s> {
     /// The remedies of the rule, which the text of the rule describes.
     pub suggested: &'s [Remedy],
     pub by_time_alone: Vec<Remedy>,
-    pub explained: Vec<Remedy>,
     /// In the order that the remedies had.
-    pub objections: Vec<Objection>,
-    pub checked: Vec<(Remedy, Phrase)>,
+    pub holds: Vec<Hold>,
 }
 
 impl<'s> Choice<'s> {
@@ -48,9 +45,7 @@ impl<'s> Choice<'s> {
             outcome,
             suggested,
             by_time_alone,
-            explained: Vec::new(),
-            objections: Vec::new(),
-            checked: Vec::new(),
+            holds: Vec::new(),
         };
         choice.review(index, symptom, suspects);
         choice
@@ -71,33 +66,25 @@ impl<'s> Choice<'s> {
             if self.outcome != Err(NoRemedyReason::AwaitsError)
                 && let Some(rollback) = suspects.suspicion.as_ref().and_then(Suspicion::rollback)
             {
-                self.objections.extend(review.judge(&rollback).err().map(|it| *it));
+                self.holds.extend(review.hold(&rollback));
             }
             return;
         };
         let mut is_best_harmful = false;
         for (position, remedy) in std::mem::take(remedies).into_iter().enumerate() {
-            match review.judge(&remedy) {
-                Err(objection) => {
-                    is_best_harmful |= position == 0 && objection.does_harm;
-                    self.objections.push(*objection);
+            match review.hold(&remedy) {
+                Some(hold) => {
+                    is_best_harmful |= position == 0 && hold.does_harm;
+                    self.holds.push(hold);
                 }
                 // The best suspect still explains the problem, so a guess would undo an innocent
                 // change.
-                Ok(_) if is_best_harmful && self.by_time_alone.contains(&remedy) => {}
-                Ok(checked) => {
-                    if !checked.is_empty() {
-                        self.checked.push((remedy.clone(), checked));
-                    }
-                    if review.undoes_explained(&remedy) {
-                        self.explained.push(remedy.clone());
-                    }
-                    remedies.push(remedy);
-                }
+                None if is_best_harmful && self.by_time_alone.contains(&remedy) => {}
+                None => remedies.push(remedy),
             }
         }
         if remedies.is_empty() {
-            self.outcome = Err(NoRemedyReason::Objection);
+            self.outcome = Err(NoRemedyReason::Hold);
         }
     }
 

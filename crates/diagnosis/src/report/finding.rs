@@ -21,7 +21,7 @@ use crate::{
         clue::{Clue, RuledOut},
         symptom,
     },
-    remedies::{Remedies, objections::Objection},
+    remedies::{Remedies, holds::Hold},
     roots::Root,
     rules::routers::is_router,
     suspects::{Suspects, certainty},
@@ -78,13 +78,7 @@ pub struct Finding {
     pub by_time_alone: Vec<Remedy>,
     /// The remedies against which something speaks.
     #[serde(skip)]
-    pub objections: Vec<Objection>,
-    /// The sentence about the signs that were searched, for each remedy that has one.
-    #[serde(skip)]
-    pub checked: Vec<(Remedy, Phrase)>,
-    /// The remedies that undo a change which its author has explained.
-    #[serde(skip)]
-    pub explained: Vec<Remedy>,
+    pub holds: Vec<Hold>,
     /// The signals on which the finding rests, the deciding one first.
     #[serde(skip)]
     pub signals: Vec<(ResourceRef, Signal)>,
@@ -192,9 +186,7 @@ impl Finding {
             fix: remedies.fix,
             remedies: proposed,
             by_time_alone: remedies.by_time_alone,
-            objections: remedies.objections,
-            checked: remedies.checked,
-            explained: remedies.explained,
+            holds: remedies.holds,
             situation,
             path,
             ..Self::of_symptom(symptom, certainty, confidence)
@@ -242,9 +234,7 @@ impl Finding {
             is_of_own_release: false,
             remedies: Vec::new(),
             by_time_alone: Vec::new(),
-            objections: Vec::new(),
-            checked: Vec::new(),
-            explained: Vec::new(),
+            holds: Vec::new(),
             situation: Situation::default(),
             path: Vec::new(),
         }

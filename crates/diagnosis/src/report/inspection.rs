@@ -19,7 +19,7 @@ use crate::{
         Cause, Change, Remedy, ResourceRef, Severity, Symptom,
         clue::{Clue, RuledOut},
     },
-    remedies::objections::Review,
+    remedies::holds::Review,
 };
 
 /// The facts about one workload. Their values are not masked.
@@ -31,8 +31,8 @@ pub struct Inspection {
     /// The changes of the day before the problem.
     pub changes: Vec<Change>,
     pub suspect: Option<SuspectRollout>,
-    /// The sign that speaks against the rollback of the suspect.
-    pub objection: Option<Phrase>,
+    /// The fact that holds back the rollback of the suspect.
+    pub hold: Option<Phrase>,
     /// The most telling fact comes first.
     pub clues: Vec<Clue>,
     pub ruled_out: Vec<RuledOut>,
@@ -71,13 +71,13 @@ pub fn inspect(
             evidence: &[],
             changes: changes.iter().collect(),
         };
-        let objection = suspect.as_ref().and_then(|suspect| {
+        let hold = suspect.as_ref().and_then(|suspect| {
             let rollback = Remedy::Rollback {
                 workload: workload.resource.clone(),
                 revision: suspect.earlier_revision,
                 subject: suspect.subject.clone(),
             };
-            Some(review.judge(&rollback).err()?.text)
+            Some(review.hold(&rollback)?.text)
         });
         let symptom = Symptom {
             since: Some(since),
@@ -89,7 +89,7 @@ pub fn inspect(
         let inspection = Inspection {
             clues: best,
             ruled_out,
-            objection,
+            hold,
             situation: Situation {
                 edit: Edit::open(&index, &workload.resource, &[]),
                 ..situation::of(&index, &workload.resource, &[])

@@ -4,6 +4,7 @@ mod container;
 mod interval;
 mod pattern;
 mod routes;
+pub(crate) mod wordings;
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
@@ -14,7 +15,7 @@ use self::interval::{Interval, time_of};
 pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, pattern::Pattern};
 use super::{Retention, Series};
 use crate::{
-    logs::{LogRules, data_changes::change_at_start, lines::split_time, migrations::Sign, sampled::error_weight},
+    logs::{LogRules, sampled::error_weight},
     model::{ContainerRef, ResourceRef, Signal},
     signals,
 };
@@ -59,22 +60,27 @@ impl LogCounts {
         counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
     }
 
-    /// Notes a change of data in a log that begins with the start of its container. [`Self::add`]
-    /// must have counted that log.
-    pub fn add_start(
-        &mut self,
-        workload: &ResourceRef,
-        container: &ContainerRef,
-        log: &str,
-        mask: impl Fn(&str) -> String,
-    ) {
-        let lines: Vec<&str> = log.lines().map(|line| split_time(line).1).collect();
-        if let Some(line) = change_at_start(&lines)
-            && let Some(containers) = self.0.get_mut(workload)
+    /// Returns whether another read of a known workload has a new kind of line.
+    pub fn lacks_wording_of(&self, other: &Self, workload: &ResourceRef) -> bool {
+        other.containers(workload).any(|(name, added)| {
+            let own = self.of_container(workload, name);
+            own.is_some_and(|own| {
+                added
+                    .wordings
+                    .examples
+                    .iter()
+                    .any(|it| own.wordings.first_seen(it.wording).is_none())
+            })
+        })
+    }
+
+    /// Notes that a log was read from the start of its container. `uncounted` has those first lines
+    /// that [`Self::add`] has not got. None of their text is kept.
+    pub fn add_start(&mut self, workload: &ResourceRef, container: &ContainerRef, started: Timestamp, uncounted: &str) {
+        if let Some(containers) = self.0.get_mut(workload)
             && let Some(counts) = Arc::make_mut(containers).get_mut(&container.container)
         {
-            let line = mask(line).chars().take(MAX_EXAMPLE_CHARS).collect();
-            counts.start_changes.insert(container.pod.clone(), line);
+            counts.wordings.add_start(started, uncounted);
         }
     }
 
@@ -111,22 +117,15 @@ impl LogCounts {
 
     pub fn has_migration(&self, workload: &ResourceRef) -> bool {
         self.containers(workload)
-            .any(|(_, counts)| !counts.migrations.is_empty() || !counts.start_changes.is_empty())
+            .any(|(_, counts)| !counts.migrations.is_empty())
     }
 
     /// Returns the lines that tell of a migration.
-    pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str, Sign)> {
+    pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str)> {
         self.0.iter().flat_map(|(workload, containers)| {
             containers.iter().flat_map(move |(name, counts)| {
-                let explicit = counts.migrations.iter().map(|(pod, line)| (pod, line, Sign::Explicit));
-                let at_start = counts
-                    .start_changes
-                    .iter()
-                    .map(|(pod, line)| (pod, line, Sign::ChangeAtStart));
-                let all = explicit.chain(at_start);
-                all.map(move |(pod, line, sign)| {
-                    (ContainerRef::new(&workload.namespace, pod, name), line.as_str(), sign)
-                })
+                let lines = counts.migrations.iter();
+                lines.map(move |(pod, line)| (ContainerRef::new(&workload.namespace, pod, name), line.as_str()))
             })
         })
     }

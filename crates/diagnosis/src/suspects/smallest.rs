@@ -55,10 +55,18 @@ pub(super) fn of_template<'c>(symptom: &Symptom, changes: &'c [Change]) -> Vec<V
     let is_topical =
         |change: &Change| is_blamed(change) || (!change.is_of_image() && relevance(symptom, change) == Fit::Topical);
     let is_suspect = |change: &Change| is_topical(change) || (!change.is_of_image() && can_cause(change));
+    let mut suspects = with_coupled(&all, is_suspect);
+    // Each release has new labels and annotations. They do not explain what the rest of it can.
+    if suspects
+        .iter()
+        .all(|it| it.field.contains(".template.metadata.") && relevance(symptom, it) == Fit::Unrelated)
+    {
+        suspects.clear();
+    }
     distinct([
         with_coupled(&all, is_blamed),
         with_coupled(&all, is_topical),
-        with_coupled(&all, is_suspect),
+        suspects,
         all,
     ])
 }

@@ -1,11 +1,12 @@
 //! Tests of the changes before a problem, and of the rollback as its fix.
 
 mod failed_values;
+mod holds;
 mod inspection;
 mod log_samples;
 mod logged;
-mod objections;
 mod objects;
+mod remarks;
 mod restraint;
 mod revisions;
 mod undone;

@@ -10,19 +10,23 @@ use std::sync::Arc;
 /// Diagnoses a cluster, and checks that its trimmed objects give the same findings.
 #[track_caller]
 pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
-    let mut trimmer = Trimmer(cluster.clone());
-    visit_kinds(&mut trimmer);
-    for object in &mut trimmer.0.dynamic_objects {
-        Arc::make_mut(object).trim();
-    }
-    shrink(&mut trimmer.0);
-    let [complete, trimmed] = [cluster, &trimmer.0].map(|cluster| opsdeck_diagnosis::diagnose(cluster, now));
+    let [complete, trimmed] = [cluster, &trimmed(cluster)].map(|cluster| opsdeck_diagnosis::diagnose(cluster, now));
     assert_eq!(complete.findings, trimmed.findings, "a rule reads a trimmed field");
     for finding in &complete.findings {
         crate::agreement::check(finding, cluster);
         crate::translation::check(finding);
     }
     complete
+}
+
+pub(crate) fn trimmed(cluster: &Cluster) -> Cluster {
+    let mut trimmer = Trimmer(cluster.clone());
+    visit_kinds(&mut trimmer);
+    for object in &mut trimmer.0.dynamic_objects {
+        Arc::make_mut(object).trim();
+    }
+    shrink(&mut trimmer.0);
+    trimmer.0
 }
 
 /// Removes what the watches of a large cluster leave out, too.

@@ -145,8 +145,8 @@ impl<'a> Incident<'a> {
         for candidate in candidates {
             if !self.is_in_scope(&candidate) {
                 reasons.push(NoFix::OutOfScope);
-            } else if self.objection_to(&candidate).is_some() {
-                reasons.push(NoFix::Objection);
+            } else if self.hold_on(&candidate).is_some() {
+                reasons.push(NoFix::Hold);
             } else if let Some(reason) = self.why_ruled_out(&candidate) {
                 reasons.push(reason);
             } else {
@@ -154,7 +154,7 @@ impl<'a> Incident<'a> {
             }
         }
         let of_runbooks = self.runbook_proposals().into_iter();
-        proposals.extend(of_runbooks.filter(|it| self.objection_to(it).is_none()));
+        proposals.extend(of_runbooks.filter(|it| self.hold_on(it).is_none()));
         match reasons.into_iter().next() {
             Some(reason) if proposals.is_empty() => Err(reason),
             _ => Ok(proposals),
@@ -183,7 +183,7 @@ impl<'a> Incident<'a> {
                 _ if !origin::is_diagnosed(issue) => NoFix::NotDiagnosed,
                 None if !self.has_say() => NoFix::OutOfScope,
                 None => NoFix::NoFinding,
-                Some((finding, _)) if !finding.objections.is_empty() => NoFix::Objection,
+                Some((finding, _)) if !finding.holds.is_empty() => NoFix::Hold,
                 Some((finding, _)) if finding.remedies.is_empty() => NoFix::NoRemedy,
                 Some(_) => NoFix::NoAction,
             });
@@ -335,23 +335,23 @@ impl<'a> Incident<'a> {
         }
     }
 
-    /// Returns the sign that speaks against a proposal of the rules, or of a matching runbook.
-    pub(super) fn objection_to(&self, proposal: &Proposed) -> Option<&'a Phrase> {
+    /// Returns the fact that holds back a proposal of the rules, or of a matching runbook.
+    pub(super) fn hold_on(&self, proposal: &Proposed) -> Option<&'a Phrase> {
         let (finding, cluster) = (self.finding()?, &self.observed?.cluster);
         if proposal.runbook.is_some() {
             // Other actions can do the same harm: more memory also replaces the pods.
-            let objection = finding.objections.iter().find(|it| it.does_harm)?;
+            let hold = finding.holds.iter().find(|it| it.does_harm)?;
             let only_reads = (proposal.actions.iter()).all(|it| it.action == ActionType::ExecDiagnostic);
-            return (!only_reads).then_some(&objection.text);
+            return (!only_reads).then_some(&hold.text);
         }
-        let objection = finding.objections.iter().find(|objection| {
+        let hold = finding.holds.iter().find(|hold| {
             // A revert in Git takes back whole commits, so it includes each smaller undo.
-            let is_undo = !matches!(objection.remedy, Remedy::ReplacePods { .. } | Remedy::SuspendJob { .. });
+            let is_undo = !matches!(hold.remedy, Remedy::ReplacePods { .. } | Remedy::SuspendJob { .. });
             let is_same = |other: Proposal| from_rules(&other).is_same(proposal);
-            (proposal.revert.is_some() && objection.does_harm && is_undo)
-                || propose::of_remedy(&objection.remedy, finding, cluster).is_some_and(is_same)
+            (proposal.revert.is_some() && hold.does_harm && is_undo)
+                || propose::of_remedy(&hold.remedy, finding, cluster).is_some_and(is_same)
         })?;
-        (proposal.origin == Origin::Rules).then_some(&objection.text)
+        (proposal.origin == Origin::Rules).then_some(&hold.text)
     }
 
     /// Returns whether the fix restarts pods whose problem has no known cause.

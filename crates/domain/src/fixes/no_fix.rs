@@ -22,7 +22,7 @@ pub enum NoFix {
     #[error("The diagnosis has no remedy, and no runbook is left to try.")]
     NoRemedy,
     #[error("Something speaks against the fix, such as a migration or the reason that a person has given.")]
-    Objection,
+    Hold,
     #[error("No action can apply the remedy to this object, and no runbook is left to try.")]
     NoAction,
     #[error("The incident is not from the diagnosis, and neither a rollback nor a runbook is left to try.")]

@@ -202,8 +202,8 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         Some("The incident is resolved.".into())
     } else if !incident.is_in_scope(&record.proposal) {
         Some(OUT_OF_SCOPE.into())
-    } else if let Some(objection) = incident.objection_to(&record.proposal) {
-        Some(objection.clone())
+    } else if let Some(hold) = incident.hold_on(&record.proposal) {
+        Some(hold.clone())
     } else if record.unsupported_since.is_some_and(is_unsupported) {
         Some(match incident.presence(record) {
             Presence::OtherRemedy => "The cause of the problem has changed.".into(),

@@ -56,8 +56,8 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
         mask(text, &credentials.clone().and(&credentials_of(&object.namespace)));
     }
     mask(&mut finding.detail, &quoted);
-    for objection in &mut finding.objections {
-        mask(&mut objection.text, &quoted);
+    for hold in &mut finding.holds {
+        mask(&mut hold.text, &quoted);
     }
     let pods = finding.situation.pods.iter();
     let of_pods = pods.fold(quoted.clone(), |all, pod| all.and(&credentials_of(&pod.namespace)));

@@ -2,7 +2,8 @@
 
 use super::{Draft, FixContext, Step, changes, is_restart, push_new};
 use crate::{
-    Caution, Check, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Selector, Version, Wait, fields,
+    Caution, Check, ObjectRef, Operation, PreparedFix, Request, Rights, Risk, Selector, Version, Wait, actions,
+    effects, fields,
     object::{Object as _, api_group, known_kind},
     precondition::fingerprint,
     prepared::digest,
@@ -11,7 +12,7 @@ use crate::{
     revisions::{Revisions, is_pod_of},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, WorkloadKind, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase, remark::FixEffect};
 use opsdeck_diagnosis::ResourceRef;
 use serde_json::{Map, Value, json};
 
@@ -287,6 +288,12 @@ impl<'a> Builder<'a> {
             if let Some(set) = updated {
                 self.delete_stuck_pods(&set)?;
             }
+        }
+        let mut specs = self.fix.actions.iter().filter_map(|it| actions::find(&it.action));
+        let is_rollback = specs.any(|spec| spec.is_rollback());
+        for (kind, text) in effects::of(&self.steps, is_rollback, self.objects)? {
+            let text = self.fix.phrases.add(text);
+            push_new(&mut self.fix.effects, FixEffect { kind, text });
         }
         let FixContext { cluster, namespace, .. } = self.context;
         Ok(Draft {

@@ -3,6 +3,7 @@
 mod argo_cd;
 mod descriptions;
 mod diff;
+mod effects;
 mod field;
 mod field_model;
 mod installation;

@@ -7,5 +7,5 @@ at 1m:
 end: 2m
 expect:
   incidents: [{object: shop/ledger}]
-  proposals: [{object: shop/ledger, state: WaitingForApproval, text: "the logs (migrations)"}]
+  proposals: [{object: shop/ledger, state: WaitingForApproval, remarks: 0}]
   pages: []

@@ -87,7 +87,7 @@ impl Change {
     }
 
     /// Returns a short name of the field for a sentence: "memory limit".
-    pub(crate) fn subject(&self) -> Phrase {
+    pub fn subject(&self) -> Phrase {
         match self.label() {
             (Some(container), label) if label.is_empty() => container,
             (_, label) => label,

@@ -13,17 +13,16 @@ use super::{
     MAX_EXAMPLE_CHARS, Pattern,
     interval::{INTERVAL, Interval, interval_of, time_of},
     routes::Routes,
+    wordings::{Wordings, is_message, wording_of},
 };
 use crate::{
     logs::{
         WorkloadRules,
-        backlog::backlog,
         lines::split_time,
-        migrations::is_migration,
+        messages::Messages,
         records::{Record, records},
         requests::Request,
         sampled::{Problem, error_weight, example, names_exception, problem, signature_of, team_error},
-        unsaved::holds_unsaved,
     },
     signals::{Point, Series, series::quantile},
 };
@@ -65,9 +64,8 @@ pub(crate) struct ContainerCounts {
     /// The last pods that have told of a migration, each with its last such line, masked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) migrations: Vec<(String, String)>,
-    /// The line in which a pod has told of another change of data at its start, masked.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) start_changes: BTreeMap<String, String>,
+    #[serde(default, skip_serializing_if = "Wordings::is_empty")]
+    pub wordings: Wordings,
     #[serde(default, skip_serializing_if = "Routes::is_empty")]
     pub routes: Routes,
 }
@@ -94,6 +92,7 @@ impl ContainerCounts {
             .map(split_time)
             .filter_map(|(time, text)| Some((time?, text)));
         let lines: Vec<(Timestamp, &str)> = timed.filter(|(time, _)| covered.contains(time)).collect();
+        let mut messages = Vec::new();
         for record in records(lines.iter().map(|(_, text)| *text)) {
             let own = &lines[record.position..=record.position + record.continuation.len()];
             for (position, &(time, text)) in own.iter().enumerate() {
@@ -102,14 +101,15 @@ impl ContainerCounts {
                 // Most lines of a busy log are such requests, and the search for an error is slow.
                 let has_succeeded = request.status.is_some_and(|status| status < 400);
                 let problem = if is_first && !has_succeeded {
-                    // At any level, such a line must be at hand before a restart is proposed.
                     problem(&record)
-                        .or_else(|| (holds_unsaved(text) || backlog(text).is_some()).then_some(Problem::Warning))
                 } else {
                     None
                 };
-                if !has_succeeded && is_migration(text) {
+                if !has_succeeded && Messages::Migrations.matches(text) {
                     self.note_migration(pod, &mask(text));
+                }
+                if is_first && is_message(text, request) {
+                    messages.push((wording_of(&record), time, text));
                 }
                 let of_team = team_error(log_rules, text);
                 let is_error = of_team.is_some() || problem == Some(Problem::Error);
@@ -135,10 +135,10 @@ impl ContainerCounts {
                         .count(pod, time, || mask(&message));
                 } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
                     pattern.count(pod, time, || mask(&example(&record)));
-                    pattern.follow_count(pod, text);
                 }
             }
         }
+        self.wordings.add(pod, &messages, mask);
         for (start, durations) in durations {
             self.intervals.entry(start).or_default().add_durations(&durations);
         }
@@ -150,6 +150,7 @@ impl ContainerCounts {
                 self.further_from.insert(pod, from);
             }
         }
+        self.wordings.merge(further.wordings);
         self.read_until.extend(further.read_until);
         self.last_failures.extend(further.last_failures);
         for (key, added) in further.patterns.into_iter().chain(further.warnings) {
@@ -163,7 +164,7 @@ impl ContainerCounts {
 
     pub(super) fn mask(&mut self, mask: impl Fn(&str) -> String) {
         let migrations = self.migrations.iter_mut().map(|(_, line)| line);
-        for line in migrations.chain(self.start_changes.values_mut()) {
+        for line in migrations.chain(self.wordings.examples.iter_mut().map(|it| &mut it.line)) {
             *line = mask(line);
         }
         let messages = self.patterns.values_mut().chain(self.warnings.values_mut());
@@ -178,13 +179,14 @@ impl ContainerCounts {
         self.read_from.retain(|pod, _| self.read_until.contains_key(pod));
         self.further_from.retain(|pod, _| self.read_until.contains_key(pod));
         self.migrations.retain(|(pod, _)| self.read_until.contains_key(pod));
-        self.start_changes.retain(|pod, _| self.read_until.contains_key(pod));
+        self.wordings
+            .examples
+            .retain(|it| self.read_until.contains_key(&it.pod));
         self.intervals.retain(|start, _| keeps(time_of(*start)));
         self.routes.prune(&keeps);
         for patterns in [&mut self.patterns, &mut self.warnings] {
             patterns.retain(|_, pattern| {
                 pattern.counts.retain(|start, _| keeps(time_of(*start)));
-                pattern.growth.retain(|pod, _| self.read_until.contains_key(pod));
                 !pattern.counts.is_empty()
             });
         }
@@ -209,8 +211,6 @@ impl ContainerCounts {
             return Some(self.patterns.entry(key).or_default());
         }
         let others = self.patterns.entry(OTHER_PATTERNS).or_default();
-        // The counts in different errors are no series.
-        others.growth.clear();
         if !others.counts.contains_key(&interval_of(time)) {
             others.example.clear();
             others.time = time;

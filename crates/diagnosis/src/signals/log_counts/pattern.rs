@@ -12,7 +12,6 @@ use super::{
     MAX_EXAMPLE_CHARS,
     interval::{INTERVAL, interval_of, time_of},
 };
-use crate::logs::backlog::Growth;
 
 /// Seconds by which a repeated error can be late, and still go on.
 const PAUSE_TOLERANCE: i64 = 30;
@@ -26,9 +25,6 @@ pub(crate) struct Pattern {
     /// The first two pods that have written such a line.
     pub pods: BTreeSet<String>,
     pub(super) counts: BTreeMap<i64, u32>,
-    /// The count in the line, for each pod whose last such line had one.
-    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub(super) growth: BTreeMap<String, Growth>,
 }
 
 impl Pattern {
@@ -45,18 +41,6 @@ impl Pattern {
         }
     }
 
-    pub(super) fn follow_count(&mut self, pod: &str, line: &str) {
-        let mut growth = self.growth.remove(pod).unwrap_or_default();
-        growth.add(line);
-        if !growth.is_empty() {
-            self.growth.insert(pod.into(), growth);
-        }
-    }
-
-    pub(crate) fn grows_in(&self, pod: &str) -> bool {
-        self.growth.get(pod).is_some_and(|growth| growth.is_rising())
-    }
-
     pub(super) fn merge(&mut self, other: Self) {
         if self.counts.is_empty() || other.time < self.time {
             self.time = other.time;
@@ -64,7 +48,6 @@ impl Pattern {
         if self.example.is_empty() {
             self.example = other.example;
         }
-        self.growth.extend(other.growth);
         for (start, lines) in other.counts {
             *self.counts.entry(start).or_default() += lines;
         }

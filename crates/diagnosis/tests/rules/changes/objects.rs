@@ -91,31 +91,16 @@ fn observed_selector_explains_empty_service() {
 }
 
 #[test]
-fn reason_speaks_against_earlier_selector() {
-    let is_proposed = |label: &str, reason: &str| {
-        let (old, new) = (service("web", "web", &[]), service("web", label, &[]));
+fn prohibition_holds_earlier_selector() {
+    let is_proposed = |note: &str| {
+        let (old, mut new) = (service("web", "web", &[]), service("web", "none", &[]));
+        new["metadata"]["annotations"]["note"] = note.into();
         let mut cluster = cluster(&[new.clone(), deployment(1), ready_pod()]);
         cluster.observed_changes = observe::<Service>(5, &old, Some(&new));
-        cluster.observed_changes[0].reason = Some(reason.into());
         !first_finding(&cluster).remedies.is_empty()
     };
-    for (label, reason) in [
-        ("web-off", "The reports show the salaries of the wrong department"),
-        ("none", "Talk to the security team before this gets traffic again"),
-        ("none", "No uploads until the contract is signed"),
-        ("none", "The account was hijacked"),
-    ] {
-        assert!(!is_proposed(label, reason), "{reason}");
-    }
-    for reason in [
-        "Labels now follow the style guide, without a functional change",
-        "No effect until the next release",
-        "Before this, nobody knew whom to ask",
-        "Ask for consent before the first mail",
-        "Add contact form with first name",
-    ] {
-        assert!(is_proposed("wbe", reason), "{reason}");
-    }
+    assert!(!is_proposed("The account was hijacked, don't revert"));
+    assert!(is_proposed("Labels now follow the style guide"));
 }
 
 #[test]

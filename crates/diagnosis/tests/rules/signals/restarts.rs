@@ -1,8 +1,8 @@
-//! A restart needs a clue that speaks for it, and no sign against it.
+//! A restart needs a clue that speaks for it.
 
 use std::sync::Arc;
 
-use opsdeck_diagnosis::{Cause, Remedy};
+use opsdeck_diagnosis::{Cause, Intervention, Remedy};
 use serde_json::{Value, json};
 
 use super::{DAY, FAILED, FAULT, OK, Shop, ago, workload};
@@ -71,24 +71,19 @@ fn shortage_elsewhere_gets_no_restart() {
 }
 
 #[test]
-fn unsaved_data_at_any_level_prevents_restart() {
-    let sign = "214 letters are held in memory until the spool is writable";
-    // orders also calls a server, whose errors it could quote.
-    for name in ["mail", "orders"] {
-        let shop = failing(name, &format!("ERROR accept: too many open files\nINFO {sign}"));
-        let finding = shop.only(name, Cause::RequestsFail);
-        assert_eq!(finding.remedies, []);
-        assert!(finding.fix.unwrap().text.contains(sign), "{name}");
+fn new_line_of_any_level_is_remark() {
+    for line in ["INFO 214 letters are held in memory", "DEBUG der Puffer hat 214 Briefe"] {
+        let shop = failing("mail", &format!("{line}\nERROR accept: too many open files"));
+        let finding = shop.only("mail", Cause::RequestsFail);
+        assert_eq!(finding.remedies, restart_of("mail"));
+        let restart = Intervention {
+            objects: vec![workload("mail")],
+            fields: Vec::new(),
+            ended: vec![workload("mail")],
+        };
+        let remarks = restart.remarks(&shop.0, Some(&finding), ago(FAULT), ago(0));
+        assert_eq!(remarks.iter().map(|it| &it.quote).collect::<Vec<_>>(), [line]);
     }
-}
-
-#[test]
-fn stuck_buffer_prevents_restart() {
-    let sign = "the buffer has 214 messages";
-    let lines = format!("ERROR accept: too many open files\nWARN could not send a batch\nDEBUG {sign}");
-    let finding = failing("mail", &lines).only("mail", Cause::RequestsFail);
-    assert_eq!(finding.remedies, []);
-    assert!(finding.fix.unwrap().text.contains(sign));
 }
 
 #[test]

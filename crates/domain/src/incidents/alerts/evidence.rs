@@ -87,8 +87,8 @@ impl AlertEvidence {
             }
             let clues = inspection.clues.iter_mut().map(|it| (&mut it.text, &it.object));
             let checks = inspection.ruled_out.iter_mut().map(|it| (&mut it.text, &it.object));
-            let objection = inspection.objection.iter_mut().map(|text| (text, &object));
-            for (text, source) in clues.chain(checks).chain(objection) {
+            let hold = inspection.hold.iter_mut().map(|text| (text, &object));
+            for (text, source) in clues.chain(checks).chain(hold) {
                 let credentials = credentials.clone().and(&cluster.credentials(&source.namespace));
                 let masked = credentials.mask(&printable(text));
                 if *text != masked {
@@ -99,7 +99,7 @@ impl AlertEvidence {
             let diagnosed_in = diagnosed.get(&issue.spec.resource).map(|name| (*name).to_owned());
             let is_left_to_rules = origin::is_reported(issue) && (diagnosed_in.is_some() || follows_diagnosis(issue));
             let workload = AlertedWorkload {
-                rollback: if is_left_to_rules || inspection.objection.is_some() {
+                rollback: if is_left_to_rules || inspection.hold.is_some() {
                     None
                 } else {
                     rollback(issue, &inspection, since)
@@ -194,8 +194,8 @@ impl AlertedWorkload {
     }
 
     fn advice(&self) -> Option<Phrase> {
-        if let Some(objection) = &self.inspection.objection {
-            return Some(objection.clone());
+        if let Some(hold) = &self.inspection.hold {
+            return Some(hold.clone());
         }
         let revision = self.inspection.suspect.as_ref()?.earlier_revision;
         let reason = &self.rollback.as_ref()?.reason;

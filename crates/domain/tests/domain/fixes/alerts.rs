@@ -172,7 +172,7 @@ fn report_has_alert_and_masked_changes() {
 }
 
 #[test]
-fn objection_stops_rollback_of_alert() {
+fn hold_stops_rollback_of_alert() {
     for (line, has_migrated) in [("listening on :8080", false), ("INFO 3 migrations applied", true)] {
         let mut cluster = Cluster::default();
         add_workload(&mut cluster, "checkout");

@@ -3,7 +3,7 @@
 use super::{applied, fix, mira, record, stored, with_incident};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Suggester;
-use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Objection, Remedy, ResourceRef, diagnose};
+use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Hold, Remedy, ResourceRef, diagnose};
 use opsdeck_domain::fixes::{FixState, NoFix, Observed, Origin, Plan, incident::Incident, repair, waiting};
 use opsdeck_remediation::{PreparedFix, Risk};
 use opsdeck_resources::{IssueState, Runbook, issue::CAUSE_LABEL};
@@ -178,9 +178,8 @@ fn is_automatic(expected: bool) -> impl Fn(&Incident<'_>) {
 }
 
 #[test]
-fn undo_of_explained_edit_needs_person() {
+fn undo_of_one_edit_can_be_automatic() {
     with_finding(|_| (), &[], is_automatic(true));
-    with_finding(|it| it.explained = it.remedies.clone(), &[], is_automatic(false));
 }
 
 #[test]
@@ -231,7 +230,7 @@ fn sign_of_harm_holds_back_runbook() {
         ),
     ] {
         let object = |finding: &mut Finding| {
-            finding.objections = vec![Objection {
+            finding.holds = vec![Hold {
                 remedy: finding.remedies.remove(0),
                 text: "It would lose unsaved data.".into(),
                 does_harm,
@@ -254,9 +253,9 @@ fn sign_of_harm_holds_back_runbook() {
 }
 
 #[test]
-fn objection_withdraws_only_plan_of_rules() {
+fn hold_withdraws_only_plan_of_rules() {
     let object = |finding: &mut Finding| {
-        finding.objections = vec![Objection {
+        finding.holds = vec![Hold {
             remedy: finding.remedies.remove(0),
             text: "It would lose unsaved data.".into(),
             does_harm: true,

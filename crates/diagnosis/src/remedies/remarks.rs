@@ -1,0 +1,87 @@
+//! Collects what was written or done with the change that a fix undoes, or since.
+//!
+//! Remarks are found by structure and time. Their meaning is left to the person who approves.
+
+mod events;
+mod logs;
+pub(super) mod notes;
+mod work;
+
+use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
+
+use jiff::Timestamp;
+use opsdeck_masking::Credentials;
+use serde_json::json;
+
+use super::surroundings::{Intervention, Surroundings};
+use crate::{
+    facts::{Cluster, Index},
+    model::{Change, remark::Remark},
+};
+
+const MAX_QUOTE_BYTES: usize = 600;
+/// Bounds the work for a namespace in which a tool writes texts all the time.
+const MAX_REMARKS: usize = 100;
+
+/// The facts about the problem that a fix should end.
+pub(crate) struct Occasion<'a> {
+    pub start: Timestamp,
+    pub suspects: Vec<&'a Change>,
+    /// The lines and events that the incident shows. They can be masked.
+    pub errors: Vec<&'a str>,
+}
+
+/// Returns the remarks by their kind, and then the newest first.
+pub(crate) fn find(cluster: &Cluster, fix: &Intervention, occasion: &Occasion<'_>, now: Timestamp) -> Vec<Remark> {
+    // Many fixes can wait at once, and an index of a large cluster is slow.
+    let part = cluster.objects_in(&fix.objects.iter().map(|it| it.namespace.as_str()).collect());
+    let index = Index::new(&part, now);
+    let around = Surroundings::new(cluster, &index, fix, &occasion.suspects, occasion.start);
+    let mut remarks = [
+        notes::remarks(&around),
+        events::remarks(&around, &occasion.errors),
+        work::jobs(&around),
+        work::init_containers(&around),
+        logs::remarks(&around, &occasion.errors),
+    ]
+    .concat();
+    let mut ids = BTreeSet::new();
+    remarks.retain(|it| ids.insert(it.id.clone()));
+    remarks.sort_by_key(|it| (it.kind, !around.related.contains(&it.object), Reverse(it.time)));
+    remarks.truncate(MAX_REMARKS);
+    for remark in &mut remarks {
+        remark.quote = around.quote(&remark.object.namespace, &remark.quote);
+    }
+    remarks
+}
+
+impl Surroundings<'_, '_> {
+    /// Masks a text of a namespace, and only then puts it on one short line.
+    pub(super) fn quote(&self, namespace: &str, text: &str) -> String {
+        let masked = self.credentials_in(namespace).mask(text);
+        let words = masked.split(|c: char| c.is_whitespace() || c.is_control());
+        let mut line = words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ");
+        if line.len() > MAX_QUOTE_BYTES {
+            line.truncate(line.floor_char_boundary(MAX_QUOTE_BYTES));
+            line.push('…');
+        }
+        line
+    }
+
+    fn credentials_in(&self, namespace: &str) -> Arc<Credentials> {
+        if let Some(known) = self.credentials.borrow().get(namespace) {
+            return known.clone();
+        }
+        // A note on a rotation can name the old password, which no object has any more.
+        let replaced = self.undone.iter().filter_map(|change| {
+            let key = change.field.key_after("env").or(change.field.key_after("data"))?;
+            Some(json!({"kind": "ConfigMap", "data": {key: change.texts()[0]?}}))
+        });
+        let replaced: Vec<_> = replaced.collect();
+        let credentials = self.cluster.credentials(namespace).and(&Credentials::of(&replaced));
+        self.credentials
+            .borrow_mut()
+            .insert(namespace.into(), credentials.clone());
+        credentials
+    }
+}
