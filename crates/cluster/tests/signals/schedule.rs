@@ -158,6 +158,7 @@ fn waits<const N: usize>(groups: [(&str, Priority, usize); N], budget: usize) ->
             *wait = ages.fold(*wait, Ord::max);
         }
         let history = |container: &ContainerRef| History {
+            has_start: false,
             last: last
                 .get(&container.pod)
                 .map(|second| Timestamp::from_second(*second).unwrap()),

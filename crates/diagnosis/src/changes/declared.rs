@@ -12,6 +12,7 @@ use super::{
 use crate::{
     facts::{
         Cluster,
+        annotations::repeats,
         managers::{self, Manager},
     },
     model::{
@@ -127,7 +128,7 @@ impl LiveObjects<'_> {
         for change in &mut changes {
             (change.time, change.manager) = (time, Some(HELM_MANAGER.into()));
             change.reason.clone_from(&release.description);
-            if let Some(text) = &release.description {
+            if let Some(text) = release.new_description() {
                 change.notes.push(Note::new(
                     &old.resource,
                     NotePlace::Release(release.revision),
@@ -144,6 +145,14 @@ impl LiveObjects<'_> {
 }
 
 impl Release {
+    /// Returns the description, unless a pipeline has given the revision before it the same words.
+    fn new_description(&self) -> Option<&str> {
+        let earlier = self.previous.as_ref().and_then(|it| it.description.as_deref());
+        self.description
+            .as_deref()
+            .filter(|text| !earlier.is_some_and(|earlier| repeats(text, earlier)))
+    }
+
     fn drift(&self, changes: Vec<Change>) -> Drift {
         let (name, revision) = (self.name.clone(), self.revision);
         let source = GoodState::HelmRelease { name, revision };

@@ -72,8 +72,12 @@ pub(crate) fn is_new_note(key: &str, text: &str, earlier: Option<&str>) -> bool 
         return false;
     }
     let is_commit_title = key.contains("commit") && !text.trim().contains('\n');
-    let has_only_new_values = earlier.map(wording) == Some(wording(text));
-    !(is_commit_title || has_only_new_values) || forbids(text)
+    (!is_commit_title || forbids(text)) && !earlier.is_some_and(|earlier| repeats(text, earlier))
+}
+
+/// Returns whether a text differs from an earlier one only in values such as a build number.
+pub(crate) fn repeats(text: &str, earlier: &str) -> bool {
+    wording(text) == wording(earlier) && !forbids(text)
 }
 
 /// Recognizes a new annotation such as `frozen: "true"` or `hold: LEG-204`, whose key is a part of

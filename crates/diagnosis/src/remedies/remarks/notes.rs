@@ -8,7 +8,7 @@ use opsdeck_api::{Phrase, phrase, remark::RemarkKind};
 use super::MAX_REMARKS;
 use crate::{
     facts::{
-        annotations::{self, HOLD_ANNOTATION, annotated_at, is_new_note, says_more_than_version},
+        annotations::{self, HOLD_ANNOTATION, annotated_at, is_new_note, repeats, says_more_than_version},
         config::used_config,
         managers::last_write,
         metadata::{CHANGE_CAUSE_ANNOTATION, annotation, created, name, namespace},
@@ -190,7 +190,7 @@ impl Surroundings<'_, '_> {
     fn repeats_description(&self, note: &Note) -> bool {
         let all = self.cluster.observed_changes.iter().flat_map(|it| &it.notes);
         let mut earlier = all.filter(|it| it.object == note.object && !self.is_recent(it.time));
-        earlier.any(|it| wording(&it.text) == wording(&note.text)) && forbidden_by(&note.text).is_empty()
+        earlier.any(|it| repeats(&note.text, &it.text))
     }
 
     /// Leaves out the settings in a file, and what is written about other workloads.
