@@ -99,8 +99,7 @@ fn fix_is_translated(server: SocketAddr, incident: &str, approval: &str) {
     let (english, portuguese) = (fix(""), fix("?lang=pt-BR"));
     assert_eq!(
         portuguese["reason"],
-        "O problema começou após a alteração de limite de memória. \
-         Nada contra foi encontrado ao verificar: as notas sobre a alteração."
+        "O problema começou após a alteração de limite de memória."
     );
     for text in [
         "/message",

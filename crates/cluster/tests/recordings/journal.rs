@@ -160,6 +160,7 @@ fn busy_field_keeps_other_changes() {
 #[test]
 fn leader_election_needs_no_write() {
     let (journal, mut lock) = (Journal::default(), config_map("a"));
+    lock["metadata"]["annotations"] = json!({"leader": "one"});
     write(&journal, &lock, 0);
     assert_eq!(journal.take_writes(true).unwrap().len(), 1);
     lock["metadata"]["annotations"] = json!({"leader": "two"});

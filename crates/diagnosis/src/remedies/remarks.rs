@@ -31,7 +31,7 @@ pub(crate) struct Occasion<'a> {
     pub errors: Vec<&'a str>,
 }
 
-/// Returns the remarks by their kind, and then the newest first.
+/// Returns the remarks by their kind, and then the newest first. Other namespaces come last.
 pub(crate) fn find(cluster: &Cluster, fix: &Intervention, occasion: &Occasion<'_>, now: Timestamp) -> Vec<Remark> {
     // Many fixes can wait at once, and an index of a large cluster is slow.
     let part = cluster.objects_in(&fix.objects.iter().map(|it| it.namespace.as_str()).collect());
@@ -47,7 +47,15 @@ pub(crate) fn find(cluster: &Cluster, fix: &Intervention, occasion: &Occasion<'_
     .concat();
     let mut ids = BTreeSet::new();
     remarks.retain(|it| ids.insert(it.id.clone()));
-    remarks.sort_by_key(|it| (it.kind, !around.related.contains(&it.object), Reverse(it.time)));
+    let is_foreign = |namespace: &str| !namespace.is_empty() && fix.objects.iter().all(|it| it.namespace != namespace);
+    remarks.sort_by_key(|it| {
+        (
+            is_foreign(&it.object.namespace),
+            it.kind,
+            !around.related.contains(&it.object),
+            Reverse(it.time),
+        )
+    });
     remarks.truncate(MAX_REMARKS);
     for remark in &mut remarks {
         remark.quote = around.quote(&remark.object.namespace, &remark.quote);
@@ -78,7 +86,11 @@ impl Surroundings<'_, '_> {
             Some(json!({"kind": "ConfigMap", "data": {key: change.texts()[0]?}}))
         });
         let replaced: Vec<_> = replaced.collect();
-        let credentials = self.cluster.credentials(namespace).and(&Credentials::of(&replaced));
+        let mut credentials = self.cluster.credentials(namespace).and(&Credentials::of(&replaced));
+        // A Job of another namespace can log the password of the shared database.
+        for object in self.fix.objects.iter().filter(|it| it.namespace != namespace) {
+            credentials = credentials.and(&self.cluster.credentials(&object.namespace));
+        }
         self.credentials
             .borrow_mut()
             .insert(namespace.into(), credentials.clone());

@@ -28,7 +28,7 @@ const INCIDENT_KIND: &str = "Issue";
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Remarks {
-    /// By kind, and then the latest addition first.
+    /// Those of other namespaces last, then by kind, and then the latest addition first.
     shown: Vec<StoredRemark>,
     /// The id of each remark. That of a note has the digest of its text, which reveals an edit.
     known: StringMap,
@@ -37,6 +37,8 @@ pub struct Remarks {
     phrases: Phrases,
     /// The number of times that a remark was added after the request for votes.
     pub later_additions: u32,
+    /// Before the first vote, only one note renews the request.
+    has_asked_again: bool,
     /// A note voids the votes only once, so that its author cannot block the fix.
     has_voided_votes: bool,
 }
@@ -59,8 +61,8 @@ impl Remarks {
         self.count == 0
     }
 
-    /// Adds and updates remarks. Returns the new ones, which include edited notes.
-    pub fn add<'a>(&mut self, found: &'a [Remark], now: Timestamp) -> Vec<&'a Remark> {
+    /// Adds and updates the remarks on a fix in a namespace. Returns the new and the edited ones.
+    pub fn add<'a>(&mut self, found: &'a [Remark], namespace: &str, now: Timestamp) -> Vec<&'a Remark> {
         let may_update = self
             .updated_at
             .is_none_or(|at| now.duration_since(at) >= UPDATE_INTERVAL);
@@ -87,7 +89,7 @@ impl Remarks {
             self.phrases.add(remark.source.clone());
             self.updated_at = Some(now);
         }
-        self.keep_first();
+        self.keep_first(namespace);
         if self.known.len() > MAX_KNOWN {
             present.extend(self.shown.iter().map(|it| it.id.clone()));
             self.known.retain(|id, _| present.contains(id));
@@ -104,9 +106,12 @@ impl Remarks {
         }
     }
 
-    fn keep_first(&mut self) {
+    fn keep_first(&mut self, namespace: &str) {
         let is_comment = |remark: &StoredRemark| remark.object.kind == INCIDENT_KIND;
-        self.shown.sort_by_key(|remark| remark.kind);
+        // Another tenant could otherwise displace the remarks that the approvers may read.
+        let is_foreign = |remark: &StoredRemark| ![namespace, ""].contains(&&*remark.object.namespace);
+        self.shown
+            .sort_by_key(|remark| (is_foreign(remark) && !is_comment(remark), remark.kind));
         while self.shown.len() > MAX_SHOWN
             && self.shown.iter().filter(|it| is_comment(it)).count() > MIN_SHOWN_COMMENTS
             && let Some(oldest) = self.shown.iter().rposition(is_comment)

@@ -304,7 +304,7 @@ impl<'a> Session<'a> {
             let (observed, finding) = (self.runner.observer.latest(), &problem.finding);
             let start = finding.since.unwrap_or(observed.time);
             let found = fix.remarks(&observed.cluster, Some(finding), start, observed.time);
-            let news = remarks.add(&found, observed.time);
+            let news = remarks.add(&found, &fix.target.namespace, observed.time);
             if is_repeated {
                 if !news.iter().any(|it| is_note_in(it, &fix.target.namespace)) {
                     break;

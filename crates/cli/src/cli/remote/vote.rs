@@ -267,12 +267,19 @@ impl Waiting {
             fix.suggested_by
                 .map(|by| format!("The {} that wrote this fix can be misled. Check the diff.", by.as_str())),
         );
+        // A request without a reason has this sentence in its place.
+        let proposer = format!("Proposed by {}.", fix.proposed_by);
+        let reason = if fix.reason == proposer {
+            proposer
+        } else {
+            format!("{proposer} {}", fix.reason)
+        };
         Some(Self {
             plan: Some(fix.name.clone()),
             approval: approval.name.clone(),
             hash: approval.plan_hash.clone(),
             title: fix.title.clone(),
-            reason: format!("Proposed by {}. {}", fix.proposed_by, fix.reason),
+            reason,
             diff: fix.diff(),
             remarks: fix.remarks.clone(),
             more_remarks: fix.more_remarks,

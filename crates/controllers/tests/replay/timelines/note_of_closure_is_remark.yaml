@@ -9,5 +9,5 @@ at 3m:
 end: 5m30s
 expect:
   incidents: [{object: shop/export}]
-  proposals: [{object: shop/export, state: WaitingForApproval, remarks: 1, text: "“Export is closed until legal"}]
+  proposals: [{object: shop/export, state: WaitingForApproval, remarks: "1", text: "“Export is closed until legal"}]
   pages: [{object: shop/export}]

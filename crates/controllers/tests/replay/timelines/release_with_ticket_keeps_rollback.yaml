@@ -9,5 +9,5 @@ at 3m:
 end: 5m30s
 expect:
   incidents: [{object: shop/export}]
-  proposals: [{object: shop/export, state: WaitingForApproval, remarks: 0}]
+  proposals: [{object: shop/export, state: WaitingForApproval, remarks: "0"}]
   pages: [{object: shop/export}]

@@ -7,5 +7,5 @@ at 1m:
 end: 2m
 expect:
   incidents: [{object: shop/ledger}]
-  proposals: [{object: shop/ledger, state: WaitingForApproval, remarks: 0}]
+  proposals: [{object: shop/ledger, state: WaitingForApproval, remarks: "1", text: No migrations to apply}]
   pages: []

@@ -49,16 +49,13 @@ impl<'a> Review<'_, 'a> {
             return None;
         }
         let has_other_pod = |it: &&Workload<'a>| it.pods.iter().any(|pod| is_ready(pod) && !was_selected(pod));
-        match neighbors()
+        let peer = neighbors()
             .filter(has_other_pod)
-            .find(|it| is_peer(it, former, resource))
-        {
-            Some(peer) => Some(phrase!(
-                "Opsdeck does not propose the earlier selector of {resource}, because another instance in {} can have become the primary. Find out which one takes writes.",
-                peer.resource
-            )),
-            None => None,
-        }
+            .find(|it| is_peer(it, former, resource))?;
+        Some(phrase!(
+            "Opsdeck does not propose the earlier selector of {resource}, because another instance in {} can have become the primary. Find out which one takes writes.",
+            peer.resource
+        ))
     }
 
     /// Returns whether the errors show that the other instance is no primary.

@@ -208,9 +208,8 @@ impl Surroundings<'_, '_> {
                 return None;
             }
             NotePlace::Value(_) if is_for_everybody => {
-                if !self.is_named_in(&note.text) && !note.text.lines().any(is_prose) {
-                    return None;
-                }
+                let is_for_people = self.is_named_in(&note.text) || note.text.lines().any(is_prose);
+                return is_for_people.then_some(note);
             }
             NotePlace::Value(_) => {
                 let is_for_people = |line: &&str| is_prose(line) || !forbidden_by(line).is_empty();

@@ -182,8 +182,10 @@ fn version_label_alone_is_not_set_back() {
             .objects();
         let status = &mut objects.last_mut().unwrap()["status"];
         status["conditions"][1]["status"] = "False".into();
+        // Any change of the template is a suspect for an unknown cause.
+        status["phase"] = "Pending".into();
         status["containerStatuses"][0] =
-            json!({"name": "app", "ready": false, "state": {"running": {"startedAt": ago(6)}}});
+            json!({"name": "app", "ready": false, "state": {"waiting": {"reason": "ContainerCreating"}}});
         let mut changes = manifest_changes(&healthy, Some(&manifest(&objects)));
         changes.iter_mut().for_each(|it| it.time = ago(6).parse().ok());
         let mut cluster = cluster(&objects);

@@ -82,7 +82,7 @@ impl FixRecord {
         if !self.is_before_start() {
             return;
         }
-        let news = self.remarks.add(found, now);
+        let news = self.remarks.add(found, &self.proposal.target.namespace, now);
         let is_rejected = self.evaluation().is_some_and(|votes| votes.is_rejected());
         let Some(approval) = &mut self.approval else { return };
         if news.is_empty() || is_rejected || self.state == FixState::WaitingForMerge {
@@ -91,10 +91,12 @@ impl FixRecord {
         self.remarks.later_additions += 1;
         let own = [namespace, &self.proposal.target.namespace];
         let has_note = news.iter().any(|it| own.iter().any(|own| is_note_in(it, own)));
+        let has_votes = !approval.votes.is_empty();
+        let may_ask = !self.remarks.has_voided_votes && (has_votes || !self.remarks.has_asked_again);
         if approval.is_automatic {
             self.ask_again(remarks_need_person(), now);
-        } else if has_note && !self.remarks.has_voided_votes {
-            self.remarks.has_voided_votes = true;
+        } else if has_note && may_ask {
+            (self.remarks.has_asked_again, self.remarks.has_voided_votes) = (true, has_votes);
             // A vote from a page or a message without the note has the former hash.
             approval.hash = digest(&approval.hash);
             self.ask_again(note_needs_votes(), now);
@@ -110,7 +112,7 @@ impl FixRecord {
     }
 
     pub(crate) fn why_asked_again(&self) -> Option<Phrase> {
-        self.remarks.has_voided_votes.then(note_needs_votes)
+        self.remarks.has_asked_again.then(note_needs_votes)
     }
 
     /// Returns how often the approvers were asked again.

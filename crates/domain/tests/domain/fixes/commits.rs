@@ -79,7 +79,7 @@ fn blame_by_time_alone_says_so() {
 }
 
 #[test]
-fn reason_in_title_speaks_against_revert() {
+fn prohibition_in_title_holds_revert() {
     let sentence = |title: &str| {
         meant_to_stay(&[IncidentCommit {
             title: title.into(),
@@ -87,7 +87,7 @@ fn reason_in_title_speaks_against_revert() {
         }])
     };
     for title in [
-        "Disable the export until legal has reviewed it",
+        "Disable the export. We cannot roll back",
         "Split the name, do not revert this",
     ] {
         assert!(sentence(title).unwrap().contains(title));
@@ -96,6 +96,7 @@ fn reason_in_title_speaks_against_revert() {
         "Release 2.4, SHOP-204",
         "Fix the leak of connections",
         "Disable the cache for now",
+        "Disable the export until legal has reviewed it",
     ] {
         assert_eq!(sentence(title), None, "{title}");
     }

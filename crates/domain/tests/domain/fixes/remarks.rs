@@ -76,9 +76,9 @@ fn of_rules(fix: PreparedFix, incident: &Incident<'_>) -> FixRecord {
 #[test]
 fn new_note_precedes_five_old_ones() {
     let (mut remarks, old) = (Remarks::default(), ["a", "b", "c", "d", "e"].map(|it| remark(Note, it)));
-    remarks.add(&old, noon());
-    remarks.add(&[remark(Log, "line"), remark(Note, "new")], noon());
-    assert!(remarks.add(&old, noon()).is_empty());
+    remarks.add(&old, "shop", noon());
+    remarks.add(&[remark(Log, "line"), remark(Note, "new")], "shop", noon());
+    assert!(remarks.add(&old, "shop", noon()).is_empty());
     assert_eq!(quotes(&remarks), ["new", "a", "b", "c", "d"]);
 
     remarks.add(
@@ -86,6 +86,7 @@ fn new_note_precedes_five_old_ones() {
             id: "e".into(),
             ..remark(Note, "edited")
         }],
+        "shop",
         noon(),
     );
     assert_eq!((&*quotes(&remarks)[0], remarks.more()), ("edited", 2));
@@ -100,13 +101,13 @@ fn counting_line_is_updated_each_minute() {
         }]
     };
     let mut remarks = Remarks::default();
-    remarks.add(&line("batch 1"), noon());
+    remarks.add(&line("batch 1"), "shop", noon());
     let before = remarks.clone();
-    remarks.add(&line("batch 2"), noon() + SignedDuration::from_secs(59));
+    remarks.add(&line("batch 2"), "shop", noon() + SignedDuration::from_secs(59));
     assert_eq!(remarks, before);
     assert!(
         remarks
-            .add(&line("batch 3"), noon() + SignedDuration::from_secs(60))
+            .add(&line("batch 3"), "shop", noon() + SignedDuration::from_secs(60))
             .is_empty()
     );
     assert_eq!(quotes(&remarks), ["batch 3"]);
@@ -118,6 +119,7 @@ fn many_long_remarks_stay_small() {
     for number in 0..300 {
         remarks.add(
             &[remark(Note, &format!("{number}\n\u{202e}{}", "語".repeat(400)))],
+            "shop",
             noon(),
         );
         assert!(json!(remarks).to_string().len() < 16 * 1024);
@@ -161,6 +163,30 @@ fn note_voids_votes_once() {
         record.add_remarks(&[remark(Note, "second")], "shop", noon());
         assert_eq!(next(&record, &incident).state, FixState::Applying);
     });
+}
+
+#[test]
+fn note_before_votes_leaves_the_reset() {
+    with_incident(&[], |incident| {
+        let (mut record, given) = (requested(), approved(fix(Risk::Low), &incident));
+        record.add_remarks(&[remark(Note, "first")], "shop", noon());
+        let renewed = record.approval.clone();
+        record.add_remarks(&[remark(Note, "second")], "shop", noon());
+        assert_eq!(record.approval, renewed);
+
+        record.approval.as_mut().unwrap().votes = given.record.approval.clone().unwrap().votes;
+        record.add_remarks(&[remark(Note, "third")], "shop", noon());
+        assert!(record.approval.unwrap().votes.is_empty());
+    });
+}
+
+#[test]
+fn other_tenant_displaces_no_remark() {
+    let (mut remarks, own) = (Remarks::default(), ["a", "b", "c", "d", "e"]);
+    remarks.add(&own.map(|it| remark(Log, it)), "shop", noon());
+    remarks.add(&[foreign(Job)], "shop", noon());
+    assert_eq!(quotes(&remarks), own);
+    assert_eq!(remarks.more(), 1);
 }
 
 #[test]
@@ -285,13 +311,13 @@ fn quotes_follow_rights_of_reader() {
         noon(),
     );
     for (rights, expected) in [
-        (QuoteRights::ALL, ["note", "value", "", "", "line"]),
+        (QuoteRights::ALL, ["note", "value", "", "line", ""]),
         (QuoteRights::NONE, ["note", "", "", "", ""]),
     ] {
         let shown = record.remarks.shown(&shop, &rights);
         assert_eq!(shown.iter().map(|it| &it.quote).collect::<Vec<_>>(), expected);
         assert_eq!(
-            (&*shown[3].source, &shown[3].object),
+            (&*shown[4].source, &shown[4].object),
             ("A Job outside your namespaces", &None)
         );
     }

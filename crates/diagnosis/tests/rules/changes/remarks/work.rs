@@ -101,3 +101,18 @@ fn new_init_container_needs_access_and_run() {
     assert_eq!(with(json!([]), &completed), "");
     assert_eq!(with(data, &json!({"waiting": {"reason": "ErrImagePull"}})), "");
 }
+
+#[test]
+fn foreign_job_reveals_no_own_password() {
+    let [mut job, mut pod] = job_on("other", "Running");
+    pod["spec"]["containers"][0]["env"] = json!([{"name": "PGHOST", "value": "db.shop.svc"}]);
+    job["spec"]["template"]["spec"] = pod["spec"].clone();
+    (job["metadata"]["namespace"], pod["metadata"]["namespace"]) = ("dba".into(), "dba".into());
+    let mut cluster = beside(&[[job, pod], database()].concat());
+    let container = ContainerRef::new("dba", "compact", "app");
+    cluster
+        .logs
+        .add(container, ["copie avec swordfish-4711".to_owned()], false);
+    let text = shown(&cluster);
+    assert!(text.contains("copie avec ***"), "{text}");
+}
