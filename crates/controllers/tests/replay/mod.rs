@@ -59,6 +59,7 @@ replays! {
     broken_sidecar_is_one_incident,
     bursts_between_failures_get_replicas,
     cache_switchover_with_unready_clients_is_quiet,
+    caller_failing_after_release_is_unclear,
     caller_of_replaced_server_pages_in_time,
     captured_crash_pages,
     certificate_of_several_hosts_pages_once,

@@ -79,6 +79,8 @@ pub struct Runner {
     /// Some pods are not ready yet, and none of them has failed.
     pub is_starting: bool,
     pub has_working_old_pods: bool,
+    /// A pod has been created since the write.
+    pub has_new_pod: bool,
     /// The last crash of each container that had been working.
     pub crashes: Vec<Timestamp>,
     /// The number of times that those containers have ended.
@@ -300,6 +302,7 @@ fn runner(workload: &Workload<'_>, write: &Write) -> Runner {
         is_failing: all().any(is_failing),
         is_starting: !unready.is_empty() && unready.iter().all(|pod| is_starting(pod)),
         has_working_old_pods: old.iter().any(|pod| is_ready(pod) && !containers(pod).any(has_crashed)),
+        has_new_pod: workload.pods.iter().any(|pod| is_later(created(&pod.metadata))),
         crashes: crashed().filter_map(crash).collect(),
         crash_count: ends.fold(0, i32::saturating_add),
         has_error_exit: crashed().any(has_crashed),

@@ -200,6 +200,7 @@ impl Trial {
         let Comparison {
             failure,
             mut followed,
+            unconnected,
             doubt,
             mut remarks,
         } = signals::compare(case, ready_at);
@@ -230,6 +231,8 @@ impl Trial {
             let until = Some(until);
             return Judgement { until, ..judgement }.about(suspicion);
         }
+        let of_caller = case.failure_of_caller(self.known.as_ref());
+        let suspicion = suspicion.or(of_caller.filter(|it| !case.has_settled(it)));
         if suspicion.is_some() {
             let text = "A problem has appeared, but it is not certain that it lasts.";
             return Judgement::new(VerdictState::Watching, text).about(suspicion);
@@ -254,11 +257,11 @@ impl Trial {
         remarks.extend(crashed.map(|it| format!("{}: a container was restarted, and has run since.", it.resource)));
         Judgement {
             remarks,
-            ..self.conclude(case)
+            ..self.conclude(case, unconnected)
         }
     }
 
-    fn conclude(&self, case: &Case<'_>) -> Judgement {
+    fn conclude(&self, case: &Case<'_>, unconnected: Option<String>) -> Judgement {
         if let Some(finding) = case.all(Bearing::Followed).find(|it| !case.has_ended(it)) {
             let text = "A problem has followed, but another cause can explain it.";
             return Judgement::unclear(UnclearReason::ProblemFollowed, text).about(Some(finding));
@@ -275,6 +278,11 @@ impl Trial {
             let has_users = is_config && !case.reach.is_empty();
             let text = if has_users { text } else { "No pod has run with it." };
             return Judgement::unclear(UnclearReason::NotRunning, text);
+        }
+        let finding = case.failure_of_caller(self.known.as_ref());
+        if let Some(facts) = unconnected.or_else(|| Some(format!("{}.", finding?.summary))) {
+            let text = format!("A failure has begun since the change, but nothing connects the two. {facts}");
+            return Judgement::unclear(UnclearReason::ProblemFollowed, text).about(finding);
         }
         Judgement::new(VerdictState::Healthy, "Nothing has become worse.")
     }

@@ -146,13 +146,7 @@ fn conclude(verification: &Verification, ending: Ending) -> (VerdictState, Strin
         _ if ending.signal_code.is_some() => (Unclear, "A signal has ended the verification.".into()),
         _ if verification.outage.is_some() => (Unclear, "The cluster cannot be read.".into()),
         (None, _) => (Healthy, sentence(&unchanged(settings))),
-        (Some(Healthy), _) => {
-            let soak = settings.soak;
-            (
-                Healthy,
-                format!("Nothing has become worse for {soak:#} after the rollout."),
-            )
-        }
+        (Some(Healthy), _) => (Healthy, describe_pass(verification)),
         _ if verification.has_timed_out => {
             let timeout = settings.timeout;
             (
@@ -162,6 +156,24 @@ fn conclude(verification: &Verification, ending: Ending) -> (VerdictState, Strin
         }
         _ => (Unclear, "The effect of the change is unknown.".into()),
     }
+}
+
+/// Names what a pass has not seen, because a pipeline often shows only this sentence.
+fn describe_pass(verification: &Verification) -> String {
+    let writes = &verification.writes;
+    let mut watched = writes.iter().flat_map(|it| &it.trial.judgement.watched);
+    let has_new_pod = writes
+        .iter()
+        .flat_map(|it| &it.reach.workloads)
+        .any(|it| it.has_new_pod);
+    let gap = match (watched.any(|it| it.requests > 0), has_new_pod) {
+        (true, true) => "",
+        (true, false) => ", but no new pod was seen",
+        (false, true) => ", but no request was seen",
+        (false, false) => ", but no request and no new pod was seen",
+    };
+    let soak = verification.settings.soak;
+    format!("Nothing has become worse for {soak:#} after the rollout{gap}.")
 }
 
 fn gaps(verification: &Verification) -> impl Iterator<Item = String> {

@@ -9,7 +9,7 @@ use crate::proof::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{
-    Blame, Cause, Change, Evidence, Finding, Reach, Reason, ResourceRef, Signal, Write, WriteKind,
+    Blame, Cause, Change, Evidence, Finding, Reach, Reason, ResourceRef, Severity, Signal, Write, WriteKind,
 };
 use std::ptr;
 
@@ -82,6 +82,20 @@ impl<'a> Case<'a> {
     /// Returns a problem that the workloads themselves had before the write.
     pub(super) fn old_problem(&self) -> Option<&'a Finding> {
         self.all(Bearing::Old).find(|it| self.is_own(it) || self.is_victim(it))
+    }
+
+    /// Returns a new failure of a caller, which nothing connects with the write.
+    pub(super) fn failure_of_caller(&self, known: Option<&Problems>) -> Option<&'a Finding> {
+        self.all(Bearing::Unrelated).find(|finding| {
+            // A caller that only lacks a replica still serves.
+            let is_failure =
+                finding.cause.is_measured() || matches!(finding.severity, Severity::Critical | Severity::High);
+            is_failure
+                && finding.concerns().any(|it| self.reach.callers.contains(it))
+                && finding.expected.is_none()
+                && !self.is_old(finding, known, false)
+                && !self.has_ended(finding)
+        })
     }
 
     /// Returns a problem that can still end, or turn out to be an effect of the write.
@@ -189,7 +203,7 @@ impl<'a> Case<'a> {
         metric.map_or(time, |_| after(time, METRIC_WINDOW))
     }
 
-    fn has_settled(&self, finding: &Finding) -> bool {
+    pub(super) fn has_settled(&self, finding: &Finding) -> bool {
         let mut settled = self.diagnosed.diagnosis.findings.iter();
         finding.expected.is_none() && settled.any(|other| ptr::eq(other, finding))
     }

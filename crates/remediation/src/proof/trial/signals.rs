@@ -20,6 +20,8 @@ pub(super) struct Comparison {
     pub failure: Option<(ResourceRef, String)>,
     /// A lasting rise that has begun with a later change of something that the workloads call.
     pub followed: Option<String>,
+    /// A lasting rise that another problem, or the own change of a caller, can explain.
+    pub unconnected: Option<String>,
     /// A rise of failed requests that can still be chance.
     pub doubt: Option<String>,
     pub remarks: Vec<String>,
@@ -56,9 +58,8 @@ pub(super) fn compare(case: &Case<'_>, ready_at: Timestamp) -> Comparison {
             case.all(bearing)
                 .any(|it| it.concerns().any(|object| object == workload))
         };
-        if has(Bearing::Followed) || has(Bearing::Unrelated) || case.reach.changed_callers.contains(workload) {
-            continue;
-        }
+        let has_other_reason =
+            has(Bearing::Followed) || has(Bearing::Unrelated) || case.reach.changed_callers.contains(workload);
         let successes = level(Signal::SuccessRatio);
         // An old problem is part of the earlier level. Without that level, it would seem new.
         if successes.before.is_some()
@@ -71,6 +72,10 @@ pub(super) fn compare(case: &Case<'_>, ready_at: Timestamp) -> Comparison {
                 !meanwhile.is_some_and(|ratio| reading.exceeds_earlier(ratio))
             });
             match reading.flaw(false) {
+                Some(Flaw::Worse | Flaw::Failing) if has_other_reason => {
+                    comparison.unconnected.get_or_insert(facts);
+                }
+                _ if has_other_reason => {}
                 Some(Flaw::Worse | Flaw::Failing) if follows_callee => {
                     comparison.followed.get_or_insert(facts);
                 }
@@ -82,6 +87,9 @@ pub(super) fn compare(case: &Case<'_>, ready_at: Timestamp) -> Comparison {
                 }
                 _ => {}
             }
+        }
+        if has_other_reason {
+            continue;
         }
         for level in LESSER_SIGNALS.map(level) {
             let reading = level.read(ready_at, diagnosed);
