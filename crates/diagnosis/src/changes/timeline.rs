@@ -77,11 +77,18 @@ impl<'t, 'a> Timeline<'t, 'a> {
         let last_creation = earlier.filter_map(|earlier| earlier.created).max();
         let is_rollback = revision.created.is_some() && revision.created < last_creation;
         let earliest = last_creation.max(revision.created);
+        // A manager keeps only the time of its last write, which can be that of a later revision.
+        let later = self.revisions[..position].iter().filter(|later| !later.is_reused);
+        let end = later
+            .filter_map(|later| later.created)
+            .filter(|time| Some(*time) > earliest)
+            .min();
         let written = || {
             let owners = changes
                 .iter()
                 .filter_map(|change| managers::owner(&self.managers, change, earliest));
-            owners.filter_map(|manager| manager.time).max()
+            let times = owners.filter_map(|manager| manager.time);
+            times.filter(|time| end.is_none_or(|end| *time < end)).max()
         };
         let time = if is_rollback || revision.is_reused {
             // The manager can have written other fields since, and pods can have been replaced.

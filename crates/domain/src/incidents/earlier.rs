@@ -45,7 +45,8 @@ pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timest
     let began = relapse.or(issue.status.as_ref()?.detected_at)?;
     let is_timely =
         |time| began < time && time <= recovered_at && recovered_at.duration_since(time) <= MAX_RECOVERY_DELAY;
-    let (problem, suspects) = (origin::problem(issue), changes::stored(issue));
+    let (problem, mut suspects) = (origin::problem(issue), changes::stored(issue));
+    suspects.retain(|change| change.blame.is_some());
     let workload = opsdeck_remediation::workload(cluster, &problem).unwrap_or_default();
     let spec = workload["spec"].to_string();
     let is_config = |object: &ResourceRef| matches!(&*object.kind, "ConfigMap" | "Secret");

@@ -270,7 +270,8 @@ fn timeline(
             .map(|by| format!("By {by}. "))
             .unwrap_or_default()
     };
-    for change in &report.changes {
+    let own = wire::resource(&issue.spec.resource);
+    for change in report.changes.iter().filter(|it| it.is_suspect() || it.resource == own) {
         add(
             change.time.as_deref().and_then(moment::parse),
             CHANGE_ENTRY,

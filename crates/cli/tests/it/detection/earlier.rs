@@ -26,7 +26,14 @@ async fn next_incident_lists_repair_by_hand() {
             manager: Some(manager.into()),
             ..Change::default()
         });
-        test.after(1, &missing_image("checkout", test.now)).await;
+        // The incident lists an earlier edit of the object, but does not suspect it.
+        let mut findings = missing_image("checkout", test.now);
+        findings[0].changes.push(Change {
+            resource: ResourceRef::new("Deployment", namespace, name),
+            field: "spec.replicas".into(),
+            ..Change::default()
+        });
+        test.after(1, &findings).await;
         test.after(1, &[]).await;
         test.after(2, &[]).await;
         let findings = ["checkout", "cart"].map(|name| missing_image(name, test.now + MINUTE * 59));
