@@ -34,7 +34,7 @@ test("tour solves the unknown cause", { tag: "@slow" }, async ({ page }) => {
   const main = page.getByRole("main");
   await main.getByRole("link", { name: /^tickets: / }).first().click();
   await expect(page.getByRole("region", { name: "What is new" })).toContainText("the airline expects series 42");
-  await expect(page.getByRole("region", { name: "Ruled out" })).toContainText("5 days old");
+  await expect(page.getByRole("region", { name: "Checked" })).toContainText("5 days old");
   expect((await main.innerText()).match(/\p{L}\S*/gu)!.length).toBeLessThanOrEqual(200);
   // The preview of every-page.spec.ts has no unknown cause.
   expect(await findViolations(page)).toEqual([]);

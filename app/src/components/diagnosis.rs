@@ -6,6 +6,7 @@ use crate::{
     components::{
         cluster_name::cluster_name,
         format::plural,
+        link::resource_href,
         notice::settings_notice,
         time::{Ago, DateTime},
     },
@@ -14,7 +15,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Role,
-    diagnosis::{Basis, DiagnosisStatus, Origin},
+    diagnosis::{Basis, DiagnosisStatus, ErrorHint, Origin},
 };
 
 /// Kinds that the overview counts, as the API names them, with their names on pages.
@@ -102,7 +103,7 @@ pub(crate) fn diagnosis_panel(status: &DiagnosisStatus) -> AnyView {
             true => view! { {tr("Not live. Recorded at ")} <DateTime at=at /> },
             false => view! { {tr("Checked ")} <Ago at=at /> },
         };
-        let result = view! { <p><b>{result(status)}</b></p> };
+        let result = view! { <p><b>{result(status)}</b></p> {Vec::from_iter(status.hints.iter().map(hint))} };
         // An old result must not look like the present state.
         let is_current = !status.stale && status.notice.is_empty();
         view! { {is_current.then_some(result)} <p class="dim">{when} ": " {checked(status)}</p> }
@@ -125,6 +126,7 @@ fn result(status: &DiagnosisStatus) -> String {
     let has_unread_logs =
         status.origin == Origin::Cluster && status.basis.as_ref().is_some_and(|it| it.unwatched_workloads() > 0);
     match status.problems {
+        0 if !status.hints.is_empty() => tr("Ready workloads have repeated an error. Opsdeck sees no effect.").into(),
         0 if has_gaps(status) || has_unread_logs => tr("Not everything was checked. No problems found.").into(),
         0 if limit(Role::Viewer).is_some() => tr("No problems found in your namespaces.").into(),
         0 => tr("No problems found.").into(),
@@ -133,6 +135,16 @@ fn result(status: &DiagnosisStatus) -> String {
             plural(count as u64, "problem", "problems")
         ),
         count => tr_format!("{} found.", plural(count as u64, "problem", "problems")),
+    }
+}
+
+fn hint(hint: &ErrorHint) -> AnyView {
+    let workload = &hint.resource;
+    view! {
+        <p>
+            <a href=resource_href(workload)>{format!("{}/{}", workload.namespace, workload.name)}</a> " "
+            {tr_format!("has logged one error {} times, last at", hint.count)} " " <DateTime at=hint.last_time.clone() />
+        </p>
     }
 }
 

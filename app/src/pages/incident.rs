@@ -269,6 +269,7 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
         }
         fix
     });
+    let advice = advice.filter(|fix| !fix.text.is_empty() || fix.command.is_some());
     view! {
         {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
         {path} {elsewhere::notes(diagnosis)}

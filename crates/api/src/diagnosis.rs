@@ -32,6 +32,9 @@ pub struct DiagnosisStatus {
     pub notice: String,
     pub healthy_workloads: usize,
     pub problems: usize,
+    /// The ready workloads that repeat an error without a visible effect. At most 10.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hints: Vec<ErrorHint>,
     /// Number of checked objects by kind, such as `pods`.
     pub checked: BTreeMap<String, usize>,
     /// The data on which the result rests. Absent before the first check.
@@ -50,6 +53,22 @@ pub struct DiagnosisStatus {
     pub namespaces: BTreeMap<String, NamespaceCounts>,
 }
 
+/// A lasting error of a ready workload. It lacks the text, which needs the right to read the logs.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ErrorHint {
+    pub resource: ResourceRef,
+    /// Number of lines with the error, among those that were read.
+    pub count: u32,
+    #[schema(format = DateTime)]
+    pub last_time: String,
+}
+
+impl ErrorHint {
+    /// The most hints in one list.
+    pub const MAX: usize = 10;
+}
+
 /// The part of a [`DiagnosisStatus`] that is about one namespace.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -57,6 +76,8 @@ pub struct NamespaceCounts {
     pub healthy_workloads: usize,
     /// Includes the objects that fail because of a problem outside the namespace.
     pub problems: usize,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hints: Vec<ErrorHint>,
     pub checked: BTreeMap<String, usize>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub basis: Option<Basis>,
@@ -219,9 +240,12 @@ pub struct IncidentDiagnosis {
     /// The most telling facts, found without knowing the program. At most 3.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub clues: Vec<IncidentClue>,
-    /// The checks that had data, and have found nothing.
+    /// The checks whose data excludes a cause.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub ruled_out: Vec<IncidentCheck>,
+    /// The checks that have found nothing, but do not exclude their cause.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub inconclusive: Vec<IncidentCheck>,
     /// Objects that fail because of this problem. At most 20.
     pub affected: Vec<ResourceRef>,
     /// Number of all affected objects.
@@ -456,7 +480,8 @@ impl SuggestedFix {
 
     /// Returns the text for an output that has no other place for `unverified`.
     pub fn marked_text(&self) -> String {
-        [if self.unverified { Self::UNVERIFIED } else { "" }, &self.text].concat()
+        let is_marked = self.unverified && !self.text.is_empty();
+        [if is_marked { Self::UNVERIFIED } else { "" }, &self.text].concat()
     }
 }
 

@@ -256,11 +256,13 @@ impl Detector {
     }
 }
 
-/// Adds the numbers of objects and logs from an earlier status. Counting them reads every object.
+/// Adds the numbers and the hints of an earlier status. Finding them reads every object.
 fn with_counts_of(mut status: DiagnosisStatus, earlier: &DiagnosisStatus) -> DiagnosisStatus {
     (status.checked, status.basis) = (earlier.checked.clone(), earlier.basis.clone());
+    status.hints.clone_from(&earlier.hints);
     for (name, earlier) in &earlier.namespaces {
         let own = status.namespaces.entry(name.clone()).or_default();
+        own.hints.clone_from(&earlier.hints);
         (own.checked, own.basis) = (earlier.checked.clone(), earlier.basis.clone());
     }
     status

@@ -1,12 +1,12 @@
 //! Collects the facts around a failing object along the graph, and keeps the most telling ones.
 //! Nothing here knows a program: the rules give the facts their names.
 
+pub(crate) mod checks;
 mod counted;
 mod differences;
+pub(crate) mod hints;
 pub(crate) mod logs;
 pub(crate) mod objects;
-pub(crate) mod repeated;
-pub(crate) mod ruled_out;
 pub(crate) mod runs;
 mod subject;
 
@@ -15,7 +15,7 @@ use crate::{
     facts::Index,
     model::{
         Symptom,
-        clue::{self, Clue, Fact, RuledOut},
+        clue::{self, CheckResult, Clue, Fact},
     },
 };
 
@@ -28,7 +28,7 @@ const SOURCES: &[fn(&Index<'_>, &Symptom) -> Vec<Fact>] = &[logs::facts, objects
 pub(crate) struct Clues {
     /// The most telling fact comes first.
     pub best: Vec<Clue>,
-    pub ruled_out: Vec<RuledOut>,
+    pub checks: Vec<CheckResult>,
 }
 
 pub(crate) fn collect(index: &Index<'_>, symptom: &Symptom) -> Clues {
@@ -39,10 +39,10 @@ pub(crate) fn collect(index: &Index<'_>, symptom: &Symptom) -> Clues {
     let subject = Subject::of(index, symptom);
     facts.extend(subject.iter().flat_map(|subject| differences::facts(index, subject)));
     let best = best(facts);
-    let ruled_out = subject.map(|subject| ruled_out::checks(index, symptom, &subject, &best));
+    let checks = subject.map(|subject| checks::results(index, symptom, &subject, &best));
     Clues {
         best,
-        ruled_out: ruled_out.unwrap_or_default(),
+        checks: checks.unwrap_or_default(),
     }
 }
 

@@ -68,7 +68,7 @@ pub use crate::{
         weight::{Blame, Certainty, Distance, Facts, Fit, Weight, weigh},
         writes::{Write, WriteKind, list_deploys, writes},
     },
-    clues::repeated::repeated_errors,
+    clues::hints::Hint,
     excerpts::{
         events::{BareEvent, diagnose_events, recent_events},
         join::join_findings,
@@ -110,7 +110,7 @@ pub use crate::{
             drift::{Drift, GoodState},
             overlaps,
         },
-        clue::{Clue, RuledOut},
+        clue::{CheckResult, Clue},
         command::{Command, Verb, quote},
         decision::{Decision, FoldReason, NoRemedyReason, Outcome, WithholdReason},
         evidence::Evidence,

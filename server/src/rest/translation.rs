@@ -82,7 +82,13 @@ impl ApiRequest {
             texts.push(&mut clue.source);
             texts.extend(phrases.get(&clue.text).has_values().then_some(&mut clue.text));
         }
-        texts.extend(report.ruled_out.iter_mut().map(|check| &mut check.text));
+        texts.extend(
+            report
+                .ruled_out
+                .iter_mut()
+                .chain(&mut report.inconclusive)
+                .map(|check| &mut check.text),
+        );
         self.translate(texts.into_iter(), &phrases);
     }
 

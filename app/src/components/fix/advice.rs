@@ -20,5 +20,6 @@ pub(super) fn suggestion(fix: &SuggestedFix) -> AnyView {
         };
         view! { <h3 class="label">{label}</h3> <Command text=command /> }
     });
-    view! { <p>{fix.text.clone()}</p> {command} }
+    let text = (!fix.text.is_empty()).then(|| view! { <p>{fix.text.clone()}</p> });
+    view! { {text} {command} }
 }

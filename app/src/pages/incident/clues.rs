@@ -36,7 +36,7 @@ pub(super) struct Clues<'a> {
 impl Clues<'_> {
     /// Renders both panels side by side, unless the cause is shown.
     pub(super) fn panels(self) -> Option<AnyView> {
-        let (news, checks) = (self.news(None), self.ruled_out(None));
+        let (news, checks) = (self.news(None), self.checks(None));
         if self.diagnosis.certainty == Some(Certainty::Shown) || (news.is_none() && checks.is_none()) {
             return None;
         }
@@ -59,13 +59,16 @@ impl Clues<'_> {
     }
 
     /// None without checks and without a footer.
-    pub(super) fn ruled_out(self, footer: Option<AnyView>) -> Option<AnyView> {
-        let rows = Vec::from_iter(self.diagnosis.ruled_out.iter().map(check));
+    pub(super) fn checks(self, footer: Option<AnyView>) -> Option<AnyView> {
+        let rows = self.diagnosis.ruled_out.iter().map(ruled_out);
+        let rows: Vec<_> = rows
+            .chain(self.diagnosis.inconclusive.iter().map(inconclusive))
+            .collect();
         let list = (!rows.is_empty()).then(|| view! { <dl>{rows}</dl> });
         (list.is_some() || footer.is_some()).then(|| {
             view! {
-                <section class="panel ruled-out" aria-label=tr("Ruled out")>
-                    <header><h2>{tr("Ruled out")}</h2></header> {list} {footer}
+                <section class="panel ruled-out" aria-label=tr("Checked")>
+                    <header><h2>{tr("Checked")}</h2></header> {list} {footer}
                 </section>
             }
         })
@@ -159,7 +162,14 @@ fn search_words(text: &str) -> String {
     longest[..longest.len().min(MAX_SEARCH_WORDS)].join(" ")
 }
 
-fn check(check: &IncidentCheck) -> AnyView {
+fn inconclusive(check: &IncidentCheck) -> AnyView {
+    view! {
+        <dt class="inconclusive">{Icon::Question.view()} {check_label(check)}</dt>
+        <dd>{check.text.clone()} <span class="vh">" " {tr("(not ruled out)")}</span></dd>
+    }
+}
+
+fn ruled_out(check: &IncidentCheck) -> AnyView {
     view! { <dt>{Icon::Check.view()} {check_label(check)}</dt> <dd>{check.text.clone()}</dd> }
 }
 

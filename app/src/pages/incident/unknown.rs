@@ -55,13 +55,20 @@ pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<An
         folded_on_phone(tr("Neighbors"), describe(&neighbors), calls(workload, &diagnosis.pods))
     });
     let graph = graph.map(|graph| folded_on_phone(tr("Graph"), String::new(), graph));
-    let checked = Vec::from_iter(diagnosis.ruled_out.iter().map(check_label)).join(", ");
-    let ruled_out = clues.ruled_out(other_change(diagnosis));
-    let ruled_out = ruled_out.map(|panel| folded_on_phone(tr("Ruled out"), checked, panel));
+    let checked = Vec::from_iter(
+        diagnosis
+            .ruled_out
+            .iter()
+            .chain(&diagnosis.inconclusive)
+            .map(check_label),
+    )
+    .join(", ");
+    let checks = clues.checks(other_change(diagnosis));
+    let checks = checks.map(|panel| folded_on_phone(tr("Checked"), checked, panel));
     view! {
         <div class="unknown">
             <div class="stack">{news} {drawing}</div>
-            <div class="stack">{graph} {ruled_out}</div>
+            <div class="stack">{graph} {checks}</div>
         </div>
     }
 }

@@ -97,13 +97,14 @@ fn repeated_error_without_effect_is_quoted() {
     pod["status"]["containerStatuses"] = json!([{
         "name": "app", "ready": true, "restartCount": 0, "state": {"running": {"startedAt": "2026-01-01T11:09:00Z"}},
     }]);
+    pod["spec"]["containers"] = json!([{"name": "app", "env": [{"name": "DB_PASSWORD", "value": "swordfish-4711"}]}]);
     let logs = folder.path().join("cluster-resources/pods/logs/shop/sync");
     fs::create_dir_all(&logs).unwrap();
     fs::write(folder.path().join("cluster-resources/pods/shop.json"), pod.to_string()).unwrap();
     // The example of a pattern is cut at 500 characters, which is inside this password.
     let message = format!(
-        "cannot store the zone {} at postgres://bob:hunter2222{}@db",
-        "x ".repeat(200),
+        "cannot store the zone with swordfish-4711 {} at postgres://bob:hunter2222{}@db",
+        "x ".repeat(190),
         "3".repeat(99)
     );
     let diagnose_errors_at = |times: &[&str], namespace: &str| {
@@ -123,9 +124,25 @@ fn repeated_error_without_effect_is_quoted() {
     assert_eq!(code, Some(0), "{text}");
     assert!(text.contains("cannot store the zone"), "{text}");
     assert!(!text.contains("hunter2222"), "{text}");
+    assert!(text.starts_with("1 ready workload repeats an error"), "{text}");
+    let (_, output) = diagnose(folder.path(), &["-o", "json"], &[]);
+    let list: Value = serde_json::from_str(&output).unwrap();
+    assert_eq!(list["hints"][0]["resource"]["name"], "sync");
+    assert!(
+        !output.contains("hunter2222") && !output.contains("swordfish"),
+        "{output}"
+    );
     assert!(!diagnose_errors_at(&lasting, "other").1.contains("cannot store"));
     let burst = ["09:10", "09:11", "09:12", "09:13", "09:14", "09:15", "09:16"];
     assert!(!diagnose_errors_at(&burst, "shop").1.contains("cannot store"));
+    // These times have neither a year nor a zone.
+    for (day, is_lasting) in [("0101", true), ("1225", false)] {
+        let log =
+            (2..9).map(|minute| format!("E{day} 11:0{minute}:30.021840       1 sync.go:7] cannot store the zone"));
+        fs::write(logs.join("app.log"), log.collect::<Vec<_>>().join("\n")).unwrap();
+        let (code, text) = diagnose(folder.path(), &[], &[]);
+        assert_eq!((code, text.contains("cannot store")), (Some(0), is_lasting), "{text}");
+    }
 }
 
 #[test]

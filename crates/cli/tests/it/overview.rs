@@ -185,3 +185,25 @@ async fn expiries_reach_only_their_readers() {
         );
     }
 }
+
+#[tokio::test]
+async fn hints_reach_only_their_readers() {
+    let (mut cluster, now) = (Cluster::default(), Timestamp::now());
+    let ago = |minutes| now - jiff::SignedDuration::from_mins(minutes);
+    let log = [6, 5, 4, 3, 2, 1].map(|age| format!("{} ERROR cannot store the zone\n", ago(age)));
+    for namespace in ["shop", "bank"] {
+        let workload = opsdeck_diagnosis::ResourceRef::new("Deployment", namespace, "sync");
+        let container = opsdeck_diagnosis::ContainerRef::new(namespace, "sync-1", "app");
+        let (counts, rules) = (&mut cluster.log_counts, &cluster.log_rules);
+        counts.add(&workload, &container, ago(7)..now, &log.concat(), rules, str::to_owned);
+    }
+    let status = opsdeck_domain::incidents::findings::status(&cluster, &Diagnosis::default(), now, Vec::new());
+    let app = start(watch::channel(healthy(5)).1, status).await;
+    for (key, count) in [("all", 2), ("shop", 1)] {
+        let status = app.get("/api/v1/diagnosis").key(key).expect_ok().await.json();
+        assert_eq!(status["spec"]["hints"].as_array().unwrap().len(), count);
+        let page = app.get("/").key(key).expect_ok().await.text;
+        assert_eq!(page.matches("has logged one error 6 times").count(), count);
+        assert!(!page.contains("No problems") && !page.contains("cannot store"));
+    }
+}

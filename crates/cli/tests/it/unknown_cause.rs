@@ -197,5 +197,5 @@ async fn declared_incident_gets_evidence() {
     let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
     let page = || preview.page(&format!("/incidents/billing/{name}"));
     wait_until("it has pods", async || page().contains("object=Pod/payments-")).await;
-    assert!(page().contains("Ruled out"));
+    assert!(page().contains("aria-label=\"Checked\""));
 }

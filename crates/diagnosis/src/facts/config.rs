@@ -74,6 +74,24 @@ pub(crate) fn config_maps<'w>(workload: &'w Workload<'_>) -> impl Iterator<Item 
     used_config(workload).filter(|object| object.kind == CONFIG_MAP)
 }
 
+/// Returns the keys that the field managers of a ConfigMap or Secret name.
+pub(crate) fn keys(index: &Index<'_>, object: &ResourceRef) -> BTreeSet<String> {
+    let configs = index.configs(&object.kind, &object.namespace).iter();
+    let managers = configs
+        .filter(|it| name(it) == object.name)
+        .flat_map(|it| it.managed_fields.iter().flatten());
+    let written = managers.filter_map(|entry| match &entry.fields_v1.as_ref()?.0 {
+        serde_json::Value::String(text) => serde_json::from_str(text).ok(),
+        fields => Some(written_fields(fields).clone()),
+    });
+    let mut keys = BTreeSet::new();
+    for fields in written {
+        let data = fields["f:data"].as_object().into_iter().flatten();
+        keys.extend(data.filter_map(|(field, _)| Some(field.strip_prefix("f:")?.to_owned())));
+    }
+    keys
+}
+
 fn is_after(time: Timestamp, other: Option<Timestamp>) -> bool {
     other.is_some_and(|other| time.duration_since(other) > TIME_TOLERANCE)
 }

@@ -99,7 +99,7 @@ impl Bursts {
             }
         } else if verdict.weight > Weight::None {
             // The problem is added above.
-        } else if words.affirms(Class::Serving) {
+        } else if words.affirms(Class::Serving) && !is_section_of_report(record) {
             self.shutdown = None;
             for burst in self.bursts.iter_mut().rev().take_while(|burst| !burst.is_survived) {
                 burst.is_survived = true;
@@ -149,6 +149,13 @@ impl Bursts {
         let has_paused = work > MAX_RECORDS_IN_PAUSE || is_late;
         (!has_paused && !burst.is_closed && !burst.is_survived).then_some(burst)
     }
+}
+
+/// Recognizes the text below a plain heading, as in the report of a failure. It speaks to the
+/// reader, and does not tell that the program serves.
+fn is_section_of_report(record: &Record<'_>) -> bool {
+    let line = &record.line;
+    !line.has_header && line.message.ends_with(':') && !Words::of(&line.message).has(Class::Serving)
 }
 
 fn seconds_between(one: Option<Clock>, other: Option<Clock>) -> Option<u32> {

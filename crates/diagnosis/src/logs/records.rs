@@ -65,22 +65,46 @@ pub fn records<'a, I: IntoIterator<Item = &'a str>>(lines: I) -> Records<'a, I::
 
 /// Returns a log as `kubectl logs --timestamps` prints it. Without those times, it takes the ones
 /// that the program has written, and leaves out the lines before the first.
-pub(crate) fn with_times(lines: &[String]) -> String {
+pub(crate) fn with_times(lines: &[String], now: Timestamp) -> String {
     let stamped = lines.iter().filter(|line| split_time(line).0.is_some());
     if stamped.count() * 2 > lines.len() {
         return lines.join("\n");
     }
     let (mut timed, mut latest) = (Vec::new(), None::<Timestamp>);
-    for record in records(lines.iter().map(String::as_str)) {
+    let records: Vec<_> = records(lines.iter().map(String::as_str)).collect();
+    for (record, time) in records.iter().zip(times(&records, now)) {
         // Records of the same second keep their order.
         let next = latest.and_then(|time| time.checked_add(SignedDuration::from_nanos(1)).ok());
         let is_other_second = |time: &Timestamp| next.is_none_or(|next| next.as_second() != time.as_second());
-        latest = record.time().filter(is_other_second).or(next);
+        latest = time.filter(is_other_second).or(next);
         let Some(time) = latest else { continue };
         let own = &lines[record.position..=record.position + record.continuation.len()];
         timed.extend(own.iter().map(|line| format!("{time} {line}")));
     }
     timed.join("\n")
+}
+
+/// Returns the time of each record. Many formats lack the year or the zone, and most containers
+/// run in UTC, so such a log is counted back from `now`.
+fn times(records: &[Record<'_>], now: Timestamp) -> Vec<Option<Timestamp>> {
+    let mut times: Vec<_> = records.iter().map(Record::time).collect();
+    if times.iter().all(Option::is_none) {
+        let mut later = now;
+        for (record, time) in records.iter().zip(&mut times).rev() {
+            *time = record.line.clock.and_then(|clock| clock.last_before(later));
+            time.take_if(|time| names_other_day(&record.line.text, *time));
+            later = time.unwrap_or(later);
+        }
+    }
+    times
+}
+
+/// Returns whether the numbers before the clock of a line lack the day of the month of a time.
+fn names_other_day(line: &str, time: Timestamp) -> bool {
+    let (date, _) = line.split_once(&time.strftime("%T").to_string()).unwrap_or_default();
+    let day = time.strftime("%d").to_string();
+    let is_day = |number: &str| number.ends_with(&day) || number == day.trim_start_matches('0');
+    date.contains(|c: char| c.is_ascii_digit()) && !date.split(|c: char| !c.is_ascii_digit()).any(is_day)
 }
 
 impl<'a, I: Iterator<Item = &'a str>> Iterator for Records<'a, I> {

@@ -85,6 +85,14 @@ impl TimeShapes {
 pub(crate) struct Clock(u32);
 
 impl Clock {
+    /// Returns the last time before `later` at which a clock in UTC showed this. It can be a
+    /// minute after `later`, because threads write their lines out of order.
+    pub(super) fn last_before(self, later: Timestamp) -> Option<Timestamp> {
+        let latest = later.as_second() + 60;
+        let age = (latest - i64::from(self.0)).rem_euclid(SECONDS_PER_DAY.into());
+        Timestamp::from_second(latest - age).ok()
+    }
+
     /// Returns the shorter way around the clock, because threads write their lines out of order.
     pub(crate) fn seconds_from(self, other: Self) -> u32 {
         let seconds = self.0.abs_diff(other.0);

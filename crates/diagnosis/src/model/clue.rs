@@ -37,12 +37,20 @@ pub struct Clue {
 
 /// A check that had data, and has found nothing.
 #[derive(Clone, Debug, PartialEq, Serialize)]
-pub struct RuledOut {
+pub struct CheckResult {
     pub check: Check,
     /// The result with its numbers: "41% of the limit".
     pub text: Phrase,
     /// The object that was checked. Only those who may see it get the result.
     pub object: ResourceRef,
+}
+
+impl CheckResult {
+    /// Returns whether the result excludes a cause. A callee that is ready and logs no error can
+    /// still give wrong answers.
+    pub(crate) fn rules_out(&self) -> bool {
+        self.check != Check::Calls
+    }
 }
 
 /// A candidate for a clue. The time of its evidence is that of its first occurrence.

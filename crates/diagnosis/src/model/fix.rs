@@ -77,6 +77,14 @@ impl Fix {
         self
     }
 
+    /// Returns the advice as an alternative to another one, or an empty text without advice.
+    pub(crate) fn as_alternative(&self) -> Phrase {
+        if self.text.is_empty() {
+            return Phrase::default();
+        }
+        opsdeck_api::phrase!("Otherwise: {}", self.text)
+    }
+
     pub(crate) fn without_rollback(mut self) -> Self {
         self.rules_out_rollback = true;
         self

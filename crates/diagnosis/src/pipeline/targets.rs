@@ -196,16 +196,19 @@ impl Cluster {
         if self.logs.pods().next().is_none() {
             return;
         }
-        let mut counts = self.log_counts.clone();
+        let (mut counts, mut by_namespace) = (self.log_counts.clone(), HashMap::new());
         let earliest = now.checked_sub(SIGNAL_WINDOW).unwrap_or(now);
         for workload in workloads(self).iter().filter(|workload| !workload.is_batch()) {
+            let of_namespace = by_namespace.entry(workload.resource.namespace.clone());
+            let credentials = of_namespace.or_insert_with_key(|namespace| self.credentials(namespace));
+            let mask = |text: &str| credentials.mask(&mask(text));
             for (container, _) in sampled_containers(workload) {
                 let [_, lines] = self.logs.runs(&container).unwrap_or_default();
-                let log = with_times(lines);
+                let log = with_times(lines, now);
                 // The recording does not tell whether earlier lines were left out.
                 if let Some(first) = log.lines().find_map(|line| split_time(line).0) {
                     let covered = first.max(earliest)..now;
-                    counts.add(&workload.resource, &container, covered, &log, &self.log_rules, &mask);
+                    counts.add(&workload.resource, &container, covered, &log, &self.log_rules, mask);
                 }
             }
         }

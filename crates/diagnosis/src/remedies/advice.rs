@@ -221,7 +221,7 @@ impl<'s, 'a> Advisor<'s, 'a> {
 
     /// Appends the advice of the rule as an alternative.
     fn before_own(&self, advice: Phrase) -> Phrase {
-        let alternative = self.symptom.fix.as_ref().map(|own| phrase!("Otherwise: {}", own.text));
+        let alternative = self.symptom.fix.as_ref().map(Fix::as_alternative);
         join([advice, alternative.unwrap_or_default()])
     }
 

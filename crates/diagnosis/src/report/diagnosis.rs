@@ -6,8 +6,11 @@ use jiff::Timestamp;
 
 use super::{Finding, decisions};
 use crate::{
-    clues::Clues,
-    facts::{Index, Workload, past::ClientSymptoms},
+    clues::{
+        Clues,
+        hints::{self, Hint},
+    },
+    facts::{Cluster, Index, Workload, past::ClientSymptoms},
     model::{Decision, Expectation, Outcome, Reason, ResourceRef},
     remedies::Remedies,
     roots::Root,
@@ -16,6 +19,17 @@ use crate::{
 };
 
 impl Diagnosis {
+    /// Returns the lasting errors of the workloads that no problem concerns.
+    pub fn hints(&self, cluster: &Cluster, now: Timestamp) -> Vec<Hint> {
+        let relevant = self
+            .findings
+            .iter()
+            .chain(&self.unsettled)
+            .filter(|it| it.is_relevant());
+        let concerned = relevant.flat_map(Finding::concerns).chain(&self.starting);
+        hints::find(cluster, &concerned.collect(), now)
+    }
+
     /// Moves the expected states to [`Self::unsettled`], where they open no incident and prove no
     /// recovery. Returns the first time at which one of them ends.
     pub fn withhold_expected(&mut self, reports_single_runs: bool) -> Option<Timestamp> {

@@ -11,14 +11,14 @@ use super::{
 };
 use crate::{
     changes::{Certainty, edit::Edit},
-    clues::{Clues, ruled_out::is_contradicted},
+    clues::{Clues, checks::is_contradicted},
     expected::names_no_error,
     facts::{Index, metadata},
     graph::errors::{has_own_error, logged_line},
     logs::servers::tells_of_absence,
     model::{
         Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
-        clue::{Clue, RuledOut},
+        clue::{CheckResult, Clue},
         symptom,
     },
     remedies::{Remedies, holds::Hold},
@@ -52,7 +52,10 @@ pub struct Finding {
     /// relevant.
     pub clues: Vec<Clue>,
     #[serde(rename = "ruledOut")]
-    pub ruled_out: Vec<RuledOut>,
+    pub ruled_out: Vec<CheckResult>,
+    /// The checks that have found nothing, but do not exclude their cause.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub inconclusive: Vec<CheckResult>,
     /// The changes that can explain the problem, most likely first.
     pub changes: Vec<Change>,
     /// Workloads that have problems because of this one.
@@ -158,8 +161,9 @@ impl Finding {
             };
             path = path::of(index, &symptom, suspect);
         }
-        let mut ruled_out = clues.ruled_out;
-        ruled_out.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
+        let mut checks = clues.checks;
+        checks.retain(|result| !suspects.changes.iter().any(|change| is_contradicted(result, change)));
+        let (ruled_out, inconclusive) = checks.into_iter().partition(CheckResult::rules_out);
         let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
         let routers = affected.filter(|it| it.has_all_replicas() && is_router(it));
         let routers = routers.map(|it| it.resource.clone()).collect();
@@ -179,6 +183,7 @@ impl Finding {
             part_of,
             clues: clues.best,
             ruled_out,
+            inconclusive,
             changes: suspects.changes,
             is_of_own_release,
             routers,
@@ -229,6 +234,7 @@ impl Finding {
             measured_at: None,
             clues: Vec::new(),
             ruled_out: Vec::new(),
+            inconclusive: Vec::new(),
             changes: Vec::new(),
             failed_revision: None,
             is_of_own_release: false,

@@ -17,7 +17,7 @@ use crate::{
     facts::{Cluster, Index, metadata::revision},
     model::{
         Cause, Change, Remedy, ResourceRef, Severity, Symptom,
-        clue::{Clue, RuledOut},
+        clue::{CheckResult, Clue},
     },
     remedies::holds::Review,
 };
@@ -35,7 +35,8 @@ pub struct Inspection {
     pub hold: Option<Phrase>,
     /// The most telling fact comes first.
     pub clues: Vec<Clue>,
-    pub ruled_out: Vec<RuledOut>,
+    pub ruled_out: Vec<CheckResult>,
+    pub inconclusive: Vec<CheckResult>,
 }
 
 /// Inspects the first `limit` objects that are workloads of the cluster. Each object comes with the
@@ -84,11 +85,13 @@ pub fn inspect(
             confidence: 1.0,
             ..Symptom::new(Cause::UnknownCause, workload.resource.clone(), Severity::High, "")
         };
-        let Clues { best, mut ruled_out } = clues::collect(&index, &symptom);
-        ruled_out.retain(|it| suspect.is_none() || it.check != Check::Deploy);
+        let Clues { best, mut checks } = clues::collect(&index, &symptom);
+        checks.retain(|it| suspect.is_none() || it.check != Check::Deploy);
+        let (ruled_out, inconclusive) = checks.into_iter().partition(CheckResult::rules_out);
         let inspection = Inspection {
             clues: best,
             ruled_out,
+            inconclusive,
             hold,
             situation: Situation {
                 edit: Edit::open(&index, &workload.resource, &[]),

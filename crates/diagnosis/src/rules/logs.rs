@@ -9,6 +9,7 @@ mod named;
 mod naming;
 mod network;
 mod peers;
+mod places;
 mod remedies;
 mod repeated;
 mod rights;
@@ -26,7 +27,8 @@ pub(crate) use self::{
     listeners::{Listening, listening, logged_ports},
     named::explain_missing_objects,
     peers::explain_missing_peer,
-    remedies::{fix_for_line, unknown_error_advice},
+    places::places,
+    remedies::fix_for_line,
     repeated::{check, connection_errors},
 };
 use super::services;
@@ -168,7 +170,7 @@ pub(crate) fn final_error(index: &Index<'_>, server: &Workload<'_>) -> Option<(E
     })
 }
 
-/// Returns the fix for the error of a run that has no known cause.
+/// Returns the fix for the error of a run that has no known cause. Its text can be empty.
 pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, run: Run) -> Fix {
     let quote = deciding_quote(pod.index, container, run);
     let error = quote.as_ref().map(|quote| quote.evidence.text.as_str());
@@ -184,7 +186,7 @@ pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<
         })?;
         fix_for_line(pod, container, &log.quote(known))
     });
-    fix.unwrap_or_else(|| Fix::new(unknown_error_advice(error.unwrap_or_default())).command(command(container)))
+    fix.unwrap_or_else(|| Fix::new(places(pod, container, error.unwrap_or_default())).command(command(container)))
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.

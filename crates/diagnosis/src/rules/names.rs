@@ -7,10 +7,9 @@ use serde_json::{Value, json};
 
 use super::{patch, storage};
 use crate::{
-    facts::{PodContext, Workload, metadata::name},
+    facts::{PodContext, Workload, config, metadata::name},
     model::{
         Remedy, ResourceRef,
-        remedy::written_fields,
         spelling::{is_misspelling, is_typo},
     },
 };
@@ -99,18 +98,7 @@ pub(super) fn of_object(pod: &PodContext<'_, '_>, missing: &ResourceRef) -> Vec<
 
 /// Replaces a missing key by those that the field managers of its object name.
 pub(super) fn of_key(pod: &PodContext<'_, '_>, object: &ResourceRef, wrong: &str) -> Vec<Remedy> {
-    let configs = pod.index.configs(&object.kind, &object.namespace).iter();
-    let managers = configs
-        .filter(|it| name(it) == object.name)
-        .flat_map(|it| it.managed_fields.iter().flatten());
-    let written = Vec::from_iter(managers.filter_map(|entry| match &entry.fields_v1.as_ref()?.0 {
-        Value::String(text) => serde_json::from_str(text).ok(),
-        fields => Some(written_fields(fields).clone()),
-    }));
-    let fields = written
-        .iter()
-        .filter_map(|fields| fields["f:data"].as_object())
-        .flatten();
+    let keys = config::keys(pod.index, object);
     let used = Uses::of(pod.workload, &object.kind, &object.name).keys;
     let fits = |right: &&str| is_misspelling(wrong, right) && used.iter().all(|(_, key)| key != right);
     let paths: Vec<_> = used
@@ -118,12 +106,7 @@ pub(super) fn of_key(pod: &PodContext<'_, '_>, object: &ResourceRef, wrong: &str
         .filter(|(_, key)| key == wrong)
         .map(|(path, _)| path.clone())
         .collect();
-    replace(
-        pod,
-        &paths,
-        wrong,
-        fields.filter_map(|(key, _)| key.strip_prefix("f:")).filter(fits),
-    )
+    replace(pod, &paths, wrong, keys.iter().map(String::as_str).filter(fits))
 }
 
 fn replace<'n>(

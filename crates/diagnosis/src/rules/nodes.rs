@@ -278,7 +278,7 @@ fn check_kube_proxy(index: &Index<'_>) -> Vec<Symptom> {
             let known = line
                 .as_ref()
                 .and_then(|line| logs::fix_for_line(&context, &container, &line.text));
-            let fix = known.unwrap_or_else(|| Fix::new("Correct the configuration of kube-proxy.").command(logs));
+            let fix = known.unwrap_or_else(|| Fix::default().command(logs));
             let symptom = Symptom::new(
                 Cause::KubeProxyUnavailable,
                 ResourceRef::of(node),

@@ -58,10 +58,15 @@ fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut symptom: Symptom)
         return symptom;
     }
     let unready = unhealthy.iter().filter(|pod| !is_ready(pod) && !is_finished(pod));
-    let nodes: BTreeSet<&str> = unready.filter_map(|pod| node_name(pod)).collect();
+    let nodes: BTreeSet<&str> = unready.clone().filter_map(|pod| node_name(pod)).collect();
     let named = symptom.detail.values();
     if nodes.iter().any(|node| !named.iter().any(|value| value.contains(node))) {
-        symptom.detail = phrase!("{} It fails only on {}.", symptom.detail, list(nodes));
+        // A single replica has to run somewhere, so its node is no more suspect than its data.
+        symptom.detail = if unready.count() == 1 && !WorkloadKind::runs_per_node(&workload.resource.kind) {
+            phrase!("{} The failing pod runs on {}.", symptom.detail, list(nodes))
+        } else {
+            phrase!("{} It fails only on {}.", symptom.detail, list(nodes))
+        };
     }
     symptom
 }

@@ -27,7 +27,7 @@ use crate::{
         pod_context::{MAX_SLOW_LOOP_RUN, restarted_recently},
     },
     logs::{built_in, lines::is_usage},
-    model::{Cause, Evidence, Fix, ResourceRef, Symptom, text::has_word, time::after},
+    model::{Cause, Evidence, Fix, ResourceRef, Symptom, text::has_word, text::join, time::after},
 };
 
 /// After so many restarts, the length of the last run does not predict that of the next one.
@@ -282,13 +282,13 @@ fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_er
         };
         Fix::new(text).command(logs::command(container))
     };
-    let text = match config_maps(pod, &container.status.name).as_slice() {
-        [name] if !fix.rules_out_rollback => phrase!("{} It uses the ConfigMap {name}.", fix.text),
-        names @ [_, ..] if !fix.rules_out_rollback => {
-            phrase!("{} It uses the ConfigMaps {}.", fix.text, names.join(", "))
-        }
-        _ => return fix,
+    let used = match config_maps(pod, &container.status.name).as_slice() {
+        _ if fix.rules_out_rollback => return fix,
+        [] => return fix,
+        [name] => phrase!("The container uses the ConfigMap {name}."),
+        names => phrase!("The container uses the ConfigMaps {}.", names.join(", ")),
     };
+    let text = join([fix.text, used]);
     Fix { text, ..fix }
 }
 

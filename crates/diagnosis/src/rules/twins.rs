@@ -11,7 +11,7 @@ use crate::{
         pod::{ContainerView, containers, is_ready, node_name, revision},
         pod_context::needs_check,
     },
-    model::Symptom,
+    model::{Symptom, text::join},
 };
 
 /// Adds the difference that sets the pod of a symptom apart from all of its healthy twins.
@@ -55,10 +55,8 @@ fn moved_tag(pod: &PodContext<'_, '_>, twins: &[&Pod], symptom: &mut Symptom) ->
     );
     if let Some(fix) = symptom.fix.as_mut().filter(|fix| !fix.rules_out_rollback) {
         let pinned = format!("{image}@{good}");
-        fix.text = phrase!(
-            "Pin the image to {pinned}, and keep the ready pods until then. Otherwise: {}",
-            fix.text
-        );
+        let advice = phrase!("Pin the image to {pinned}, and keep the ready pods until then.");
+        fix.text = join([advice, fix.as_alternative()]);
         // The other image can have migrated stored data, and one loaded by hand is in no registry.
         let mut volumes = pod.pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
         let is_safe = volumes.all(|it| it.persistent_volume_claim.is_none())

@@ -167,6 +167,8 @@ impl<'a> Search<'_, 'a> {
         changes.retain(|change| relevance(self.symptom, change) > Fit::Unrelated);
         changes.sort_by_cached_key(|change| Reverse((relevance(self.symptom, change), change.time)));
         let (mut suspect, strategy) = (Suspect::new(facts, changes, Vec::new()), self.strategy(workload));
+        // Any rollout would fail in this way if none of its changes fits the problem.
+        suspect.is_doubtful = suspect.changes.is_empty();
         if let Some(revisions) = revisions {
             for rollback in revisions.rollbacks(suspected.map(|it| it.position), self.onset, config) {
                 suspect.also_undone.extend(revisions.undone_by(&rollback));

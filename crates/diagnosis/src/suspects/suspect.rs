@@ -23,7 +23,7 @@ pub(crate) struct Suspect {
     pub also_undone: Vec<Change>,
     /// A sentence for the cause, if the changes do not speak for themselves.
     pub explanation: Option<Phrase>,
-    /// The earlier value can be wrong too, so the remedy of the rule comes first.
+    /// The earlier value can be wrong too, or no change fits. The remedy of the rule comes first.
     pub is_doubtful: bool,
 }
 

@@ -1,7 +1,7 @@
 //! Tests of advice that depends on the objects, and of commands that would do harm.
 
 use crate::{
-    NOW, assert_cause, assert_says, cluster, diagnose,
+    NOW, assert_cause, assert_no_advice, assert_says, cluster, diagnose,
     fixtures::{checkout, crashing, event, running, waiting},
     logs::{crash, findings, server},
     patch_of,
@@ -343,7 +343,7 @@ fn early_status_503_suggests_startup_probe() {
     );
     let yaml = checkout(container, &crashing("exitCode: 137")) + &failure;
     assert_says(&findings(&yaml, &["loading"])[0], &["startup probe"]);
-    assert_says(&findings(&yaml, &["ERROR no shards"])[0], &["Look up the quoted error"]);
+    assert_no_advice(&findings(&yaml, &["ERROR no shards"])[0]);
 }
 
 #[test]
@@ -411,10 +411,10 @@ fn error_leads_to_its_variable() {
         ),
         ("panic: parse \"${HOST}/a\": bad URL", "expands only the form $(NAME)"),
         ("panic: API_KEY is too short", "API_KEY from the Secret keys"),
-        ("panic: WAIT ended after 30s", "Look up the quoted error"),
     ] {
         assert_says(&findings(&yaml, &[line])[0], &[advice]);
     }
+    assert_no_advice(&findings(&yaml, &["panic: WAIT ended after 30s"])[0]);
 }
 
 #[test]
@@ -502,7 +502,7 @@ fn only_failing_node_is_named() {
     let (_, pod) = failing.rsplit_once("---").unwrap();
     let pod = pod.replace("x2x7p", "other").replace("nodeName: one", "nodeName: two");
     let yaml = checkout("{name: app}", &running("11:00:00", true)) + "\n---" + &pod;
-    assert_says(&findings(&yaml, &[])[0], &["It fails only on two."]);
+    assert_says(&findings(&yaml, &[])[0], &["The failing pod runs on two."]);
 }
 
 #[test]
@@ -528,4 +528,19 @@ fn rollback_command_comes_with_its_advice() {
         "params": {"toRevision": "1"},
     });
     assert_eq!(fix, expected);
+}
+
+#[test]
+fn advice_in_log_is_no_completed_start() {
+    let yaml = checkout("{name: app}", &crashing("exitCode: 1"));
+    let cause = |heading| {
+        let log = [
+            "ERROR Port 8080 was already in use.",
+            heading,
+            "Stop the process that is listening on it.",
+        ];
+        findings(&yaml, &log)[0].title().to_owned()
+    };
+    assert_eq!(cause("Action:"), "port already in use");
+    assert_eq!(cause("Listening on:"), "application crashes");
 }

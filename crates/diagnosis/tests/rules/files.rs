@@ -32,10 +32,11 @@ fn path_is_compared_with_mounts() {
             "No volume is mounted at /database/a",
         ),
         ("panic: open /var/log/a: permission denied", "user that owns the path"),
-        ("ERROR route /cart not found", "Look up the quoted error"),
     ] {
         assert_says(&findings(&yaml, &[line])[0], &[advice]);
     }
+    let of_route = findings(&yaml, &["ERROR route /cart not found"]).remove(0);
+    assert_eq!(of_route.fix.unwrap().text, "The container uses the ConfigMap settings.");
 }
 
 #[test]
@@ -46,4 +47,28 @@ fn volume_hides_the_command() {
     );
     let yaml = checkout("{name: app, volumeMounts: [{name: data, mountPath: /srv}]}", &status);
     assert_says(&findings(&yaml, &[])[0], &["mounted at /srv", "hides the files"]);
+}
+
+#[test]
+fn names_in_error_lead_to_their_place() {
+    let container = "{name: app, args: [--shard-map=east.v2], env: [{name: PEER, value: 'grpc://vault-7:9000'}], \
+                     volumeMounts: [{name: conf, mountPath: /etc/shop}, {name: run, mountPath: /data}]}";
+    let volumes = "spec: {volumes: [{name: conf, configMap: {name: router}}, {name: run, emptyDir: {}}], containers";
+    let yaml = checkout(container, &crashing("exitCode: 1")).replace("spec: {containers", volumes)
+        + "\n---\n{kind: ConfigMap, metadata: {name: router, namespace: shop, \
+           managedFields: [{fieldsV1: {'f:data': {'f:routes.json': {}}}}]}}";
+    for (line, place) in [
+        ("panic: /data/state ist belegt", "/data/state is in the emptyDir run"),
+        (
+            "panic: /etc/shop/a.ini ist leer",
+            "/etc/shop/a.ini is in the mount of the ConfigMap router.",
+        ),
+        ("panic: routes.json ist leer", "routes.json is in the ConfigMap router."),
+        ("panic: east.v2 ist leer", "the argument --shard-map, or its value."),
+        ("panic: vault-7 ist leer", "a value in the variable PEER."),
+    ] {
+        assert_says(&findings(&yaml, &[line])[0], &[place]);
+    }
+    let unrelated = findings(&yaml, &["panic: grpc vault-70 /database east"]).remove(0);
+    assert_eq!(unrelated.fix.unwrap().text, "The container uses the ConfigMap router.");
 }

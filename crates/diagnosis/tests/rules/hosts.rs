@@ -1,7 +1,7 @@
 //! Tests of advice that follows from the hosts and addresses in an error.
 
 use crate::{
-    assert_says,
+    assert_no_advice, assert_says,
     fixtures::{checkout, crashing, running},
     logs::{crash, findings, server},
 };
@@ -25,10 +25,10 @@ fn ready_server_changes_advice() {
         ),
         ("dial tcp [::1]:5432: connect: connection refused", "Set the host to db"),
         ("FATAL:  database \"shop\" does not exist", "lacks the database"),
-        ("ERROR db:12 pay.example refused the card", "Look up the quoted error"),
     ] {
         assert_says(&beside_database(line), &[advice]);
     }
+    assert_no_advice(&beside_database("ERROR db:12 pay.example refused the card"));
     assert_says(&crash("{name: app}", "", REFUSED), &["Check that the database runs"]);
 }
 

@@ -8,7 +8,7 @@ use std::{
 use opsdeck_diagnosis::{Cause, LogRules, matching_message_ids};
 use serde_json::{Value, json};
 
-use crate::{assert_says, logs::crash};
+use crate::{assert_no_advice, assert_says, logs::crash};
 
 /// The path of the volume that sample lines can name.
 pub(crate) const VOLUME: &str = "/data/";
@@ -125,7 +125,7 @@ fn service_bus_is_no_memory_fault() {
 #[test]
 fn own_rate_limiter_is_no_quota() {
     let finding = crash("{name: app}", "", "panic: rate limiter: burst must be positive");
-    assert_says(&finding, &["Look up the quoted error"]);
+    assert_no_advice(&finding);
 }
 
 #[test]

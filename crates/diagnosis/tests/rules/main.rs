@@ -125,6 +125,13 @@ fn assert_says(finding: &Finding, texts: &[&str]) {
     }
 }
 
+/// Checks that a finding has only the command that shows its log.
+#[track_caller]
+fn assert_no_advice(finding: &Finding) {
+    let fix = finding.fix.as_ref().unwrap();
+    assert_eq!((fix.text.as_str(), fix.is_read_only()), ("", true));
+}
+
 /// Checks that no finding has a cause. Other findings are allowed.
 #[track_caller]
 fn assert_not_cause(yaml: &str, cause: Cause) {

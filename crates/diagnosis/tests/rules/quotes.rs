@@ -1,7 +1,7 @@
 //! Tests of the log line that a finding quotes first.
 
 use crate::{
-    NOW, assert_says, cluster, diagnose,
+    NOW, assert_no_advice, assert_says, cluster, diagnose,
     fixtures::{checkout, crashing, event, running},
     logs::findings,
     runtime::phases,
@@ -202,12 +202,11 @@ fn survived_error_gets_no_remedy() {
         let finding = findings(&checkout("{name: app}", &crashing("exitCode: 1")), &log).remove(0);
         assert_eq!(finding.evidence[0].text, log[1]);
         let is_timeout = log[1].ends_with("i/o timeout");
-        let advice = if is_timeout {
-            "pay.example"
+        if is_timeout {
+            assert_says(&finding, &["pay.example"]);
         } else {
-            "Look up the quoted error"
-        };
-        assert_says(&finding, &[advice]);
+            assert_no_advice(&finding);
+        }
     }
 }
 

@@ -41,7 +41,13 @@ pub(crate) fn check(finding: &Finding) {
         texts.push(&clue.source);
         texts.extend(clue.text.has_values().then_some(&clue.text));
     }
-    texts.extend(finding.ruled_out.iter().map(|result| &result.text));
+    texts.extend(
+        finding
+            .ruled_out
+            .iter()
+            .chain(&finding.inconclusive)
+            .map(|result| &result.text),
+    );
     for remedy in &finding.remedies {
         if let Remedy::Correct { reason, .. } = remedy {
             texts.push(reason);

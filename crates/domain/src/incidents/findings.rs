@@ -6,9 +6,9 @@ use crate::text::{clean, printable, shorten};
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
-    diagnosis::{Basis, DiagnosisStatus, NamespaceCounts},
+    diagnosis::{Basis, DiagnosisStatus, ErrorHint, NamespaceCounts},
 };
-use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, ResourceRef, diagnose};
+use opsdeck_diagnosis::{Change, Cluster, Diagnosis, Finding, Hint, ResourceRef, diagnose};
 use opsdeck_remediation::actions::is_own_configuration;
 use opsdeck_resources::moment;
 
@@ -51,7 +51,8 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
         quoted = quoted.and(&of_fact);
     }
     let clues = finding.clues.iter_mut().map(|clue| (&mut clue.text, &clue.object));
-    let checks = (finding.ruled_out.iter_mut()).map(|check| (&mut check.text, &check.object));
+    let checks =
+        (finding.ruled_out.iter_mut().chain(&mut finding.inconclusive)).map(|check| (&mut check.text, &check.object));
     for (text, object) in clues.chain(checks) {
         mask(text, &credentials.clone().and(&credentials_of(&object.namespace)));
     }
@@ -181,7 +182,21 @@ pub fn status(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp, unchecke
         total = total.plus(&basis);
         namespaces.entry(namespace).or_default().basis = Some(basis);
     }
+    let mut hints = Vec::new();
+    for Hint { resource, error } in diagnosis.hints(cluster, now) {
+        let hint = ErrorHint {
+            resource: opsdeck_api::ResourceRef::new(&resource.kind, &resource.namespace, &resource.name),
+            count: error.count,
+            last_time: moment::format(error.last_time.unwrap_or(now)),
+        };
+        for list in [&mut hints, &mut namespaces.entry(resource.namespace).or_default().hints] {
+            if list.len() < ErrorHint::MAX {
+                list.push(hint.clone());
+            }
+        }
+    }
     DiagnosisStatus {
+        hints,
         basis: Some(total),
         checked_at: Some(moment::format(now)),
         healthy_workloads: diagnosis.healthy_workloads,

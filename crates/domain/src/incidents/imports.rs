@@ -6,7 +6,7 @@ use crate::{
     stored::RecordKind,
 };
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::{Basis, DiagnosisStatus, NamespaceCounts, Origin};
+use opsdeck_api::diagnosis::{Basis, DiagnosisStatus, ErrorHint, NamespaceCounts, Origin};
 use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Verb, audit_event::AuditedResource};
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -46,7 +46,9 @@ pub fn status(event: &AuditEvent) -> Option<DiagnosisStatus> {
     let namespaces = COUNTS.read_or_default(event);
     let bases = namespaces.values().filter_map(|counts| counts.basis.clone());
     let basis = bases.reduce(|sum: Basis, basis| sum.plus(&basis));
+    let hints = namespaces.values().flat_map(|counts| &counts.hints);
     Some(DiagnosisStatus {
+        hints: hints.take(ErrorHint::MAX).cloned().collect(),
         basis,
         origin: Origin::Recording,
         name: Some(event.spec.resource.name.clone()),

@@ -319,6 +319,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         evidence: facts(finding).map(evidence).collect(),
         clues: clues(finding),
         ruled_out: checks(finding),
+        inconclusive: finding.inconclusive.iter().map(stored_check).collect(),
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
         path: finding.path.iter().cloned().map(step).collect(),

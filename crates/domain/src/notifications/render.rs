@@ -231,7 +231,10 @@ fn facts(
     let suggestion = report.fix.as_ref().map(SuggestedFix::marked_text);
     let suggestion =
         suggestion.or_else(|| Some(SuggestedFix::UNVERIFIED.to_owned() + analysis?.recommendations.first()?));
-    let fix = topic.plan.map(plan_title).or(suggestion.filter(|_| is_current));
+    let fix = topic
+        .plan
+        .map(plan_title)
+        .or(suggestion.filter(|text| is_current && !text.is_empty()));
     let link = report.link.clone().filter(|_| is_current && !topic.is_over);
     let fix = Vec::from_iter(fix.into_iter().chain(link).map(|part| text(&part))).join("\n");
     let applied = topic.plan.filter(|plan| !topic::is_proposal(plan));

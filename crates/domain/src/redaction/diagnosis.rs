@@ -105,7 +105,11 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
     let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
     let clues = (report.clues.iter_mut()).flat_map(|clue| [&mut clue.source, &mut clue.text]);
-    let checks = report.ruled_out.iter_mut().map(|check| &mut check.text);
+    let checks = report
+        .ruled_out
+        .iter_mut()
+        .chain(&mut report.inconclusive)
+        .map(|check| &mut check.text);
     for text in facts
         .chain(clues)
         .chain(checks)
@@ -151,7 +155,9 @@ fn limit_facts(report: &mut IncidentDiagnosis, foreign: Option<&[ResourceRef]>, 
         None => foreign.is_some_and(<[_]>::is_empty),
     });
     (report.clues).retain(|clue| is_own_fact(&clue.object, Some(clue.origin), &clue.text, foreign, scope));
-    (report.ruled_out).retain(|check| is_own_fact(&check.object, None, &check.text, foreign, scope));
+    for checks in [&mut report.ruled_out, &mut report.inconclusive] {
+        checks.retain(|check| is_own_fact(&check.object, None, &check.text, foreign, scope));
+    }
 }
 
 fn is_own_fact(

@@ -3,7 +3,7 @@
 use super::mask;
 use opsdeck_api::{
     access::Scope,
-    diagnosis::{Basis, DiagnosisStatus},
+    diagnosis::{Basis, DiagnosisStatus, ErrorHint},
     fix::{Fix, FixSettings},
 };
 use opsdeck_remediation::Rights;
@@ -16,15 +16,18 @@ pub fn diagnosis_status(mut status: DiagnosisStatus, scope: &Scope) -> Diagnosis
     }
     (status.problems, status.healthy_workloads, status.checked) = (0, 0, BTreeMap::new());
     status.basis = status.basis.is_some().then(Basis::default);
+    status.hints.clear();
     let namespaces = mem::take(&mut status.namespaces).into_iter();
     for (_, counts) in namespaces.filter(|(namespace, _)| scope.contains(namespace)) {
         status.problems += counts.problems;
+        status.hints.extend(counts.hints);
         status.healthy_workloads += counts.healthy_workloads;
         status.basis = (status.basis).map(|sum| counts.basis.iter().fold(sum, Basis::plus));
         for (kind, count) in counts.checked {
             *status.checked.entry(kind).or_default() += count;
         }
     }
+    status.hints.truncate(ErrorHint::MAX);
     status
 }
 

@@ -119,3 +119,10 @@ fn headline_keeps_messages_of_stack_trace() {
         assert_eq!(headline(text), expected);
     }
 }
+
+#[test]
+fn evidence_behind_label_is_no_clue() {
+    let (labeled, explained) = (format!("Error: {EVIDENCE}"), format!("{EVIDENCE}: expired"));
+    let clues = [(&*labeled, &[Specific][..]), (&*explained, &[Specific])];
+    assert_eq!(added(told(Likely), &clues), [explained]);
+}

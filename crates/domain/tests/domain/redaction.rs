@@ -8,7 +8,7 @@ use opsdeck_api::{
     request::EditBody,
 };
 use opsdeck_diagnosis::{
-    Clue, Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, RuledOut, Verb as CommandVerb, diagnose,
+    CheckResult, Clue, Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, Verb as CommandVerb, diagnose,
 };
 use opsdeck_domain::{
     incidents::{findings::sanitized, report},
@@ -231,8 +231,8 @@ fn clue(origin: EvidenceOrigin, (kind, namespace, name): (&str, &str, &str), tex
     }
 }
 
-fn check((kind, namespace, name): (&str, &str, &str), text: &str) -> RuledOut {
-    RuledOut {
+fn check((kind, namespace, name): (&str, &str, &str), text: &str) -> CheckResult {
+    CheckResult {
         check: Check::Calls,
         text: text.into(),
         object: ResourceRef::new(kind, namespace, name),

@@ -159,7 +159,11 @@ impl From<&IncidentDiagnosis> for Facts {
             // The report limits these two texts, and their end matters.
             explanation: Some(for_model(&diagnosis.cause)).filter(|cause| !cause.is_empty()),
             certainty: diagnosis.certainty.map(|certainty| certainty.name()),
-            advice: diagnosis.fix.as_ref().map(|fix| for_model(&fix.marked_text())),
+            advice: diagnosis
+                .fix
+                .as_ref()
+                .map(|fix| for_model(&fix.marked_text()))
+                .filter(|text| !text.is_empty()),
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
             signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),

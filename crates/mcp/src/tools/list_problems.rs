@@ -120,6 +120,14 @@ fn warnings(coverage: &Coverage, total: u64) -> Vec<String> {
     } else if total == 0 && status.checked_at.is_some() && status.healthy_workloads == 0 {
         warnings.push("No workload was checked: the namespace is empty, does not exist, or is not watched.".into());
     }
+    warnings.extend(status.hints.iter().map(|hint| {
+        format!(
+            "{} has no open problem, but has logged one error {} times, last at {}.",
+            text::object(&hint.resource),
+            hint.count,
+            hint.last_time
+        )
+    }));
     warnings
 }
 
@@ -148,7 +156,7 @@ fn summary(coverage: &Coverage, namespace: Option<&str>, total: u64, has_warning
 #[cfg(test)]
 mod tests {
     use super::*;
-    use opsdeck_api::diagnosis::{DiagnosisStatus, Origin};
+    use opsdeck_api::diagnosis::{DiagnosisStatus, ErrorHint, Origin};
 
     fn warnings_after(change: fn(&mut DiagnosisStatus)) -> Vec<String> {
         let mut status = DiagnosisStatus {
@@ -182,6 +190,13 @@ mod tests {
         });
         assert_warns("nodes", |status| status.unchecked = vec!["nodes".into()]);
         assert_warns("found 2 problems", |status| status.problems = 2);
+        assert_warns("one error 7 times", |status| {
+            status.hints.push(ErrorHint {
+                resource: opsdeck_api::ResourceRef::new("Deployment", "shop", "sync"),
+                count: 7,
+                last_time: "2026-09-23T11:59:00Z".into(),
+            });
+        });
         assert_warns("No workload", |status| status.healthy_workloads = 0);
     }
 }

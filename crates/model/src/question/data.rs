@@ -128,6 +128,7 @@ fn finding(diagnosis: &IncidentDiagnosis) -> impl Iterator<Item = String> {
     let advice = diagnosis
         .fix
         .as_ref()
+        .filter(|fix| !fix.text.is_empty())
         .map(|fix| format!("Advice: {}", fix.marked_text()));
     cause.into_iter().chain(advice)
 }

@@ -7,15 +7,17 @@ use super::{
 };
 use crate::cli::terminal;
 use axum::BoxError;
-use opsdeck_api::{diagnosis::Basis, graph::IncidentGraph};
+use opsdeck_api::{clue::IncidentClue, diagnosis::Basis, graph::IncidentGraph};
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_domain::incidents::graph;
+use opsdeck_domain::incidents::{graph, report::stored_clue};
 use serde::Serialize;
 
 #[derive(Default, Serialize)]
 #[serde(tag = "kind")]
 struct DiagnosisList<'a> {
     items: Vec<Item<'a>>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    hints: Vec<HintItem<'a>>,
     /// None for several contexts, which each have their own.
     #[serde(flatten)]
     coverage: Option<Coverage<'a>>,
@@ -31,6 +33,17 @@ struct Item<'a> {
     finding: &'a Finding,
     #[serde(skip_serializing_if = "Option::is_none")]
     graph: Option<IncidentGraph>,
+}
+
+#[derive(Serialize)]
+struct HintItem<'a> {
+    #[serde(skip_serializing_if = "Option::is_none")]
+    cluster: Option<&'a str>,
+    resource: &'a ResourceRef,
+    #[serde(flatten)]
+    error: IncidentClue,
+    #[serde(skip_serializing_if = "Option::is_none")]
+    advice: Option<&'static str>,
 }
 
 #[derive(Serialize)]
@@ -60,6 +73,7 @@ struct Coverage<'a> {
 pub(super) fn of_report(report: &Report, format: DiagnoseFormat) -> Result<String, BoxError> {
     let list = DiagnosisList {
         items: items(report).collect(),
+        hints: hints(report).collect(),
         coverage: Some(coverage(report)),
         clusters: Vec::new(),
     };
@@ -70,6 +84,7 @@ pub(super) fn of_contexts(results: &[ContextResult], format: DiagnoseFormat) -> 
     let mut list = DiagnosisList::default();
     for result in results {
         list.items.extend(result.report().into_iter().flat_map(items));
+        list.hints.extend(result.report().into_iter().flat_map(hints));
         list.clusters.push(ClusterItem {
             name: &result.name,
             error: result.error(),
@@ -85,6 +100,15 @@ fn items(report: &Report) -> impl Iterator<Item = Item<'_>> {
         cluster: report.context.as_deref(),
         finding,
         graph: graph::of_finding(finding, report.now),
+    })
+}
+
+fn hints(report: &Report) -> impl Iterator<Item = HintItem<'_>> {
+    report.hints.iter().map(|hint| HintItem {
+        cluster: report.context.as_deref(),
+        resource: &hint.resource,
+        error: stored_clue(&hint.error),
+        advice: hint.advice(),
     })
 }
 

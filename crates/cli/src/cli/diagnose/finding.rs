@@ -214,7 +214,7 @@ mod tests {
         clue::{Check, ClueReason},
         diagnosis::{Certainty, EvidenceOrigin},
     };
-    use opsdeck_diagnosis::{Clue, Cluster, Evidence, Finding, Fix, Point, RuledOut, Signal, Trend, Verb, diagnose};
+    use opsdeck_diagnosis::{CheckResult, Clue, Cluster, Evidence, Finding, Fix, Point, Signal, Trend, Verb, diagnose};
     use serde_json::json;
 
     const NOW: &str = "2026-01-01T12:00:00Z";
@@ -295,7 +295,7 @@ mod tests {
         }];
         for (check, text) in [(Check::Memory, "41% of the limit"), (Check::Cpu, "0% throttled")] {
             let (text, object) = (text.into(), finding.resource.clone());
-            finding.ruled_out.push(RuledOut { check, text, object });
+            finding.ruled_out.push(CheckResult { check, text, object });
         }
         finding.certainty = Certainty::Unknown;
         assert_eq!(

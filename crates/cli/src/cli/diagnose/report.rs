@@ -14,7 +14,7 @@ use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::Basis;
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_diagnosis::{Clue, Cluster, Diagnosis, Finding, ResourceRef, repeated_errors};
+use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, Hint, ResourceRef};
 use opsdeck_domain::incidents::{basis::basis, report::stored_clue};
 use opsdeck_remediation::propose::proposals;
 use opsdeck_store::fixes::commands::{fix_command, fix_command_for};
@@ -22,6 +22,8 @@ use std::{collections::BTreeMap, io, time::Duration};
 
 /// Kinds that the text output names, if a recording lacks many.
 const MAX_UNRECORDED: usize = 6;
+/// Hints that the text output quotes without `--all`.
+const MAX_HINTS: usize = 3;
 
 /// The printed result.
 #[derive(Debug, Default)]
@@ -40,8 +42,7 @@ pub(super) struct Report {
     pub(super) unsettled: usize,
     pub(super) healthy_workloads: usize,
     pub(super) basis: Basis,
-    /// Printed only without findings.
-    pub(super) repeated_errors: Vec<Clue>,
+    pub(super) hints: Vec<Hint>,
     /// Workloads that lack replicas, but still have time to start.
     pub(super) starting: Vec<ResourceRef>,
     /// The context of the kubeconfig, or the time of the recording.
@@ -70,6 +71,8 @@ impl Report {
             let is_affected = scope.is_affected_by(finding) || scope.is_behind_service(finding, cluster);
             ((shows_all || finding.is_relevant()) && is_affected) || scope.covers(finding, cluster)
         };
+        let mut hints = diagnosis.hints(cluster, now);
+        hints.retain(|hint| scope.contains(&hint.resource));
         let (mut findings, others): (Vec<_>, Vec<_>) = diagnosis.findings.into_iter().partition(is_selected);
         let mut unsettled: Vec<_> = diagnosis.unsettled.into_iter().filter(is_selected).collect();
         if shows_all || scope.object().is_some() {
@@ -92,7 +95,7 @@ impl Report {
             shows_all,
             healthy_workloads: diagnosis.healthy_workloads,
             basis: basis(cluster, scope.namespace.as_deref()),
-            repeated_errors: repeated_errors(cluster, now, |workload| scope.contains(workload)),
+            hints,
             now,
             starting: diagnosis.starting.into_iter().filter(|it| scope.contains(it)).collect(),
             ..Self::default()
@@ -158,6 +161,9 @@ impl Report {
         if let Some(unknown) = self.basis.unknown_result().filter(|_| is_live && !self.has_problems()) {
             return (BOLD, unknown);
         }
+        if !self.has_problems() && !self.has_damage && !self.hints.is_empty() {
+            return (BOLD, describe_hints(self.hints.len()));
+        }
         let problems = if self.has_damage && !self.has_problems() {
             "Partly unreadable. The rest shows no problem".to_owned()
         } else {
@@ -180,13 +186,13 @@ impl Report {
         );
         if self.findings.is_empty() {
             text.line(&self.basis);
-            self.write_repeated_errors(text);
         }
         for finding in &self.findings {
             text.line("");
             write_problem(text, finding, self.now);
             write_advice(text, finding);
         }
+        self.write_hints(text);
         if !self.others.is_empty() {
             text.line("\nOther problems in its namespace:");
             text.entry("", &self.others);
@@ -228,12 +234,17 @@ impl Report {
         }
     }
 
-    fn write_repeated_errors(&self, text: &mut Text) {
-        if !self.repeated_errors.is_empty() {
+    fn write_hints(&self, text: &mut Text) {
+        if !self.hints.is_empty() {
             text.line("\nThese errors repeat, but Opsdeck sees no effect:");
         }
-        for clue in &self.repeated_errors {
-            write_clue(text, &stored_clue(clue), self.now);
+        let limit = if self.shows_all { usize::MAX } else { MAX_HINTS };
+        for hint in self.hints.iter().take(limit) {
+            write_clue(text, &stored_clue(&hint.error), self.now);
+            text.entry("Fix: ", hint.advice());
+        }
+        if let more @ 1.. = self.hints.len().saturating_sub(limit) {
+            text.entry("", [format!("and {more} more. Show them with --all.")]);
         }
     }
 }
@@ -252,6 +263,13 @@ fn command_for(finding: &Finding, scope: &Scope, cluster: &Cluster) -> Option<St
         kind, namespace, name, ..
     } = &finding.resource;
     finding.is_relevant().then(|| fix_command_for(kind, namespace, name))
+}
+
+fn describe_hints(count: usize) -> String {
+    match count {
+        1 => "1 ready workload repeats an error".to_owned(),
+        _ => format!("{count} ready workloads repeat an error"),
+    }
 }
 
 fn count_problems(count: usize) -> String {

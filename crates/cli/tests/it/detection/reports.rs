@@ -12,7 +12,7 @@ use opsdeck_api::{
 };
 use opsdeck_cluster::recording::Recording;
 use opsdeck_controllers::incidents::import_recording;
-use opsdeck_diagnosis::{Clue, Finding, LogRules, Point, ResourceRef, RuledOut, Signal};
+use opsdeck_diagnosis::{CheckResult, Clue, Finding, LogRules, Point, ResourceRef, Signal};
 use opsdeck_server::{state::App, telemetry::metrics::Metrics};
 use opsdeck_store::catalog::Indexed;
 use serde::Serialize;
@@ -144,7 +144,7 @@ fn with_clue(start: Timestamp, text: &str, count: u32) -> Vec<Finding> {
         last_time: Some(start + MINUTE * count.cast_signed()),
         reasons: vec![ClueReason::NotInHealthyPods],
     }];
-    finding.ruled_out = vec![RuledOut {
+    finding.ruled_out = vec![CheckResult {
         check: Check::Memory,
         text: format!("{count}% of the limit, token=hunter2").into(),
         object: finding.resource.clone(),

@@ -84,7 +84,7 @@ pub(crate) fn hidden_file(pod: &PodContext<'_, '_>, container: &ContainerView<'_
     explain_mount(pod, mount, Flaw::Missing)
 }
 
-fn mount_of<'c>(container: &'c Container, path: &str) -> Option<&'c VolumeMount> {
+pub(super) fn mount_of<'c>(container: &'c Container, path: &str) -> Option<&'c VolumeMount> {
     let mounts = container.volume_mounts.iter().flatten();
     let above = mounts.filter(|mount| Path::new(path).starts_with(&mount.mount_path));
     above.max_by_key(|mount| mount.mount_path.len())

@@ -9,24 +9,10 @@ use crate::{
         built_in::{self, is_connection_error},
         lines::is_usage,
         pattern::{Condition, ConnectionFault, Kind, Pattern},
-        sampled::is_exception_class,
     },
     model::Fix,
     rules::removed_apis,
 };
-
-const UNKNOWN_ERROR_ADVICE: &str = "Look up the quoted error in the documentation of the program, and compare what it names with the \
-    settings, files and servers that the program uses. The lines before it show what the program was doing.";
-const UNKNOWN_EXCEPTION_ADVICE: &str = "If the program is your own, open the first frame of its code in the stack trace, and check the \
-    data that it gets there, such as a response, a row or a setting. Otherwise, look up the exception in its documentation.";
-
-/// Returns the next step for an error that fits no class.
-pub(crate) fn unknown_error_advice(error: &str) -> &'static str {
-    if error.split(|c: char| !c.is_alphanumeric()).any(is_exception_class) {
-        return UNKNOWN_EXCEPTION_ADVICE;
-    }
-    UNKNOWN_ERROR_ADVICE
-}
 
 /// Returns the fix for an error of a container, as far as the objects support it.
 pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, error: &str) -> Option<Fix> {

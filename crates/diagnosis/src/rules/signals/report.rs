@@ -86,21 +86,21 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         let fix = inspect("Look for locks, slow queries and slow calls, and check the network of its pods.");
         general(Cause::SlowResponses, Phrase::default(), known_fix.unwrap_or(fix))
     } else {
-        let advice = match own_error {
-            Some(error) => logs::unknown_error_advice(&error.pattern.example),
-            None if logs::is_database(origin.workload) => {
-                "Check its users, settings and data for the error of its client."
+        let fix = match (own_error, &logged) {
+            (Some(_), Some((pod, container, line))) => Fix {
+                text: logs::places(pod, container, line),
+                ..inspect("")
+            },
+            (Some(_), None) => inspect(""),
+            _ if logs::is_database(origin.workload) => {
+                inspect("Check its users, settings and data for the error of its client.")
             }
-            None if !trace.index.callees(origin.workload).is_empty() => {
-                "Look for the reason in its log, and in those of the workloads that it calls."
+            _ if !trace.index.callees(origin.workload).is_empty() => {
+                inspect("Look for the reason in its log, and in those of the workloads that it calls.")
             }
-            None => "Look for the reason in its log.",
+            _ => inspect("Look for the reason in its log."),
         };
-        let symptom = general(
-            Cause::RequestsFail,
-            Phrase::default(),
-            known_fix.unwrap_or_else(|| inspect(advice)),
-        );
+        let symptom = general(Cause::RequestsFail, Phrase::default(), known_fix.unwrap_or(fix));
         if is_failing {
             symptom
         } else {

@@ -166,7 +166,7 @@ fn replaced_store_is_a_clue() {
             "{replaced} It has no persistent volume, so it can have lost its data."
         )]
     );
-    assert!(lost.ruled_out.iter().all(|it| it.check != Check::Calls));
+    assert!(lost.inconclusive.iter().all(|it| it.check != Check::Calls));
     let kept = with(json!([{"name": "data", "persistentVolumeClaim": {"claimName": "data"}}]));
     assert_eq!(clues(&kept), [replaced]);
 }
@@ -198,10 +198,10 @@ fn only_checks_with_data_rule_out() {
         (Check::Cpu, "0% throttled"),
         (Check::Node, "1 other pod of the namespace is ready"),
         (Check::Traffic, "9/s, as before"),
-        (Check::Calls, "All replicas of cache are ready"),
     ];
+    assert_eq!(quiet.inconclusive[0].text, "All replicas of cache are ready");
     assert_eq!((checks(&quiet), clues(&quiet).len()), (expected.to_vec(), 0));
     let loaded = with(0.85, 0.3, 40.0);
     assert_eq!(clues(&loaded), ["The requests have risen from 9/s to 40/s."]);
-    assert_eq!(checks(&loaded), [expected[0], expected[3], expected[5]]);
+    assert_eq!(checks(&loaded), [expected[0], expected[3]]);
 }

@@ -72,7 +72,7 @@ fn error_of_further_pod_is_a_clue() {
     let finding = with_further_pod(error, 300, 1);
     let clue = &finding.clues[0];
     assert_eq!([clue.text.as_str(), clue.object.name.as_str()], [error, "orders-2-b"]);
-    assert!(finding.ruled_out.iter().all(|it| it.check != Check::Calls));
+    assert!(finding.inconclusive.iter().all(|it| it.check != Check::Calls));
 }
 
 #[test]
@@ -100,11 +100,10 @@ fn loss_in_caller_explains_declared_problem() {
 }
 
 #[test]
-fn exception_is_advised_as_own_code() {
+fn unknown_exception_gets_no_advice() {
     let lines = format!("KeyError: 'phone'\n{FAILED}");
     let finding = Shop::unchanged()
         .breaks("mail", OK, &lines)
         .only("mail", Cause::RequestsFail);
-    let advice = finding.fix.unwrap().text;
-    assert!(advice.as_str().starts_with("If the program is your own"), "{advice}");
+    crate::assert_no_advice(&finding);
 }

@@ -86,7 +86,11 @@ impl AlertEvidence {
                 event.message = credentials.mask(&printable(&event.message));
             }
             let clues = inspection.clues.iter_mut().map(|it| (&mut it.text, &it.object));
-            let checks = inspection.ruled_out.iter_mut().map(|it| (&mut it.text, &it.object));
+            let checks = inspection
+                .ruled_out
+                .iter_mut()
+                .chain(&mut inspection.inconclusive)
+                .map(|it| (&mut it.text, &it.object));
             let hold = inspection.hold.iter_mut().map(|text| (text, &object));
             for (text, source) in clues.chain(checks).chain(hold) {
                 let credentials = credentials.clone().and(&cluster.credentials(&source.namespace));
@@ -142,13 +146,24 @@ impl AlertedWorkload {
         report.graph = next.or(earlier);
         // Texts and counts change all the time, and are stored with the next points of the graph.
         let sources: Vec<_> = report.clues.iter().map(|it| it.origin).collect();
-        let checks: Vec<_> = report.ruled_out.iter().map(|it| it.check).collect();
+        let checks: Vec<_> = report
+            .ruled_out
+            .iter()
+            .chain(&report.inconclusive)
+            .map(|it| it.check)
+            .collect();
         let facts = json!([report.cause, report.fix, sources, checks]);
         let digest = report::digest_of(&facts, &self.inspection.situation);
         let annotations = |insight| {
             let mut annotations = report::to_annotations(insight, &report, &digest, self.time)?;
             let clues = self.inspection.clues.iter().flat_map(|it| [&it.source, &it.text]);
-            let texts = clues.chain(self.inspection.ruled_out.iter().map(|it| &it.text));
+            let texts = clues.chain(
+                self.inspection
+                    .ruled_out
+                    .iter()
+                    .chain(&self.inspection.inconclusive)
+                    .map(|it| &it.text),
+            );
             annotations[keys::REPORT_SLOTS] =
                 report::encode_slots(&self.cause(issue), self.advice().as_ref(), texts).into();
             Some(annotations)
@@ -226,6 +241,7 @@ impl AlertedWorkload {
             revision: *revision,
             clues: self.inspection.clues.iter().map(report::stored_clue).collect(),
             ruled_out: self.inspection.ruled_out.iter().map(report::stored_check).collect(),
+            inconclusive: self.inspection.inconclusive.iter().map(report::stored_check).collect(),
             fix,
             ..report::of_situation(situation, self.time)
         };

@@ -72,7 +72,10 @@ impl Told<'_> {
         let is_in = |text: &str| headline.split(GAP).all(|part| text.contains(part.trim()));
         let start = headline.split(GAP).next().unwrap_or_default();
         let is_evidence = self.evidence.trim_start().starts_with(start) && is_in(self.evidence);
-        is_in(self.text) || is_evidence || have_same_words(self.evidence, &clue.text)
+        // An event repeats a status behind a label. Words after the evidence can give its reason.
+        let label = clue.text.trim().strip_suffix(self.evidence.trim());
+        let is_labeled = label.is_some_and(|label| label.ends_with(": ") && !label.trim().contains(' '));
+        is_in(self.text) || is_evidence || is_labeled || have_same_words(self.evidence, &clue.text)
     }
 }
 

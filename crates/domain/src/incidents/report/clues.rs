@@ -7,7 +7,7 @@ use opsdeck_api::{
     clue::{IncidentCheck, IncidentClue},
     diagnosis::IncidentDiagnosis,
 };
-use opsdeck_diagnosis::{Clue, Finding, RuledOut};
+use opsdeck_diagnosis::{CheckResult, Clue, Finding};
 use opsdeck_resources::moment;
 
 const MAX_CLUES: usize = 3;
@@ -21,8 +21,8 @@ pub(super) fn kept_clues(finding: &Finding) -> impl Iterator<Item = &Clue> {
     clues.take(MAX_CLUES)
 }
 
-pub(super) fn kept_checks(finding: &Finding) -> impl Iterator<Item = &RuledOut> {
-    finding.ruled_out.iter().take(MAX_CHECKS)
+pub(super) fn kept_checks(finding: &Finding) -> impl Iterator<Item = &CheckResult> {
+    finding.ruled_out.iter().chain(&finding.inconclusive).take(MAX_CHECKS)
 }
 
 /// Returns the clues of a finding, masked and of limited size.
@@ -30,9 +30,9 @@ pub fn clues(finding: &Finding) -> Vec<IncidentClue> {
     kept_clues(finding).map(stored_clue).collect()
 }
 
-/// Returns the checks of a finding that have found nothing, masked and of limited size.
+/// Returns the checks of a finding that exclude a cause, masked and of limited size.
 pub fn checks(finding: &Finding) -> Vec<IncidentCheck> {
-    kept_checks(finding).map(stored_check).collect()
+    finding.ruled_out.iter().take(MAX_CHECKS).map(stored_check).collect()
 }
 
 /// Returns a clue, masked and of limited size.
@@ -49,7 +49,7 @@ pub fn stored_clue(clue: &Clue) -> IncidentClue {
     }
 }
 
-pub(crate) fn stored_check(check: &RuledOut) -> IncidentCheck {
+pub(crate) fn stored_check(check: &CheckResult) -> IncidentCheck {
     IncidentCheck {
         check: check.check,
         text: line(&check.text),
@@ -68,7 +68,7 @@ pub(super) fn have_news(stored: &IncidentDiagnosis, finding: &Finding, age: Sign
         return age >= MIN_UPDATE_INTERVAL;
     }
     let is_stored = |clue: &IncidentClue| stored.clues.iter().any(|it| have_same_words(&it.text, &clue.text));
-    let stored_checks = stored.ruled_out.iter().map(|it| it.check);
+    let stored_checks = stored.ruled_out.iter().chain(&stored.inconclusive).map(|it| it.check);
     age >= REFRESH_INTERVAL
         && (!clues(finding).iter().all(is_stored) || !stored_checks.eq(kept_checks(finding).map(|it| it.check)))
 }

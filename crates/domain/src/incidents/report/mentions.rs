@@ -46,7 +46,13 @@ pub(super) fn find(report: &IncidentDiagnosis, command: Option<&Command>, cluste
         .into_iter()
         .chain(report.fix.iter().map(|fix| &fix.text))
         .chain(report.clues.iter().map(|clue| &clue.source))
-        .chain(report.ruled_out.iter().map(|check| &check.text));
+        .chain(
+            report
+                .ruled_out
+                .iter()
+                .chain(&report.inconclusive)
+                .map(|check| &check.text),
+        );
     let clues = (report.clues.iter()).map(|clue| (&clue.text, clue.origin == EvidenceOrigin::Log));
     let facts = (report.evidence.iter()).map(|fact| (&fact.text, fact.origin == Some(EvidenceOrigin::Log)));
     let mut objects = BTreeSet::new();

@@ -52,7 +52,13 @@ pub fn phrases(issue: &Issue, insight: Option<&AIInsight>) -> Phrases {
     texts.extend(facts.flat_map(|fact| [fact.source, fact.text]));
     let first_clue = texts.len();
     texts.extend(report.clues.into_iter().flat_map(|clue| [clue.source, clue.text]));
-    texts.extend(report.ruled_out.into_iter().map(|check| check.text));
+    texts.extend(
+        report
+            .ruled_out
+            .into_iter()
+            .chain(report.inconclusive)
+            .map(|check| check.text),
+    );
     let mut of_report: Vec<_> = texts
         .into_iter()
         .zip(slots)

@@ -131,7 +131,7 @@ fn risk_follows_from_diff() {
             "args",
             json!(["--requirepass", "hunter2"]),
             Risk::High,
-            "may get in again",
+            "Do not restore a leaked one",
         ),
         (
             "env[DB_PASSWORD]",

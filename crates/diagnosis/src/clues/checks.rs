@@ -1,4 +1,4 @@
-//! The usual causes of failures that the data speaks against.
+//! Checks the usual causes of failures, and keeps the results that show no fault.
 
 use jiff::SignedDuration;
 use opsdeck_api::{
@@ -25,7 +25,7 @@ use crate::{
     logs::sampled::is_about_database,
     model::{
         Cause, Change, Depth, Lack, ResourceRef, Signal, Symptom,
-        clue::{Clue, RuledOut},
+        clue::{CheckResult, Clue},
         text::contains_any,
     },
 };
@@ -41,12 +41,12 @@ const MAX_NAMED_CALLEES: usize = 3;
 /// The exit code of a process that was killed, as it is when the node has no memory left.
 const KILLED: i32 = 137;
 
-pub(super) fn checks<'a>(
+pub(super) fn results<'a>(
     index: &Index<'a>,
     symptom: &Symptom,
     subject: &Subject<'_, 'a>,
     clues: &[Clue],
-) -> Vec<RuledOut> {
+) -> Vec<CheckResult> {
     let texts = symptom.evidence.iter().map(|it| it.text.as_str());
     let texts: Vec<&str> = texts.chain(clues.iter().map(|it| it.text.as_str())).collect();
     let text = texts.join(" ").to_ascii_lowercase();
@@ -68,13 +68,13 @@ pub(super) fn checks<'a>(
     }
     let found = results.into_iter().filter_map(|(check, text)| {
         let object = subject.workload.resource.clone();
-        Some(RuledOut {
+        Some(CheckResult {
             check,
             text: text?,
             object,
         })
     });
-    let mut checks: Vec<RuledOut> = found.collect();
+    let mut checks: Vec<CheckResult> = found.collect();
     // A named cause, such as a volume that cannot be mounted, can be one of a ready node.
     if symptom.cause.info().depth < Depth::Root && has_enough && !mentions(&["node"]) {
         let position = checks.partition_point(|it| !matches!(it.check, Check::Traffic | Check::Calls));
@@ -88,7 +88,7 @@ fn is_about_callee(cause: Cause) -> bool {
 }
 
 /// Returns whether a change that a finding suspects speaks against the result of a check.
-pub(crate) fn is_contradicted(result: &RuledOut, change: &Change) -> bool {
+pub(crate) fn is_contradicted(result: &CheckResult, change: &Change) -> bool {
     if change.blame.is_none() {
         return false;
     }
@@ -154,7 +154,7 @@ fn cpu(index: &Index<'_>, subject: &Subject<'_, '_>) -> Option<Phrase> {
 }
 
 /// Counts only the pods of the same namespace. A diagnosis of a part of the cluster has no others.
-fn node<'a>(index: &Index<'a>, subject: &Subject<'_, 'a>) -> Option<RuledOut> {
+fn node<'a>(index: &Index<'a>, subject: &Subject<'_, 'a>) -> Option<CheckResult> {
     let name = node_name(subject.failing.first()?)?;
     let node = index.node(name)?;
     let mut conditions = node.status.iter().flat_map(|status| status.conditions.iter().flatten());
@@ -173,7 +173,7 @@ fn node<'a>(index: &Index<'a>, subject: &Subject<'_, 'a>) -> Option<RuledOut> {
         1 => "1 other pod of the namespace is ready".into(),
         others => phrase!("{others} other pods of the namespace are ready"),
     };
-    Some(RuledOut {
+    Some(CheckResult {
         check: Check::Node,
         text,
         object: ResourceRef::of(node),
