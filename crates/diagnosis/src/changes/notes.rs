@@ -60,7 +60,8 @@ impl ObjectVersion {
 }
 
 impl Change {
-    /// Returns the notes in the new value: an annotation of a pod template, comments, and other text.
+    /// Returns the notes in the new value: an annotation of a pod template, comments, and other
+    /// text.
     pub(crate) fn notes_in_value(&self) -> Vec<Note> {
         let [old, Some(new)] = self.texts() else {
             return Vec::new();

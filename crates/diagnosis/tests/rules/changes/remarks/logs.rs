@@ -27,7 +27,7 @@ fn new_line_is_quoted() {
 }
 
 #[test]
-fn usual_start_and_own_error_are_left_out() {
+fn start_and_own_error_are_omitted() {
     assert_eq!(crashed_after(&START, &["starting web 2.0", ERROR, "exit status 2"]), "");
     assert_eq!(crashed_after(&START, &["starting web 2.0", "Datei fehlt, Abbruch"]), "");
 }
