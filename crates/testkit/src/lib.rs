@@ -12,6 +12,7 @@ pub mod catalog;
 pub mod certificate;
 #[cfg(feature = "system")]
 pub mod client;
+pub mod contradictions;
 pub mod fixtures;
 #[cfg(feature = "system")]
 pub mod mcp;

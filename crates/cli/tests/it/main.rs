@@ -19,6 +19,7 @@ mod command_line;
 mod compatibility;
 mod config_convert;
 mod contract;
+mod contradictions;
 mod crash_consistency;
 mod curl;
 mod database;

@@ -8,7 +8,7 @@ use super::{
     server::{self, OWN_NAMESPACE},
     services::Services,
     timeline::{Action, Step, Timeline, show},
-    truth::Truth,
+    truth::{Truth, check_verdicts},
 };
 use crate::testing::Harness;
 use jiff::{SignedDuration, Timestamp};
@@ -123,7 +123,8 @@ impl Player {
             let snapshot = self.harness.catalog.snapshot();
             self.outcome.observe(&snapshot, &self.fixes.plans(&snapshot), now);
             self.outcome.observe_verdicts(&self.journal, now);
-            truth.observe(&snapshot, lock(&self.cluster).stopped(), now);
+            let observed = truth.observe(&snapshot, lock(&self.cluster).stopped(), now);
+            observed.map_err(|error| format!("at {}: contradiction: {error}", show(elapsed)))?;
             for notification in self.services.take() {
                 let checked = truth.check(&notification.body, notification.time);
                 self.outcome.receive(notification);
@@ -132,7 +133,7 @@ impl Player {
             self.check_controllers(elapsed)?;
             ticks.tick().await;
         }
-        Ok(())
+        check_verdicts(&self.journal, &self.harness.catalog.snapshot())
     }
 
     /// Without this check, a controller that does not work would pass as one that is quiet.

@@ -1,13 +1,19 @@
 //! Checks each message of a replay: a change names its object, only a suspect is listed as one, and
-//! a figure that is called "now" is fresh.
+//! a figure that is called "now" is fresh. Also looks for contradictions in each diagnosis,
+//! verdict and post-mortem.
 
 use super::{objects::text, outcome::object_name};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{diagnosis::IncidentChange, graph::IncidentGraph};
-use opsdeck_domain::incidents::report;
-use opsdeck_resources::{Issue, moment};
+use opsdeck_api::{
+    diagnosis::{IncidentChange, IncidentDiagnosis},
+    graph::IncidentGraph,
+};
+use opsdeck_cluster::journal::Journal;
+use opsdeck_domain::incidents::{report, status};
+use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
 use opsdeck_store::catalog::Snapshot;
-use serde_json::Value;
+use opsdeck_testkit::contradictions::{Statement, contradictions};
+use serde_json::{Value, json};
 use std::{collections::BTreeMap, mem};
 
 const MAX_FIGURE_AGE: SignedDuration = SignedDuration::from_secs(90);
@@ -43,16 +49,22 @@ impl Truth {
         snapshot: &Snapshot,
         stopped: impl Iterator<Item = &'a String>,
         now: Timestamp,
-    ) {
+    ) -> Result<(), String> {
         let before = mem::take(&mut self.stopped_at);
         let with_time = |name: &String| (name.clone(), before.get(name).copied().unwrap_or(now));
         self.stopped_at = stopped.map(with_time).collect();
         if self.revision.replace(snapshot.revision()) == Some(snapshot.revision()) {
-            return;
+            return Ok(());
         }
         for issue in snapshot.objects::<Issue>() {
             let object = object_name(&issue.spec.resource.namespace, &issue.spec.resource.name);
             let report = report::of(issue, snapshot.insight_of(issue));
+            // The changes are stored before the report that belongs to them.
+            let stored = IncidentDiagnosis {
+                changes: Vec::new(),
+                ..report.clone()
+            };
+            is_consistent(Statement::Finding(&json!(stored)))?;
             let known = self.changes.entry(object.clone()).or_default();
             for change in report.changes {
                 if !known.contains(&change) {
@@ -64,12 +76,31 @@ impl Truth {
                 *newest = time.max(*newest);
             }
         }
+        for postmortem in snapshot.objects::<PostMortem>() {
+            let resource = &postmortem.spec.resource;
+            self.check_text(
+                &json!(postmortem.status),
+                &object_name(&resource.namespace, &resource.name),
+            )?;
+        }
+        Ok(())
+    }
+
+    fn check_text(&self, content: &Value, object: &str) -> Result<(), String> {
+        let changes = &json!(self.changes.get(object));
+        let object = object.rsplit('/').next().unwrap_or_default();
+        is_consistent(Statement::Text {
+            content,
+            object,
+            changes,
+        })
     }
 
     /// Fails with the first untrue statement of a message.
     pub(super) fn check(&self, body: &Value, sent_at: Timestamp) -> Result<(), String> {
         let claims = Claims::of(body);
         let object = &claims.object;
+        self.check_text(body, object)?;
         let is_of_cluster = |line: &&&str| !OTHER_LINES.iter().any(|start| line.starts_with(start));
         for line in claims.suspects.iter().filter(is_of_cluster) {
             if !self.find(object, line)?.iter().any(|change| change.blame.is_some()) {
@@ -118,6 +149,32 @@ impl Truth {
         }
         Ok(found)
     }
+}
+
+/// Compares each verdict with the incidents of its object that were open at its time.
+pub(super) fn check_verdicts(journal: &Journal, snapshot: &Snapshot) -> Result<(), String> {
+    for entry in journal.entries(|_| true) {
+        let (Some(verdict), object) = (&entry.verdict, &entry.change.resource) else {
+            continue;
+        };
+        let judged_at = moment::parse(&verdict.since);
+        let has_new_incident = snapshot.objects::<Issue>().any(|issue| {
+            let (resource, outage) = (&issue.spec.resource, status::outage(issue));
+            (&resource.namespace, &resource.name) == (&object.namespace, &object.name)
+                && Some(outage.began_at) > entry.change.time
+                && issue.created() < judged_at
+                && outage.ended_at.is_none_or(|end| Some(end) > judged_at)
+        });
+        let watched = json!({"resource": object, "hasNewIncident": has_new_incident});
+        is_consistent(Statement::Verdict(
+            &json!({"verdict": verdict.state, "watched": [watched]}),
+        ))?;
+    }
+    Ok(())
+}
+
+fn is_consistent(statement: Statement<'_>) -> Result<(), String> {
+    contradictions(statement).pop().map_or(Ok(()), Err)
 }
 
 fn last_values(graph: &IncidentGraph) -> Vec<(String, Timestamp)> {

@@ -5,6 +5,8 @@ use opsdeck_diagnosis::{
     BuiltInKind, Cluster, Diagnosis, ObjectList, Visitor, shrink_config_metadata, shrink_pod, trim_config_metadata,
     visit_kinds,
 };
+use opsdeck_testkit::contradictions::{Statement, contradictions};
+use serde_json::json;
 use std::sync::Arc;
 
 /// Diagnoses a cluster, and checks that its trimmed objects give the same findings.
@@ -14,6 +16,11 @@ pub(crate) fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
     assert_eq!(complete.findings, trimmed.findings, "a rule reads a trimmed field");
     for finding in &complete.findings {
         crate::agreement::check(finding, cluster);
+        assert_eq!(
+            contradictions(Statement::Finding(&json!(finding))),
+            [""; 0],
+            "{finding:#?}"
+        );
         crate::translation::check(finding);
     }
     complete
