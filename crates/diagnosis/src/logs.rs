@@ -31,6 +31,6 @@ pub(crate) mod summary;
 pub(crate) mod team;
 mod times;
 pub(crate) mod wording;
-mod words;
+pub(crate) mod words;
 
 pub(crate) use self::team::{LogRules, WorkloadRules};

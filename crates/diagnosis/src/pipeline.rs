@@ -30,9 +30,10 @@ pub fn diagnose(cluster: &Cluster, now: Timestamp) -> Diagnosis {
 
     let candidates = Candidates::new(index, &roots);
     let mut report = Report::new(index, decisions, clients);
-    for root in roots {
-        let clues = clues::collect(index, &root);
+    for mut root in roots {
+        let mut clues = clues::collect(index, &root);
         let suspects = suspects::search(index, &candidates, &root);
+        suspects::callee::lead_with_reason(index, &mut root.symptom, &mut clues, &suspects);
         let remedies = remedies::choose(index, &root, &suspects);
         report.add(root, clues, suspects, remedies);
     }

@@ -8,12 +8,13 @@ pub(crate) mod holds;
 mod kubectl;
 mod last_resort;
 pub(crate) mod remarks;
+mod shared_store;
 pub(crate) mod surroundings;
 
 use self::{advice::Advisor, choice::Choice, commands::can_work, holds::Hold};
 use crate::{
     facts::Index,
-    model::{Fix, NoRemedyReason, Remedy},
+    model::{Fix, NoRemedyReason, Remedy, text::join},
     roots::Root,
     suspects::Suspects,
 };
@@ -50,6 +51,11 @@ pub(crate) fn choose(index: &Index<'_>, root: &Root, suspects: &Suspects) -> Rem
     remedies.fit_to_object(index, root);
     if let Some(fix) = &mut remedies.fix {
         fix.remedies.clear();
+        if remedies.proposed.is_err()
+            && let Some(clients) = shared_store::describe(index, root)
+        {
+            fix.text = join([fix.text.clone(), clients]);
+        }
     }
     remedies
 }

@@ -3,6 +3,7 @@
 //! A suspect knows the ways to undo it, because its rank depends on whether it has one. The stage
 //! `remedies` chooses among them.
 
+pub(crate) mod callee;
 pub(crate) mod certainty;
 mod history;
 mod inert;

@@ -266,3 +266,13 @@ fn empty_input_is_called_empty() {
         assert!(refusal.ends_with(" is empty"), "{refusal}");
     }
 }
+
+#[test]
+fn row_of_one_pod_hides_no_other() {
+    let rows = "$ kubectl get pods -n shop\nNAME   READY   STATUS   RESTARTS   AGE\n\
+                cart-5d8f7c9b6d-2xkqp   0/1   ImagePullBackOff   0   22m\n\
+                cart-5d8f7c9b6d-7hjlm   0/1   CrashLoopBackOff   8   22m\n";
+    let found = findings(&(unready_deployment() + rows));
+    assert_eq!(found.len(), 2, "{found:#?}");
+    assert_eq!(found[1].cause, Cause::ApplicationCrash);
+}

@@ -138,6 +138,7 @@ replays! {
     one_tenants_dns_errors_never_blame_coredns,
     only_client_of_full_database_restarts,
     only_replica_awaiting_joining_node_is_quiet,
+    other_exit_code_withdraws_more_memory,
     outage_during_restart_pages,
     outage_without_metrics_names_source,
     own_crash_during_outage_of_server_pages,
@@ -232,6 +233,7 @@ replays! {
     zone_with_only_broker_takes_its_clients,
 
     // Large clusters and long timelines, which take more than about three seconds each.
+    victim_of_shared_store_is_not_restarted,
     #[slow]
     bad_chart_is_one_incident,
     base_image_without_certificates_is_one_incident,

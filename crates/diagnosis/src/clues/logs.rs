@@ -177,7 +177,7 @@ fn tells_of_callee(fact: &Fact) -> bool {
     is_failed_call(&fact.evidence.text) || fact.traits.specificity < Specificity::Reason
 }
 
-fn is_failed_call(message: &str) -> bool {
+pub(crate) fn is_failed_call(message: &str) -> bool {
     let text = message.to_lowercase();
     let is_unanswered = connection_fault(&text).is_some();
     let has_status = ["500", "502", "503", "504"]
@@ -204,9 +204,11 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
             // Many servers warn once at their start.
             let is_repeated = traits.weight >= Weight::Hint && fact.count > 1;
             let is_present = traits.novelty != Novelty::Usual && traits.order != Order::Passed && !traits.has_ended;
+            // A message from before the problem cannot be one of its effects.
+            let came_first = traits.is_new() && traits.weight >= Weight::Error && fact.evidence.time < symptom.start();
             if is_present
                 && (traits.is_new() || is_repeated || traits.weight >= Weight::Error)
-                && !is_incidental(&fact.evidence.text)
+                && (came_first || !is_incidental(&fact.evidence.text))
             {
                 (fact.traits.place, fact.traits.order) = (Place::Callee, Order::Unknown);
                 fact.evidence.source = phrase!("log of {}", callee.resource);

@@ -23,6 +23,8 @@ pub fn join_findings(findings: &mut Vec<Finding>, mut others: Vec<Finding>) {
         )
     });
     let mut owners = Owners::default();
+    // The object from which each finding has taken its cause.
+    let mut sources = BTreeMap::new();
     for other in others {
         owners.add_new(findings);
         let Some(position) = owners.first_about(&other.resource) else {
@@ -35,10 +37,16 @@ pub fn join_findings(findings: &mut Vec<Finding>, mut others: Vec<Finding>) {
             matches!(other.cause, Cause::UnknownCause | Cause::ApplicationCrash) || other.cause == owner.cause;
         let is_repeated = (other.evidence.iter()).all(|new| owner.evidence.iter().any(|it| it.text == new.text));
         let tells_nothing = is_repeated || (is_row && other.cause == Cause::UnknownCause);
+        let is_other_fault = other.cause != owner.cause
+            && !tells_nothing
+            && sources.get(&position).is_some_and(|name| *name != other.resource.name);
         if vague.contains(&position) && !tells_nothing {
             vague.remove(&position);
+            sources.insert(position, other.resource.name.clone());
             explain(owner, other);
-        } else if !(is_repeated || is_row || (is_general && has_origin(&other, EvidenceOrigin::Event))) {
+        } else if is_other_fault
+            || !(is_repeated || is_row || (is_general && has_origin(&other, EvidenceOrigin::Event)))
+        {
             findings.push(other);
         }
     }

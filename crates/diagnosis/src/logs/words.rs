@@ -111,7 +111,7 @@ fn is_harmless(before: &str, after: &str) -> bool {
 }
 
 /// Returns the words that tell something about an error, in lower case.
-pub(super) fn informative(message: &str) -> impl Iterator<Item = String> {
+pub(crate) fn informative(message: &str) -> impl Iterator<Item = String> {
     let tokens = message.split(|c: char| c.is_whitespace() || "\"'=,;()[]{}<>".contains(c));
     let words = tokens.map(|token| token.trim_matches(|c: char| !c.is_alphanumeric()));
     let words = words.filter(|word| word.len() > 1 && word.contains(char::is_alphabetic) && !is_general_class(word));

@@ -43,6 +43,8 @@ pub(crate) struct Symptom {
     pub blames: Option<ResourceRef>,
     /// True if the problem is reported before the settle time of its cause has passed.
     pub is_overdue: bool,
+    /// True if the cause tells only how a call fails, and the first evidence is from the callee.
+    pub is_led_by_callee: bool,
 }
 
 impl Symptom {
@@ -65,6 +67,7 @@ impl Symptom {
             consequence_of: Vec::new(),
             blames: None,
             is_overdue: false,
+            is_led_by_callee: false,
         }
     }
 

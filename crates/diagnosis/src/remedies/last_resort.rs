@@ -4,10 +4,12 @@ use std::path::Path;
 
 use jiff::SignedDuration;
 
+use super::shared_store;
 use crate::{
     changes::topics::Topic,
     facts::{
         Index, Workload,
+        config::used_config,
         pod::{is_active, started_at},
         stores::is_store,
     },
@@ -49,6 +51,9 @@ pub(super) fn replace_pods(index: &Index<'_>, symptom: &Symptom, suspects: &Susp
     if !has_lasted || matches!(symptom.cause, Cause::TrafficOverload | Cause::CPUOverload) {
         return None;
     }
+    if symptom.is_led_by_callee {
+        return None;
+    }
     let mut lines = symptom.evidence.iter().filter(|fact| fact.is_from_log());
     let workload = lines.find_map(|line| worn_out(index, symptom, line))?;
     let own = &workload.resource;
@@ -70,6 +75,12 @@ fn worn_out<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, line: &Evidence) ->
         return only_client(index, symptom, author);
     }
     let has_empty_pool = BUILT_IN.find(&line.text, &[]).into_iter().any(Pattern::is_of_pool);
+    // A neighbor that slows down or fills a store also empties the pools of its other clients.
+    let is_of_connections = has_empty_pool || line.text.to_lowercase().contains("connection");
+    let is_shortage = has_empty_pool || is_used_up(&line.text) || waits_for_pool(&line.text);
+    if is_of_connections && is_shortage && shared_store::find(index, author, &line.text).is_some() {
+        return None;
+    }
     let is_leak = has_empty_pool || is_used_up(&line.text) || fills_temporary_volume(author, &line.text);
     let has_stopped = if author.resource == symptom.resource {
         Topic::of_line(&line.text) == Some(Topic::LostConnection) || waits_for_pool(&line.text)
@@ -151,6 +162,14 @@ fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Work
     };
     let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
     clients.extend(affected.filter(|it| is_client(it) && (is_refused(it) || !calls_client(it))));
+    // Opsdeck cannot tell which Secret has the address, so any other user of them can be a client.
+    let secrets: Vec<_> = clients
+        .iter()
+        .flat_map(|it| used_config(it))
+        .filter(|it| it.kind == "Secret")
+        .collect();
+    let neighbors = index.workloads_in(&author.resource.namespace).filter(is_client);
+    clients.extend(neighbors.filter(|it| !is_store(it) && used_config(it).any(|used| secrets.contains(&used))));
     let first = *clients.first()?;
     clients.iter().all(|it| it.resource == first.resource).then_some(first)
 }

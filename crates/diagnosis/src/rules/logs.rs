@@ -27,7 +27,7 @@ pub(crate) use self::{
     listeners::{Listening, listening, logged_ports},
     named::explain_missing_objects,
     peers::explain_missing_peer,
-    places::places,
+    places::{places, with_places},
     remedies::fix_for_line,
     repeated::{check, connection_errors},
 };
@@ -186,7 +186,8 @@ pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<
         })?;
         fix_for_line(pod, container, &log.quote(known))
     });
-    fix.unwrap_or_else(|| Fix::new(places(pod, container, error.unwrap_or_default())).command(command(container)))
+    let fix = fix.unwrap_or_else(|| Fix::default().command(command(container)));
+    with_places(pod, container, error.unwrap_or_default(), fix)
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.

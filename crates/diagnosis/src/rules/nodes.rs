@@ -304,6 +304,7 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, symptoms: &mut [Symptom]) {
     if nodes.is_empty() {
         return;
     }
+    adopt_advice_on_pods(index, symptoms);
     for symptom in symptoms.iter_mut().filter(|symptom| !symptom.cause.is_root()) {
         let is_cut_off = |workload: &&Workload<'_>| {
             let mut quotes = symptom.evidence.iter().filter(|quote| quote.is_from_log());
@@ -327,5 +328,33 @@ pub(super) fn blame_kube_proxy(index: &Index<'_>, symptoms: &mut [Symptom]) {
         symptom
             .consequence_of
             .extend(causes.collect::<Option<Vec<_>>>().unwrap_or_default());
+    }
+}
+
+/// Gives each node without advice the evidence and the advice of the failing pod that explains it.
+fn adopt_advice_on_pods(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    for position in 0..symptoms.len() {
+        let node = &symptoms[position];
+        if node.resource.kind != "Node" || node.fix.as_ref().is_some_and(|fix| !fix.text.is_empty()) {
+            continue;
+        }
+        let agents = node.consequence_of.iter().filter_map(|it| index.workload(it));
+        let pods = agents
+            .flat_map(|it| &it.pods)
+            .filter(|pod| node_name(pod) == Some(&node.resource.name));
+        let pods: Vec<_> = pods.map(|pod| ResourceRef::of(*pod)).collect();
+        let is_of_pod =
+            |it: &&Symptom| it.resource != node.resource && it.evidence.iter().any(|fact| pods.contains(&fact.object));
+        let Some(of_pod) = symptoms.iter().find(is_of_pod).cloned() else {
+            continue;
+        };
+        let node = &mut symptoms[position];
+        if node.evidence.is_empty() {
+            node.evidence = of_pod.evidence;
+        }
+        // A change of the pods is proposed for their workload.
+        if let Some(fix) = of_pod.fix.filter(|fix| fix.remedies.is_empty()) {
+            node.fix = Some(fix);
+        }
     }
 }

@@ -62,6 +62,9 @@ fn is_shown(symptom: &Symptom) -> bool {
 
 /// Returns whether a symptom says why something fails, and not only that it does.
 fn names_cause(symptom: &Symptom) -> bool {
+    if symptom.is_led_by_callee {
+        return false;
+    }
     let info = symptom.cause.info();
     if VERDICTS.contains(&symptom.cause) {
         return symptom.evidence.iter().any(names_error);

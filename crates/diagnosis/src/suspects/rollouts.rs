@@ -175,6 +175,17 @@ impl<'a> Search<'_, 'a> {
                 suspect.remedies.extend(revisions.narrow(rollback, &strategy));
             }
         }
+        // A rollback needs a change that is shown as its reason.
+        if suspect.is_doubtful {
+            let fitting = suspect
+                .also_undone
+                .iter()
+                .filter(|it| relevance(self.symptom, it) > Fit::Unrelated);
+            suspect.changes = fitting.cloned().collect();
+            if suspect.changes.is_empty() {
+                suspect.remedies.clear();
+            }
+        }
         (suspected.is_some() || !suspect.remedies.is_empty()).then_some(suspect)
     }
 

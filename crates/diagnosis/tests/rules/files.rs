@@ -56,7 +56,8 @@ fn names_in_error_lead_to_their_place() {
     let volumes = "spec: {volumes: [{name: conf, configMap: {name: router}}, {name: run, emptyDir: {}}], containers";
     let yaml = checkout(container, &crashing("exitCode: 1")).replace("spec: {containers", volumes)
         + "\n---\n{kind: ConfigMap, metadata: {name: router, namespace: shop, \
-           managedFields: [{fieldsV1: {'f:data': {'f:routes.json': {}}}}]}}";
+           managedFields: [{fieldsV1: {'f:data': {'f:routes.json': {}}}}]}}\n---\n\
+           {kind: Service, metadata: {name: rates, namespace: shop}, spec: {ports: [{port: 80}]}}";
     for (line, place) in [
         ("panic: /data/state ist belegt", "/data/state is in the emptyDir run"),
         (
@@ -64,11 +65,21 @@ fn names_in_error_lead_to_their_place() {
             "/etc/shop/a.ini is in the mount of the ConfigMap router.",
         ),
         ("panic: routes.json ist leer", "routes.json is in the ConfigMap router."),
+        (
+            "panic: routes.json:12 ist leer",
+            "routes.json is in the ConfigMap router.",
+        ),
+        ("panic: http://rates:80 ist leer", "an address of Service shop/rates."),
         ("panic: east.v2 ist leer", "the argument --shard-map, or its value."),
         ("panic: vault-7 ist leer", "a value in the variable PEER."),
     ] {
         assert_says(&findings(&yaml, &[line])[0], &[place]);
     }
+    let changed = yaml.replace("[{fieldsV1", "[{time: '2026-01-01T11:56:00Z', fieldsV1");
+    assert_says(
+        &findings(&changed, &["panic: routes.json ist leer"])[0],
+        &["changed at 11:56 UTC"],
+    );
     let unrelated = findings(&yaml, &["panic: grpc vault-70 /database east"]).remove(0);
     assert_eq!(unrelated.fix.unwrap().text, "The container uses the ConfigMap router.");
 }

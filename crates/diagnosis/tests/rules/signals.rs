@@ -2,6 +2,7 @@
 
 mod dns;
 mod neighbors;
+mod reasons;
 mod restarts;
 mod sampling;
 mod traffic;

@@ -210,6 +210,12 @@ impl FixRecord {
                 self.until = Some(until);
             }
             Verdict::Paused => (self.message, self.until) = (PAUSED.into(), None),
+            Verdict::Soaking { until } if self.incident.is_standalone() => {
+                self.set_message(phrase!(
+                    "The change is applied. Opsdeck checks that the workload stays healthy."
+                ));
+                self.until = Some(until);
+            }
             Verdict::Soaking { until } => (self.message, self.until) = (SOAKING.into(), Some(until)),
             Verdict::Fixed(_) if self.incident.is_standalone() => {
                 self.end(

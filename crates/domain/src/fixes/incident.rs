@@ -317,9 +317,14 @@ impl<'a> Incident<'a> {
         let found = || observed.about(record.incident.clone());
         let mut proposals = found().flat_map(|(_, proposals)| proposals);
         // After a restart, the rules know fewer changes, and so may have no proposal any more.
-        let has_same_cause = found().any(|(finding, proposals)| {
-            proposals.is_empty() && record.incident.cause.as_deref() == Some(finding.cause.name())
-        });
+        // Restarts and higher limits rest on the present state alone.
+        let actions = &record.proposal.actions;
+        let may_undo_change =
+            !propose::treats_symptom(actions) && !actions.iter().all(|it| it.action.as_str().starts_with("Adjust"));
+        let has_same_cause = may_undo_change
+            && found().any(|(finding, proposals)| {
+                proposals.is_empty() && record.incident.cause.as_deref() == Some(finding.cause.name())
+            });
         let is_kept = self.alternatives().iter().any(|other| other.is_same(&record.proposal));
         let mut unsettled = observed.diagnosis.unsettled.iter();
         if proposals.any(|proposal| from_rules(proposal).is_same(&record.proposal)) {

@@ -206,7 +206,7 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         Some(hold.clone())
     } else if record.unsupported_since.is_some_and(is_unsupported) {
         Some(match incident.presence(record) {
-            Presence::OtherRemedy => "The cause of the problem has changed.".into(),
+            Presence::OtherRemedy => "The evidence no longer supports this fix.".into(),
             _ => "The problem is gone.".into(),
         })
     } else {

@@ -143,7 +143,12 @@ pub(super) fn has_failed(parent: &Value) -> bool {
 /// Returns the name of an item of a list in the status, or else its position.
 pub(super) fn item_name(item: &Value, position: usize) -> String {
     let name = ["name", "id", "type"].iter().find_map(|field| item[*field].as_str());
-    name.map_or_else(|| position.to_string(), Into::into)
+    match (item["kind"].as_str(), name) {
+        // The objects of one application often share their name.
+        (Some(kind), Some(name)) => format!("{kind}/{name}"),
+        (None, Some(name)) => name.into(),
+        (_, None) => position.to_string(),
+    }
 }
 
 /// Returns the first item of a list that has failed and tells why, such as a task of a connector.

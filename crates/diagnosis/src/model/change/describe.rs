@@ -5,6 +5,7 @@ use opsdeck_api::{Phrase, phrase};
 use opsdeck_fields::FieldPath;
 
 use super::{CREATED, Change, DELETED};
+use crate::model::ResourceRef;
 
 /// The longest value that is printed, in characters.
 const MAX_SHOWN_LENGTH: usize = 60;
@@ -84,6 +85,14 @@ impl Change {
         });
         let (container, rest) = in_container.unwrap_or((None, rest));
         (container, keyed_label(rest).unwrap_or_else(|| rest.into()))
+    }
+
+    /// Returns the name of a field for a title: its [`Self::subject`] if it is one of a container.
+    pub fn name_of_field(field: &str) -> Phrase {
+        match Self::new(ResourceRef::default(), field).label() {
+            (Some(_), label) if !label.is_empty() => label,
+            _ => Phrase::verbatim(field),
+        }
     }
 
     /// Returns a short name of the field for a sentence: "memory limit".

@@ -44,7 +44,7 @@ pub(super) fn known_error<'r>(
         }
         // The rules of a team apply at any level and place.
         let yields =
-            cause != Cause::TeamRuleMatched && log.fact_at(position).is_some_and(|fact| yields(log, fact, cause, run));
+            cause != Cause::TeamRuleMatched && log.fact_at(position).is_some_and(|fact| yields(log, fact, cause));
         (!yields && !is_stack_frame(line)).then_some(((cause, pattern), position))
     });
     let last @ ((_, pattern), _) = errors.next()?;
@@ -58,8 +58,9 @@ pub(super) fn known_error<'r>(
 }
 
 /// Returns whether the log shows that an error with a known cause has not caused the failure.
-fn yields(log: &Summary, fact: &LogFact, cause: Cause, run: Run) -> bool {
-    let is_overcome = fact.traits.order == Order::Passed && !fact.is_recurring && run == Run::Ended;
+/// Only the lines decide, so that a log has one cause with and without its pod.
+fn yields(log: &Summary, fact: &LogFact, cause: Cause) -> bool {
+    let is_overcome = fact.traits.order == Order::Passed && !fact.is_recurring;
     if fact.traits.has_ended || is_overcome {
         return true;
     }
@@ -70,15 +71,19 @@ fn yields(log: &Summary, fact: &LogFact, cause: Cause, run: Run) -> bool {
         return false;
     }
     let (record, best_record) = (log.record(fact), log.record(best));
-    let was_always_there = fact.traits.novelty == Novelty::Usual || (fact.is_recurring && !best.is_recurring);
+    let has_newer_error = !best.is_recurring && fact.burst <= best.burst;
+    let was_always_there = fact.traits.novelty == Novelty::Usual || (fact.is_recurring && has_newer_error);
     // An application that gets as far as an error with a remedy has overcome the earlier ones.
     let is_before_other_class = record.position < best_record.position && is_known(&best_record.line.text);
-    if run == Run::Ended && (was_always_there || is_before_other_class) {
+    if was_always_there || is_before_other_class {
         return true;
     }
-    // A program often warns about its database, and ends with an error that does not name it.
     let is_warning = record.level().is_some_and(|level| level < Level::Error);
     let is_final = best.traits.weight == Weight::Fatal || best_record.is_exception;
     let is_earlier = fact.burst < best.burst && !fact.is_recurring && best.traits.order != Order::Explains;
-    !is_about_database(cause) && ((is_final && is_warning) || is_earlier)
+    // A program often warns about its database, and ends with an error that gives no reason.
+    if is_about_database(cause) {
+        return is_earlier && best.traits.specificity == Specificity::Reason;
+    }
+    (is_final && is_warning) || is_earlier
 }

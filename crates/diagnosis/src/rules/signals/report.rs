@@ -26,9 +26,10 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     let own = trace.deviations(resource);
     let own_error = own.and_then(|own| own.error.as_ref().filter(|error| !error.predates(origin.start)));
     let logged = own_error.and_then(|error| source_of(trace, origin, error));
-    let known_fix = logged
-        .as_ref()
-        .and_then(|(pod, container, line)| logs::fix_for_line(pod, container, line));
+    let known_fix = logged.as_ref().and_then(|(pod, container, line)| {
+        let fix = logs::fix_for_line(pod, container, line)?;
+        Some(logs::with_places(pod, container, line, fix))
+    });
     let is_failing = all
         .iter()
         .any(|(_, deviations)| deviations.failures.or(deviations.rejections).is_some());

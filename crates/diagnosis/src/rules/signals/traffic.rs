@@ -1,10 +1,13 @@
 //! Blames the load if a workload became slow or failed its probes after its requests had risen.
 
+use std::collections::BTreeMap;
+
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
     changes::topics::Topic,
+    clues::logs::is_failed_call,
     facts::{
         Index, Workload,
         config::last_config_change,
@@ -16,8 +19,12 @@ use crate::{
         Relation,
         errors::{logged_line, target},
     },
-    logs::built_in::connection_fault,
-    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Signal, Symptom, time::after},
+    logs::{built_in::connection_fault, judge},
+    model::{
+        Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Signal, Symptom,
+        clue::{Specificity, Weight},
+        time::after,
+    },
     rules::{CERTAIN, is_store},
     signals::{Point, Series},
 };
@@ -40,23 +47,35 @@ const MAX_ENDURED_TIME: SignedDuration = SignedDuration::from_mins(5);
 const MAX_BURST_LEAD: SignedDuration = SignedDuration::from_mins(1);
 /// Clients also retry the requests that a change breaks within this time.
 const CHANGE_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// A load has ended if the rate is back within this factor of the usual one.
+const MAX_USUAL_FACTOR: f64 = 1.5;
 const MIN_ADDED_REPLICAS: i32 = 2;
+const LATENCIES: [Signal; 3] = [Signal::LatencyP50, Signal::LatencyP90, Signal::LatencyP95];
 
 /// A rise of the requests per second.
 struct Increase {
     start: Timestamp,
     before: f64,
     now: f64,
+    /// True if requests arrive at their usual rate again.
+    has_ended: bool,
 }
 
 /// Replaces the cause of each symptom that a rise of the traffic explains.
 pub(in crate::rules) fn blame_load(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     symptoms.extend(between_failures(index, symptoms));
+    let failing: BTreeMap<_, _> = symptoms
+        .iter()
+        .filter(|it| it.is_relevant())
+        .map(|it| (it.resource.clone(), it.start()))
+        .collect();
     for symptom in symptoms
         .iter_mut()
         .filter(|it| it.is_relevant() && is_of_saturation(it))
     {
-        if let Some(workload) = index.workload(&symptom.resource).filter(|it| it.is_running()) {
+        if let Some(workload) = index.workload(&symptom.resource).filter(|it| it.is_running())
+            && !may_wait_for_callee(index, workload, symptom, &failing)
+        {
             explain(index, workload, symptom);
         }
     }
@@ -85,22 +104,27 @@ fn between_failures(index: &Index<'_>, symptoms: &[Symptom]) -> Vec<Symptom> {
 
 /// Returns whether a workload gets many more requests than before the start of a problem.
 pub(in crate::rules) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
-    Increase::of(index, workload, began).is_some()
+    Increase::of(index, workload, began).is_some_and(|increase| !increase.has_ended)
 }
 
 /// Returns whether a symptom is what too many requests would cause.
 fn is_of_saturation(symptom: &Symptom) -> bool {
     let line = logged_line(symptom);
     let is_of_load = line.and_then(Topic::of_line).is_some_and(Topic::is_of_load);
-    let is_slow = |(_, signal): &(ResourceRef, Signal)| {
-        matches!(signal, Signal::LatencyP50 | Signal::LatencyP90 | Signal::LatencyP95)
-    };
+    let is_slow = |(_, signal): &(ResourceRef, Signal)| LATENCIES.contains(signal);
     // An error that names another server shows where the requests wait.
     if symptom
         .blames
         .as_ref()
         .is_some_and(|it| it.name != symptom.resource.name)
     {
+        return false;
+    }
+    let has_other_reason = |line| {
+        let traits = judge::message(line);
+        traits.weight >= Weight::Error && traits.specificity == Specificity::Reason && !is_failed_call(line)
+    };
+    if !is_of_load && line.is_some_and(has_other_reason) {
         return false;
     }
     match symptom.cause {
@@ -113,6 +137,33 @@ fn is_of_saturation(symptom: &Symptom) -> bool {
     }
 }
 
+/// Returns whether a callee can be what is saturated. More replicas of its caller add to its load.
+fn may_wait_for_callee(
+    index: &Index<'_>,
+    workload: &Workload<'_>,
+    symptom: &Symptom,
+    failing: &BTreeMap<ResourceRef, Option<Timestamp>>,
+) -> bool {
+    if !symptom.cause.is_measured() || matches!(symptom.cause, Cause::CPUOverload | Cause::TrafficOverload) {
+        return false;
+    }
+    let began = symptom.start().unwrap_or(index.now);
+    let is_timed = |callee: &ResourceRef| {
+        LATENCIES
+            .iter()
+            .any(|signal| !index.cluster.series(callee, *signal).is_empty())
+    };
+    let mut callees = index.callees(workload);
+    callees.retain(|it| it.namespace == workload.resource.namespace && *it != workload.resource);
+    callees.iter().any(|callee| {
+        failing
+            .get(callee)
+            .is_some_and(|start| *start >= Some(after(began, -MAX_ENDURED_TIME)))
+            || index.cluster.past.has_reported(callee, Cause::TrafficOverload)
+            || (has_more_requests(index, callee, began) && !is_timed(callee))
+    })
+}
+
 fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
     let began = symptom.start().unwrap_or(index.now);
     // A server logs only the requests that it answers, so its callers can show more. Those of other
@@ -123,8 +174,13 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
     let found = [workload]
         .into_iter()
         .chain(callers.iter().copied())
-        .find_map(|it| Some((&it.resource, Increase::of(index, &it.resource, began)?)));
-    let found = found.or_else(|| Some((&workload.resource, increase_of_failed_calls(index, workload, began)?)));
+        .filter_map(|it| Some((&it.resource, Increase::of(index, &it.resource, began)?)))
+        .chain(increase_of_failed_calls(index, workload, began).map(|it| (&workload.resource, it)))
+        .min_by_key(|(_, increase)| increase.has_ended);
+    // What a burst has left behind, such as a full store, does not end with more replicas.
+    if found.as_ref().is_some_and(|(_, increase)| increase.has_ended) {
+        return;
+    }
     // The earlier rate leaves the window of the signals while the incident lasts.
     let is_known = index
         .cluster
@@ -172,9 +228,9 @@ fn increase_of_failed_calls(index: &Index<'_>, server: &Workload<'_>, began: Tim
     let mut containers = callers.flat_map(|it| logs.containers(&it.resource).map(move |(_, counts)| (it, counts)));
     let is_own = |service: ResourceRef| index.with_backends(&service).contains(&server.resource);
     containers.find_map(|(caller, counts)| {
-        let is_failed_call =
+        let calls_server =
             |line: &str| connection_fault(line).is_some() && target(index, caller, line).is_some_and(is_own);
-        let failed = counts.errors_per_second(is_failed_call);
+        let failed = counts.errors_per_second(calls_server);
         // A later point replaces an earlier one of the same time.
         let failed = failed.iter().filter(|point| point.value > 0.0);
         let increase = Increase::find(&answered.iter().chain(failed).copied().collect(), began)?;
@@ -264,7 +320,12 @@ impl Increase {
         let is_timely =
             start.duration_since(first) >= MIN_LEAD && (start..=after(start, MAX_BURST_LEAD)).contains(&began);
         let has_returned = bursts.len() >= MIN_POINTS && bursts.last()?.time > began;
-        (before > 0.0 && is_timely && has_returned).then_some(Self { start, before, now })
+        (before > 0.0 && is_timely && has_returned).then_some(Self {
+            start,
+            before,
+            now,
+            has_ended: false,
+        })
     }
 
     /// Returns the rise that has led to the highest rate around the start of a problem.
@@ -282,6 +343,15 @@ impl Increase {
         let has_risen = before > 0.0 && now >= before * MIN_FACTOR && now - before >= MIN_AMOUNT;
         let is_timely = start.duration_since(first) >= MIN_LEAD
             && (-MAX_LAG..=MAX_ENDURED_TIME).contains(&began.duration_since(start));
-        (has_risen && is_timely).then_some(Self { start, before, now })
+        // A server that answers less than usual can still be under the load.
+        let mut last = requests.iter().rev().take(MIN_POINTS);
+        let has_ended =
+            last.all(|point| (before / MAX_USUAL_FACTOR..=before * MAX_USUAL_FACTOR).contains(&point.value));
+        (has_risen && is_timely).then_some(Self {
+            start,
+            before,
+            now,
+            has_ended,
+        })
     }
 }

@@ -183,3 +183,30 @@ fn overload_never_gets_longer_probe() {
     let (workload, replicas) = (workload("checkout"), 3);
     assert_eq!(finding.remedies, [Remedy::Scale { workload, replicas }]);
 }
+
+#[test]
+fn overload_ends_with_its_load() {
+    let lines = |second| match second {
+        _ if second > FAULT + 30 => OK.into(),
+        _ if second > FAULT => times(8, SLOW),
+        _ => SLOW.into(),
+    };
+    Shop::unchanged()
+        .log("mail", 300, lines)
+        .only("mail", Cause::SlowResponses);
+}
+
+#[test]
+fn error_with_other_reason_outranks_load() {
+    let lines = times(8, SLOW) + "ERROR cannot render: the template index has a wrong checksum";
+    Shop::unchanged()
+        .breaks("mail", OK, &lines)
+        .only("mail", Cause::SlowResponses);
+}
+
+#[test]
+fn caller_of_busy_callee_is_not_scaled() {
+    let shop = Shop::unchanged().breaks("web", OK, &times(8, SLOW));
+    shop.metric(&workload("orders"), Signal::Requests, 5.0, 50.0)
+        .only("web", Cause::SlowResponses);
+}
