@@ -34,6 +34,7 @@ pub struct ProposalEditor {
     values: Query,
     /// The reason why the posted proposal was not accepted.
     failure: Option<ApiError>,
+    refusal: Option<String>,
 }
 
 impl ProposalEditor {
@@ -52,6 +53,7 @@ impl ProposalEditor {
             incidents: Vec::new(),
             values: query,
             failure: None,
+            refusal: None,
         };
         editor.detail = editor.load(api).await;
         editor
@@ -83,6 +85,11 @@ impl ProposalEditor {
         Ok(detail)
     }
 
+    /// Replaces the form by the reason why no proposal would be accepted.
+    pub fn refuse(&mut self, reason: String) {
+        self.refusal = Some(reason);
+    }
+
     /// Applies a posted form. Returns the body of the proposal, if it is to be sent now.
     pub fn apply_form(&mut self, fields: &[(String, String)]) -> Option<Value> {
         self.values = (fields.iter()).fold(Query::default(), |all, (name, value)| all.and(name, value.trim()));
@@ -90,6 +97,9 @@ impl ProposalEditor {
         let params = match self.operation {
             WorkloadOperation::Restart => json!({}),
             WorkloadOperation::RollBack => json!({"toRevision": self.value("revision")}),
+            WorkloadOperation::Scale if self.value("replicas").parse() == Ok(0) => {
+                json!({"replicas": "0", "containment": "true"})
+            }
             WorkloadOperation::Scale => json!({"replicas": self.value("replicas")}),
         };
         // Without a number, a rollback would go to the previous revision, even if that has failed.

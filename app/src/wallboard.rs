@@ -130,7 +130,10 @@ async fn render(api: &ServerApi, page: &PageContext, assets: &Assets, nonce: &st
         view! { <p class="coverage">{tr_format!("Only these namespaces: {}", namespaces)}</p> }
     });
     let session_warning = session_end.filter(|end| end - now < SESSION_WARNING).map(|end| {
-        let text = tr_format!("Session expires in {}. Sign in again.", format_age(end - now));
+        let text = tr_format!(
+            "This wallboard stops in {}, when its session expires.",
+            format_age(end - now)
+        );
         view! { <p>{text}</p> }
     });
     let cluster = cluster_name(&user.server).map_or_else(String::new, |name| format!("{name} · "));

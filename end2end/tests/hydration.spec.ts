@@ -55,7 +55,13 @@ test("links to all kinds of pages load no document", async ({ page }) => {
     await expect(heading).toHaveText(name);
   }
   await page.getByRole("link", { name: "booking-api: out of memory" }).click();
+  await expect(heading).toHaveText("booking-api: out of memory");
+  const incident = page.url();
   await page.getByRole("link", { name: "Logs", exact: true }).click();
+  await expect(page).toHaveURL(/\/workloads\/travel\/booking-api.*tab=logs/);
+  expect(documents).toBe(0);
+  await open(page, `${incident}/logs`);
+  documents = 0;
   await expect(page.getByRole("region", { name: "Log lines" })).toBeVisible();
   await page.waitForRequest(/\/api\/v1\/incidents\/[^/]+\/logs/);
   await page.getByRole("link", { name: "Stop following" }).click();

@@ -126,6 +126,9 @@ fn result(status: &DiagnosisStatus) -> String {
     let has_unread_logs =
         status.origin == Origin::Cluster && status.basis.as_ref().is_some_and(|it| it.unwatched_workloads() > 0);
     match status.problems {
+        0 if !status.hints.is_empty() && (has_gaps(status) || has_unread_logs) => {
+            tr("Ready workloads have repeated an error. Not everything was checked.").into()
+        }
         0 if !status.hints.is_empty() => tr("Ready workloads have repeated an error. Opsdeck sees no effect.").into(),
         0 if has_gaps(status) || has_unread_logs => tr("Not everything was checked. No problems found.").into(),
         0 if limit(Role::Viewer).is_some() => tr("No problems found in your namespaces.").into(),
@@ -168,7 +171,8 @@ fn checked(status: &DiagnosisStatus) -> String {
 pub(crate) fn logs_and_metrics(basis: &Basis) -> String {
     let workloads = plural(basis.workloads as u64, "workload", "workloads");
     let mut text: String = match basis.workloads_with_logs {
-        0 => tr("no logs").into(),
+        0 if basis.logs_forbidden => tr("no logs").into(),
+        0 => tr("no logs of ready pods").into(),
         read => tr_format!("logs of {} of {}", read, workloads),
     };
     if basis.logs_forbidden {

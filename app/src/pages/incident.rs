@@ -12,7 +12,7 @@ pub(crate) mod investigation;
 pub(crate) mod path;
 mod rates;
 mod sentence;
-mod unknown;
+mod workload;
 
 use crate::{
     access::has_role,
@@ -223,8 +223,14 @@ impl IncidentDetails {
         }
     }
 
+    /// Returns whether the facts, the calls and the buttons of the workload are unfolded.
+    fn shows_workload(&self) -> bool {
+        let has_clues = !self.diagnosis.clues.is_empty() && self.diagnosis.certainty != Some(Certainty::Shown);
+        self.lacks_cause() || (workload::is_ongoing(&self.incident) && has_clues && needs_clues(self))
+    }
+
     fn lacks_cause(&self) -> bool {
-        unknown::lacks_cause(&self.incident, &self.diagnosis)
+        workload::lacks_cause(&self.incident, &self.diagnosis)
     }
 }
 
@@ -242,25 +248,23 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
     let reported = details.audit.iter().find(|event| event.event_type == REPORTED_FIX);
     let (summary, analysis) = work_of_operator(details);
     let (lacks_cause, is_waiting) = (details.lacks_cause(), fix::waiting(fixes).is_some());
-    let has_suspect = diagnosis.changes.iter().any(|change| change.is_suspect());
-    let path = path::path(incident, diagnosis).filter(|_| !lacks_cause || has_suspect);
+    let path = path::path(incident, diagnosis).filter(|_| workload::has_path(incident, diagnosis));
     let mut graph = graph::of_incident(incident, diagnosis, &graph::fix_times(fixes));
-    let clues = match lacks_cause {
-        true => Some(unknown::panels(
+    let clues = if details.shows_workload() {
+        Some(workload::panels(
             incident,
             details.clues(),
-            graph.take_if(|_| !is_waiting),
-        )),
-        false => details.clues().panels().filter(|_| needs_clues(details)),
+            graph.take_if(|_| lacks_cause && !is_waiting),
+        ))
+    } else {
+        details.clues().panels().filter(|_| needs_clues(details))
     };
-    // A fix that waits or runs stays on the first screen.
-    let (before, after) = match lacks_cause && (is_waiting || incident.status.stage == Stage::Applying) {
-        true => (None, clues),
-        false => (clues, None),
-    };
+    // Advice on a known cause, and a fix that waits or runs, stay on the first screen.
+    let leads_with_clues = lacks_cause && !is_waiting && incident.status.stage != Stage::Applying;
+    let (before, after) = if leads_with_clues { (clues, None) } else { (None, clues) };
     let advice = diagnosis.fix.clone().map(|mut fix: SuggestedFix| {
         // The buttons lead to what a command would only show.
-        let has_button = lacks_cause && fix.read_only;
+        let has_button = details.shows_workload() && fix.read_only;
         // A read-only dashboard has its own `opsdeck fix`, which also names the object.
         let is_repeated = fixes.command.is_some()
             && (fix.command.as_deref()).is_some_and(|command| command.starts_with("opsdeck fix"));
@@ -271,7 +275,9 @@ fn cause_and_fix(details: &IncidentDetails) -> AnyView {
     });
     let advice = advice.filter(|fix| !fix.text.is_empty() || fix.command.is_some());
     view! {
-        {errors.collect_view()} {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
+        {errors.collect_view()} {elsewhere::known_cause(diagnosis)}
+        {elsewhere::proven_restart(incident, diagnosis).filter(|_| !is_waiting)}
+        {judgement::notes(incident, diagnosis.earlier_correction.clone())} {summary}
         {path} {elsewhere::notes(diagnosis)}
         {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)} {before}
         <div class="beside">
@@ -331,19 +337,22 @@ fn folds(details: &IncidentDetails) -> AnyView {
         {may_snooze_all.then(|| bulk::workload_actions(incident))} {state_history(details.history.clone())}
     };
     let is_doubtful = matches!(report.certainty, Some(Certainty::Likely | Certainty::Unknown));
-    let may_teach = is_doubtful && !details.lacks_cause() && has_role(Role::Operator, &incident.namespace);
+    let is_ongoing = workload::is_ongoing(incident);
+    let is_folded = is_ongoing && !details.shows_workload();
+    let may_teach = is_doubtful && !is_ongoing && has_role(Role::Operator, &incident.namespace);
     let folded_clues = (!needs_clues(details)).then(|| fold(tr("Clues"), false, details.clues().panels()));
     let link = |href: String, label: &'static str| view! { <a class="go" href=href>{label}</a> };
     let logs = object_href("/incidents", &incident.namespace, &incident.name) + "/logs";
     view! {
         <div class="folds">
             {details.post_mortems.first().map(|it| link(object_href("/postmortems", &it.namespace, &it.name), tr("Post-mortem")))}
-            {(!report.pods.is_empty() && !details.lacks_cause()).then(|| link(logs, tr("Logs")))}
+            {(!report.pods.is_empty() && !is_ongoing).then(|| link(logs, tr("Logs")))}
             {may_teach.then(|| view! { <a class="go" href=cause_href(&incident.namespace, &incident.name) rel="external">{tr("I know the cause")}</a> })}
-            {(!details.lacks_cause()).then(|| crate::tracker::incident_link(incident, "go"))}
+            {is_folded.then(|| workload::next_steps(incident, details.clues()))}
+            {(!is_ongoing).then(|| crate::tracker::incident_link(incident, "go"))}
             {fold(tr("Alerts"), is_open, alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE))}
             {fold(tr("Changes"), is_open || incident.is_symptom() || !report.unread.is_empty(), changes)}
-            {folded_clues}
+            {folded_clues} {is_folded.then(|| fold(tr("Calls"), false, workload::calls_panel(details.clues())))}
             {fold(tr("Evidence"), is_open, diagnosis::evidence_panel(&incident.resource, report))}
             {fold(tr("Model"), is_open || needs_model, model)}
             {fold(tr("Earlier incidents"), is_open, diagnosis::earlier_panel(incident, report))}

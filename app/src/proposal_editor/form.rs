@@ -43,7 +43,7 @@ impl ProposalEditor {
             Ok(_) if self.operation == WorkloadOperation::RollBack && self.revisions.is_empty() => {
                 view! { <p class="notice">{tr("There is no earlier revision to which a rollback can help.")} " " {self.revisions_link()}</p> }
             }
-            Ok(detail) => self.form(detail),
+            Ok(detail) => self.refusal.clone().map_or_else(|| self.form(detail), notice),
         };
         view! {
             <Title text=title.clone() />
@@ -94,6 +94,7 @@ impl ProposalEditor {
                 {tr_format!("Replicas, now {}", present)}
                 <input type="text" name="replicas" value=value inputmode="numeric" pattern="[0-9]+" required />
             </label>
+            <p class="dim">{tr("0 stops the workload until somebody scales it up again.")}</p>
         }
     }
 

@@ -252,7 +252,10 @@ fn instances(report: &ControllerReport) -> Status {
         Some(own) if is_broken(own.state) => (Level::Broken, own.message.clone()),
         Some(own) => (Level::Working, own.namespaces.join(", ")),
         None if report.operator_active => (Level::Off, tr("Left to the ChatCLI operator").into()),
-        None => (Level::Off, tr("Optional. Runs ChatCLI servers.").into()),
+        None => (
+            Level::Off,
+            tr("Optional. Opsdeck lists Instances, but runs none.").into(),
+        ),
     }
 }
 
@@ -319,7 +322,10 @@ fn cluster(status: &DiagnosisStatus) -> Status {
         return (Level::Limited, tr("Opsdeck may not read some logs.").into());
     }
     if status.unchecked.is_empty() {
-        return (Level::Working, tr("All kinds are checked.").into());
+        return (
+            Level::Working,
+            tr("The diagnosis reads all kinds that it needs.").into(),
+        );
     }
     let level = if has_gaps(status) {
         Level::Limited

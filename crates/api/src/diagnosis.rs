@@ -140,7 +140,8 @@ impl fmt::Display for Basis {
         let ending = |count: usize| if count == 1 { "" } else { "s" };
         write!(f, "Checked: {} pod{}, ", self.pods, ending(self.pods))?;
         match (self.workloads_with_logs, self.workloads) {
-            (0, _) => f.write_str("no logs")?,
+            (0, _) if self.logs_forbidden => f.write_str("no logs")?,
+            (0, _) => f.write_str("no logs of ready pods")?,
             (read, all) => write!(f, "logs of {read} of {all} workload{}", ending(all))?,
         }
         if self.logs_forbidden {
@@ -271,6 +272,12 @@ pub struct IncidentDiagnosis {
     /// The latest correction of an earlier incident with the same cause and object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub earlier_correction: Option<crate::incident::Correction>,
+    /// For an alert or a declaration, the open incident whose problem affects its workload.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub probably_part_of: Option<RelatedIncident>,
+    /// The workload whose restart has ended the last incident with this cause and object.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub proven_restart: Option<ResourceRef>,
     /// Other clusters in which the image or change has failed before. At most 3, and only for
     /// callers who see the whole cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]
@@ -283,6 +290,21 @@ pub struct IncidentDiagnosis {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(ignore, value_type = Option<Object>)]
     pub command_facts: Option<CommandFacts>,
+}
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct RelatedIncident {
+    pub namespace: String,
+    pub name: String,
+    /// For example `INC-20260923-001`. The name, until the incident has a number.
+    pub number: String,
+    pub title: String,
+}
+
+impl RelatedIncident {
+    pub fn line(&self) -> String {
+        format!("Probably part of {} ({}).", self.number, self.title)
+    }
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

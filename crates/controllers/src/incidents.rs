@@ -197,6 +197,7 @@ impl Detector {
                 watches.part(it)
             });
         }
+        let alerts = alerts.sparing_victims(&diagnosis.findings);
         self.diagnoser.took += started.elapsed();
         if !self.latest.is_closed() {
             let mut observed = spawn_blocking(move || Observed::new(cluster, diagnosis, unread_kinds, now)).await?;

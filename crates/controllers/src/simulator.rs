@@ -104,7 +104,7 @@ impl Simulator {
             self.verdicts.update(&self.cluster.journal, diagnosed, &snapshot, |_| {
                 observed.cluster.clone()
             });
-            inspect_incidents(&observed.cluster, observed.time, &context.catalog, &context.writer).await?;
+            inspect_incidents(&observed, &context.catalog, &context.writer).await?;
         }
         if self.problems.replace(problems).is_none_or(|before| before == problems) && !has_new_rules {
             return update_graphs(observation, context).await;

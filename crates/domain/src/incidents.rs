@@ -25,6 +25,7 @@ pub mod manifest;
 pub mod measure;
 pub mod numbers;
 pub mod recovery;
+pub mod related;
 pub mod report;
 pub mod signals;
 pub mod status;

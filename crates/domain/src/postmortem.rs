@@ -4,6 +4,7 @@ pub mod content;
 pub mod editing;
 pub mod follow_ups;
 pub mod markdown;
+mod own_change;
 pub mod picture;
 mod redaction;
 pub mod writing;

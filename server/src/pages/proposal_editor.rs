@@ -42,7 +42,10 @@ async fn show(
     }
     let query = Query::parse(request.uri().query().unwrap_or_default());
     let api = pages.api_client(auth.clone()).in_language(super::language(&request));
-    let editor = ProposalEditor::open(&api, (&namespace, &name), operation, query).await;
+    let mut editor = ProposalEditor::open(&api, (&namespace, &name), operation, query).await;
+    if let Some(reason) = pages.app.fixes.why_not_simulated(&namespace) {
+        editor.refuse(reason);
+    }
     pages.show(request, auth, outcome(editor)).await
 }
 

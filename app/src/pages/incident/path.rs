@@ -84,7 +84,7 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
     // The report of an SLO has its measurements, and names no cause.
     let title = tr(if incident.cause == SLO_CAUSE {
         "Error budget"
-    } else if diagnosis.certainty == Some(Certainty::Unknown) {
+    } else if diagnosis.certainty == Some(Certainty::Unknown) || incident.is_symptom() {
         "Problem"
     } else {
         "Cause"

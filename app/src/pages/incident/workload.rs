@@ -1,4 +1,4 @@
-//! The incident of a workload whose cause is unknown: the facts, the calls and the next steps.
+//! What each open incident of a workload has: the facts, the calls and the next steps.
 
 use super::{
     clues::{Clues, check_label, news_panel},
@@ -21,7 +21,7 @@ use opsdeck_api::{
     Query, Role,
     diagnosis::{Certainty, IncidentDiagnosis},
     incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem},
-    workload::HealthCounts,
+    workload::{HealthCounts, WorkloadDetail},
 };
 
 const MAX_LAST_LINES: usize = 3;
@@ -29,7 +29,12 @@ const MAX_LAST_LINES: usize = 3;
 /// Returns whether a workload has a problem at present, and Opsdeck names no cause.
 pub(super) fn lacks_cause(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> bool {
     let is_reported = [ALERT_CAUSE, DECLARED_CAUSE].contains(&incident.cause.as_str());
-    (is_reported || diagnosis.certainty == Some(Certainty::Unknown))
+    (is_reported || diagnosis.certainty == Some(Certainty::Unknown)) && is_ongoing(incident)
+}
+
+/// Returns whether a workload that the user may see has a problem at present.
+pub(super) fn is_ongoing(incident: &IncidentItem) -> bool {
+    !incident.cause.is_empty()
         && incident.is_open()
         && incident.status.ended_at.is_none()
         && is_workload(&incident.resource)
@@ -39,18 +44,20 @@ pub(super) fn lacks_cause(incident: &IncidentItem, diagnosis: &IncidentDiagnosis
 /// `graph` is that of the incident. Until it has one, the graph of the workload takes its place.
 pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<AnyView>) -> AnyView {
     let graph = graph.or_else(|| {
+        if !lacks_cause(incident, clues.diagnosis) {
+            return None;
+        }
         let shown = graph::beside_clues(clues.workload?.graph.as_ref()?, clues.diagnosis)?;
         graph::graph(&shown, Some(incident), Vec::new())
     });
-    let connected = (clues.workload).filter(|it| !it.calls.is_empty() || !it.called_by.is_empty());
     let diagnosis = clues.diagnosis;
     let footer = || {
         // Beside further clues, the page would have too many words.
         let symptom = symptom(incident, diagnosis).filter(|_| diagnosis.clues.len() == 1);
-        Some(view! { {symptom} {next_steps(incident, clues)} })
+        Some(view! { {symptom} <footer>{next_steps(incident, clues)}</footer> })
     };
     let news = (clues.news(footer())).unwrap_or_else(|| news_panel(None, without_clues(incident, diagnosis), footer()));
-    let drawing = connected.map(|workload| {
+    let drawing = connected(clues).map(|workload| {
         let neighbors: HealthCounts = workload.neighbors.iter().map(|it| it.health).collect();
         folded_on_phone(tr("Neighbors"), describe(&neighbors), calls(workload, &diagnosis.pods))
     });
@@ -73,24 +80,38 @@ pub(super) fn panels(incident: &IncidentItem, clues: Clues<'_>, graph: Option<An
     }
 }
 
+/// Renders the calls alone, for a page whose clues are folded.
+pub(super) fn calls_panel(clues: Clues<'_>) -> Option<AnyView> {
+    connected(clues).map(|workload| calls(workload, &clues.diagnosis.pods))
+}
+
+fn connected(clues: Clues<'_>) -> Option<&WorkloadDetail> {
+    clues
+        .workload
+        .filter(|it| !it.calls.is_empty() || !it.called_by.is_empty())
+}
+
 /// The panel follows its `details`, so that a wide screen shows it while that is closed.
 fn folded_on_phone(title: &'static str, summary: String, panel: AnyView) -> AnyView {
     view! { <details class="phone-fold"><summary><b>{title}</b> " " <span>{summary}</span></summary></details> {panel} }
 }
 
+/// Returns whether the page draws the path, which has the text of the diagnosis.
+pub(super) fn has_path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> bool {
+    !lacks_cause(incident, diagnosis) || diagnosis.changes.iter().any(|change| change.is_suspect())
+}
+
 /// Renders what the diagnosis says about the problem, such as an exit code.
 fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
     let has_text = incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty();
-    // With a suspect, the page has the path, which shows this text.
-    let has_path = diagnosis.changes.iter().any(|change| change.is_suspect());
-    (has_text && !has_path).then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
+    (has_text && !has_path(incident, diagnosis)).then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
 }
 
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let text = match diagnosis.checked_at {
-        Some(_) => tr(
-            "Opsdeck has found no new error or warning. If there are logs, their patterns also show new lines of other levels.",
-        ),
+        Some(_) => {
+            tr("Opsdeck has no clue from this workload. It reads at most a sample of the logs, so they can show more.")
+        }
         None => tr("Opsdeck has not looked for clues in this workload."),
     };
     let lines = diagnosis.log.as_ref().map_or(&[][..], |log| &log.lines);
@@ -104,7 +125,7 @@ fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyV
     }
 }
 
-fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
+pub(super) fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
     let workload = &incident.resource;
     let is_operator = has_role(Role::Operator, &workload.namespace);
     // Viewers get only the lines that the diagnosis has stored.
@@ -117,14 +138,12 @@ fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
     let query = Query::default().with("incident", &incident.name);
     let teach = is_operator.then(|| cause_href(&incident.namespace, &incident.name));
     view! {
-        <footer>
-            {logs.map(|href| view! { <a class="btn go" href=href>{Icon::List.view()} {tr("Logs")}</a> })}
-            {clues.workload.map(|_| proposal_buttons(workload, &query))}
-            <span class="hand-over">
-                {teach.map(|href| view! { <a class="btn teach" href=href rel="external">{Icon::Check.view()} {tr("I know the cause")}</a> })}
-                {crate::tracker::incident_link(incident, "btn")}
-            </span>
-        </footer>
+        {logs.map(|href| view! { <a class="btn go" href=href>{Icon::List.view()} {tr("Logs")}</a> })}
+        {clues.workload.map(|_| proposal_buttons(workload, &query))}
+        <span class="hand-over">
+            {teach.map(|href| view! { <a class="btn teach" href=href rel="external">{Icon::Check.view()} {tr("I know the cause")}</a> })}
+            {crate::tracker::incident_link(incident, "btn")}
+        </span>
     }
 }
 

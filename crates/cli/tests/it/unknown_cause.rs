@@ -199,3 +199,66 @@ async fn declared_incident_gets_evidence() {
     wait_until("it has pods", async || page().contains("object=Pod/payments-")).await;
     assert!(page().contains("aria-label=\"Checked\""));
 }
+
+#[tokio::test]
+async fn declaration_points_to_known_cause() {
+    let preview = Preview::start().await;
+    let declared = preview.post(
+        "incidents",
+        &json!({"title": "Charged twice", "namespace": "shop", "workload": "checkout"}),
+    );
+    let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
+    let other = || preview.read(&format!("incidents/{name}/diagnosis"))["spec"]["probablyPartOf"].take();
+    wait_until("the cause is linked", async || {
+        other()["title"] == "itinerary: service selects no pods"
+    })
+    .await;
+    assert!(
+        preview
+            .page(&format!("/incidents/shop/{name}"))
+            .contains("Probably part of INC-")
+    );
+    let form = preview.page("/workloads/shop/checkout/scale");
+    assert!(form.contains("only in the namespace travel") && !form.contains("name=\"replicas\""));
+}
+
+#[tokio::test]
+async fn known_cause_keeps_the_buttons() {
+    let preview = Preview::start().await;
+    let incident = preview.read("incidents?resource=booking-api&namespace=travel")["items"][0]["name"].take();
+    let page = preview.page(&format!("/incidents/travel/{}", incident.as_str().unwrap()));
+    for text in [
+        "tab=logs",
+        "booking-api/restart?incident=",
+        "booking-api/scale?incident=",
+        "I know the cause",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+}
+
+#[tokio::test]
+async fn stated_cause_reaches_issue_and_post_mortem() {
+    let preview = Preview::start().await;
+    let incident = preview.incident();
+    let post = |route: &str, body| {
+        let response = preview.post(&format!("incidents/{incident}/{route}?namespace=travel"), &body);
+        assert!(response.status < 300, "{route}: {}", response.text);
+    };
+    post("comment", json!({"text": "The airline has confirmed it."}));
+    post(
+        "correct",
+        json!({"cause": "numbering has a stale series", "severity": "critical"}),
+    );
+    let draft = preview.page(&format!("/api/v1/incidents/{incident}/issue"));
+    assert!(
+        draft.contains("has confirmed it") && draft.contains("a stale series"),
+        "{draft}"
+    );
+    post("resolve", json!({}));
+    let cause = || preview.read(&format!("postmortems/pm-{incident}"))["spec"]["rootCause"].to_string();
+    wait_until("the post-mortem has the cause", async || {
+        cause().contains("a stale series (stated by")
+    })
+    .await;
+}

@@ -2,10 +2,12 @@
 
 use super::{slow_writes::SlowWrites, writes::write_until_done};
 use jiff::Timestamp;
-use opsdeck_diagnosis::Cluster;
-use opsdeck_domain::incidents::{
-    alerts::evidence::{AlertEvidence, is_wanted},
-    lifecycle::IncidentWrite,
+use opsdeck_domain::{
+    fixes::Observed,
+    incidents::{
+        alerts::evidence::{AlertEvidence, is_wanted},
+        lifecycle::IncidentWrite,
+    },
 };
 use opsdeck_resources::{Issue, Kind};
 use opsdeck_store::{
@@ -16,8 +18,7 @@ use opsdeck_store::{
 
 /// Inspects the workloads of alerts and declared incidents once, and writes the results.
 pub(crate) async fn inspect_incidents(
-    cluster: &Cluster,
-    now: Timestamp,
+    observed: &Observed,
     catalog: &Catalog,
     writer: &Writer,
 ) -> Result<(), WriteError> {
@@ -25,8 +26,9 @@ pub(crate) async fn inspect_incidents(
     if !snapshot.believed_issues().any(is_wanted) {
         return Ok(());
     }
-    let evidence = AlertEvidence::collect(snapshot.believed_issues(), cluster, now);
-    write_evidence(&evidence, now, catalog, writer, &mut SlowWrites::default()).await
+    let evidence = AlertEvidence::collect(snapshot.believed_issues(), &observed.cluster, observed.time)
+        .sparing_victims(&observed.diagnosis.findings);
+    write_evidence(&evidence, observed.time, catalog, writer, &mut SlowWrites::default()).await
 }
 
 /// Writes until the changes and the reports of the inspected incidents are up to date.

@@ -20,6 +20,8 @@ pub struct Facts<'a> {
     pub summary: &'a [String],
     /// The cause that a person has stated.
     pub stated_cause: &'a str,
+    /// The notes of people, newest first.
+    pub notes: &'a [String],
     pub report: &'a IncidentDiagnosis,
     /// The present images of the workload.
     pub images: &'a [String],
@@ -53,6 +55,7 @@ pub fn draft(facts: Facts<'_>, mask: impl Fn(&str) -> String) -> (String, String
         ("Task", facts.task.to_owned()),
         ("What happened", facts.summary.join("\n")),
         (cause.0, cause.1.to_owned()),
+        ("Notes", facts.notes.join("\n")),
         ("Clues", lines(clues.chain(evidence))),
         ("Images", images(facts)),
         ("Suspected changes", lines(changes)),

@@ -190,7 +190,7 @@ pub fn describe_week(review: &WeekReview) -> Vec<(&'static str, Vec<String>)> {
         ("Pages at night", both(|week| week.pages_at_night.to_string())),
         ("Time to repair", both(repair)),
         ("Dismissed incidents", both(|week| week.dismissed.to_string())),
-        ("Repeated causes", causes.collect()),
+        ("Repeated causes of this week", causes.collect()),
         ("Long silences", silences.collect()),
         ("Open follow-ups", follow_ups.collect()),
     ];

@@ -12,7 +12,7 @@ pub(crate) mod mentions;
 mod phrases;
 
 pub use self::{
-    additions::{Additions, Told, headline},
+    additions::{Additions, Told, headline, main_lines},
     clues::{checks, clues, stored_clue},
     phrases::phrases,
 };

@@ -1,8 +1,11 @@
 //! The content of a post-mortem: cause, change, fix and times of an incident.
 
-use super::editing::FIELDS;
+use super::{
+    editing::FIELDS,
+    own_change::{OwnChange, label},
+};
 use crate::{
-    duration,
+    correction, duration,
     fixes::{self, FixRecord, FixState, StepKind, approval::counted_approvals},
     incidents::{
         ending::{self, Ending},
@@ -13,19 +16,15 @@ use crate::{
     },
     masking,
     object::whole_second,
+    origin,
     text::{clean, shorten},
-    wire,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    ResourceRef,
-    approval::voter,
-    audit::REPORTED_FIX,
-    diagnosis::{IncidentChange, IncidentDiagnosis},
-    incident::NUMBER_LABEL,
+    approval::voter, audit::REPORTED_FIX, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL,
     postmortem::COMMENT_ENTRY,
 };
-use opsdeck_diagnosis::Signal;
+use opsdeck_diagnosis::{Cause, Signal};
 use opsdeck_resources::{
     AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _,
     issue::annotation,
@@ -170,35 +169,24 @@ fn describe_fix(record: &FixRecord) -> String {
 }
 
 fn root_cause(issue: &Issue, report: &IncidentDiagnosis) -> String {
-    let cause = Some(report.cause.as_str()).filter(|cause| !cause.is_empty());
-    let changes = report
-        .changes
-        .iter()
-        .filter(|change| change.is_suspect())
-        .map(|change| format!("{CHANGED}{}", describe(issue, change)))
+    let found = Some(report.cause.as_str()).filter(|cause| !cause.is_empty());
+    let stated = correction::of(issue).and_then(|it| Some(format!("{} (stated by {})", it.cause?, it.by)));
+    // The title of a team's rule is the cause in the words of its author.
+    let is_of_team = origin::cause(issue) == Some(Cause::TeamRuleMatched.name());
+    let cause = match (
+        stated.or_else(|| is_of_team.then(|| issue.spec.description.clone())),
+        found,
+    ) {
+        (Some(stated), Some(found)) => format!("{stated}\nOpsdeck saw: {found}"),
+        (Some(stated), None) => stated,
+        (None, found) => found.unwrap_or("The cause is unknown.").to_owned(),
+    };
+    let changes = OwnChange::all(issue, report)
+        .filter(OwnChange::is_suspect)
+        .map(|change| format!("{CHANGED}{change}"))
         .chain(report.unread.iter().map(|kind| format!("\n{}", kind.line())));
     let commits = report.commits.iter().map(|commit| format!("\n{}", commit.summary()));
-    format!(
-        "{}{}{}",
-        cause.unwrap_or("The cause is unknown."),
-        commits.collect::<String>(),
-        changes.collect::<String>()
-    )
-}
-
-fn describe(issue: &Issue, change: &IncidentChange) -> String {
-    let by = change.manager.as_ref().map(|manager| format!(" (by {manager})"));
-    let object = label(issue, &change.resource);
-    format!("{object}, {}{}", change.summary, by.unwrap_or_default())
-}
-
-/// Adds the namespace to all objects but that of the incident. It tells who may see them.
-fn label(issue: &Issue, object: &ResourceRef) -> String {
-    let ResourceRef { kind, namespace, name } = object;
-    match namespace.is_empty() || *object == wire::resource(&issue.spec.resource) {
-        true => format!("{kind} {name}"),
-        false => format!("{kind} {namespace}/{name}"),
-    }
+    format!("{cause}{}{}", commits.collect::<String>(), changes.collect::<String>())
 }
 
 fn impact(issue: &Issue, report: &IncidentDiagnosis) -> String {
@@ -270,13 +258,8 @@ fn timeline(
             .map(|by| format!("By {by}. "))
             .unwrap_or_default()
     };
-    let own = wire::resource(&issue.spec.resource);
-    for change in report.changes.iter().filter(|it| it.is_suspect() || it.resource == own) {
-        add(
-            change.time.as_deref().and_then(moment::parse),
-            CHANGE_ENTRY,
-            describe(issue, change),
-        );
+    for change in OwnChange::all(issue, report) {
+        add(change.time(), CHANGE_ENTRY, change.to_string());
     }
     let problem_started_at = Some(outage.began_at).filter(|at| Some(*at) < issue.created());
     add(problem_started_at, "problem_started", String::new());

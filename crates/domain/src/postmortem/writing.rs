@@ -6,6 +6,7 @@ use super::{
 };
 use crate::{
     audit::AuditAction,
+    correction,
     fixes::{self, FixState},
     incidents::ending::is_discarded,
     incidents::status::{self, closed_at},
@@ -122,13 +123,17 @@ fn next_edition(
     Some(PostMortemWrite::Content(action, write.with_annotations(annotations)))
 }
 
-/// Changes when a reopened incident ends again, and when its fix is undone.
+/// Changes when a reopened incident ends again, when its fix is undone, and when a person names
+/// its cause afterwards.
 fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
     // The plan of an undo ends before its fix is marked as undone.
     let is_undone = facts.proven_fix().is_some_and(|fix| fix.state == FixState::Undone);
     let undone = if is_undone { "/undone" } else { "" };
+    let stated =
+        correction::of(facts.issue).filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));
+    let stated = stated.map(|it| format!("/{}", it.at)).unwrap_or_default();
     format!(
-        "{}/{}{undone}",
+        "{}/{}{undone}{stated}",
         moment::format(resolved_at),
         facts.applied_plans().count()
     )

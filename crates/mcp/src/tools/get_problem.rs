@@ -128,6 +128,9 @@ impl Tool for GetProblem {
             (incident.status.ended_at.iter().filter(|_| incident.is_open()))
                 .map(|time| format!("The problem is gone since {time}.")),
         );
+        warnings.extend(diagnosis.probably_part_of.iter().map(|it| text::short(&it.line())));
+        let stated = incident.correction.iter().filter_map(|it| it.cause.as_deref());
+        warnings.extend(stated.map(|cause| format!("A person has stated the cause: {}", text::short(cause))));
         warnings.extend(fixes.notice.as_deref().map(text::short));
         let available_actions = match fixes.accepts_proposals {
             true => available_actions(client, &incident.resource.kind).await?,

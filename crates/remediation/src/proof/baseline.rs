@@ -127,7 +127,7 @@ impl Baseline {
             .iter()
             .filter_map(|reading| Some((reading.flaw(has_new_traffic)?, reading)));
         let Some((flaw, reading)) = flaws.min_by_key(|(flaw, reading)| (*flaw, reading.level.role)) else {
-            return Comparison::Passed(summary(&readings));
+            return Comparison::Passed(summary(&readings, &scope.problem.namespace));
         };
         let facts = reading.describe();
         let result = match flaw {
@@ -174,22 +174,27 @@ impl Baseline {
     }
 }
 
-/// Names each signal that has data, with the values of the object that matters most.
-fn summary(readings: &[Reading<'_>]) -> Phrase {
+/// Names each signal that has data, with the values of the object that matters most. The text
+/// has no figure of another namespace, because its readers may not know that workload.
+fn summary(readings: &[Reading<'_>], namespace: &str) -> Phrase {
     let describe = |signal: &Signal| {
         let of_signal = readings.iter().filter(|reading| reading.signal == *signal);
         let all = of_signal.filter_map(|reading| Some((reading.level, reading.value?)));
         let change = |(level, value): &(&Level, f64)| level.before.map_or(0.0, |before| (value - before).abs());
-        let (level, value) =
-            (all.clone()).min_by(|a, b| a.0.role.cmp(&b.0.role).then(change(b).total_cmp(&change(a))))?;
+        let named = all
+            .clone()
+            .filter(|(level, _)| *signal == Signal::LogErrors || level.resource.namespace == namespace);
+        let (level, value) = named.min_by(|a, b| a.0.role.cmp(&b.0.role).then(change(b).total_cmp(&change(a))))?;
         let (title, value) = (Phrase::from(signal.title()), signal.unit().format(value));
         let before = level.before.map(|before| signal.unit().format(before));
         Some(match (before, all.count()) {
             (_, 1) if *signal == Signal::LogErrors => "errors in the logs of 1 workload".into(),
             (_, count) if *signal == Signal::LogErrors => phrase!("errors in the logs of {} workloads", count),
             _ if *signal == Signal::RejectedRatio && level.role != Role::Deciding => return None,
-            (Some(before), _) if before != value => phrase!("{} {} -> {}", title, before, value),
-            _ => phrase!("{} {}", title, value),
+            (Some(before), _) if before != value => {
+                phrase!("{} of {} {} -> {}", title, level.resource.name, before, value)
+            }
+            _ => phrase!("{} of {} at {}", title, level.resource.name, value),
         })
     };
     let parts: Vec<Phrase> = Signal::ALL.iter().filter_map(describe).collect();

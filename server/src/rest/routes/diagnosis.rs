@@ -9,16 +9,19 @@ use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
     access::Scope,
-    diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin},
+    diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
 };
 use opsdeck_domain::{
     correction,
     fleet::Summary,
-    incidents::{earlier, imports, report, status::is_open},
+    incidents::{earlier, imports, related, report, status::is_open},
     origin, redaction,
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
-use opsdeck_store::{catalog::Selection, fixes::commands::add_context};
+use opsdeck_store::{
+    catalog::{Selection, Snapshot},
+    fixes::commands::add_context,
+};
 
 /// Get the state of the diagnosis
 ///
@@ -79,9 +82,25 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         report.earlier = earlier::incidents(issue, others.map(|row| &*row.object));
         let others = snapshot.table::<Issue>().matching(&same_object);
         report.earlier_correction = correction::earlier(issue, others.map(|row| &*row.object));
+        report.probably_part_of = known_cause(&request, snapshot, issue);
+        if let Some(last) = report.earlier.first() {
+            let plans = request.app.fixes.plans(snapshot);
+            let own = plans.iter().filter(|plan| plan.object.namespace() == issue.namespace());
+            report.proven_restart = related::proven_restart(issue, last, own.map(|plan| &*plan.record));
+        }
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         report.links = request.incident_links(issue, &report);
         json(&Single::<_, ()>::report("IncidentDiagnosis", report))
+    })
+}
+
+/// Returns the incident behind an alert or a declaration, if the caller may see it.
+fn known_cause(request: &ApiRequest, snapshot: &Snapshot, issue: &Issue) -> Option<RelatedIncident> {
+    let observed = request.app.observed()?;
+    related::findings(issue, &observed.diagnosis.findings).find_map(|finding| {
+        let selection = Selection::default().filter("resource", [finding.resource.name.as_str()]);
+        let issues = snapshot.table::<Issue>().matching(&selection).map(|row| &*row.object);
+        related::incident_of(finding, issues.filter(|it| snapshot.believes(it)))
     })
 }
 

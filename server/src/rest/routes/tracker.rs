@@ -20,6 +20,7 @@ use opsdeck_diagnosis::profile;
 use opsdeck_domain::{
     audit::AuditAction,
     correction,
+    incidents::triage,
     postmortem::follow_ups,
     redaction,
     stored::WriteError,
@@ -222,7 +223,10 @@ async fn write_draft<K: Subject>(
     let images = images.await.map_err(Error::internal)?.unwrap_or_default();
     let page = format!("{}/{namespace}/{}", K::info().page, topic.object.name());
     let link = (request.app.notifications.dashboard_url.as_ref()).map(|url| format!("{url}{page}"));
+    let comments = topic.incident.iter().flat_map(triage::comments);
+    let notes: Vec<_> = comments.rev().map(|it| format!("{}: {}", it.by, it.text)).collect();
     let facts = Facts {
+        notes: &notes,
         title: wording.title,
         task: wording.task,
         summary: &summary,

@@ -151,8 +151,9 @@ pub(crate) fn write_additions(text: &mut Text, additions: &Additions<'_>, now: T
 }
 
 pub(super) fn write_clue(text: &mut Text, clue: &IncidentClue, now: Timestamp) {
-    let quote = shorten_middle(&report::headline(&clue.text), MAX_EVIDENCE_LINE_LENGTH);
-    text.entry("Clue: ", [quote, clue_remarks(clue, now)]);
+    let lines = report::main_lines(&clue.text);
+    let quote = lines.iter().map(|line| shorten_middle(line, MAX_EVIDENCE_LINE_LENGTH));
+    text.entry("Clue: ", quote.chain([clue_remarks(clue, now)]));
 }
 
 /// For example `(log of container app, 38 times since 14:25 UTC; not in healthy pods, error)`.

@@ -114,6 +114,11 @@ impl Output {
     pub(super) fn summary(self, report: &Report) -> serde_json::Result<()> {
         let fixed = report.items.iter().filter(|item| item.result == Outcome::Fixed).count();
         let remaining = match report.remaining {
+            0 if report.items.is_empty() && !report.hints.is_empty() => format!(
+                "Nothing to fix. opsdeck diagnose shows the repeated errors of {}.\n{}",
+                join(report.hints.iter()),
+                report.basis
+            ),
             0 if report.items.is_empty() => {
                 let unknown = report.basis.unknown_result();
                 format!("{}.\n{}", unknown.as_deref().unwrap_or("No problems"), report.basis)

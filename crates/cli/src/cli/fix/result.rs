@@ -27,6 +27,9 @@ pub(super) struct Report {
     pub starting: Vec<ResourceRef>,
     /// Kinds that could not be read.
     pub unchecked: Vec<String>,
+    /// Ready workloads that repeat an error.
+    #[serde(skip)]
+    pub hints: Vec<ResourceRef>,
     pub basis: Basis,
     pub interrupted: bool,
 }

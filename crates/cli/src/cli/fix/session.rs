@@ -448,7 +448,10 @@ impl<'a> Session<'a> {
             .filter(|workload| self.scope.contains(workload));
         let starting = starting.chain(self.unsettled(&snapshot).map(|finding| &finding.resource));
         let starting: BTreeSet<_> = starting.filter(|object| !self.seen.contains(object)).cloned().collect();
+        let hints = snapshot.diagnosis.hints(&snapshot.cluster, snapshot.time);
+        let hinted = hints.iter().map(|hint| &hint.resource);
         Report {
+            hints: hinted.filter(|it| self.scope.contains(it)).cloned().collect(),
             remaining: remaining.len(),
             starting: starting.into_iter().collect(),
             unchecked: self.runner.observer.unchecked(),

@@ -32,6 +32,9 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     if incident.cause_summary.ends_with('…') && !diagnosis.cause.is_empty() {
         incident.cause_summary.clone_from(&diagnosis.cause);
     }
+    if let Some(other) = &diagnosis.probably_part_of {
+        incident.cause_summary = format!("{} {}", other.line(), incident.cause_summary);
+    }
     args.common.print(&report, |text| {
         write_incident(text, &incident);
         text.entry("Certainty: ", diagnosis.certainty.map(Certainty::name));

@@ -23,12 +23,12 @@ use opsdeck_api::{
     diagnosis::{IncidentDiagnosis, SuggestedFix},
     phrase,
 };
-use opsdeck_diagnosis::{Blame, Cluster, Command, Edit, Inspection, inspect, shares};
+use opsdeck_diagnosis::{Blame, Cluster, Command, Edit, Finding, Inspection, ResourceRef, inspect, shares};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Typed as _, Verb, moment};
 use serde_json::json;
 use std::{
-    collections::{BTreeMap, HashSet},
+    collections::{BTreeMap, HashMap, HashSet},
     sync::Arc,
 };
 
@@ -44,6 +44,7 @@ pub struct AlertEvidence(BTreeMap<Address, AlertedWorkload>);
 /// The workload of one incident. Credentials in its changes are masked.
 #[derive(Debug)]
 pub struct AlertedWorkload {
+    object: ResourceRef,
     inspection: Inspection,
     /// The rollback of a rollout that came shortly before the first alert.
     pub rollback: Option<Proposal>,
@@ -109,6 +110,7 @@ impl AlertEvidence {
                     rollback(issue, &inspection, since)
                 },
                 diagnosed_in,
+                object,
                 inspection,
                 superseded_jobs: superseded_jobs.clone(),
                 time: now,
@@ -116,6 +118,29 @@ impl AlertEvidence {
             Some((issue.address(), workload))
         });
         Self(workloads.collect())
+    }
+
+    /// Clears the rollout of each workload that a later problem of another object affects.
+    #[must_use]
+    pub fn sparing_victims(mut self, findings: &[Finding]) -> Self {
+        let mut affected_since = HashMap::new();
+        for finding in findings.iter().filter(|it| it.is_relevant()) {
+            for victim in &finding.affected {
+                let since = affected_since.entry(victim.key()).or_insert(finding.since);
+                *since = finding.since.max(*since);
+            }
+        }
+        for workload in self.0.values_mut() {
+            let since = affected_since.get(&workload.object.key()).copied().flatten();
+            let inspection = &mut workload.inspection;
+            if inspection.suspect.take_if(|it| Some(it.time) <= since).is_some() {
+                (workload.rollback, inspection.hold) = (None, None);
+                for change in &mut inspection.changes {
+                    change.blame = None;
+                }
+            }
+        }
+        self
     }
 
     /// Returns None if the workload of the incident was not inspected.

@@ -6,6 +6,10 @@ use opsdeck_api::{
     clue::{ClueReason, IncidentCheck, IncidentClue},
     diagnosis::{Certainty, IncidentDiagnosis},
 };
+use std::collections::BTreeSet;
+
+/// The reason can be in any line of such a record.
+const MAX_LINES_OF_SHORT_RECORD: usize = 3;
 
 /// The parts of a text about a problem that precede its clues.
 #[derive(Clone, Copy, Debug)]
@@ -31,7 +35,17 @@ impl<'a> Additions<'a> {
         if told.certainty == Some(Certainty::Shown) {
             return Self::default();
         }
-        let mut untold: Vec<_> = clues.iter().filter(|clue| !told.contains(clue)).collect();
+        let mut said: BTreeSet<String> = words(told.text).collect();
+        let mut untold = Vec::new();
+        for clue in clues.iter().filter(|clue| !told.contains(clue)) {
+            let new: Vec<_> = words(&clue.text).filter(|word| !said.contains(word)).collect();
+            let is_settled = told.certainty == Some(Certainty::Likely) && !told.is_bare_log;
+            if new.is_empty() || (is_settled && is_weak(clue)) {
+                continue;
+            }
+            said.extend(new);
+            untold.push(clue);
+        }
         let mut is_explained = told.certainty != Some(Certainty::Unknown);
         if let Some(first) = clues.first()
             && told.contains(first)
@@ -68,7 +82,7 @@ impl<'a> Additions<'a> {
 
 impl Told<'_> {
     fn contains(&self, clue: &IncidentClue) -> bool {
-        let headline = headline(&clue.text);
+        let headline = main_lines(&clue.text).join(GAP);
         let is_in = |text: &str| headline.split(GAP).all(|part| text.contains(part.trim()));
         let start = headline.split(GAP).next().unwrap_or_default();
         let is_evidence = self.evidence.trim_start().starts_with(start) && is_in(self.evidence);
@@ -88,8 +102,27 @@ fn is_weak(clue: &IncidentClue) -> bool {
     clue.reasons.iter().any(is_against) || clue.reasons.iter().all(is_general)
 }
 
-/// Returns a text as one line. Of a stack trace, the first and the last message stay.
+/// Returns the words that can tell something, without the parts of a time.
+fn words(text: &str) -> impl Iterator<Item = String> {
+    let all = text.split(|c: char| !c.is_alphanumeric());
+    all.filter(|word| word.len() > 2).map(str::to_lowercase)
+}
+
+/// Returns the [`main_lines`] of a text as one line.
 pub fn headline(text: &str) -> String {
+    main_lines(text).join(" ")
+}
+
+/// Returns all lines of a short record, and one line for a longer one.
+pub fn main_lines(text: &str) -> Vec<String> {
+    let lines = text.lines().map(str::trim).filter(|line| !line.is_empty());
+    if lines.clone().count() > MAX_LINES_OF_SHORT_RECORD {
+        return vec![first_and_last_message(text)];
+    }
+    lines.map(str::to_owned).collect()
+}
+
+fn first_and_last_message(text: &str) -> String {
     let mut lines = text.lines().filter(|line| !line.trim().is_empty());
     let first = lines.next().unwrap_or_default().trim();
     let is_message = |line: &&str| !line.starts_with(char::is_whitespace) && line.contains(": ");

@@ -352,3 +352,35 @@ fn declared_incident_gets_evidence_without_proposal() {
     assert!(write.contains("shop:2") && !write.contains("hunter"), "{write}");
     assert!(with(&declared, 0, |incident| incident.next_proposals().is_err()));
 }
+
+#[test]
+fn victim_of_later_problem_keeps_its_rollout() {
+    let (issue, mut cluster) = (alerted(None), Cluster::default());
+    add_workload(&mut cluster, "checkout");
+    let lines = ["panic: assignment to entry in nil map".to_owned()];
+    let mut finding = opsdeck_diagnosis::diagnose_log(Default::default(), &lines, &Default::default()).unwrap();
+    finding.affected = vec![IncidentRef::of(&issue).problem];
+    for (minutes, has_rollback) in [(-6, false), (-600, true)] {
+        finding.since = Some(at(minutes));
+        let evidence = AlertEvidence::collect([&issue].into_iter(), &cluster, noon());
+        let evidence = evidence.sparing_victims(std::slice::from_ref(&finding));
+        assert_eq!(evidence.of(&issue).unwrap().rollback.is_some(), has_rollback);
+    }
+}
+
+#[test]
+fn only_proven_restart_is_offered_again() {
+    let issue = alerted(None);
+    let mut record = applied(&issue);
+    let earlier = json!({"name": record.incident.name, "resolvedAt": "", "resolution": ""});
+    let earlier = serde_json::from_value(earlier).unwrap();
+    for (action, state, is_offered) in [
+        ("RestartDeployment", FixState::Fixed, true),
+        ("RestartDeployment", FixState::Failed, false),
+        ("RollbackDeployment", FixState::Fixed, false),
+    ] {
+        (record.proposal.actions[0].action, record.state) = (action.into(), state);
+        let offered = opsdeck_domain::incidents::related::proven_restart(&issue, &earlier, [&record].into_iter());
+        assert_eq!(offered.is_some(), is_offered, "{action} {state:?}");
+    }
+}

@@ -201,7 +201,7 @@ fn result_names_the_checked_signals() {
         ("web", LogErrors, |second| phases(second, [0.0, 300.0, 0.0])),
         ("cart", LogErrors, |_| 40.0),
     ];
-    let expected = "Checked: readiness, errors in the logs of 2 workloads, successful requests 12 % -> 100 %.";
+    let expected = "Checked: readiness, errors in the logs of 2 workloads, successful requests of web 12 % -> 100 %.";
     Trial::opened_by(SuccessRatio, &metrics).assert_ends(75, expected);
 }
 

@@ -1,0 +1,49 @@
+//! What other incidents tell about an open one: the known cause behind it, and a proven restart.
+
+use super::status::is_open;
+use crate::{
+    fixes::{FixRecord, FixState},
+    origin,
+};
+use opsdeck_api::{
+    ResourceRef,
+    diagnosis::{EarlierIncident, RelatedIncident},
+    incident::NUMBER_LABEL,
+};
+use opsdeck_diagnosis::Finding;
+use opsdeck_remediation::propose::treats_symptom;
+use opsdeck_resources::{Issue, Typed as _};
+
+/// Returns the findings that are about the object of an alert or a declaration, or affect it.
+pub fn findings<'a>(issue: &Issue, all: &'a [Finding]) -> impl Iterator<Item = &'a Finding> + use<'a> {
+    let is_symptom = is_open(issue) && (origin::is_from_alert(issue) || origin::is_declared(issue));
+    let object = origin::problem(issue);
+    all.iter()
+        .filter(move |it| is_symptom && it.is_relevant() && it.concerns().any(|other| other.key() == object.key()))
+}
+
+/// Returns the open incident of a finding.
+pub fn incident_of<'a>(finding: &Finding, mut issues: impl Iterator<Item = &'a Issue>) -> Option<RelatedIncident> {
+    let issue = issues
+        .find(|it| is_open(it) && origin::is_diagnosed(it) && origin::problem(it).key() == finding.resource.key())?;
+    Some(RelatedIncident {
+        namespace: issue.namespace().to_owned(),
+        name: issue.name().to_owned(),
+        number: issue.label(NUMBER_LABEL).unwrap_or(issue.name()).to_owned(),
+        title: issue.spec.description.clone(),
+    })
+}
+
+/// Returns the workload whose restart has ended an earlier incident. The records are those of the
+/// namespace of `issue`, oldest first.
+pub fn proven_restart<'a>(
+    issue: &Issue,
+    earlier: &EarlierIncident,
+    mut records: impl DoubleEndedIterator<Item = &'a FixRecord>,
+) -> Option<ResourceRef> {
+    let last = records.rfind(|it| it.is_attempt() && it.incident.name == earlier.name)?;
+    let target = &last.proposal.target;
+    let has_helped = last.state == FixState::Fixed && treats_symptom(&last.proposal.actions);
+    (has_helped && is_open(issue) && target.namespace == issue.namespace())
+        .then(|| ResourceRef::new(&target.kind, &target.namespace, &target.name))
+}
