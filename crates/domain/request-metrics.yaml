@@ -5,6 +5,7 @@
 # histogram     the metric without _bucket
 # counter       by default, the _count of the histogram
 # milliseconds  the unit of the histogram is not seconds
+# optionalUnit  the name can lack its unit, as Mimir stores OTLP by default
 # namespace     the label with the namespace of the workload
 # pod, by       the label with the pod, or else those that name the workload
 # targetInfo    namespace and pod are labels of target_info
@@ -51,6 +52,7 @@
 - &http
   id: otel
   histogram: http_server_request_duration_seconds
+  optionalUnit: true
   namespace: k8s_namespace_name
   pod: k8s_pod_name
   served: 'k8s_pod_name!=""'
@@ -71,6 +73,7 @@
 - &rpc
   id: rpc
   histogram: rpc_server_call_duration_seconds
+  optionalUnit: true
   namespace: k8s_namespace_name
   pod: k8s_pod_name
   served: 'k8s_pod_name!=""'
@@ -92,6 +95,7 @@
 - &oldHttp
   id: otel-old
   histogram: http_server_duration_milliseconds
+  optionalUnit: true
   milliseconds: true
   namespace: k8s_namespace_name
   pod: k8s_pod_name
@@ -126,10 +130,33 @@
   served: 'uri!~"/actuator.*"'
   successful: 'status!~"5.."'
   sample: ['namespace="shop",pod="$pod",uri="/orders"', 'status="200"', 'status="500"']
+# Micrometer exports OTLP in milliseconds.
+- &micrometer
+  id: micrometer
+  histogram: http_server_requests_milliseconds
+  optionalUnit: true
+  milliseconds: true
+  namespace: k8s_namespace_name
+  pod: k8s_pod_name
+  served: 'uri!~"/actuator.*", k8s_pod_name!=""'
+  successful: 'status!~"5.."'
+  sample: ['k8s_namespace_name="shop",k8s_pod_name="$pod"', 'status="200"', 'status="500"']
+- <<: *micrometer
+  id: micrometer-scraped
+  namespace: namespace
+  pod: pod
+  served: 'uri!~"/actuator.*", k8s_pod_name="", exported_job=""'
+  sample: ['namespace="shop",pod="$pod"', 'status="200"', 'status="500"']
+- <<: *micrometer
+  id: micrometer-otlp
+  targetInfo: true
+  served: 'uri!~"/actuator.*", k8s_pod_name=""'
+  sample: ['job="micrometer-otlp",instance="1"', 'status="200"', 'status="500"']
 
 - &spans
   id: spans
   histogram: traces_span_metrics_duration_milliseconds
+  optionalUnit: true
   milliseconds: true
   namespace: k8s_namespace_name
   by: [service_name]
@@ -142,6 +169,7 @@
 - <<: *spans
   id: spans-seconds
   histogram: traces_span_metrics_duration_seconds
+  optionalUnit: false
   milliseconds: false
   # By default, the connector adds no namespace.
   sample: ['service_name="spans-seconds",span_kind="SPAN_KIND_SERVER"', 'status_code="STATUS_CODE_OK"', 'status_code="STATUS_CODE_ERROR"']
@@ -170,7 +198,8 @@
   histogram: traefik_service_request_duration_seconds
   by: [exported_service, service]
   served: 'protocol!~"websocket|sse"'
-  successful: 'code!~"5.."'
+  # For gRPC, the code is its status. Traefik reads no trailers, so it records a success as 2.
+  successful: 'code!~"5..|4|12|13|14|15"'
   abandoned: 'code="499"'
   sample: ['namespace="monitoring",service="shop-traefik-80@kubernetes",protocol="http"', 'code="200"', 'code="502"']
 - id: envoy-gateway

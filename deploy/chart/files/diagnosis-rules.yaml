@@ -59,6 +59,10 @@
     - source.toolkit.fluxcd.io
   resources: ["*"]
   verbs: [list, watch]
+# The metrics of Traefik name these routes. Its other kinds can contain credentials.
+- apiGroups: [traefik.io]
+  resources: [ingressroutes]
+  verbs: [list, watch]
 # Proposed fixes. The rights to apply them have roles of their own.
 - apiGroups: [platform.chatcli.io]
   resources: [approvalrequests, remediationplans]

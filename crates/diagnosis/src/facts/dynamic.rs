@@ -120,6 +120,15 @@ impl DynamicObject {
         self.summary().links.iter().flat_map(|it| it.backends.clone()).collect()
     }
 
+    /// Returns the hash of each rule of an IngressRoute, with the name of its only Service.
+    pub fn hashed_rules(&self) -> Vec<(String, String)> {
+        self.summary()
+            .links
+            .iter()
+            .flat_map(|it| it.hashed_rules.clone())
+            .collect()
+    }
+
     pub(crate) fn resource(&self) -> ResourceRef {
         ResourceRef::new(&self.kind, namespace(&self.metadata), name(&self.metadata)).in_api(&self.api_version)
     }
@@ -157,6 +166,7 @@ impl DynamicObject {
         let mut links = links.unwrap_or_default();
         links.backends = products::backends(self);
         links.addresses = products::addresses(self);
+        links.hashed_rules = products::hashed_rules(self);
         if product.is_none() && health.problem().is_some() {
             links.references = notes::references(self);
         }

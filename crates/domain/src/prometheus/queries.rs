@@ -37,6 +37,7 @@ pub struct Requests {
     counter: Option<String>,
     pub histogram: String,
     pub milliseconds: bool,
+    optional_unit: bool,
     namespace: Option<String>,
     pod: Option<String>,
     by: Vec<String>,
@@ -167,6 +168,15 @@ impl Requests {
             .unwrap_or_else(|| format!("{}_count", self.histogram))
     }
 
+    /// Returns the other name of a part of the histogram, if stores can leave out its unit.
+    fn without_unit(&self, metric: &str) -> Option<String> {
+        if !self.optional_unit {
+            return None;
+        }
+        let (stem, _unit) = self.histogram.rsplit_once('_')?;
+        Some(format!("{stem}{}", metric.strip_prefix(&self.histogram)?))
+    }
+
     /// Returns the rate of each series, with the labels that name its workload.
     fn rate(&self, metric: &str, matchers: &str, cluster: &str, namespaces: &str) -> String {
         const TARGET: &str = "job, instance, exported_job, exported_instance";
@@ -175,7 +185,13 @@ impl Requests {
             .as_ref()
             .map(|label| format!(r#"{label}=~"{namespaces}","#));
         let (selected, served) = (selected.unwrap_or_default(), &self.served);
-        let rate = |selected: &str| format!("rate({metric}{{{cluster}{selected}{served},{matchers}}}[{WINDOW}])");
+        let rate = |selected: &str| {
+            let of = |name: &str| format!("rate({name}{{{cluster}{selected}{served},{matchers}}}[{WINDOW}])");
+            match self.without_unit(metric) {
+                Some(other) => format!("({} or {})", of(metric), of(&other)),
+                None => of(metric),
+            }
+        };
         let rate = match self.target_info {
             // A target has two series for a while after one of its attributes has changed.
             true => format!(

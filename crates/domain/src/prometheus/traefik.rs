@@ -4,7 +4,7 @@
 //! from the objects of the cluster, instead of being split.
 
 use k8s_openapi::api::networking::v1::{Ingress, IngressServiceBackend};
-use opsdeck_diagnosis::Cluster;
+use opsdeck_diagnosis::{Cluster, DynamicObject};
 use std::collections::{HashMap, HashSet};
 
 /// The namespace and the name of a Service.
@@ -18,20 +18,24 @@ const NGINX_PROVIDER: &str = "kubernetesingressnginx";
 pub(super) struct Names<'a> {
     /// `NAMESPACE-SERVICE-PORT`, with the number or the name of the port.
     with_port: ByName<'a>,
-    /// `NAMESPACE-SERVICE`, for a last part that is no port of the Service.
+    /// `NAMESPACE-SERVICE`, for a number that is no port of the Service.
     without_port: ByName<'a>,
     /// `NAMESPACE-INGRESS-SERVICE-PORT` and `NAMESPACE-INGRESS-default-backend`.
     of_ingresses: ByName<'a>,
+    /// `NAMESPACE-INGRESSROUTE-HASH`. A rule with several Services uses their names instead.
+    of_routes: ByName<'a>,
 }
 
 impl<'a> Names<'a> {
     pub(super) fn new(cluster: &'a Cluster) -> Self {
         let mut names = Self::default();
+        let mut services = HashMap::new();
         for service in cluster.services.iter() {
             let metadata = &service.metadata;
             let Some(key @ (namespace, name)) = metadata.namespace.as_deref().zip(metadata.name.as_deref()) else {
                 continue;
             };
+            services.insert((namespace, name.to_owned()), key);
             add(&mut names.without_port, &[namespace, name], key);
             for port in service.spec.iter().flat_map(|spec| spec.ports.iter().flatten()) {
                 for port in port.name.iter().chain([&port.port.to_string()]) {
@@ -42,7 +46,22 @@ impl<'a> Names<'a> {
         for ingress in cluster.ingresses.iter() {
             names.add_ingress(ingress);
         }
+        for object in &cluster.dynamic_objects {
+            names.add_route(object, &services);
+        }
         names
+    }
+
+    fn add_route(&mut self, route: &'a DynamicObject, services: &HashMap<(&'a str, String), ServiceKey<'a>>) {
+        let (Some(namespace), Some(name)) = (route.metadata.namespace.as_deref(), route.metadata.name.as_deref())
+        else {
+            return;
+        };
+        for (hash, service) in route.hashed_rules() {
+            if let Some(service) = services.get(&(namespace, service)) {
+                add(&mut self.of_routes, &[namespace, name, &hash], *service);
+            }
+        }
     }
 
     fn add_ingress(&mut self, ingress: &'a Ingress) {
@@ -68,12 +87,22 @@ impl<'a> Names<'a> {
         let name = join(&[name]);
         let found = match self.of_ingresses.get(&name) {
             Some(found) if provider == NGINX_PROVIDER => found,
-            _ => (self.with_port.get(&name)).or_else(|| self.without_port.get(name.rsplit_once('-')?.0))?,
+            _ => self.of_routes.get(&name).or_else(|| self.with_any_port(&name))?,
         };
         if found.len() > 1 {
             return None;
         }
         found.iter().next().copied()
+    }
+
+    fn with_any_port(&self, name: &str) -> Option<&HashSet<ServiceKey<'a>>> {
+        if let Some(found) = self.with_port.get(name) {
+            return Some(found);
+        }
+        // A name before a hash is that of a route, even if a Service has the same name.
+        let (service, port) = name.rsplit_once('-')?;
+        port.parse::<u16>().ok()?;
+        self.without_port.get(service)
     }
 }
 

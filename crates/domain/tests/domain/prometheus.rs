@@ -1,6 +1,6 @@
 //! The answers of Prometheus, the objects that they name, and the search for its Service.
 
-use opsdeck_diagnosis::{Cluster, Signal, Signals};
+use opsdeck_diagnosis::{Cluster, DynamicObject, Signal, Signals};
 use opsdeck_domain::prometheus::{
     discovery,
     points::{Answer, Mapper, is_out_of_range, period},
@@ -236,11 +236,35 @@ fn traefik_names_lead_to_their_service() {
     cluster.add("Service", services).unwrap();
     let ingress = json!({"metadata": {"namespace": "shop", "name": "www.site"}, "spec": spec});
     cluster.add("Ingress", vec![ingress]).unwrap();
+    let route = |name: &str, service: Value| {
+        let route = json!({
+            "apiVersion": "traefik.io/v1alpha1", "kind": "IngressRoute",
+            "metadata": {"namespace": "shop", "name": name},
+            "spec": {"routes": [
+                {"match": "PathPrefix(`/`)", "services": [{"name": "api"}]},
+                {"match": "PathPrefix(`/cart`)", "services": [service]},
+            ]},
+        });
+        let mut route: DynamicObject = serde_json::from_value(route).unwrap();
+        route.trim();
+        std::sync::Arc::new(route)
+    };
+    cluster.dynamic_objects.extend([
+        route("api", json!({"name": "api-grpc"})),
+        route("foreign", json!({"name": "api", "namespace": "bank"})),
+        route("mirror", json!({"name": "api", "kind": "TraefikService"})),
+    ]);
     for (name, expected) in [
         ("shop-api-8080@kubernetes", Some("web")),
         ("shop-api-grpc-web@kubernetes", Some("web")),
         ("shop-api-grpc-main@kubernetes", Some("db")),
-        ("shop-api-0a1b2c@kubernetescrd", Some("web")),
+        // Traefik 3.7.1 gives the two rules these hashes.
+        ("shop-api-a431b128267aabc954fd@kubernetescrd", Some("web")),
+        ("shop-api-bb8032711cdceed5dddf@kubernetescrd", Some("db")),
+        ("shop-foreign-bb8032711cdceed5dddf@kubernetescrd", None),
+        ("shop-mirror-bb8032711cdceed5dddf@kubernetescrd", None),
+        ("shop-front-bb8032711cdceed5dddf@kubernetescrd", None),
+        ("shop-api-8080@kubernetescrd", Some("web")),
         ("shop-www-site-api-8080@kubernetes", Some("agent")),
         ("shop-www-site-api-8080@kubernetesingressnginx", Some("web")),
         ("shop-www.site-api-grpc-main@kubernetesingressnginx", Some("db")),

@@ -3,6 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
+use sha2::{Digest as _, Sha256};
 
 use super::{
     DynamicObject, Health, Level, Problem,
@@ -56,6 +57,9 @@ pub(crate) struct Links {
     /// Each host and path of a route, with the name of a Service that gets its requests.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub addresses: Vec<(String, String)>,
+    /// The hash of each rule of an IngressRoute, with the name of its only Service.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub hashed_rules: Vec<(String, String)>,
     /// The Secret that the object creates.
     pub secret: Option<ResourceRef>,
     pub release: Option<HelmRelease>,
@@ -177,6 +181,30 @@ pub(super) fn backends(object: &DynamicObject) -> Vec<ResourceRef> {
     // The former side of a blue-green switch stays in the route, and gets no requests.
     let all = backends.chain([&spec["service"], &spec["to"]]);
     references(object, all.filter(|it| it["weight"] != 0), "Service")
+}
+
+/// Returns the hashes by which Traefik names the rules with one Service (`makeServiceKey` in its
+/// source). The rules themselves are not kept, because they can match a secret header.
+pub(super) fn hashed_rules(object: &DynamicObject) -> Vec<(String, String)> {
+    const HASH_BYTES: usize = 10;
+    if object.kind != "IngressRoute" {
+        return Vec::new();
+    }
+    let own_namespace = namespace(&object.metadata);
+    let hashed = |rule: &Value| {
+        let [service] = items(&rule["services"]) else {
+            return None;
+        };
+        // A team's route must not make the Service of another namespace look broken.
+        if text_or(&service["kind"], "Service") != "Service"
+            || text_or(&service["namespace"], own_namespace) != own_namespace
+        {
+            return None;
+        }
+        let hash = hex::encode(&Sha256::digest(text(&rule["match"]))[..HASH_BYTES]);
+        Some((hash, text(&service["name"]).to_owned()))
+    };
+    items(&object.spec["routes"]).iter().filter_map(hashed).collect()
 }
 
 /// Returns the addresses of a route of Gateway API or OpenShift. Leaves out those that have a

@@ -49,14 +49,23 @@ nginx_ingress_controller_requests{namespace="shop",service="few-give-up",ingress
 nginx_ingress_controller_requests{namespace="shop",service="most-give-up",ingress="a",status="200"} +1
 nginx_ingress_controller_requests{namespace="shop",service="most-give-up",ingress="a",status="499"} +3
 traefik_service_requests_total{service="shop-all-give-up-80@kubernetes",code="499"} +4
+traefik_service_requests_total{service="shop-behind-traefik-80@kubernetes",protocol="grpc",code="2"} +1
+traefik_service_requests_total{service="shop-behind-traefik-80@kubernetes",protocol="grpc",code="5"} +1
+traefik_service_requests_total{service="shop-behind-traefik-80@kubernetes",protocol="grpc",code="14"} +2
+http_server_requests_milliseconds_count{k8s_namespace_name="shop",k8s_pod_name="pushed-7d4b9c8f6d-x7k2p",status="500"} +4
+http_server_request_duration_count{k8s_namespace_name="shop",k8s_pod_name="no-unit-7d4b9c8f6d-x7k2p",http_response_status_code="200"} +1
+http_server_request_duration_count{k8s_namespace_name="shop",k8s_pod_name="no-unit-7d4b9c8f6d-x7k2p",http_response_status_code="500"} +3
 "#;
 
 /// The workloads whose requests are in [`RESOURCES`], with the share of successful ones.
-const WITHOUT_BUCKETS: [(&str, f64); 4] = [
+const WITHOUT_BUCKETS: [(&str, f64); 7] = [
     ("no-buckets", 1.0),
     ("few-give-up", 1.0),
     ("most-give-up", 0.25),
     ("all-give-up", 0.0),
+    ("behind-traefik", 0.5),
+    ("pushed", 0.0),
+    ("no-unit", 0.25),
 ];
 
 fn workloads() -> impl Iterator<Item = &'static str> {
@@ -249,7 +258,7 @@ async fn assert_signals(service: &Service, start: Timestamp) {
         let found = reader.coverage(start + SignedDuration::from_mins(4)).unwrap().workloads;
         let measured = expected.iter().filter(|(_, signal, _)| *signal == Signal::Requests);
         assert_eq!(found.values().sum::<usize>(), measured.count(), "{found:?}");
-        assert_eq!((found["linkerd"], found["traefik"]), (1, 2));
+        assert_eq!((found["linkerd"], found["traefik"]), (1, 3));
         assert_eq!(signals.iter().count(), expected.len(), "{signals:?}");
         for (resource, signal, value) in &expected {
             let last = signals.get(resource, *signal).and_then(|series| series.last());
