@@ -72,15 +72,8 @@ impl Endpoint {
                 text => (tool.as_str(), serde_json::from_str(text).unwrap_or_default()),
             });
             let step = Step::checked(&message.content, call, message.is_cut)?;
-            if let Some(original) = message.original {
-                let (Step { said, call }, result) = (step.clone(), String::new());
-                originals.add(
-                    &prompt.question,
-                    prompt.turns.len(),
-                    &Turn { said, call, result },
-                    original,
-                );
-            }
+            let (Step { said, call }, result) = (step.clone(), String::new());
+            originals.add(prompt, &Turn { said, call, result }, message.original);
             Ok(step)
         };
         let body = |dialect: Dialect| dialect.api.step(prompt, dialect.has_calls);

@@ -56,6 +56,8 @@ pub struct Transcript<'a> {
 #[derive(Clone, Debug)]
 pub struct Prompt {
     pub(crate) question: Question,
+    /// The object and its incident. It keeps their reasoning out of the runs about others.
+    pub(crate) subject: Value,
     pub(crate) tools: Vec<Tool>,
     pub(crate) turns: Vec<Turn>,
     /// One for each turn.
@@ -80,8 +82,13 @@ impl Prompt {
         transcript: &Transcript<'_>,
         originals: &Originals,
     ) -> Self {
+        let subject = json!([question.target(), transcript.facts.name]);
         let earlier = transcript.turns.iter().enumerate();
-        let originals = Vec::from_iter(earlier.map(|(index, turn)| originals.get(&question, index, turn)));
+        let originals = Vec::from_iter(earlier.map(|(index, turn)| originals.get(&subject, index, turn)));
+        // Only the text is frozen. Actions are still checked against the current facts.
+        if let Some(latest) = originals.iter().flatten().next_back() {
+            question.parts.clone_from(&latest.parts);
+        }
         let reasoning = originals
             .iter()
             .flatten()
@@ -91,6 +98,7 @@ impl Prompt {
         question.other_bytes = json!([tools, turns]).to_string().len();
         Self {
             question,
+            subject,
             tools: tools.to_vec(),
             turns,
             originals,

@@ -111,6 +111,7 @@ impl Api {
             items: vec![json!({"role": "assistant", "content": turn.said, "tool_calls": calls})],
             call_ids: vec![id],
             tokens: 0,
+            parts: Vec::new(),
         })
     }
 
@@ -179,6 +180,7 @@ impl Api {
                 call_ids: calls.iter().map(|call| at(call, id)).collect(),
                 items,
                 tokens: tokens[1],
+                parts: Vec::new(),
             }),
         })
     }

@@ -2,7 +2,8 @@
 //! signatures back unchanged. They cannot be masked, so they are never stored or shown.
 
 use super::api::Api;
-use crate::{Question, step::Turn};
+use crate::step::{Prompt, Turn};
+use opsdeck_api::explanation::SentPart;
 use serde_json::{Value, json};
 use std::{
     collections::VecDeque,
@@ -18,27 +19,34 @@ pub(crate) struct Original {
     pub(super) items: Vec<Value>,
     pub(super) call_ids: Vec<Value>,
     pub(crate) tokens: u64,
+    /// The first messages of the request. Claude refuses reasoning whose earlier text has changed.
+    pub(crate) parts: Vec<SentPart>,
 }
 
 /// Newest first.
 #[derive(Debug, Default)]
-pub(crate) struct Originals(Mutex<VecDeque<(Value, Arc<Original>)>>);
+pub(crate) struct Originals(Mutex<VecDeque<Entry>>);
+
+/// A step without reasoning has an entry too, which hides the same step of an earlier run.
+type Entry = (Value, Option<Arc<Original>>);
 
 impl Originals {
-    pub(crate) fn add(&self, question: &Question, index: usize, turn: &Turn, original: Original) {
+    pub(crate) fn add(&self, prompt: &Prompt, turn: &Turn, mut original: Option<Original>) {
+        if let Some(original) = &mut original {
+            original.parts.clone_from(&prompt.question.parts);
+        }
         if let Ok(mut all) = self.0.lock() {
-            all.push_front((key(question, index, turn), Arc::new(original)));
+            all.push_front((key(&prompt.subject, prompt.turns.len(), turn), original.map(Arc::new)));
             all.truncate(MAX_STEPS);
         }
     }
 
-    pub(crate) fn get(&self, question: &Question, index: usize, turn: &Turn) -> Option<Arc<Original>> {
-        let (all, key) = (self.0.lock().ok()?, key(question, index, turn));
-        all.iter().find(|(other, _)| *other == key).map(|(_, it)| it.clone())
+    pub(crate) fn get(&self, subject: &Value, index: usize, turn: &Turn) -> Option<Arc<Original>> {
+        let (all, key) = (self.0.lock().ok()?, key(subject, index, turn));
+        all.iter().find(|(other, _)| *other == key)?.1.clone()
     }
 }
 
-/// The object keeps the reasoning about one namespace out of the runs of another.
-fn key(question: &Question, index: usize, turn: &Turn) -> Value {
-    json!([question.target(), index, turn.said, turn.call])
+fn key(subject: &Value, index: usize, turn: &Turn) -> Value {
+    json!([subject, index, turn.said, turn.call])
 }

@@ -2,20 +2,24 @@
 
 use crate::{Setup, facts};
 use opsdeck_model::{
-    Error, Model,
+    Error, Facts, Model,
     step::{Call, PROPOSE_FIX, Prompt, Step, Tool, Transcript, Turn},
 };
 use opsdeck_testkit::model::{INPUT_TOKENS, KEY, Mode, Scripted};
 use serde_json::{Value, json};
 
 pub(crate) fn prompt(model: &Model, turns: &[Turn]) -> Prompt {
+    prompt_about(&facts(&[]), model, turns)
+}
+
+fn prompt_about(facts: &Facts, model: &Model, turns: &[Turn]) -> Prompt {
     let tool = Tool {
         name: "read_logs".into(),
         description: "Reads a log.".into(),
         parameters: json!({"type": "object"}),
     };
     model.prompt(&Transcript {
-        facts: &facts(&[]),
+        facts,
         tools: &[tool],
         turns,
         max_steps: 10,
@@ -121,5 +125,30 @@ async fn proposal_is_accepted_whole_or_refused() {
         (json!({"actions": []}), "at least one"),
     ] {
         assert!(check(arguments).unwrap_err().contains(reason), "{reason}");
+    }
+}
+
+#[tokio::test]
+async fn reasoning_freezes_first_messages() {
+    let setup = Setup::start();
+    let call = json!({"id": "call00000", "type": "function", "function": {"name": "read_logs", "arguments": "{}"}});
+    let message = json!({"role": "assistant", "content": "", "reasoning_content": "Hm", "tool_calls": [call]});
+    setup.server.set_mode(Mode::Status(
+        200,
+        json!({"choices": [{"message": message}]}).to_string(),
+    ));
+    let turns = [turn(setup.step(&[]).await.unwrap(), "Nothing.")];
+    let later = facts(&["disk is full"]);
+    let other = Facts {
+        name: "other".into(),
+        ..facts(&["disk is full"])
+    };
+    for (facts, is_frozen) in [(later, true), (other, false)] {
+        let prompt = prompt_about(&facts, &setup.model, &turns);
+        setup.model.step(&prompt).await.answer.unwrap();
+        let requests = setup.server.requests();
+        let (first, last) = (&requests[0]["messages"], &requests.last().unwrap()["messages"]);
+        assert_eq!(first[1] == last[1], is_frozen);
+        assert_eq!(last[2] == message, is_frozen);
     }
 }
