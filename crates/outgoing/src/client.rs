@@ -3,6 +3,7 @@
 use crate::{
     dialer::Dialer,
     guard::{Guard, Refusal},
+    pacing::{Pacing, Pauses},
     proxy::{self, Connector, InvalidProxy},
     root_cause,
     trust::{self, ExtraCaError},
@@ -22,7 +23,12 @@ use rustls::{
     crypto::ring,
     pki_types::{CertificateDer, ServerName},
 };
-use std::{io, net::IpAddr, sync::Arc, time::Duration};
+use std::{
+    io,
+    net::IpAddr,
+    sync::{Arc, LazyLock},
+    time::{Duration, Instant},
+};
 use tokio::{net::TcpStream, time::timeout};
 use tokio_rustls::{TlsConnector, client::TlsStream};
 use tower::{BoxError, Service as _, service_fn};
@@ -33,12 +39,13 @@ const USER_AGENT: &str = concat!("opsdeck/", env!("CARGO_PKG_VERSION"));
 
 pub type Connection = TokioIo<MaybeHttpsStream<proxy::Stream>>;
 
-/// Clones share their connections.
+/// Clones share their connections and pauses.
 #[derive(Clone, OpaqueDebug)]
 pub struct Client {
     pool: legacy::Client<HttpsConnector<Connector>, Full<Bytes>>,
     connector: HttpsConnector<Connector>,
     dialer: Arc<Dialer>,
+    pauses: Arc<Pauses>,
 }
 
 #[derive(Clone, Copy, Debug)]
@@ -86,9 +93,13 @@ pub enum Error {
 
 impl Client {
     /// Creates a client that follows `$OPSDECK_EXTRA_CA_FILE`, `$HTTPS_PROXY`, `$HTTP_PROXY` and
-    /// `$NO_PROXY`.
+    /// `$NO_PROXY`. All such clients share their pauses.
     pub fn from_environment() -> Result<Self, Error> {
-        Self::new(trust::extra_certificates()?, proxy::from_environment)
+        static PAUSES: LazyLock<Arc<Pauses>> = LazyLock::new(Arc::default);
+        Ok(Self {
+            pauses: PAUSES.clone(),
+            ..Self::new(trust::extra_certificates()?, proxy::from_environment)?
+        })
     }
 
     /// Creates a client that trusts the authorities of the system and `extra_roots`.
@@ -136,6 +147,7 @@ impl Client {
             pool,
             connector,
             dialer,
+            pauses: Arc::default(),
         }
     }
 
@@ -169,8 +181,22 @@ impl Client {
         &self.dialer.roots
     }
 
-    /// Returns the response, whatever its status is.
+    /// Returns the response, whatever its status is. During a pause that the destination has asked
+    /// for, returns that status again without a request. See [`Pacing`].
     pub async fn send(&self, mut request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, Error> {
+        let pacing = request.extensions_mut().remove::<Pacing>().unwrap_or_default();
+        let destination = self.pauses.destination(&request, &pacing);
+        if let Some(refusal) = self.pauses.refusal(destination, Instant::now()) {
+            return Ok(refusal);
+        }
+        let response = self.send_now(request, limits).await?;
+        if let Some(pause) = (pacing.pause)(&response) {
+            self.pauses.start(destination, response.status(), pause, Instant::now());
+        }
+        Ok(response)
+    }
+
+    async fn send_now(&self, mut request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, Error> {
         let host = request.uri().host().unwrap_or_default().to_owned();
         let user_agent = HeaderValue::from_static(USER_AGENT);
         request.headers_mut().entry(header::USER_AGENT).or_insert(user_agent);

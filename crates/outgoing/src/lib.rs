@@ -7,6 +7,7 @@
 mod client;
 mod dialer;
 pub mod guard;
+pub mod pacing;
 pub mod proxy;
 pub mod trust;
 

@@ -264,3 +264,19 @@ async fn certificate_of_ca_names_its_fix() {
     let error = client.connect_tls("127.0.0.1", address.port()).await.unwrap_err();
     assert!(error.to_string().contains("CA:FALSE"), "{error}");
 }
+
+#[tokio::test]
+async fn retry_after_pauses_only_its_destination() {
+    const LIMITED: &str = "HTTP/1.1 429 Too Many Requests\r\nretry-after: 600\r\nconnection: close\r\n\r\n";
+    let (listener, address) = listen().await;
+    tokio::spawn(async move {
+        for response in [LIMITED, HELLO] {
+            respond(&mut listener.accept().await.unwrap().0, response).await;
+        }
+    });
+    let client = direct(Vec::new());
+    for (path, status) in [("a?page=1", 429), ("a?page=2", 429), ("b", 200)] {
+        let response = get(&client, &format!("http://{address}/{path}"), LIMITS).await.unwrap();
+        assert_eq!(response.status().as_u16(), status, "{path}");
+    }
+}

@@ -5,7 +5,10 @@ use crate::{Error, registration::Registration};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use jiff::Timestamp;
-use opsdeck_outgoing::{Client, Limits};
+use opsdeck_outgoing::{
+    Client, Limits,
+    pacing::{Pacing, retry_after},
+};
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value;
@@ -16,6 +19,8 @@ const LIMITS: Limits = Limits {
     // GitHub truncates a list of files at 7 MB.
     max_response_bytes: 8 * 1024 * 1024,
 };
+/// GitHub asks for this pause after a rate limit that names no time.
+const DEFAULT_PAUSE: Duration = Duration::from_secs(60);
 const MAX_MESSAGE_CHARS: usize = 300;
 const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'_');
 
@@ -184,7 +189,14 @@ impl Api {
     fn request(&self, method: Method, path: &str, body: Bytes) -> Result<Request<Bytes>, http::Error> {
         let mut authorization = HeaderValue::try_from(format!("Bearer {}", self.token.expose_secret()))?;
         authorization.set_sensitive(true);
+        let Registration { url, secret, .. } = &self.registration;
+        let pacing = Pacing {
+            // The tokens of an App change, and it has a limit for each owner.
+            account: Some(format!("{secret} {:?}", url.segments.first())),
+            pause: requested_pause,
+        };
         let request = Request::builder()
+            .extension(pacing)
             .method(method)
             .uri(format!("{}{path}", self.base))
             .header(header::AUTHORIZATION, authorization)
@@ -203,7 +215,12 @@ impl Api {
         let Registration { url, secret, .. } = &self.registration;
         let setting = self.url_setting();
         let (server, message) = (&url.origin, self.message(status, body));
-        if let Some(wait) = rate_limit(status, headers, &message) {
+        if is_rate_limit(status, headers, &message) {
+            let wait = match (retry_after(headers, Timestamp::now()), reset_time(headers)) {
+                (Some(pause), _) => format!("in {} seconds", pause.as_secs()),
+                (None, Some(time)) => format!("after {time}"),
+                (None, None) => "in a minute".to_owned(),
+            };
             return Error::Unavailable(format!(
                 "The token has reached the rate limit of {server}. Try again {wait}."
             ));
@@ -264,31 +281,40 @@ impl Api {
     }
 }
 
-/// Returns when a rate limit ends, if the response reports one.
+/// Returns whether a response reports a rate limit.
 ///
 /// <https://docs.github.com/en/rest/using-the-rest-api/rate-limits-for-the-rest-api>
 /// <https://docs.gitlab.com/administration/settings/user_and_ip_rate_limits/>
-fn rate_limit(status: StatusCode, headers: &HeaderMap, message: &str) -> Option<String> {
-    let number = |name: &str| headers.get(name)?.to_str().ok()?.parse::<i64>().ok();
-    let is_used_up = number("x-ratelimit-remaining") == Some(0);
-    let is_limited = match status {
+fn is_rate_limit(status: StatusCode, headers: &HeaderMap, message: &str) -> bool {
+    match status {
         StatusCode::TOO_MANY_REQUESTS => true,
-        StatusCode::FORBIDDEN => is_used_up || message.contains("rate limit"),
-        _ => false,
-    };
-    let reset = number("x-ratelimit-reset")
-        .filter(|_| is_used_up)
-        .or(number("ratelimit-reset"));
-    is_limited.then(|| {
-        match (
-            number("retry-after"),
-            reset.and_then(|time| Timestamp::from_second(time).ok()),
-        ) {
-            (Some(seconds), _) => format!("in {seconds} seconds"),
-            (None, Some(time)) => format!("after {time}"),
-            (None, None) => "in a minute".to_owned(),
+        StatusCode::FORBIDDEN => {
+            is_used_up(headers) || headers.contains_key(header::RETRY_AFTER) || message.contains("rate limit")
         }
-    })
+        _ => false,
+    }
+}
+
+fn is_used_up(headers: &HeaderMap) -> bool {
+    headers.get("x-ratelimit-remaining").is_some_and(|count| count == "0")
+}
+
+fn reset_time(headers: &HeaderMap) -> Option<Timestamp> {
+    let name = if is_used_up(headers) {
+        "x-ratelimit-reset"
+    } else {
+        "ratelimit-reset"
+    };
+    Timestamp::from_second(headers.get(name)?.to_str().ok()?.parse().ok()?).ok()
+}
+
+fn requested_pause(response: &Response<Bytes>) -> Option<Duration> {
+    let (status, headers, now) = (response.status(), response.headers(), Timestamp::now());
+    if status.is_success() || !is_rate_limit(status, headers, &String::from_utf8_lossy(response.body())) {
+        return (Pacing::default().pause)(response);
+    }
+    let until_reset = reset_time(headers).and_then(|time| Duration::try_from(time.duration_since(now)).ok());
+    Some(retry_after(headers, now).or(until_reset).unwrap_or(DEFAULT_PAUSE))
 }
 
 // === impl Failure ===

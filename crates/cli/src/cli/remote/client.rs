@@ -5,7 +5,7 @@ use axum::BoxError;
 use bytes::Bytes;
 use http::{HeaderName, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
 use opsdeck_api::{ErrorBody, List, Query, Single, whoami::WhoAmI};
-use opsdeck_outgoing::{Error, Limits};
+use opsdeck_outgoing::{Error, Limits, pacing::Pacing};
 use opsdeck_server::{auth::authentication::API_KEY, http::origin::origin_of_url};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
@@ -173,6 +173,8 @@ impl Client {
             .header(header::CONTENT_TYPE, content_type)
             .body(Bytes::from(body))?;
         request.headers_mut().extend(self.credential.clone());
+        // People and agents need the reason in the body of each refusal.
+        request.extensions_mut().insert(Pacing::BY_CALLER);
         // The advice of these errors is for a server in a cluster.
         self.http.send(request, LIMITS).await.map_err(|error| match error {
             Error::Unreachable { cause, .. } => format!("cannot reach {url}: {cause}. Check --server").into(),
