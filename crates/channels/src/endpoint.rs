@@ -8,7 +8,7 @@ use crate::{
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response, Uri, header, uri::PathAndQuery};
-use opsdeck_outgoing::{Client, Error, Limits};
+use opsdeck_outgoing::{Client, Error, Limits, pacing::Pacing};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
 use std::time::Duration;
@@ -122,6 +122,8 @@ impl Endpoint {
         // Both parts are valid. Otherwise the client would refuse the default, which has no host.
         *request.uri_mut() = format!("{}{path}", self.url).parse().unwrap_or_default();
         *request.headers_mut() = self.headers.clone();
+        // Each channel has its own queue, because several teams share the URL of a pager.
+        request.extensions_mut().insert(Pacing::BY_CALLER);
         request
     }
 

@@ -80,6 +80,8 @@ pub enum Verdict {
     Accepted { reference: Option<String> },
     /// A later attempt can succeed. `after` is the pause that the receiver asks for.
     Retry { after: Option<Duration> },
+    /// The address does not exist. The receiver is either being deployed, or deleted.
+    NotFound,
     /// No later attempt can succeed.
     Refused,
     /// The message is not meant for this type of channel, and no request was made.

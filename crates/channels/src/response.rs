@@ -2,11 +2,9 @@
 
 use crate::{Outcome, Verdict, endpoint::Endpoint};
 use bytes::Bytes;
-use http::{Response, header};
-use jiff::{Timestamp, fmt::rfc2822::DateTimeParser};
-use std::time::Duration;
-
-const MAX_RETRY_AFTER: Duration = Duration::from_secs(3600);
+use http::Response;
+use jiff::Timestamp;
+use opsdeck_outgoing::pacing::retry_after;
 
 /// Accepts 2xx, and retries 408, 429 and 5xx. `credential` is the setting to check after a 401.
 pub(crate) fn judge(response: &Response<Bytes>, endpoint: &Endpoint, credential: &str, now: Timestamp) -> Outcome {
@@ -35,20 +33,9 @@ pub(crate) fn judge(response: &Response<Bytes>, endpoint: &Endpoint, credential:
     }
 }
 
-/// Asks for another attempt after the time in `Retry-After`, which is in seconds or a date.
+/// Asks for another attempt after the time in `Retry-After`.
 pub(crate) fn retry(response: &Response<Bytes>, now: Timestamp) -> Verdict {
-    let parse = |text: &str| match text.parse() {
-        Ok(seconds) => Some(Duration::from_secs(seconds)),
-        Err(_) => {
-            let date = DateTimeParser::new().parse_timestamp(text).ok()?;
-            date.duration_since(now).try_into().ok()
-        }
-    };
-    let value = response.headers().get(header::RETRY_AFTER);
-    let after = value.and_then(|value| parse(value.to_str().ok()?));
-    // A pause of zero would repeat the request without any backoff.
-    let after = after.filter(|after| !after.is_zero());
     Verdict::Retry {
-        after: after.map(|after| after.min(MAX_RETRY_AFTER)),
+        after: retry_after(response.headers(), now),
     }
 }

@@ -18,11 +18,19 @@ impl<'a> Settings<'a> {
         self.optional(key).ok_or_else(missing)
     }
 
-    /// Parses a value as JSON. The error of the parser is dropped, because it quotes the value.
+    /// Parses a value as JSON. An error has only the position, because the parser quotes values.
     pub(crate) fn json<T: DeserializeOwned + Default>(self, key: &str, example: &str) -> Result<T, InvalidSettings> {
-        let parsed = self.optional(key).map(serde_json::from_str).transpose();
-        let parsed = parsed.map_err(|_| invalid(key, &format!("must be JSON such as {example}")))?;
-        Ok(parsed.unwrap_or_default())
+        let Some(text) = self.optional(key) else {
+            return Ok(T::default());
+        };
+        // Editors on Windows start a file with a byte order mark.
+        serde_json::from_str(text.trim_start_matches('\u{feff}')).map_err(|error| {
+            let (line, column) = (error.line(), error.column());
+            invalid(
+                key,
+                &format!("must be JSON such as {example} (error in line {line}, column {column})"),
+            )
+        })
     }
 
     /// Fails if an unknown key resembles one of the `own` keys that is not set.

@@ -5,7 +5,7 @@ mod template;
 
 use self::template::Template;
 use crate::{
-    InvalidSettings, Outcome,
+    InvalidSettings, Outcome, Verdict,
     content::{self, Content},
     endpoint::Endpoint,
     response,
@@ -44,6 +44,8 @@ pub(crate) struct Webhook {
     method: Method,
     keys: Option<SigningKeys>,
     template: Option<Template>,
+    /// An empty template is no error, because charts write unset values that way.
+    has_empty_template: bool,
 }
 
 struct SigningKeys {
@@ -78,6 +80,7 @@ impl Webhook {
             endpoint,
             method,
             keys,
+            has_empty_template: template.is_none() && settings.0.contains_key(template::KEY),
             template,
         })
     }
@@ -111,9 +114,14 @@ impl Webhook {
 
     fn judge(&self, response: &Response<Bytes>, now: Timestamp) -> Outcome {
         let mut outcome = response::judge(response, &self.endpoint, "secret and headers", now);
-        // These are typical while a receiver is deployed or its credentials are rotated.
-        if matches!(response.status().as_u16(), 401 | 403 | 404 | 409 | 425) {
-            outcome.verdict = response::retry(response, now);
+        match response.status().as_u16() {
+            404 => outcome.verdict = Verdict::NotFound,
+            // These are typical while a receiver is deployed or its credentials are rotated.
+            401 | 403 | 409 | 425 => outcome.verdict = response::retry(response, now),
+            _ => {}
+        }
+        if self.has_empty_template {
+            return outcome.with_hint("The default body was sent, because body_template is empty");
         }
         outcome
     }

@@ -9,7 +9,7 @@ use crate::{
 };
 use serde_json::Value;
 
-const KEY: &str = "body_template";
+pub(super) const KEY: &str = "body_template";
 const EXAMPLE: &str = r#"{"text": "{{title}}"}"#;
 const MAX_TEMPLATE_BYTES: usize = 8000;
 /// Limits the size of a body.

@@ -21,11 +21,9 @@ async fn status_decides_about_a_retry() {
         let fixture = Fixture::new(vendor);
         for status in [301, 400, 401, 403, 404, 408, 410, 413, 422, 429, 500, 502, 503] {
             let Outcome { verdict, answer } = outcome(&fixture, Mode::Status(status)).await;
-            let is_temporary = matches!(
-                (vendor, status),
-                (_, 408 | 429 | 500..) | (Vendor::Webhook, 401 | 403 | 404)
-            );
+            let is_temporary = matches!((vendor, status), (_, 408 | 429 | 500..) | (Vendor::Webhook, 401 | 403));
             match verdict {
+                verdict if matches!((vendor, status), (Vendor::Webhook, 404)) => assert_eq!(verdict, Verdict::NotFound),
                 Verdict::Retry { .. } => assert!(is_temporary, "{vendor:?}: {answer}"),
                 verdict => assert!(verdict == Verdict::Refused && !is_temporary, "{vendor:?}: {answer}"),
             }

@@ -95,6 +95,7 @@ fn invalid_template_names_its_mistake() {
     let crowded = json!(["{{id}}".repeat(41)]).to_string();
     for (template, expected) in [
         (r#"{"text": {{title}}}"#, "must be JSON such as"),
+        ("{\n\"a\": 1,}", "line 2, column 8"),
         (r#""{{title}}""#, "must be a JSON object"),
         (
             r#"{"text": "{{titel}}"}"#,
@@ -113,4 +114,22 @@ fn invalid_template_names_its_mistake() {
             "{error}"
         );
     }
+}
+
+#[tokio::test]
+async fn byte_order_mark_is_ignored() {
+    let fixture = with_template(Vendor::Webhook, "\u{feff}{\"id\": \"{{id}}\"}");
+    fixture.deliver(&incident(EventKind::Opened), None).await;
+    assert_eq!(fixture.last().json, json!({"id": "msg_1"}));
+}
+
+#[tokio::test]
+async fn answer_names_empty_template() {
+    let outcome = with_template(Vendor::Webhook, "\n")
+        .send(&incident(EventKind::Opened))
+        .await;
+    assert!(
+        outcome.is_accepted() && outcome.answer.ends_with("body_template is empty"),
+        "{outcome:?}"
+    );
 }

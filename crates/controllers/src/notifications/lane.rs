@@ -12,7 +12,9 @@ use opsdeck_domain::{
     notifications::{
         batches::PageLimit,
         record::{Batch, DeliveryRecord, Entry},
-        timing::{Next, StormLimit, is_read_by_people, retry_delay, summary_interval},
+        timing::{
+            Next, StormLimit, ends_pause, is_read_by_people, max_delay, not_found_delay, retry_delay, summary_interval,
+        },
     },
 };
 use opsdeck_resources::Severity;
@@ -44,6 +46,10 @@ pub(super) struct Lane {
     requests: usize,
     paused_until: Option<Timestamp>,
     failing_since: Option<Timestamp>,
+    /// The start of an unbroken series of 404.
+    missing_since: Option<Timestamp>,
+    /// The pages that have ended a pause since `failing_since`. Each one does so only once.
+    early_pages: BTreeSet<(IncidentKey, String)>,
     /// The failures since the last success. Parallel requests count as one.
     failed_rounds: u32,
     /// The number of requests that the receiver has accepted or refused for good.
@@ -131,6 +137,8 @@ impl Lane {
             requests: 0,
             paused_until: None,
             failing_since: None,
+            missing_since: None,
+            early_pages: BTreeSet::new(),
             failed_rounds: 0,
             answered: 0,
             retries: BTreeMap::new(),
@@ -159,6 +167,7 @@ impl Lane {
 
     /// Takes over the pending entries of a record that has just been stored.
     pub(super) fn set(&mut self, key: &IncidentKey, record: &DeliveryRecord, severity: &Severity) {
+        self.resume_for_new_page(key, record);
         self.batched.remove(key);
         let former = self.waiting.remove(key).map(|(position, _)| position);
         let former = former.filter(|position| self.order.remove(position).is_some());
@@ -174,6 +183,21 @@ impl Lane {
                 severity: severity.clone(),
             };
             self.insert(job, former.map(|position| position.number));
+        }
+    }
+
+    fn resume_for_new_page(&mut self, key: &IncidentKey, record: &DeliveryRecord) {
+        if self.failing_since.is_none() {
+            return;
+        }
+        let route = &self.destination.route;
+        for page in record
+            .pending()
+            .filter(|entry| entry.channel == route.id && ends_pause(route, entry))
+        {
+            if !self.has(key, &page.id) && self.early_pages.insert((key.clone(), page.id.clone())) {
+                self.paused_until = None;
+            }
         }
     }
 
@@ -219,6 +243,7 @@ impl Lane {
         if before.duration_since(now) >= MIN_CLOCK_STEP {
             self.paused_until = None;
             self.failing_since = self.failing_since.and(Some(now));
+            self.missing_since = None;
             (self.retries, self.storm, self.pages) = Default::default();
         }
     }
@@ -259,6 +284,24 @@ impl Lane {
         })
     }
 
+    /// Turns a 404 into a retry, or into a refusal once it lasts. Each later message then gets one
+    /// attempt. Other verdicts stay as they are.
+    pub(super) fn judge(&mut self, verdict: Verdict, now: Timestamp) -> Verdict {
+        match verdict {
+            Verdict::NotFound => match not_found_delay(now.duration_since(*self.missing_since.get_or_insert(now))) {
+                Some(delay) => Verdict::Retry {
+                    after: Some(delay.unsigned_abs()),
+                },
+                None => Verdict::Refused,
+            },
+            Verdict::Skipped => verdict,
+            _ => {
+                self.missing_since = None;
+                verdict
+            }
+        }
+    }
+
     /// Ends a request. After a failure, returns the time of the next one.
     pub(super) fn finish(&mut self, load: &Load, verdict: &Verdict, now: Timestamp) -> Option<Timestamp> {
         self.follow_clock(now);
@@ -269,6 +312,7 @@ impl Lane {
         if let Verdict::Retry { after } = verdict {
             let failing_for = now.duration_since(*self.failing_since.get_or_insert(now));
             let delay = retry_delay(failing_for, after.and_then(|after| after.try_into().ok()));
+            let delay = delay.min(max_delay(&self.destination.route));
             self.paused_until = self.paused_until.max(Some(later(now, delay)));
             self.failed_rounds += u32::from(self.requests == 0);
             if let Load::Message(job) = load {
@@ -277,6 +321,7 @@ impl Lane {
             return self.paused_until;
         }
         (self.failing_since, self.failed_rounds) = (None, 0);
+        self.early_pages.clear();
         self.answered += 1;
         if let Load::Message(job) = load {
             self.retries.remove(&job.key);

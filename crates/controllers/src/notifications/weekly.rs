@@ -9,6 +9,7 @@ use opsdeck_domain::{
     notifications::{
         channels::{FLAG_CHANNEL, SharedState},
         message::Message,
+        timing::MAX_NOT_FOUND_TIME,
         weekly::{self, Schedule},
     },
     route::Route,
@@ -46,7 +47,12 @@ async fn send_due(context: &Context, directory: &Directory) {
         };
         let outcome = directory.send(&channel, &message, None, context.now()).await;
         directory.record(&route.id, &outcome, context.now());
-        if !matches!(outcome.verdict, Verdict::Retry { .. }) {
+        let is_retried = match outcome.verdict {
+            Verdict::Retry { .. } => true,
+            Verdict::NotFound => now.duration_since(message.at) < MAX_NOT_FOUND_TIME,
+            _ => false,
+        };
+        if !is_retried {
             let note = |state: &mut SharedState| state.reviewed_at.extend([(route.id.clone(), message.at)]);
             directory.store.reconcile(note).await;
         }

@@ -300,9 +300,13 @@ impl Entry {
     pub(crate) fn has_paged(&self, issue: &Issue) -> bool {
         let severity = (self.severity.clone()).unwrap_or_else(|| correction::severity_at(issue, self.at));
         matches!(self.state, DeliveryState::Sent | DeliveryState::Summarized)
-            && opens_alert(self.event, &self.incident_state)
+            && self.is_call()
             && (is_pager(&self.kind) || severity == Severity::Critical)
-            && !self.is_notice
+    }
+
+    /// Returns whether the entry would wake somebody through a pager.
+    pub(super) fn is_call(&self) -> bool {
+        opens_alert(self.event, &self.incident_state) && !self.is_notice
     }
 
     pub fn is_start(&self) -> bool {

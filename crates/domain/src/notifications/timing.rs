@@ -1,5 +1,6 @@
 //! Decides when a channel gets its next request: after a failure, and during a storm.
 
+use super::{record::Entry, routing::pages};
 use crate::{
     duration::{self, later},
     route::Route,
@@ -13,6 +14,10 @@ pub const MAX_AGE: SignedDuration = SignedDuration::from_hours(24);
 
 const MIN_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(1);
 const MAX_RETRY_DELAY: SignedDuration = SignedDuration::from_secs(30);
+const MAX_PAGER_DELAY: SignedDuration = SignedDuration::from_mins(1);
+const MAX_NOT_FOUND_DELAY: SignedDuration = SignedDuration::from_mins(2);
+/// A receiver that responds with 404 for longer is deleted, and not just being deployed.
+pub const MAX_NOT_FOUND_TIME: SignedDuration = SignedDuration::from_mins(5);
 
 /// The time in which messages are counted, and between two summaries.
 pub(super) const WINDOW: SignedDuration = SignedDuration::from_mins(1);
@@ -31,6 +36,22 @@ const STORM_TIME: SignedDuration = SignedDuration::from_mins(5);
 pub fn retry_delay(failing_for: SignedDuration, requested: Option<SignedDuration>) -> SignedDuration {
     let delay = (failing_for / 4).clamp(MIN_RETRY_DELAY, MAX_RETRY_DELAY);
     requested.map_or(delay, |requested| requested.max(delay))
+}
+
+/// Returns the pause after a 404, or None if the retries end. It grows fast, because Discord
+/// restricts callers that repeat such requests.
+pub fn not_found_delay(missing_for: SignedDuration) -> Option<SignedDuration> {
+    (missing_for < MAX_NOT_FOUND_TIME).then(|| (missing_for * 4).clamp(MIN_RETRY_DELAY, MAX_NOT_FOUND_DELAY))
+}
+
+/// Returns the longest pause of a channel, whatever its receiver asks for.
+pub fn max_delay(route: &Route) -> SignedDuration {
+    if pages(route) { MAX_PAGER_DELAY } else { MAX_AGE }
+}
+
+/// Returns whether a new entry is a page, which does not wait for the pause after a failure.
+pub fn ends_pause(route: &Route, entry: &Entry) -> bool {
+    pages(route) && entry.is_call() && entry.attempts == 0 && entry.batch.is_none()
 }
 
 /// Returns whether people read every message of a channel, so that a storm must be summarized.

@@ -7,6 +7,9 @@ use opsdeck_testkit::fixtures::noon;
 use std::time::Duration;
 
 const ACCEPTED: Verdict = Verdict::Accepted { reference: None };
+const LIMITED: Verdict = Verdict::Retry {
+    after: Some(Duration::from_secs(600)),
+};
 const UNAVAILABLE: Verdict = Verdict::Retry { after: None };
 
 /// A lane of a pager, with the part of the controller that stores the attempts.
@@ -87,6 +90,19 @@ impl Pager {
                 }
             }
         }
+    }
+
+    /// Waits for the next request, and returns the lane's verdict on its response.
+    fn attempt(&mut self, response: Verdict) -> Verdict {
+        self.now = self.now.max(self.lane.paused_until.unwrap_or(self.now));
+        let load = self.lane.take(self.now).unwrap();
+        let (job, verdict) = (&load.jobs()[0], self.lane.judge(response, self.now));
+        let retry_at = self.lane.finish(&load, &verdict, self.now);
+        self.lane.release(&job.key);
+        if retry_at.is_some() {
+            self.store(&job.key.1, &job.severity, job.entries[0].attempts + 1);
+        }
+        verdict
     }
 
     fn elapsed(&self) -> SignedDuration {
@@ -206,4 +222,43 @@ fn critical_start_passes_chat_summary() {
     assert!(chat.lane.take(chat.now).is_err());
     chat.store("ledger", &Severity::Critical, 0);
     assert!(matches!(chat.lane.take(chat.now), Ok(Load::Message(job)) if job.key.1 == "ledger"));
+}
+
+#[test]
+fn only_pager_caps_requested_pause() {
+    for (kind, seconds) in [(ChannelType::Pagerduty, 60), (ChannelType::Slack, 600)] {
+        let mut pager = Pager::with_low(1);
+        pager.lane.destination.route.kind = kind;
+        pager.attempt(LIMITED);
+        pager.attempt(ACCEPTED);
+        assert_eq!(pager.elapsed().as_secs(), seconds);
+    }
+}
+
+#[test]
+fn new_page_ends_pause_once() {
+    let mut pager = Pager::with_low(1);
+    pager.attempt(LIMITED);
+    for seconds in [0, 60] {
+        pager.store("ledger", &Severity::Critical, 0);
+        pager.attempt(LIMITED);
+        assert_eq!(pager.elapsed().as_secs(), seconds);
+    }
+}
+
+#[test]
+fn lasting_404_ends_retries() {
+    let mut pager = Pager::with_low(1);
+    let retries = (0..20).position(|_| pager.attempt(Verdict::NotFound) == Verdict::Refused);
+    assert_eq!((retries, pager.elapsed().as_mins()), (Some(8), 5));
+
+    let after = Some(Duration::from_secs(1));
+    for (response, expected) in [
+        (Verdict::NotFound, Verdict::Refused),
+        (ACCEPTED, ACCEPTED),
+        (Verdict::NotFound, Verdict::Retry { after }),
+    ] {
+        pager.store("ledger", &Severity::Critical, 0);
+        assert_eq!(pager.attempt(response), expected);
+    }
 }

@@ -156,16 +156,19 @@ impl Term<'_> {
         }
     }
 
-    pub(super) fn finish_request(&mut self, channel: &str, load: Load, outcome: Outcome) {
+    pub(super) fn finish_request(&mut self, channel: &str, load: Load, mut outcome: Outcome) {
         let _span = self.span_of(&load).entered();
         let now = self.context.now();
-        let lane = self.lanes.get_mut(channel);
-        let retry_at = lane.and_then(|lane| lane.finish(&load, &outcome.verdict, now));
+        let mut retry_at = None;
+        if let Some(lane) = self.lanes.get_mut(channel) {
+            outcome.verdict = lane.judge(outcome.verdict, now);
+            retry_at = lane.finish(&load, &outcome.verdict, now);
+        }
         let is_summary = !matches!(load, Load::Message(_));
         let (state, reference) = match &outcome.verdict {
             Verdict::Accepted { .. } if is_summary => (DeliveryState::Summarized, None),
             Verdict::Accepted { reference } => (DeliveryState::Sent, reference.clone()),
-            Verdict::Retry { .. } => (DeliveryState::Pending, None),
+            Verdict::Retry { .. } | Verdict::NotFound => (DeliveryState::Pending, None),
             Verdict::Refused => (DeliveryState::Failed, None),
             Verdict::Skipped => (DeliveryState::Skipped, None),
         };
