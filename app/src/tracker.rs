@@ -70,6 +70,9 @@ fn summary(issue: &TrackerIssue) -> AnyView {
         TrackerState::Open => (Tone::Busy, Icon::Circle, tr("Still open")),
         TrackerState::Closed => (Tone::Good, Icon::Check, tr("Closed")),
         TrackerState::Deleted => (Tone::Neutral, Icon::Ban, tr("Deleted")),
+        TrackerState::NotPlanned => (Tone::Neutral, Icon::Ban, tr("Not planned")),
+        TrackerState::Duplicate => (Tone::Neutral, Icon::Ban, tr("Closed as duplicate")),
+        TrackerState::Moved => (Tone::Neutral, Icon::Circle, tr("Moved")),
     };
     let name = tr_format!("Issue #{}", issue.number);
     // Whoever can write the object can store any URL.

@@ -39,6 +39,12 @@ pub struct TrackerIssue {
 pub enum TrackerState {
     Closed,
     Deleted,
+    /// Closed without the work being done.
+    NotPlanned,
+    /// Closed in favor of another issue.
+    Duplicate,
+    /// Moved to another repository, where Opsdeck does not follow it.
+    Moved,
     /// A state of a later release is read as this one.
     #[default]
     #[serde(other)]

@@ -196,11 +196,7 @@ impl Tracker {
 
 fn set_state(issue: &mut TrackerIssue, remote: Option<&RemoteIssue>) {
     issue.closed_at = remote.and_then(|it| it.closed_at).map(moment::format);
-    issue.state = match remote {
-        None => TrackerState::Deleted,
-        Some(_) if issue.closed_at.is_some() => TrackerState::Closed,
-        Some(_) => TrackerState::Open,
-    };
+    issue.state = remote.map_or(TrackerState::Deleted, |it| it.state);
 }
 
 fn too_slow() -> Error {

@@ -202,7 +202,8 @@ impl Tracked {
     /// Returns the time of the next check, or None if the issue needs none. The interval grows with
     /// the time since the last change, to spare the rate limit of the token.
     pub fn next_check(&self, now: Timestamp) -> Option<Timestamp> {
-        let closed_at = self.existing()?.closed_at.as_deref().and_then(moment::parse);
+        let issue = self.existing().filter(|it| it.state != TrackerState::Moved)?;
+        let closed_at = issue.closed_at.as_deref().and_then(moment::parse);
         let age = now.duration_since(closed_at.unwrap_or(self.requested_at));
         if closed_at.is_some() && age > FOLLOW_TIME {
             return None;

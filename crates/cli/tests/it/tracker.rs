@@ -165,6 +165,10 @@ fn follow_up_follows_state_of_issue() {
         (TrackerState::Open, false),
         (TrackerState::Closed, true),
         (TrackerState::Open, false),
+        (TrackerState::NotPlanned, false),
+        (TrackerState::Closed, true),
+        (TrackerState::Duplicate, false),
+        (TrackerState::Moved, false),
     ] {
         tracked.issue = Some(TrackerIssue {
             state,

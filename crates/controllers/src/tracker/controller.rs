@@ -8,7 +8,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     WorkloadKind,
-    tracker::TrackerIssue,
+    tracker::{TrackerIssue, TrackerState},
     verdict::{ChangeVerdict, UnclearReason},
 };
 use opsdeck_diagnosis::Change;
@@ -148,7 +148,7 @@ impl Follower {
         let (remote, marker) = (issues.get(issue.number).await?, tracked.marker(namespace));
         set_state(issue, remote.as_ref());
         let closed_at = remote
-            .filter(|it| it.text.contains(&marker))
+            .filter(|it| it.state == TrackerState::Closed && it.text.contains(&marker))
             .and_then(|it| it.closed_at);
         if issue.verdict.is_none()
             && let Some((verdict, deploy)) = closed_at.and_then(|at| self.judged_deploy(namespace, tracked, at))

@@ -55,8 +55,12 @@ impl Subject for PostMortem {
         let progress = record.entry(follow_up.to_owned()).or_default();
         let state = |tracked: Option<&Tracked>| Some(tracked?.issue.as_ref()?.state);
         match (state(progress.issue.as_ref()), state(tracked)) {
-            (Some(TrackerState::Closed), Some(TrackerState::Open)) => progress.done = false,
-            (None | Some(TrackerState::Open), Some(TrackerState::Closed)) => progress.done = true,
+            (
+                Some(TrackerState::Closed),
+                Some(TrackerState::Open | TrackerState::NotPlanned | TrackerState::Duplicate),
+            ) => progress.done = false,
+            (Some(TrackerState::Closed | TrackerState::Deleted), _) => {}
+            (_, Some(TrackerState::Closed)) => progress.done = true,
             _ => {}
         }
         progress.issue = tracked.cloned();

@@ -10,6 +10,7 @@ use super::{
 use crate::{Error, refuse, registration::Registration};
 use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::tracker::TrackerState;
 use opsdeck_outgoing::Client;
 use serde_json::{Value, json};
 
@@ -34,9 +35,10 @@ pub struct NewIssue<'a> {
     pub assignees: &'a [String],
 }
 
-#[derive(Clone, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct RemoteIssue {
     pub number: u64,
+    pub state: TrackerState,
     /// The page for people.
     pub url: String,
     pub text: String,
@@ -52,6 +54,13 @@ impl Issues {
         if repository["has_issues"] == false || repository["issues_access_level"] == "disabled" {
             return refuse(format!(
                 "{} has no issues. Turn them on in its settings.",
+                registration.url
+            ));
+        }
+        // Gitea sets `has_issues` for a link to another tracker, too.
+        if repository["external_tracker"].is_object() {
+            return refuse(format!(
+                "{} uses an external issue tracker. Copy the text into that tracker.",
                 registration.url
             ));
         }
@@ -93,10 +102,18 @@ impl Issues {
         self.parse(&created)
     }
 
-    /// Returns None for a deleted issue.
+    /// Returns None for a deleted issue. One that GitHub has moved has only its number and state.
     pub async fn get(&self, number: u64) -> Result<Option<RemoteIssue>, Error> {
         match self.api.get(&format!("/issues/{number}")).await {
             Err(failure) if failure.is_not_found() || failure.status == Some(StatusCode::GONE) => Ok(None),
+            // `connect` has found the repository, so only the issue has moved.
+            Err(failure) if self.api.kind == Kind::GitHub && failure.status == Some(StatusCode::MOVED_PERMANENTLY) => {
+                Ok(Some(RemoteIssue {
+                    number,
+                    state: TrackerState::Moved,
+                    ..RemoteIssue::default()
+                }))
+            }
             found => self.parse(&found?).map(Some),
         }
     }
@@ -192,12 +209,28 @@ impl Issues {
         let closed_at = time(&json["closed_at"]).or_else(|| time(&json["updated_at"]));
         Ok(RemoteIssue {
             number,
+            state: state(json),
             url: url.to_owned(),
             text: json[text].as_str().unwrap_or_default().to_owned(),
             closed_at: if json["state"] == "closed" { closed_at } else { None },
             labels: names("labels", "name"),
             assignees: names("assignees", user),
         })
+    }
+}
+
+/// GitHub gives the reason for closing in `state_reason`, and GitLab links to the other issue.
+fn state(issue: &Value) -> TrackerState {
+    if issue["state"] != "closed" {
+        TrackerState::Open
+    } else if issue["moved_to_id"].is_number() {
+        TrackerState::Moved
+    } else if issue["state_reason"] == "duplicate" || issue["_links"]["closed_as_duplicate_of"].is_string() {
+        TrackerState::Duplicate
+    } else if issue["state_reason"] == "not_planned" {
+        TrackerState::NotPlanned
+    } else {
+        TrackerState::Closed
     }
 }
 

@@ -5,6 +5,7 @@ use crate::{
     registration::registration,
     stand_in::{self, Call, Forge, Reply, TIME, TOKEN, reply},
 };
+use opsdeck_api::tracker::TrackerState;
 use opsdeck_gitops::forge::{Issues, Kind, Login, NewIssue};
 use opsdeck_outgoing::Client;
 use serde_json::{Value, json};
@@ -183,5 +184,66 @@ async fn refusal_names_right_for_issues() {
         let (issues, forge) = start(kind).await;
         forge.lock().unwrap().failure = Some(("POST /issues", reply(403, json!({"message": "Forbidden"}))));
         assert_error(issues.open(plain(), MARKER, TIME.parse().unwrap()).await, right);
+    }
+}
+
+#[tokio::test]
+async fn closed_issue_tells_its_reason() {
+    let original = json!({"closed_as_duplicate_of": "https://git.test/issues/7"});
+    for (kind, member, value, expected) in [
+        (Kind::GitHub, "state_reason", json!("completed"), TrackerState::Closed),
+        (
+            Kind::GitHub,
+            "state_reason",
+            json!("not_planned"),
+            TrackerState::NotPlanned,
+        ),
+        (
+            Kind::GitHub,
+            "state_reason",
+            json!("duplicate"),
+            TrackerState::Duplicate,
+        ),
+        (Kind::GitLab, "moved_to_id", Value::Null, TrackerState::Closed),
+        (Kind::GitLab, "moved_to_id", json!(7), TrackerState::Moved),
+        (Kind::GitLab, "_links", original, TrackerState::Duplicate),
+    ] {
+        let (issues, forge) = start(kind).await;
+        issues.open(plain(), MARKER, TIME.parse().unwrap()).await.unwrap();
+        forge.lock().unwrap().issues[0]["state"] = "closed".into();
+        forge.lock().unwrap().issues[0][member] = value;
+        assert_eq!(issues.get(1).await.unwrap().unwrap().state, expected);
+    }
+}
+
+#[tokio::test]
+async fn redirected_issue_has_moved() {
+    let (issues, forge) = start(Kind::GitHub).await;
+    forge.lock().unwrap().failure = Some(("GET /issues/5", reply(301, json!({}))));
+    assert_eq!(issues.get(5).await.unwrap().unwrap().state, TrackerState::Moved);
+}
+
+#[tokio::test]
+async fn external_tracker_is_refused() {
+    let (url, forge) = stand_in::start(Kind::GitHub, Default::default()).await;
+    let tracker = json!({"external_tracker_url": "https://tracker.test"});
+    let repository = json!({"id": 7, "has_issues": true, "external_tracker": tracker});
+    forge.lock().unwrap().failure = Some(("GET", reply(200, repository)));
+    let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
+    let access = registration(json!({"url": url})).unwrap();
+    let issues = Issues::connect(client, &access, &Login::Token(TOKEN.into())).await;
+    assert_error(issues, "external issue tracker");
+}
+
+#[tokio::test]
+async fn rate_limit_pauses_all_issues() {
+    for (status, header, value) in [(429, "retry-after", "600"), (403, "x-ratelimit-remaining", "0")] {
+        let (issues, forge) = start(Kind::GitHub).await;
+        let mut limited = reply(status, json!({}));
+        limited.headers.push((header, value.into()));
+        forge.lock().unwrap().failure = Some(("GET /issues/1", limited));
+        for number in [1, 2] {
+            assert_error(issues.get(number).await, "rate limit");
+        }
     }
 }
