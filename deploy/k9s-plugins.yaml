@@ -4,7 +4,7 @@
 # arguments, so that no name can become part of the script.
 plugins:
   opsdeck-diagnose:
-    shortCut: Shift-G
+    shortCut: Shift-Y
     description: Diagnose
     scopes: [deployments, statefulsets, daemonsets, cronjobs, jobs, services]
     command: sh
@@ -18,7 +18,7 @@ plugins:
       - --namespace=$NAMESPACE
       - --context=$CONTEXT
   opsdeck-verify:
-    shortCut: Shift-V
+    shortCut: Shift-H
     description: Verify deploy
     scopes: [deployments, statefulsets, daemonsets]
     command: sh
