@@ -5,6 +5,7 @@
 
 mod descriptions;
 mod helm;
+pub mod release;
 
 pub use self::descriptions::HelmDescriptions;
 

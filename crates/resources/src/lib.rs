@@ -28,6 +28,7 @@ mod instance_parts;
 pub mod instance_pipeline;
 pub mod instance_pod;
 pub mod issue;
+pub mod limits;
 pub mod manifest;
 pub mod moment;
 pub mod notification_policy;

@@ -3,12 +3,20 @@
 mod yaml;
 
 use self::yaml::Dialect;
-use crate::{Address, Invalid, Kind};
+use crate::{
+    Address, Invalid, Kind,
+    limits::{Size, TooLarge},
+};
 use serde_json::{Map, Value};
 use std::fmt;
 
 /// serde_json reads stored objects up to a depth of 128.
 const MAX_DEPTH: usize = 100;
+/// The room for the copies that aliases make in a user's own input.
+const ALIAS_ROOM: Size = Size {
+    values: 250_000,
+    bytes: 16 << 20,
+};
 
 /// Position of an object in a manifest. Documents and items are counted from 1.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -28,6 +36,8 @@ impl fmt::Display for Position {
 pub enum ParseError {
     #[error("the input is neither UTF-8 nor UTF-16")]
     Encoding,
+    #[error(transparent)]
+    TooLarge(#[from] TooLarge),
     #[error("line {line}, column {column}: {message}")]
     Syntax {
         line: usize,
@@ -38,16 +48,30 @@ pub enum ParseError {
 
 /// Returns the objects of a manifest. Lists are replaced by their items.
 pub fn read(input: &[u8]) -> Result<Vec<(Position, Value)>, ParseError> {
+    read_as(input, Dialect::Strict)
+}
+
+/// Like [`read`], but accepts what kubectl and Helm accept, such as aliases and repeated keys.
+pub fn read_applied(input: &[u8]) -> Result<Vec<Value>, ParseError> {
+    let objects = read_as(input, Dialect::Helm)?;
+    Ok(objects.into_iter().map(|(_, object)| object).collect())
+}
+
+fn read_as(input: &[u8], dialect: Dialect) -> Result<Vec<(Position, Value)>, ParseError> {
     // A byte order mark selects UTF-16, which Windows PowerShell writes.
     let (text, _, malformed) = encoding_rs::UTF_8.decode(input);
     if malformed {
         return Err(ParseError::Encoding);
     }
     let json: Result<Vec<Value>, _> = serde_json::Deserializer::from_str(&text).into_iter().collect();
+    let mut room = Size {
+        values: ALIAS_ROOM.values + text.len(),
+        bytes: ALIAS_ROOM.bytes + text.len(),
+    };
     // JSON is also YAML, whose reader names the line that is nested too deeply.
     let documents = match json {
         Ok(documents) if documents.iter().all(|document| depth(document) <= MAX_DEPTH) => documents,
-        _ => yaml::read(&text, Dialect::Strict)?,
+        _ => yaml::read(&text, dialect, &mut room)?,
     };
     Ok(documents
         .into_iter()
@@ -56,9 +80,13 @@ pub fn read(input: &[u8]) -> Result<Vec<(Position, Value)>, ParseError> {
         .collect())
 }
 
-/// Returns the objects of a rendered chart, or none if the text is invalid.
-pub fn read_rendered(text: &str) -> Vec<Value> {
-    yaml::read(text, Dialect::Helm).unwrap_or_default()
+/// Returns the documents of a rendered chart, or none if the text is invalid. All that is parsed
+/// is subtracted from `room`, also before an error.
+pub fn read_rendered(text: &str, room: &mut Size) -> Result<Vec<Value>, TooLarge> {
+    match yaml::read(text, Dialect::Helm, room) {
+        Err(ParseError::TooLarge(error)) => Err(error),
+        documents => Ok(documents.unwrap_or_default()),
+    }
 }
 
 /// Returns the number of lists and objects around the innermost value.
@@ -162,7 +190,7 @@ impl Rejection {
 
 #[cfg(test)]
 mod tests {
-    use super::read;
+    use super::{ParseError, read, read_applied};
     use serde_json::{Value, json};
 
     fn values(text: &str) -> Vec<Value> {
@@ -223,6 +251,32 @@ mod tests {
             error.to_string().ends_with("more than 100 levels of nesting"),
             "{error}"
         );
+    }
+
+    #[test]
+    fn aliases_and_tags_match_kubectl() {
+        for (text, expected) in [
+            ("*a", json!({"x": 1, "z": 1})),
+            ("{x: 2, <<: *a, z: 2}", json!({"x": 1, "z": 2})),
+            ("{<<: [{x: 3}, *a]}", json!({"x": 3, "z": 1})),
+            ("{'<<': 1}", json!({"<<": 1})),
+            ("[{&k k: 1}, {*k : 2}]", json!([{"k": 1}, {"k": 2}])),
+            ("[!!str 1, !!int '2', !own 3, !!bool yes]", json!(["1", 2, "3", true])),
+        ] {
+            let objects = read_applied(format!("a: &a {{x: 1, z: 1}}\nb: {text}").as_bytes()).unwrap();
+            assert_eq!(objects[0]["b"], expected, "{text}");
+        }
+    }
+
+    #[test]
+    fn aliases_count_against_limits() {
+        let error = |text: &str| read_applied(text.as_bytes()).unwrap_err();
+        let long = format!("a: &a {}\nb: [{}]", "x".repeat(10_000), "*a,".repeat(2000));
+        assert!(matches!(error(&long), ParseError::TooLarge(_)));
+        let (open, close) = ("[".repeat(60), "]".repeat(60));
+        let deep = format!("a: &a {open}1{close}\nb: {open}*a{close}");
+        assert!(error(&deep).to_string().contains("100 levels"));
+        assert!(error("a: &a [*a]").to_string().contains("refers to itself"));
     }
 
     #[test]

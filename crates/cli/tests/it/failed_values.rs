@@ -17,7 +17,7 @@ Deployment checkout: a memory limit of 64Mi caused INC-20261224-002 (14 min, web
 512Mi repaired it. These manifests set 64Mi again.
 ";
 
-fn chart(memory: &str) -> String {
+pub(crate) fn chart(memory: &str) -> String {
     format!(
         "---
 # Source: shop/templates/empty.yaml
@@ -32,7 +32,7 @@ spec:
     )
 }
 
-async fn start() -> SocketAddr {
+pub(crate) async fn start() -> SocketAddr {
     let app = TestApp::with_keys(Vec::new(), KEYS).await;
     let (journal, now) = (&app.state.journal, Timestamp::now());
     let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "checkout"});
@@ -54,13 +54,13 @@ async fn start() -> SocketAddr {
 }
 
 /// Returns the exit code, and standard output followed by standard error.
-fn verify(server: SocketAddr, flags: &str, input: &str) -> (i32, String) {
+fn verify(server: SocketAddr, flags: &str, input: &impl AsRef<[u8]>) -> (i32, String) {
     let mut command = Command::new(env!("CARGO_BIN_EXE_opsdeck"));
     command.env_clear().env("OPSDECK_API_KEY", "key-of-the-pipeline");
     command.args(format!("verify -f - --server http://{server} {flags}").split_whitespace());
     let piped = command.stdin(Stdio::piped()).stdout(Stdio::piped());
     let mut child = piped.stderr(Stdio::piped()).spawn().unwrap();
-    child.stdin.take().unwrap().write_all(input.as_bytes()).unwrap();
+    child.stdin.take().unwrap().write_all(input.as_ref()).unwrap();
     let output = child.wait_with_output().unwrap();
     let text = String::from_utf8([output.stdout, output.stderr].concat()).unwrap();
     (output.status.code().unwrap(), text)
@@ -73,6 +73,17 @@ async fn failed_value_warns_and_fails_when_strict() {
     assert_eq!(verify(server, "-n shop --strict", &chart("64Mi")), (1, WARNING.into()));
     let (code, text) = verify(server, "-n shop --strict", &chart("512Mi"));
     assert!(code == 0 && text.contains("Objects: 1, known values: 1."), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn aliases_tags_and_utf_16_are_read() {
+    let server = start().await;
+    let aliased = chart("*low").replace("name: checkout", "name: checkout, labels: {size: &low 64Mi}");
+    let marked = format!("\u{feff}{}", chart("64Mi"));
+    let utf_16: Vec<u8> = marked.encode_utf16().flat_map(u16::to_le_bytes).collect();
+    for input in [aliased.into_bytes(), chart("!!str 64Mi").into_bytes(), utf_16] {
+        assert_eq!(verify(server, "-n shop", &input), (0, WARNING.into()));
+    }
 }
 
 #[tokio::test(flavor = "multi_thread")]
@@ -94,4 +105,10 @@ async fn unchecked_manifests_never_pass() {
 async fn unknown_namespace_gets_warning() {
     let (code, text) = verify(start().await, "-n shoq", &chart("64Mi"));
     assert!(code == 0 && text.contains("matches the namespace shoq"), "{text}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+async fn lower_limit_fails_when_strict() {
+    let (code, text) = verify(start().await, "-n shop --strict", &chart("32Mi"));
+    assert!(code == 1 && text.ends_with("set an even lower limit.\n"), "{text}");
 }

@@ -2,8 +2,9 @@
 
 use super::{
     READ_TIMEOUT, RETRY_INTERVAL,
-    helm::{label, read_revision},
+    helm::{fetch, label},
     name, namespace,
+    release::{Keep, decode},
 };
 use crate::ObjectWatches;
 use jiff::{SignedDuration, Timestamp};
@@ -17,14 +18,20 @@ use std::{
     hash::{DefaultHasher, Hash as _, Hasher as _},
     time::Duration,
 };
-use tokio::time::{Instant, timeout_at};
+use tokio::{
+    task::{JoinSet, spawn_blocking},
+    time::{Instant, timeout, timeout_at},
+};
 
 /// Helm stores a revision before it runs the hooks, and writes the objects after them.
 const MAX_UPGRADE_TIME: SignedDuration = SignedDuration::from_mins(15);
 /// Further revisions wait for the next diagnosis.
 const MAX_READS: usize = 10;
-/// The time for the reads of one namespace in each `RETRY_INTERVAL`. A diagnosis waits for them.
+/// The time for the reads of one namespace in each `RETRY_INTERVAL`.
 const READ_TIME_PER_NAMESPACE: Duration = Duration::from_secs(1);
+/// A diagnosis waits this long for the reads that it starts, so that a change usually has its
+/// description from the start. Slower reads continue in the background.
+const MAX_WAIT: Duration = Duration::from_secs(1);
 const MAX_REVISIONS_PER_NAMESPACE: usize = 200;
 const MAX_OBJECTS_PER_REVISION: usize = 2000;
 /// A removal has the time at which the watch has delivered it.
@@ -40,10 +47,18 @@ pub struct HelmDescriptions {
     /// By namespace.
     revisions: BTreeMap<String, Revisions>,
     read_times: ReadTimes,
+    /// Has at most one task, so that only one release is in memory.
+    reading: JoinSet<Batch>,
+}
+
+/// The results of one task.
+struct Batch {
+    revisions: Vec<(Timestamp, ObjectMeta, Revision)>,
+    read_times: ReadTimes,
 }
 
 /// The start of the present interval of each namespace, and the time that its reads have taken.
-#[derive(Default)]
+#[derive(Clone, Default)]
 struct ReadTimes(BTreeMap<String, (Instant, Duration)>);
 
 enum Revision {
@@ -55,45 +70,69 @@ enum Revision {
         ended: Option<Timestamp>,
     },
     Unread(Instant),
+    /// The release is invalid or too large, and is not read again.
+    Refused,
     /// The upgrade is running or has failed, or a later diagnosis reads it.
     Skipped,
 }
 
 impl HelmDescriptions {
     pub fn new(watches: &ObjectWatches) -> Self {
+        Self::with_client(watches.client())
+    }
+
+    fn with_client(client: Client) -> Self {
         Self {
-            client: watches.client(),
+            client,
             revisions: BTreeMap::new(),
             read_times: ReadTimes::default(),
+            reading: JoinSet::new(),
         }
     }
 
     /// Reads the revisions that are new. The namespaces take turns, each with its latest first.
     pub async fn update(&mut self, cluster: &Cluster) {
-        let mut earlier = std::mem::take(&mut self.revisions);
-        let (now, mut reads) = (Instant::now(), 0);
-        self.read_times.expire(now);
+        if let Some(Ok(batch)) = self.reading.try_join_next() {
+            self.store(batch);
+        }
+        let due = self.select(cluster);
+        if due.is_empty() || !self.reading.is_empty() {
+            return;
+        }
+        self.reading
+            .spawn(Batch::read(self.client.clone(), due, self.read_times.clone()));
+        if let Ok(Some(Ok(batch))) = timeout(MAX_WAIT, self.reading.join_next()).await {
+            self.store(batch);
+        }
+    }
+
+    /// Keeps the revisions that can have made a change, and returns those to read next.
+    fn select(&mut self, cluster: &Cluster) -> Vec<(Timestamp, ObjectMeta)> {
+        let (mut earlier, mut due) = (std::mem::take(&mut self.revisions), Vec::new());
+        self.read_times.expire(Instant::now());
         for (created, secret) in upgrades(cluster) {
             let key = (created, name(secret).to_owned());
             let known = earlier.get_mut(namespace(secret)).and_then(|it| it.remove(&key));
-            let revision = match known {
-                Some(read @ Revision::Read { .. }) => read,
-                Some(Revision::Unread(at)) if at.elapsed() < RETRY_INTERVAL => Revision::Unread(at),
-                _ if reads == MAX_READS || now.elapsed() >= READ_TIMEOUT => Revision::Skipped,
-                _ if !has_succeeded(secret) || self.read_times.is_used_up(namespace(secret)) => Revision::Skipped,
-                _ => {
-                    reads += 1;
-                    let started = Instant::now();
-                    let read = timeout_at(now + READ_TIMEOUT, read_revision(&self.client, secret)).await;
-                    self.read_times.add(namespace(secret), started, Instant::now());
-                    match read {
-                        Ok(Some(release)) => Revision::of(&release, end_of_upgrade(secret)),
-                        Ok(None) | Err(_) => Revision::Unread(now),
-                    }
-                }
+            let revision = known.unwrap_or(Revision::Skipped);
+            let is_due = match revision {
+                Revision::Read { .. } | Revision::Refused => false,
+                Revision::Unread(at) => at.elapsed() >= RETRY_INTERVAL,
+                Revision::Skipped => has_succeeded(secret),
             };
+            if is_due && due.len() < MAX_READS && !self.read_times.is_used_up(namespace(secret)) {
+                due.push((created, secret.clone()));
+            }
             let of_namespace = self.revisions.entry(namespace(secret).to_owned()).or_default();
             of_namespace.insert(key, revision);
+        }
+        due
+    }
+
+    fn store(&mut self, batch: Batch) {
+        self.read_times = batch.read_times;
+        for (created, secret, revision) in batch.revisions {
+            let of_namespace = self.revisions.entry(namespace(&secret).to_owned()).or_default();
+            of_namespace.insert((created, name(&secret).to_owned()), revision);
         }
     }
 
@@ -111,6 +150,25 @@ impl HelmDescriptions {
                 ));
             }
         }
+    }
+}
+
+impl Batch {
+    async fn read(client: Client, due: Vec<(Timestamp, ObjectMeta)>, mut read_times: ReadTimes) -> Self {
+        let (deadline, mut revisions) = (Instant::now() + READ_TIMEOUT, Vec::new());
+        for (created, secret) in due {
+            let started = Instant::now();
+            if started >= deadline || read_times.is_used_up(namespace(&secret)) {
+                continue;
+            }
+            let revision = match timeout_at(deadline, fetch(&client, &secret)).await {
+                Ok(Some(entry)) => Revision::decode(entry, &secret).await,
+                Ok(None) | Err(_) => Revision::Unread(started),
+            };
+            read_times.add(namespace(&secret), started, Instant::now());
+            revisions.push((created, secret, revision));
+        }
+        Self { revisions, read_times }
     }
 }
 
@@ -133,6 +191,18 @@ impl ReadTimes {
 }
 
 impl Revision {
+    async fn decode(entry: Vec<u8>, secret: &ObjectMeta) -> Self {
+        match spawn_blocking(move || decode(&entry, Keep::KindAndName)).await {
+            Ok(Ok(decoded)) => Self::of(&decoded.release, end_of_upgrade(secret)),
+            Ok(Err(error)) => {
+                let (namespace, secret) = (namespace(secret), name(secret));
+                tracing::warn!(namespace, secret, %error, "cannot read the description of a Helm release");
+                Self::Refused
+            }
+            Err(_) => Self::Refused,
+        }
+    }
+
     fn of(release: &Release, ended: Option<Timestamp>) -> Self {
         let objects = release.manifests.iter().filter_map(|object| {
             let (kind, name) = (object["kind"].as_str()?, object["metadata"]["name"].as_str()?);
@@ -243,7 +313,15 @@ fn is_during_upgrade(time: Timestamp, start: Timestamp) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+    use kube::client::Body;
     use serde_json::json;
+    use std::{
+        convert::Infallible,
+        sync::{
+            Arc,
+            atomic::{AtomicUsize, Ordering},
+        },
+    };
 
     fn at(minute: u8) -> Timestamp {
         format!("2026-01-01T12:{minute:02}:00Z").parse().expect("a time")
@@ -323,6 +401,39 @@ mod tests {
         assert!(!times.is_used_up("shop"));
         times.expire(start + RETRY_INTERVAL);
         assert!(!times.is_used_up("noisy"));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn invalid_release_is_read_once_in_background() {
+        let responses = Arc::new(AtomicUsize::new(0));
+        let counter = responses.clone();
+        let server = tower::service_fn(move |_: http::Request<Body>| {
+            let counter = counter.clone();
+            async move {
+                tokio::time::sleep(MAX_WAIT * 3).await;
+                counter.fetch_add(1, Ordering::SeqCst);
+                let secret = json!({"apiVersion": "v1", "kind": "Secret", "data": {"release": "AAAA"}});
+                Ok::<_, Infallible>(http::Response::new(Body::from(secret.to_string().into_bytes())))
+            }
+        });
+        let (mut cluster, time) = (Cluster::default(), at(0).to_string());
+        let labels = json!({"owner": "helm", "status": "deployed"});
+        let secret = json!({"namespace": "shop", "name": "shop.v1", "labels": labels, "creationTimestamp": time});
+        cluster
+            .add_trimmed("Secret", &json!({"metadata": secret}))
+            .expect("a Secret");
+        let resource = json!({"kind": "Deployment", "namespace": "shop", "name": "web"});
+        let change = json!({"resource": resource, "field": "spec.replicas", "time": time});
+        cluster
+            .observed_changes
+            .push(serde_json::from_value(change).expect("a change"));
+
+        let mut descriptions = HelmDescriptions::with_client(Client::new(server, "shop"));
+        for expected in [0, 1, 1] {
+            descriptions.update(&cluster).await;
+            assert_eq!(responses.load(Ordering::SeqCst), expected);
+            tokio::time::sleep(RETRY_INTERVAL * 2).await;
+        }
     }
 
     #[test]

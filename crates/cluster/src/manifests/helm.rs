@@ -1,34 +1,26 @@
-//! Reads Helm's releases from their Secrets. The format is in `pkg/storage/driver/util.go` of Helm.
+//! Reads Helm's releases from their Secrets.
 
-use super::{READ_TIMEOUT, RETRY_INTERVAL, name, namespace};
-use base64::{Engine as _, prelude::BASE64_STANDARD};
-use flate2::read::GzDecoder;
+use super::{
+    READ_TIMEOUT, RETRY_INTERVAL, name, namespace,
+    release::{Decoded, Keep, decode},
+};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{api::core::v1::Secret, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use kube::{Api, Client};
 use opsdeck_diagnosis::{Cluster, Release};
-use opsdeck_resources::manifest;
-use serde::Deserialize;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    io::{BufReader, Read as _},
+use opsdeck_resources::limits::Size;
+use std::collections::{BTreeMap, BTreeSet};
+use tokio::{
+    task::spawn_blocking,
+    time::{Instant, timeout_at},
 };
-use tokio::time::{Instant, timeout_at};
 
 const MAX_RELEASES_PER_NAMESPACE: usize = 30;
-/// Applies after the decompression. A release also contains its chart.
-const MAX_RELEASE_BYTES: u64 = 16 << 20;
 /// Applies to the manifests of all releases together.
-const MAX_MANIFEST_BYTES: usize = 16 << 20;
-/// The descriptions that Helm writes by itself.
-const OWN_DESCRIPTIONS: [&str; 6] = [
-    "Release \"",
-    "Rollback \"",
-    "Upgrade \"",
-    "Install complete",
-    "Upgrade complete",
-    "Rollback to",
-];
+const MAX_KEPT: Size = Size {
+    values: 1_000_000,
+    bytes: 16 << 20,
+};
 const RECENT_UPGRADE: SignedDuration = SignedDuration::from_hours(1);
 
 /// The deployed releases, by the namespace and the UID of their Secret.
@@ -37,22 +29,8 @@ pub(super) struct Releases(BTreeMap<(String, Option<String>), Cached>);
 
 struct Cached {
     at: Instant,
-    bytes: usize,
+    size: Size,
     release: Option<Release>,
-}
-
-#[derive(Deserialize)]
-struct StoredRelease {
-    name: String,
-    version: u32,
-    manifest: String,
-    info: Info,
-}
-
-#[derive(Deserialize)]
-struct Info {
-    #[serde(default)]
-    description: String,
 }
 
 impl Releases {
@@ -74,14 +52,14 @@ impl Releases {
             .retain(|key, it| deployed.contains_key(key) && (it.release.is_some() || it.at.elapsed() < RETRY_INTERVAL));
         deployed.retain(|key, _| !self.0.contains_key(key));
         let at = Instant::now();
-        let mut room = MAX_MANIFEST_BYTES - self.0.values().map(|cached| cached.bytes).sum::<usize>();
+        let mut room = self.0.values().fold(MAX_KEPT, |room, cached| room - cached.size);
         for (key, secret) in deployed {
             let before = room;
             let read = read_deployed(client, secret, predecessor(cluster, secret, now), &mut room);
             let release = timeout_at(at + READ_TIMEOUT, read).await.ok().flatten();
-            let bytes = before - room;
+            let size = before - room;
             has_changed |= release.is_some();
-            self.0.insert(key, Cached { at, bytes, release });
+            self.0.insert(key, Cached { at, size, release });
         }
         has_changed
     }
@@ -115,42 +93,34 @@ async fn read_deployed(
     client: &Client,
     deployed: &ObjectMeta,
     previous: Option<&ObjectMeta>,
-    room: &mut usize,
+    room: &mut Size,
 ) -> Option<Release> {
-    let (mut release, info) = read(client, deployed, room).await?;
+    let Decoded {
+        mut release,
+        is_rollback,
+    } = read(client, deployed, room).await?;
     // Somebody had a reason to leave the revision before a rollback.
-    if let Some(previous) = previous.filter(|_| !info.description.starts_with("Rollback")) {
-        release.previous = read(client, previous, room).await.map(|(it, _)| Box::new(it));
+    if !is_rollback && let Some(previous) = previous {
+        release.previous = read(client, previous, room).await.map(|it| Box::new(it.release));
     }
     Some(release)
 }
 
-pub(super) async fn read_revision(client: &Client, secret: &ObjectMeta) -> Option<Release> {
-    let mut room = MAX_MANIFEST_BYTES;
-    read(client, secret, &mut room).await.map(|(release, _)| release)
+/// Returns the encoded release of a Secret, or None if the request fails.
+pub(super) async fn fetch(client: &Client, secret: &ObjectMeta) -> Option<Vec<u8>> {
+    let secrets = Api::<Secret>::namespaced(client.clone(), namespace(secret));
+    let mut data = secrets.get(name(secret)).await.ok()?.data.unwrap_or_default();
+    Some(data.remove("release").unwrap_or_default().0)
 }
 
 /// Reads one revision, and subtracts the size of its manifests from `room`.
-async fn read(client: &Client, secret: &ObjectMeta, room: &mut usize) -> Option<(Release, Info)> {
-    let secrets = Api::<Secret>::namespaced(client.clone(), namespace(secret));
-    let data = secrets.get(name(secret)).await.ok()?.data?;
-    let compressed = BASE64_STANDARD.decode(&data.get("release")?.0).ok()?;
-    let json = GzDecoder::new(compressed.as_slice()).take(MAX_RELEASE_BYTES);
-    let stored: StoredRelease = serde_json::from_reader(BufReader::new(json)).ok()?;
-    *room = room.checked_sub(stored.manifest.len())?;
-    let objects = stored
-        .manifest
-        .split_inclusive("\n---\n")
-        .flat_map(manifest::read_rendered);
-    let description = &stored.info.description;
-    let is_stated = !description.is_empty() && !OWN_DESCRIPTIONS.iter().any(|it| description.starts_with(it));
-    let release = Release {
-        description: is_stated.then(|| description.clone()),
-        name: stored.name,
-        revision: stored.version,
-        time: secret.creation_timestamp.as_ref().map(|time| time.0),
-        manifests: objects.filter(|object| object["kind"] != "Secret").collect(),
-        previous: None,
-    };
-    Some((release, stored.info))
+async fn read(client: &Client, secret: &ObjectMeta, room: &mut Size) -> Option<Decoded> {
+    let entry = fetch(client, secret).await?;
+    let mut decoded = spawn_blocking(move || decode(&entry, Keep::Manifest))
+        .await
+        .ok()?
+        .ok()?;
+    room.spend(decoded.release.manifests.iter().map(Size::of).sum()).ok()?;
+    decoded.release.time = secret.creation_timestamp.as_ref().map(|time| time.0);
+    Some(decoded)
 }

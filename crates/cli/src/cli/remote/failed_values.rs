@@ -14,12 +14,13 @@ use opsdeck_api::{
     Query,
     failed_value::{FAILED_VALUES_PATH, FailedValue},
 };
-use opsdeck_diagnosis::{FailureText, sets_failed_value};
+use opsdeck_diagnosis::{FailureText, lowers_failed_limit, sets_failed_value};
 use opsdeck_resources::{is_dns_label, manifest};
 use serde_json::{Value, json};
 use std::{
     collections::BTreeSet,
-    fs, io,
+    fs,
+    io::{self, Read as _},
     path::{Path, PathBuf},
     process::ExitCode,
 };
@@ -59,7 +60,13 @@ impl ManifestCheck<'_> {
         }
         let known = found.len();
         found.retain(|value| objects.iter().any(|object| self.sets(object, value)));
-        let mut lines: Vec<_> = found.iter().flat_map(describe).map(|line| visible(&line)).collect();
+        let is_lowered = |value: &FailedValue| {
+            objects
+                .iter()
+                .any(|it| self.sets(it, value) && lowers_failed_limit(it, value))
+        };
+        let texts = found.iter().flat_map(|value| describe(value, is_lowered(value)));
+        let mut lines: Vec<_> = texts.map(|line| visible(&line)).collect();
         let count = objects.len();
         if found.is_empty() {
             lines.push(format!(
@@ -121,18 +128,14 @@ async fn known_values(client: &Client, namespace: &str) -> Result<Vec<FailedValu
 
 fn read(file: &Path) -> Result<Vec<Value>, BoxError> {
     let (name, bytes) = if file == Path::new("-") {
-        let text = io::read_to_string(io::stdin());
-        ("standard input".into(), text.map(String::into_bytes))
+        let mut bytes = Vec::new();
+        let read = io::stdin().read_to_end(&mut bytes);
+        ("standard input".into(), read.map(|_| bytes))
     } else {
         (file.display().to_string(), fs::read(file))
     };
     let bytes = bytes.map_err(|error| format!("cannot read {name}: {error}"))?;
-    // Helm accepts more than YAML does, such as a repeated key.
-    let mut objects = manifest::read_rendered(&String::from_utf8_lossy(&bytes));
-    if objects.is_empty() || objects.iter().any(|it| it["items"].is_array() || it.is_array()) {
-        let read = manifest::read(&bytes).map_err(|error| format!("cannot read {name}: {error}"))?;
-        objects = read.into_iter().map(|(_, object)| object).collect();
-    }
+    let mut objects = manifest::read_applied(&bytes).map_err(|error| format!("cannot read {name}: {error}"))?;
     objects.retain(|it| it["kind"].is_string() && it["metadata"].is_object());
     if objects.is_empty() {
         return Err(format!("{name} has no Kubernetes objects. Check the command that renders them").into());
@@ -140,9 +143,10 @@ fn read(file: &Path) -> Result<Vec<Value>, BoxError> {
     Ok(objects)
 }
 
-fn describe(value: &FailedValue) -> [String; 2] {
+fn describe(value: &FailedValue, is_lowered: bool) -> [String; 2] {
     let FailureText { cause, repair, failed } = FailureText::new(value);
     let again = match failed {
+        _ if is_lowered => "These manifests set an even lower limit.".into(),
         Some(failed) => format!("These manifests set {failed} again."),
         None => "These manifests bring that back.".into(),
     };

@@ -1,0 +1,115 @@
+//! Limits for the texts that a tenant or a repository can write.
+//!
+//! A limit on bytes is not enough: five bytes can become a map of 600, and an alias repeats a value
+//! of any size. `docs/reference/security.md` lists the parsers.
+
+use serde_json::Value;
+use std::{iter::Sum, ops::Sub};
+
+/// Applies to one file, or to one entry of a ConfigMap. Keys count as values.
+pub const MAX_VALUES: usize = 100_000;
+/// Twice the size of the largest ConfigMap.
+const MAX_EXPANDED_BYTES: usize = 2 << 20;
+
+/// The size of parsed data, or the room that is left for it.
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub struct Size {
+    /// Keys count as values.
+    pub values: usize,
+    pub bytes: usize,
+}
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[error("the input has too many values, or its aliases repeat too much")]
+pub struct TooLarge;
+
+impl Size {
+    pub fn of(value: &Value) -> Self {
+        let own = Self::of_text(value.as_str().unwrap_or_default());
+        let items = value.as_array().into_iter().flatten().map(Self::of);
+        let members = value.as_object().into_iter().flatten();
+        let members = members.flat_map(|(key, value)| [Self::of_text(key), Self::of(value)]);
+        items.chain(members).chain([own]).sum()
+    }
+
+    pub(crate) fn of_text(text: &str) -> Self {
+        Self {
+            values: 1,
+            bytes: text.len(),
+        }
+    }
+
+    /// Subtracts `used` from this room. After an error, the room is unchanged.
+    pub fn spend(&mut self, used: Self) -> Result<(), TooLarge> {
+        if used.values > self.values || used.bytes > self.bytes {
+            return Err(TooLarge);
+        }
+        *self = *self - used;
+        Ok(())
+    }
+}
+
+impl Sub for Size {
+    type Output = Self;
+
+    fn sub(self, other: Self) -> Self {
+        Self {
+            values: self.values - other.values,
+            bytes: self.bytes - other.bytes,
+        }
+    }
+}
+
+impl Sum for Size {
+    fn sum<I: Iterator<Item = Self>>(parts: I) -> Self {
+        parts.fold(Self::default(), |sum, part| Self {
+            values: sum.values + part.values,
+            bytes: sum.bytes + part.bytes,
+        })
+    }
+}
+
+/// Returns the options for serde-saphyr, whose defaults let 3 KB of aliases grow to 140 MB.
+pub fn yaml_options() -> serde_saphyr::Options {
+    serde_saphyr::options! {
+        budget: serde_saphyr::budget! { max_nodes: MAX_VALUES, max_total_scalar_bytes: MAX_EXPANDED_BYTES },
+    }
+}
+
+/// Parses a text that is a JSON object with at most [`MAX_VALUES`] values.
+pub fn json_object(text: &str) -> Option<Value> {
+    if !text.trim_start().starts_with('{') || count_json_values(text) > MAX_VALUES {
+        return None;
+    }
+    serde_json::from_str(text).ok()
+}
+
+/// Counts the punctuation that comes before a key or a value.
+fn count_json_values(text: &str) -> usize {
+    let (mut bytes, mut is_quoted, mut count) = (text.bytes(), false, 1);
+    while let Some(byte) = bytes.next() {
+        match byte {
+            b'\\' => _ = bytes.next(),
+            b'"' => is_quoted = !is_quoted,
+            b'{' | b'[' | b',' | b':' if !is_quoted => count += 1,
+            _ => {}
+        }
+    }
+    count
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use serde_json::json;
+
+    #[test]
+    fn json_limit_ignores_quoted_punctuation() {
+        let list = |length| json!({"a\",:[": vec![1; length]}).to_string();
+        assert_eq!(
+            Size::of(&json_object(&list(MAX_VALUES - 3)).unwrap()).values,
+            MAX_VALUES
+        );
+        assert_eq!(json_object(&list(MAX_VALUES - 2)), None);
+    }
+}
