@@ -1,9 +1,8 @@
 //! The change of a file as people see it, without credentials.
 
-use crate::lines;
+use crate::{edit::yaml, lines};
 use opsdeck_masking::{Credentials, MASK, is_sensitive_name, is_sensitive_variable};
 use opsdeck_remediation::{DiffLine, LineChange};
-use serde_json::Value;
 
 const MAX_LINES: usize = 150;
 const MAX_LINE_CHARS: usize = 300;
@@ -12,7 +11,7 @@ const MAX_LINE_CHARS: usize = 300;
 ///
 /// `live` has the credentials of the object in the cluster, and of its namespace.
 pub fn of_file(path: &str, before: &str, after: &str, live: &Credentials) -> Vec<DiffLine> {
-    let documents = [before, after].map(|text| serde_saphyr::from_multiple::<Value>(text).unwrap_or_default());
+    let documents = [before, after].map(|text| yaml::resolved(text).unwrap_or_default());
     let live = live.without_public(documents.iter().flatten());
     let credentials = [
         live.clone(),

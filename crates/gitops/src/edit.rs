@@ -15,7 +15,7 @@ pub use owned::in_sources;
 pub use unowned::apply;
 
 use crate::{
-    Error, refuse,
+    Error, lines, refuse,
     sources::{
         Tree,
         spot::{Origin, Spot},
@@ -24,7 +24,6 @@ use crate::{
 };
 use opsdeck_remediation::{FieldChange, fields::text as display};
 use serde_json::Value;
-use similar::{Algorithm, DiffTag};
 use splice::Obstacle;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -83,10 +82,9 @@ enum Miss {
 /// Returns a warning for each image policy of Flux that has marked a changed line.
 pub fn automation_warnings(before: &str, after: &str) -> Vec<String> {
     let [before, after] = [before, after].map(|text| text.lines().collect::<Vec<_>>());
-    let differences = similar::capture_diff_slices(Algorithm::Myers, &before, &after).into_iter();
-    let changed = differences.filter(|difference| difference.tag() != DiffTag::Equal);
-    let policies = changed
-        .flat_map(|difference| &after[difference.new_range()])
+    let policies = lines::changed(&before, &after)
+        .into_iter()
+        .flat_map(|(_, added)| &after[added])
         .filter_map(|line| {
             let marker: Value = serde_json::from_str(line.rsplit_once('#')?.1).ok()?;
             let mut parts = marker["$imagepolicy"].as_str()?.split(':');

@@ -16,6 +16,7 @@ mod lines;
 pub mod patch;
 pub mod registration;
 pub mod revert;
+mod room;
 pub mod sources;
 pub mod url;
 

@@ -1,6 +1,7 @@
 //! The part of a change that concerns one object, and its revert in a later version of the files.
 
 use crate::{
+    edit::yaml,
     lines::{self, has_content},
     sources::{Feed, Tree},
 };
@@ -341,7 +342,7 @@ impl FileChange {
         }
         let before = file.lines.concat();
         let text = replace(&before, &hunks);
-        let is_yaml = |text: &str| serde_saphyr::from_multiple::<serde_json::Value>(text).is_ok();
+        let is_yaml = |text: &str| yaml::resolved(text).is_some();
         if [".yaml", ".yml"].iter().any(|end| self.path.ends_with(end)) && is_yaml(&before) && !is_yaml(&text) {
             return Err(Conflict);
         }

@@ -1,9 +1,11 @@
 //! The values that are masked somewhere in an object, so that they can be masked everywhere else.
 
 use crate::{
-    MASK, assignments::EXPLANATIONS, files::secret_settings, is_sensitive_name, is_sensitive_variable, json_value,
+    MASK, assignments::EXPLANATIONS, escapes::Unescaped, files::secret_settings, is_sensitive_name,
+    is_sensitive_variable, json_value, private_keys::is_marker,
 };
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
+use opsdeck_resources::limits;
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::{
@@ -24,6 +26,8 @@ const PUBLIC_MEMBERS: [&str; 4] = ["image", "kind", "name", "namespace"];
 const COMMON_WORDS: [&str; 6] = ["disabled", "enabled", "password", "required", "secret", "token"];
 /// Bounds the memory that the objects of a tenant can take.
 const MAX_SHARED_BYTES: usize = 128 * 1024;
+/// JSON in a string can have JSON in its own strings, and each layer adds 128 levels of recursion.
+const MAX_JSON_LAYERS: usize = 4;
 
 /// The credentials of one object, for the set of its namespace.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -143,6 +147,17 @@ impl Credentials {
         if !self.is_empty() && self.searcher().is_none() {
             return MASK.to_owned();
         }
+        let mut ranges = self.merged_matches(text);
+        if !self.is_empty()
+            && let Some(unescaped) = Unescaped::of(text)
+        {
+            let found = self.merged_matches(&unescaped.text).into_iter();
+            ranges.extend(found.map(|range| unescaped.original_range(range)));
+        }
+        crate::text(&crate::replace_ranges(text, ranges)).into_owned()
+    }
+
+    fn merged_matches(&self, text: &str) -> Vec<Range<usize>> {
         // Matches arrive in the order of their ends, and can overlap.
         let mut ranges: Vec<Range<usize>> = Vec::new();
         for mut range in self.matches(text) {
@@ -151,13 +166,7 @@ impl Credentials {
             }
             ranges.push(range);
         }
-        let (mut masked, mut position) = (String::new(), 0);
-        for range in ranges {
-            masked.extend([&text[position..range.start], MASK]);
-            position = range.end;
-        }
-        masked.push_str(&text[position..]);
-        crate::text(&masked).into_owned()
+        ranges
     }
 
     /// Masks the sensitive fields of an object, and these credentials in all other fields.
@@ -245,9 +254,13 @@ fn public_texts(object: &Value) -> String {
 }
 
 fn find(object: &Value) -> BTreeSet<String> {
+    find_in_layer(object, 0)
+}
+
+fn find_in_layer(object: &Value, layer: usize) -> BTreeSet<String> {
     let (mut masked, mut found) = (object.clone(), BTreeSet::new());
     json_value(&mut masked);
-    compare(object, &masked, &mut found);
+    compare(object, &masked, layer, &mut found);
     if object["kind"] == "ConfigMap" {
         // Pods can read each key as a variable or as a file.
         visit_texts("", &object["data"], &mut |key, text| {
@@ -256,21 +269,23 @@ fn find(object: &Value) -> BTreeSet<String> {
         });
     }
     found.retain(|value| !value.contains(MASK) && !matches!(value.as_str(), "" | "true" | "false" | "null"));
+    // Without its markers, another key would not be recognized.
+    found.retain(|value| !is_marker(value));
     found
 }
 
 /// Adds the texts that `masked` lacks.
-fn compare(value: &Value, masked: &Value, found: &mut BTreeSet<String>) {
+fn compare(value: &Value, masked: &Value, layer: usize, found: &mut BTreeSet<String>) {
     match value {
         Value::Object(members) => {
             // Every pod has this volume, and it holds only the settings of a token.
             for (name, member) in members.iter().filter(|(name, _)| *name != "serviceAccountToken") {
-                compare(member, &masked[name], found);
+                compare(member, &masked[name], layer, found);
             }
         }
         Value::Array(items) => {
             for (index, item) in items.iter().enumerate() {
-                compare(item, &masked[index], found);
+                compare(item, &masked[index], layer, found);
             }
         }
         Value::String(text) => {
@@ -284,8 +299,10 @@ fn compare(value: &Value, masked: &Value, found: &mut BTreeSet<String>) {
                 );
                 found.insert(part.trim().to_owned());
             }
-            if let Ok(embedded @ Value::Object(_)) = serde_json::from_str(text) {
-                found.extend(find(&embedded));
+            if layer < MAX_JSON_LAYERS
+                && let Some(embedded) = limits::json_object(text)
+            {
+                found.extend(find_in_layer(&embedded, layer + 1));
             } else if text.contains('\n') {
                 found.extend(text.lines().filter_map(sensitive_setting).map(str::to_owned));
             }

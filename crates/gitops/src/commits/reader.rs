@@ -2,13 +2,20 @@
 
 use super::{Blobs, History};
 use crate::{
-    Error, refuse,
+    Error,
+    edit::yaml,
+    refuse,
     revert::{self, FileChange, Version},
+    room::Room,
     sources::{Checkout, Feed, Sources, Tree},
 };
 use futures_util::future::{join_all, try_join_all};
 use opsdeck_masking::Credentials;
-use std::{collections::BTreeMap, sync::Arc};
+use opsdeck_resources::limits::Size;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
 /// Each file takes one request, and GitHub allows 900 per minute.
 const MAX_FILES: usize = 800;
@@ -26,7 +33,8 @@ pub struct Reader<'a, H> {
     /// By commit.
     listings: BTreeMap<String, Blobs>,
     /// By blob.
-    texts: BTreeMap<String, Option<String>>,
+    texts: BTreeMap<String, (Option<String>, Size)>,
+    room: Room,
 }
 
 impl<'a, H: History> Reader<'a, H> {
@@ -39,6 +47,7 @@ impl<'a, H: History> Reader<'a, H> {
             namespace_credentials: Arc::default(),
             listings: BTreeMap::new(),
             texts: BTreeMap::new(),
+            room: Room::new(),
         }
     }
 
@@ -122,10 +131,18 @@ impl<'a, H: History> Reader<'a, H> {
         for blobs in missing.chunks(CONCURRENT_READS) {
             let requests = Vec::from_iter(blobs.iter().map(|blob| self.history.text(blob)));
             let texts = try_join_all(requests).await?;
-            self.texts.extend(blobs.iter().cloned().zip(texts));
+            for (blob, text) in blobs.iter().zip(texts) {
+                let size = text.as_deref().map(yaml::size).unwrap_or_default();
+                self.room.spend(size)?;
+                self.texts.insert(blob.clone(), (text, size));
+            }
         }
+        // Any number of paths can have the same blob, and each gets a copy.
+        let all: BTreeSet<_> = tree.texts.keys().chain(&paths).collect();
+        let sizes = all.into_iter().filter_map(|path| Some(self.texts.get(&blob(path)?)?.1));
+        Room::new().spend(sizes.sum())?;
         for path in paths {
-            let text = blob(&path).and_then(|blob| self.texts.get(&blob)?.clone());
+            let text = blob(&path).and_then(|blob| self.texts.get(&blob)?.0.clone());
             tree.texts.entry(path).or_insert(text);
         }
         Ok(())

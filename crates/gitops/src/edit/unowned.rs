@@ -69,10 +69,8 @@ pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Er
                 .iter()
                 .filter_map(|document| in_release(&search, document, names)),
         );
-        let is_assigned = |spot: &Spot| {
-            let mut assigned = documents.iter();
-            assigned.any(|other| (other.file(), other.document) == (spot.file(), spot.outermost().document))
-        };
+        let assigned: BTreeSet<_> = documents.iter().map(|it| (it.file(), it.document)).collect();
+        let is_assigned = |spot: &Spot| assigned.contains(&(spot.file(), spot.outermost().document));
         outcomes.retain(|outcome| {
             outcome
                 .iter()
@@ -87,10 +85,10 @@ pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Er
 }
 
 fn only(outcomes: Vec<Outcome>, mut reason: String) -> Outcome {
-    let mut places: Vec<Place> = Vec::new();
+    let (mut places, mut locations) = (Vec::new(), BTreeSet::new());
     for outcome in outcomes {
         match outcome {
-            Ok(place) if places.iter().any(|other| other.location() == place.location()) => {}
+            Ok(place) if !locations.insert(place.location()) => {}
             Ok(place) => places.push(place),
             Err(Miss::Differs(other)) => reason = other,
             Err(miss) => return Err(miss),

@@ -2,8 +2,9 @@
 
 use crate::differences::text;
 use opsdeck_remediation::PathSegment;
+use opsdeck_resources::limits::{self, MAX_VALUES, Size};
 use serde_json::Value;
-use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span, StructureStyle};
+use serde_saphyr::granit_parser::{Event, Parser, ScalarStyle, Span, StrInput, StructureStyle};
 use std::{collections::HashSet, ops::Range};
 
 /// Limits the recursion. Manifests with schemas reach about half of it.
@@ -30,18 +31,42 @@ pub(crate) enum Content {
     Alias,
 }
 
-/// Returns the documents of a file, or None if it is not valid YAML.
+/// Measures a file without building its values. Counting ends at an error, or above the limit.
+pub(crate) fn size(text: &str) -> Size {
+    let events = Parser::new_from_str(text.trim_start_matches('\u{feff}')).map_while(Result::ok);
+    let values = events.filter(|(event, _)| event.is_node()).take(MAX_VALUES + 1).count();
+    Size {
+        values,
+        bytes: text.len(),
+    }
+}
+
+/// Returns the documents of a file with resolved aliases, or None if it is invalid or too large.
+pub(crate) fn resolved(text: &str) -> Option<Vec<Value>> {
+    serde_saphyr::from_multiple_with_options(text, limits::yaml_options()).ok()
+}
+
+/// Returns the documents of a file, or None if it is invalid or too large.
 pub(crate) fn parse(text: &str) -> Option<Vec<Node>> {
     let content = text.trim_start_matches('\u{feff}');
-    let events: Vec<_> = Parser::new_from_str(content).collect::<Result<_, _>>().ok()?;
+    // The text is parsed twice, because a stored event takes four times the memory of a node.
+    let (mut aliased, mut values) = (HashSet::new(), 0);
+    for next in Parser::new_from_str(content) {
+        let (event, _) = next.ok()?;
+        values += usize::from(event.is_node());
+        if values > MAX_VALUES {
+            return None;
+        }
+        aliased.extend(event.alias_id());
+    }
     let mut builder = Builder {
         text,
         offset: text.len() - content.len(),
-        aliased: events.iter().filter_map(|(event, _)| event.alias_id()).collect(),
-        events: events.into_iter(),
+        aliased,
+        events: Parser::new_from_str(content),
     };
     let mut documents = Vec::new();
-    while let Some((event, _)) = builder.events.next() {
+    while let Some(Ok((event, _))) = builder.events.next() {
         if matches!(event, Event::DocumentStart(..)) {
             let root = builder.next_event()?;
             documents.push(builder.node(root, 0)?);
@@ -55,7 +80,7 @@ struct Builder<'a> {
     /// The length of the byte order mark.
     offset: usize,
     aliased: HashSet<usize>,
-    events: std::vec::IntoIter<(Event<'a>, Span)>,
+    events: Parser<'a, StrInput<'a>>,
 }
 
 // === impl Builder ===
@@ -63,7 +88,8 @@ struct Builder<'a> {
 impl<'a> Builder<'a> {
     /// Returns the next start of a node or end of a collection.
     fn next_event(&mut self) -> Option<(Event<'a>, Span)> {
-        self.events.find(|(event, _)| event.is_node() || is_end(event))
+        let mut events = self.events.by_ref().map_while(Result::ok);
+        events.find(|(event, _)| event.is_node() || is_end(event))
     }
 
     fn range(&self, span: Span) -> Option<Range<usize>> {
@@ -89,7 +115,9 @@ impl<'a> Builder<'a> {
             Event::MappingStart(style, ..) => {
                 let mut children = self.children(&mut node, style, depth)?.into_iter();
                 let entries = std::iter::from_fn(|| children.next().zip(children.next()));
-                node.content = Content::Mapping(entries.collect());
+                let mut entries: Vec<_> = entries.collect();
+                entries.shrink_to_fit();
+                node.content = Content::Mapping(entries);
             }
             _ => {}
         }
@@ -106,6 +134,8 @@ impl<'a> Builder<'a> {
                 if parent.is_flow {
                     parent.range.end = self.range(span)?.end;
                 }
+                // Spare capacity would take four times the memory of a list with one item.
+                children.shrink_to_fit();
                 return Some(children);
             }
             let child = self.node((event, span), depth + 1)?;

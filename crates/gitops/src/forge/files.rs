@@ -7,8 +7,9 @@ use super::{
 };
 use crate::{
     Error,
-    edit::{self, Files},
+    edit::{self, Files, yaml},
     refuse,
+    room::Room,
 };
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
@@ -26,7 +27,7 @@ impl Repository {
         let (url, setting) = (&self.registration.url, self.registration.setting("paths"));
         match entries.len() {
             0 => refuse(format!("{url} has no YAML files there. Correct {setting}.")),
-            1..=MAX_FILES => Ok(self.read_all(entries).await?),
+            1..=MAX_FILES => self.read_all(entries).await,
             _ => Err(self.too_large()),
         }
     }
@@ -79,10 +80,17 @@ impl Repository {
         ))
     }
 
-    async fn read_all(&self, entries: Vec<Entry>) -> Result<Files, Failure> {
+    async fn read_all(&self, entries: Vec<Entry>) -> Result<Files, Error> {
         let reads = stream::iter(entries).map(|entry| self.read(entry));
-        let files: Vec<_> = reads.buffer_unordered(CONCURRENT_READS).try_collect().await?;
-        Ok(files.into_iter().flatten().collect())
+        let mut reads = reads.buffer_unordered(CONCURRENT_READS);
+        let (mut files, mut room) = (Files::new(), Room::new());
+        while let Some(file) = reads.try_next().await? {
+            if let Some((path, text)) = file {
+                room.spend(yaml::size(&text))?;
+                files.insert(path, text);
+            }
+        }
+        Ok(files)
     }
 
     /// Returns the path and text of a file, or None if it is too large or not UTF-8.

@@ -9,12 +9,18 @@ use super::{
     spot::{Origin, Spot},
     target::Target,
 };
-use crate::edit::{MAX_FILE_BYTES, yaml::MAX_DEPTH};
+use crate::edit::{
+    MAX_FILE_BYTES,
+    yaml::{self, MAX_DEPTH},
+};
+use opsdeck_resources::limits::{MAX_VALUES, Size};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Bases that include each other twice grow exponentially.
 const MAX_STEPS: usize = 200_000;
+const VALUES_PER_STEP: usize = 2;
+const BYTES_PER_STEP: usize = 128;
 /// The length of the suffix that Kustomize gives to generated objects.
 const HASH_LENGTH: usize = 10;
 
@@ -313,8 +319,22 @@ impl<'a> Builder<'a> {
         let parsed = parsed.or_insert_with(|| Spot::parse(&Origin::File(path.into()), text?));
         parsed.clone().ok_or_else(|| {
             let size = MAX_FILE_BYTES / 1024;
-            format!("{path} is not a YAML file of at most {size} KiB and {MAX_DEPTH} levels")
+            format!("{path} is not a YAML file of at most {size} KiB, {MAX_VALUES} values and {MAX_DEPTH} levels")
         })
+    }
+
+    /// Parses the YAML in a string. This counts as work, because each use parses the string again.
+    pub(super) fn embedded(&mut self, spot: &Spot) -> Option<Vec<Spot>> {
+        if !self.spend(0) {
+            return None;
+        }
+        self.spend_on(yaml::size(spot.text()?));
+        spot.embedded()
+    }
+
+    /// Counts a copy of data as work.
+    pub(super) fn spend_on(&mut self, size: Size) {
+        self.spend(size.values / VALUES_PER_STEP + size.bytes / BYTES_PER_STEP);
     }
 
     /// Counts work, and returns false when there was too much.

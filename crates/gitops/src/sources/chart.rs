@@ -120,7 +120,7 @@ impl Builder<'_> {
                 .map(|source| source.get("helm").get(name))
                 .rfind(Spot::is_set)
         };
-        let inline = setting("valuesObject").or_else(|| first(setting("values")?.embedded()?));
+        let inline = setting("valuesObject").or_else(|| first(self.embedded(&setting("values")?)?));
         chart.push(
             Vec::new(),
             Ok(inline.unwrap_or_else(|| input.settings.get("helm").get("valuesObject"))),
@@ -206,7 +206,7 @@ impl Builder<'_> {
             .find(|resource| resource.is(kind, namespace, name))?
             .clone();
         first(config_map.layers.iter().rev().find_map(|layer| match layer {
-            Layer::Manifest { root, .. } => root.get("data").get(key).embedded().map(Some),
+            Layer::Manifest { root, .. } => self.embedded(&root.get("data").get(key)).map(Some),
             Layer::Generator(_, files) => Some(self.documents(&files.iter().find(|(own, _)| own == key)?.1).ok()),
             _ => Some(None),
         })??)

@@ -7,6 +7,7 @@ use super::{
 };
 use crate::differences::key;
 use opsdeck_remediation::fields;
+use opsdeck_resources::limits::Size;
 
 const FILE_NAMES: [&str; 3] = ["kustomization.yaml", "kustomization.yml", "Kustomization"];
 const UNFOLLOWED_SETTINGS: [&str; 4] = ["generators", "replacements", "transformers", "vars"];
@@ -59,7 +60,13 @@ impl Builder<'_> {
                     Some("List") => root.list("items"),
                     _ => vec![root],
                 });
-                resources.extend(objects.filter_map(|root| self.manifest(root)));
+                for root in objects {
+                    self.spend(1);
+                    if let Some(resource) = self.manifest(root) {
+                        self.spend_on(Size::of(&resource.metadata));
+                        resources.push(resource);
+                    }
+                }
             }
         }
     }

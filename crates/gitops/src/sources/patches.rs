@@ -14,7 +14,7 @@ impl Builder<'_> {
         let file = entry.string("path").or(entry.text().filter(|text| !text.contains(':')));
         let documents = match directory.zip(file) {
             Some((directory, file)) => self.documents(&paths::join(directory, file)),
-            None => (entry.get("patch").embedded().or_else(|| entry.embedded()))
+            None => (self.embedded(&entry.get("patch")).or_else(|| self.embedded(entry)))
                 .ok_or_else(|| format!("the patch at {} is not YAML", entry.location())),
         };
         if !self.spend(resources.len() * documents.as_ref().map_or(1, Vec::len)) {

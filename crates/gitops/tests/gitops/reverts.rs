@@ -375,6 +375,29 @@ impl History for Texts {
 }
 
 #[tokio::test]
+async fn copies_of_one_blob_are_limited() {
+    struct Copies;
+    impl History for Copies {
+        async fn log(&self, _: &str, _: &str) -> Result<Vec<Commit>, Error> {
+            Ok(Vec::new())
+        }
+
+        async fn blobs(&self, _: &str) -> Result<Blobs, Error> {
+            let copy = |number| (format!("{MANIFESTS}.{number}.yaml"), Some("blob".into()));
+            Ok((0..300).map(copy).collect())
+        }
+
+        async fn text(&self, _: &str) -> Result<Option<String>, Error> {
+            Ok(Some("- a:\n".repeat(1000)))
+        }
+    }
+    let sources = sources();
+    let mut reader = Reader::new(&Copies, &sources, sources.checkouts()[0]);
+    let error = reader.edit(&Default::default(), "0").await.unwrap_err();
+    assert!(error.to_string().contains("500000 values"), "{error}");
+}
+
+#[tokio::test]
 async fn own_commit_is_found_among_others() {
     let tags = [(1, 1), (2, 1), (2, 2), (3, 3), (3, 4), (3, 5), (4, 5)];
     let texts = tags.map(|(web, cart)| deployment("web", web, 1) + &deployment("cart", cart, 1));

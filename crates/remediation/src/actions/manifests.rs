@@ -11,6 +11,7 @@ use crate::{
     revisions::Revision,
 };
 use opsdeck_api::{WorkloadKind, phrase};
+use opsdeck_resources::limits;
 use serde_json::{Value, json};
 
 pub(super) const MANIFEST_KEY: &str = "manifest.yaml";
@@ -45,10 +46,10 @@ fn read_document(builder: &Builder<'_>, input: Input<'_>, default_key: &str) -> 
         return refuse(format!("{} has no key {key}.", config.label()));
     };
     // The error of the parser would quote the text, which can be a credential.
-    match serde_saphyr::from_str(text) {
+    match serde_saphyr::from_str_with_options(text, limits::yaml_options()) {
         Ok(document @ Value::Object(_)) => Ok(document),
         _ => refuse(format!(
-            "The key {key} of {} must hold one object as YAML or JSON, with at most 64 levels of nesting.",
+            "The key {key} of {} must hold one object as YAML or JSON, with at most 64 levels and 100000 values.",
             config.label()
         )),
     }
