@@ -13,7 +13,14 @@ use crate::{
 use opsdeck_api::access::Scope;
 use opsdeck_resources::{Address, AuditEvent, Change, Invalid, Kind, Verb, manifest};
 use serde_json::{Value, json};
-use std::{error::Error, sync::Mutex, time::Duration};
+use std::{
+    error::Error,
+    sync::{
+        Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
+    time::Duration,
+};
 use tokio::time::sleep;
 
 const REFRESH_INTERVAL: Duration = Duration::from_secs(15);
@@ -29,6 +36,26 @@ pub(crate) trait Audited: Document {
 
     /// Refuses a document of a later release.
     fn check_release(&self) -> Result<(), Self::Refusal>;
+}
+
+/// Remembers that a document could not be parsed, until it is read successfully.
+#[derive(Debug, Default)]
+pub(crate) struct Damage(AtomicBool);
+
+impl Damage {
+    /// Notes the result of [`update`]. A failed request says nothing about the document.
+    pub(crate) fn note<D: Document>(&self, location: &Location<D>, result: &Result<D, BoxError>) {
+        let Err(error) = result else {
+            return self.0.store(false, Ordering::Relaxed);
+        };
+        if error.is::<serde_json::Error>() && !self.0.swap(true, Ordering::Relaxed) {
+            tracing::warn!(%location, entry = D::ENTRY, %error, "a stored document is damaged");
+        }
+    }
+
+    pub(crate) fn is_found(&self) -> bool {
+        self.0.load(Ordering::Relaxed)
+    }
 }
 
 /// Reads the document and stores a change. After a refusal, no step of the change is stored.

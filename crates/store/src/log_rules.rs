@@ -1,7 +1,7 @@
 //! Stores the saved log rules where only Opsdeck can write, and copies them into the catalog.
 
 use crate::{
-    audited::{self, Audited, update, write_event},
+    audited::{self, Audited, Damage, update, write_event},
     catalog::Catalog,
     document::{Document, Location},
     source::BoxError,
@@ -21,6 +21,7 @@ pub const FILE: &str = "log-rules.json";
 #[derive(Debug, Default)]
 pub struct RuleStore {
     location: Location<StoredRules>,
+    damage: Damage,
     /// The rules in the catalog. The lock keeps an earlier read from replacing a later write.
     copied: tokio::sync::Mutex<Vec<LogRule>>,
 }
@@ -44,12 +45,17 @@ impl RuleStore {
     pub async fn load(location: Location<StoredRules>, catalog: &Catalog) -> Self {
         let store = Self {
             location,
+            damage: Damage::default(),
             copied: tokio::sync::Mutex::default(),
         };
         if let Err(error) = store.update(catalog, |_| Ok(())).await {
             tracing::warn!(location = %store.location, %error, "cannot read the saved log rules");
         }
         store
+    }
+
+    pub fn is_damaged(&self) -> bool {
+        self.damage.is_found()
     }
 
     /// Stores a change, and updates the catalog. The error can be a [`Refusal`].
@@ -59,7 +65,9 @@ impl RuleStore {
         change: impl Fn(&mut StoredRules) -> Result<(), Refusal> + Sync,
     ) -> Result<StoredRules, BoxError> {
         let mut copied = self.copied.lock().await;
-        let stored = update(&self.location, change).await?;
+        let result = update(&self.location, change).await;
+        self.damage.note(&self.location, &result);
+        let stored = result?;
         if *copied != stored.rules {
             copied.clone_from(&stored.rules);
             catalog.set_log_rules(SavedRules::new(stored.rules.clone()));

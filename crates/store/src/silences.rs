@@ -1,7 +1,7 @@
 //! Stores the silences where only Opsdeck can write, and copies them into the catalog.
 
 use crate::{
-    audited::{self, Audited, update, write_event},
+    audited::{self, Audited, Damage, update, write_event},
     catalog::Catalog,
     document::{Document, Location},
     source::BoxError,
@@ -19,6 +19,7 @@ pub const FILE: &str = "silences.json";
 #[derive(Debug, Default)]
 pub struct SilenceStore {
     location: Location<StoredSilences>,
+    damage: Damage,
     configured: Vec<Silence>,
     /// Keeps the result of an earlier read from replacing that of a later write in the catalog.
     updating: tokio::sync::Mutex<()>,
@@ -42,6 +43,7 @@ impl SilenceStore {
     pub fn new(location: Location<StoredSilences>, configured: Vec<Silence>) -> Self {
         Self {
             location,
+            damage: Damage::default(),
             configured,
             updating: tokio::sync::Mutex::default(),
         }
@@ -55,6 +57,10 @@ impl SilenceStore {
         }
     }
 
+    pub fn is_damaged(&self) -> bool {
+        self.damage.is_found()
+    }
+
     /// Stores a change, and updates the catalog. The error can be a [`Refusal`].
     pub async fn update(
         &self,
@@ -62,7 +68,9 @@ impl SilenceStore {
         change: impl Fn(&mut StoredSilences) -> Result<(), Refusal> + Sync,
     ) -> Result<StoredSilences, BoxError> {
         let _updating = self.updating.lock().await;
-        let stored = update(&self.location, change).await?;
+        let result = update(&self.location, change).await;
+        self.damage.note(&self.location, &result);
+        let stored = result?;
         let all = [stored.silences.as_slice(), &self.configured].concat();
         catalog.edit_silences(Timestamp::now(), |silences| silences.all = all);
         Ok(stored)

@@ -1,10 +1,18 @@
 //! The log rules that "I know the cause" saves.
 
-use crate::test_app::{OPERATOR, TestApp, VIEWER};
+use crate::{
+    agents::with_recording,
+    test_app::{KEYS, OPERATOR, TestApp, VIEWER, access_control},
+};
 use http::{Method, StatusCode};
 use opsdeck_diagnosis::LogRules;
 use opsdeck_domain::log_rules::stored::{Refusal, StoredRules};
-use opsdeck_store::{document::Location, log_rules};
+use opsdeck_server::state::App;
+use opsdeck_store::{
+    catalog::Catalog,
+    document::Location,
+    log_rules::{self, RuleStore},
+};
 use serde_json::{Value, json};
 
 /// Returns the path of the form's route.
@@ -105,6 +113,43 @@ fn full_namespaces_leave_room_for_others() {
     assert_eq!(fill("team-0"), Some(Refusal::Full));
     assert!((1..12).any(|team| fill(&format!("team-{team}")) == Some(Refusal::Crowded)));
     assert_eq!(stored.add(&rule("shop", 0)), Ok(()));
+}
+
+#[tokio::test]
+async fn crowded_rules_warn_with_their_author() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    assert!(!get(&app, "/warnings").await.to_string().contains("room for log rules"));
+    let fill = |stored: &mut StoredRules| {
+        for number in 0..170 {
+            let mut rule = rule(&format!("shop-{number}"), 0);
+            rule.author = "ana".into();
+            stored.rules.push(rule);
+        }
+        Ok(())
+    };
+    app.state.log_rules.update(app.catalog(), fill).await.unwrap();
+    assert!(get(&app, "/warnings").await.to_string().contains("ana has saved 170"));
+}
+
+#[tokio::test]
+async fn damaged_rules_warn_until_repaired() {
+    let file = tempfile::NamedTempFile::new().unwrap();
+    std::fs::write(&file, r#"{"rules": ["#).unwrap();
+    let app = App {
+        log_rules: RuleStore::load(Location::file(file.path().into()), &Catalog::new(1)).await,
+        ..with_recording(access_control(KEYS, "")).await
+    };
+    let app = TestApp::from_app(app, None);
+    assert!(
+        get(&app, "/warnings")
+            .await
+            .to_string()
+            .contains("log-rules.json damaged")
+    );
+
+    std::fs::write(&file, "{}").unwrap();
+    app.state.log_rules.update(app.catalog(), |_| Ok(())).await.unwrap();
+    assert!(!get(&app, "/warnings").await.to_string().contains("log-rules.json"));
 }
 
 #[tokio::test]

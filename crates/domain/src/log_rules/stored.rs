@@ -6,6 +6,7 @@ use opsdeck_api::log_rule::LogRule;
 use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
+use std::collections::BTreeMap;
 
 pub const SAVED_EVENT: &str = "log_rule_saved";
 pub const DELETED_EVENT: &str = "log_rule_deleted";
@@ -18,6 +19,7 @@ const MAX_BYTES: usize = 96 * 1024;
 /// Further room for the namespaces with few rules, so that no team can use up that of others.
 const RESERVED_BYTES: usize = 64 * 1024;
 const FEW_RULES_BYTES: usize = 2 * 1024;
+const CROWDED_BYTES: usize = MAX_BYTES / 5 * 4;
 const MAX_PENDING_EVENTS: usize = 8;
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
@@ -94,6 +96,18 @@ impl StoredRules {
             self.pending_events.truncate(MAX_PENDING_EVENTS);
         }
     }
+}
+
+/// Returns the author of the most rules and their number, if the shared room is nearly used up.
+pub fn crowding_author(all: &[LogRule]) -> Option<(&str, usize)> {
+    if bytes(all) <= CROWDED_BYTES {
+        return None;
+    }
+    let mut counts = BTreeMap::new();
+    for rule in all {
+        *counts.entry(rule.author.as_str()).or_default() += 1;
+    }
+    counts.into_iter().max_by_key(|(_, count)| *count)
 }
 
 fn bytes<'a>(rules: impl IntoIterator<Item = &'a LogRule>) -> usize {

@@ -9,7 +9,8 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::retention::usage;
 use opsdeck_domain::{
-    drills, fixes, incidents::status::is_open, object, records, retention::usage::is_high, silences, slo, tenancy,
+    drills, fixes, incidents::status::is_open, log_rules, object, records, retention::usage::is_high, silences, slo,
+    tenancy,
 };
 use opsdeck_resources::{ApprovalPolicy, ChaosExperiment, Issue, ServiceLevelObjective, Typed as _};
 use std::env;
@@ -41,6 +42,8 @@ pub(super) fn warnings(request: &ApiRequest) -> Vec<Warning> {
         warnings.extend(crate::memory_limit::warning().map(|message| warning(WarningKind::Controller, message)));
         warnings.extend(storage_warning(request));
         warnings.extend(silence_warning(request));
+        warnings.extend(rule_warning(request));
+        warnings.extend(damage_warnings(request));
         warnings.extend(namespace_warning(request));
         warnings.extend(objective_warning(request));
         warnings.extend(query_warning(request));
@@ -77,6 +80,38 @@ fn silence_warning(request: &ApiRequest) -> Option<Warning> {
          End those that are not needed."
     );
     Some(warning(WarningKind::Controller, message))
+}
+
+fn rule_warning(request: &ApiRequest) -> Option<Warning> {
+    let snapshot = request.snapshot();
+    let (author, count) = log_rules::stored::crowding_author(&snapshot.log_rules().all)?;
+    let message = format!(
+        "The room for log rules is nearly used up, so teams can add only a few. {author} has saved {count} of them. \
+         Delete those that are not needed, or move them to `--rules`."
+    );
+    Some(warning(WarningKind::Controller, message))
+}
+
+fn damage_warnings(request: &ApiRequest) -> impl Iterator<Item = Warning> + use<> {
+    let damaged = [
+        request
+            .app
+            .log_rules
+            .is_damaged()
+            .then_some(opsdeck_store::log_rules::FILE),
+        request
+            .app
+            .silences
+            .is_damaged()
+            .then_some(opsdeck_store::silences::FILE),
+    ];
+    damaged.into_iter().flatten().map(|name| {
+        let message = format!(
+            "Opsdeck has found {name} damaged, and can neither read nor change it. Restore or delete it. The log of \
+             the server names its place."
+        );
+        warning(WarningKind::Controller, message)
+    })
 }
 
 fn namespace_warning(request: &ApiRequest) -> Option<Warning> {
