@@ -1,5 +1,5 @@
 //! One check for each parser. A check takes any bytes, and panics if the parser panics or breaks an
-//! invariant. `tests/parsers.rs` calls it with mutated seeds, and `make fuzz` with libFuzzer.
+//! invariant. `tests/parsers` calls it with mutated seeds, and `make fuzz` with libFuzzer.
 
 #![expect(clippy::unwrap_used, reason = "a check fails by panicking")]
 
@@ -8,6 +8,7 @@ pub mod answers;
 pub mod durations;
 pub mod field_paths;
 pub mod git_edits;
+pub mod helm_releases;
 pub mod manifests;
 pub mod recordings;
 
@@ -21,12 +22,13 @@ pub struct Target {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TARGETS: [Target; 7] = [
+pub const TARGETS: [Target; 8] = [
     alerts::TARGET,
     answers::TARGET,
     durations::TARGET,
     field_paths::TARGET,
     git_edits::TARGET,
+    helm_releases::TARGET,
     manifests::TARGET,
     recordings::TARGET,
 ];

@@ -34,7 +34,7 @@ fn summarize(recording: Recording) -> (Vec<String>, usize, usize) {
     (recording.warnings, recording.cluster.pods.len(), findings.len())
 }
 
-fn gzip(bytes: &[u8]) -> Vec<u8> {
+pub(crate) fn gzip(bytes: &[u8]) -> Vec<u8> {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::none());
     encoder.write_all(bytes).unwrap();
     encoder.finish().unwrap()

@@ -1,6 +1,9 @@
 //! Runs the check of each parser on its seeds, and on random mutations of them.
 
-use opsdeck_fuzz::{Target, alerts, answers, durations, field_paths, git_edits, manifests, recordings};
+#[cfg(target_os = "linux")]
+mod worst_inputs;
+
+use opsdeck_fuzz::{Target, alerts, answers, durations, field_paths, git_edits, helm_releases, manifests, recordings};
 use proptest::{
     collection::vec,
     prelude::*,
@@ -45,6 +48,7 @@ properties! {
     durations_survive_formatting: durations,
     field_paths_give_readable_fixes: field_paths,
     git_edits_change_only_their_value: git_edits,
+    helm_releases_stay_within_limits: helm_releases,
     manifests_read_alike_as_json: manifests,
     recordings_read_alike_when_compressed: recordings
 }

@@ -1,0 +1,129 @@
+//! Gives the parsers their most expensive inputs, in a process with little memory and CPU time.
+
+use opsdeck_cluster::manifests::release::{DecodeError, Keep, MAX_SIZE, decode};
+use opsdeck_diagnosis::{LogRules, ResourceRef, diagnose_log};
+use opsdeck_fuzz::{alerts, git_edits, helm_releases};
+use opsdeck_gitops::{
+    diff,
+    edit::{self, Files, Scope},
+};
+use opsdeck_masking::Credentials;
+use opsdeck_remediation::PreparedFix;
+use serde_json::json;
+use std::{env, process::Command, thread};
+
+/// A third of the memory that the chart allows. The seconds suit a debug build on a slow machine.
+const CAPS: &str = "ulimit -c 0 && ulimit -d 262144 && ulimit -t 120";
+const IS_CAPPED: &str = "OPSDECK_TEST_IS_CAPPED";
+
+/// Starts the calling test again under the caps, and runs `check` there.
+fn capped(check: fn()) {
+    if env::var_os(IS_CAPPED).is_some() {
+        return check();
+    }
+    let output = Command::new("sh")
+        .args(["-c", &format!("{CAPS} && exec \"$0\" --include-ignored --exact \"$1\"")])
+        .arg(env::current_exe().expect("the path of the tests"))
+        .arg(thread::current().name().expect("the name of the test"))
+        .env(IS_CAPPED, "1")
+        .output()
+        .expect("a shell");
+    assert!(
+        String::from_utf8_lossy(&output.stdout).contains(" 1 passed"),
+        "{output:?}"
+    );
+}
+
+/// Returns JSON with maps of one member, which need the most memory for each value.
+fn small_maps(values: usize) -> String {
+    let chain = r#"{"":"#.repeat(50) + "1" + &"}".repeat(50);
+    format!(r#"{{"kind":"List","a":[{}]}}"#, vec![chain; values / 102].join(","))
+}
+
+/// Returns YAML that repeats a value ten times on each level.
+fn aliases(value: &str, levels: usize) -> String {
+    let level = |n| format!("a{n}: &a{n} [{}]\n", format!("*a{},", n - 1).repeat(10));
+    format!("a0: &a0 {value}\n{}", (1..=levels).map(level).collect::<String>())
+}
+
+fn assert_too_large(manifest: &str) {
+    let result = decode(&helm_releases::entry(manifest), Keep::Manifest);
+    assert!(matches!(result, Err(DecodeError::TooLarge(_))), "{manifest:.40}");
+}
+
+fn find_credentials(text: &str) {
+    Credentials::of([&json!({"kind": "ConfigMap", "data": {"settings.json": text}})]);
+}
+
+#[test]
+fn release_with_many_values_is_refused() {
+    capped(|| assert_too_large(&"- a:\n".repeat(500_000)));
+}
+
+#[test]
+#[ignore = "slow: parses inputs of up to 16 MiB"]
+fn worst_releases_fit_the_caps() {
+    capped(|| {
+        assert_too_large(&"- a:\n".repeat(2_700_000));
+        assert_too_large(&"a".repeat(MAX_SIZE.bytes));
+        assert_too_large(&"]\n---\n".repeat(100_000));
+        assert_too_large(&"--- {kind: A}\n".repeat(10_000));
+        assert_too_large(&aliases(&small_maps(200), 12));
+        assert_too_large(&aliases(&"a".repeat(100_000), 4));
+        for (manifest, objects) in [(small_maps(MAX_SIZE.values), 1), ("[".repeat(1 << 20), 0)] {
+            let decoded = decode(&helm_releases::entry(&manifest), Keep::Manifest).unwrap();
+            assert_eq!(decoded.release.manifests.len(), objects);
+        }
+    });
+}
+
+#[test]
+#[ignore = "slow: parses the largest files"]
+fn worst_git_files_fit_the_caps() {
+    capped(|| {
+        let texts = [
+            small_maps(100_000),
+            small_maps(200_000),
+            "---\n".repeat(99_000),
+            "[".repeat(500_000),
+            aliases(&small_maps(2000), 2),
+            aliases(&"a".repeat(400_000), 2),
+        ];
+        for text in texts {
+            diff::of_file("a.yaml", &text, &format!("{text}\n# new\n"), &Credentials::default());
+            let files: Files = (0..5).map(|number| (format!("{number}.yaml"), text.clone())).collect();
+            let _ = edit::apply(&PreparedFix::default(), &files, Scope::Workload);
+            (git_edits::TARGET.check)(format!("\n{text}").as_bytes());
+        }
+        edit::automation_warnings(&"a\n".repeat(250_000), &"b\n".repeat(250_000));
+    });
+}
+
+#[test]
+#[ignore = "slow: masks the largest ConfigMaps"]
+fn worst_config_maps_fit_the_caps() {
+    capped(|| {
+        find_credentials(&small_maps(100_000));
+        find_credentials(&small_maps(420_000));
+        // With these escapes, a layer does not double the backslashes.
+        let layers = (0..200).fold(String::new(), |inner, _| {
+            let escaped = inner.replace('\\', r"\u005c").replace('"', r"\u0022");
+            format!(r#"{{"":{}"{escaped}"{}}}"#, "[".repeat(120), "]".repeat(120))
+        });
+        find_credentials(&layers);
+    });
+}
+
+#[test]
+#[ignore = "slow: reads the longest lines"]
+fn worst_logs_and_alerts_fit_the_caps() {
+    capped(|| {
+        for piece in ["{\"a\":", "[", "a=\"", "error: ", "\\"] {
+            let lines = vec![piece.repeat((16 << 10) / piece.len()); 32];
+            diagnose_log(ResourceRef::new("Pod", "shop", "web"), &lines, &LogRules::default());
+        }
+        for alert in [small_maps(400_000), "[".repeat(1 << 20), vec!["{}"; 500_000].join(",")] {
+            (alerts::TARGET.check)(format!(r#"{{"version":"4","alerts":[{alert}]}}"#).as_bytes());
+        }
+    });
+}
