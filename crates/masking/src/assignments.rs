@@ -45,9 +45,9 @@ pub(crate) const EXPLANATIONS: &[&str] = &[
 ];
 /// Characters that follow the last quote of a string in JSON.
 pub(crate) const AFTER_STRING: [char; 7] = [',', ':', '}', ']', ' ', '\r', '\n'];
-const MAX_NAME_CHARS: usize = 256;
+pub(crate) const MAX_NAME_CHARS: usize = 256;
 /// A word is judged by its start, so that a long one with many names takes linear time.
-const MAX_JUDGED_BYTES: usize = 256;
+pub(crate) const MAX_JUDGED_BYTES: usize = 256;
 
 /// Returns None if the text has no such value.
 pub(crate) fn mask(text: &str) -> Option<String> {
@@ -138,7 +138,7 @@ fn word_length(text: &str) -> usize {
 
 /// Returns the length of a value up to its closing quote or the end of its line. `open` is the
 /// opening quote with its backslashes.
-fn quoted_length(text: &str, open: &str) -> usize {
+pub(crate) fn quoted_length(text: &str, open: &str) -> usize {
     let mut backslashes = 0_usize;
     for (at, c) in text.char_indices() {
         let is_escaped = !backslashes.is_multiple_of(2);

@@ -7,12 +7,16 @@ mod assignments;
 mod continuations;
 mod credentials;
 mod errors;
+mod escapes;
 mod files;
 mod markup;
 mod names;
+mod pairs;
 mod personal;
 mod policy;
+mod private_keys;
 mod tokens;
+mod unmasked;
 mod variables;
 
 pub use credentials::{Candidates, Credentials, unmasks};
@@ -21,11 +25,12 @@ pub use names::is_sensitive_name;
 pub use personal::{Scrubber, for_model};
 pub use policy::{mask_urls, policy};
 pub use tokens::text;
+pub use unmasked::{Unmasked, original_positions, without_first_word, without_last_word};
 pub use variables::is_sensitive_variable;
 
 use opsdeck_resources::audit_event::Actor;
 use serde_json::Value;
-use std::{collections::BTreeMap, mem};
+use std::{collections::BTreeMap, mem, ops::Range};
 
 /// Replaces a credential.
 pub const MASK: &str = "***";
@@ -189,4 +194,17 @@ fn mask_all(value: &mut Value) {
         Value::String(_) | Value::Number(_) => *value = MASK.into(),
         Value::Bool(_) | Value::Null => {}
     }
+}
+
+/// Replaces parts of a text. Parts that touch or overlap share one mask.
+fn replace_ranges(text: &str, mut ranges: Vec<Range<usize>>) -> String {
+    ranges.sort_by_key(|range| range.start);
+    let (mut masked, mut position) = (String::new(), 0);
+    for range in ranges {
+        if range.start > position || masked.is_empty() {
+            masked.extend([&text[position..range.start], MASK]);
+        }
+        position = position.max(range.end);
+    }
+    masked + &text[position..]
 }

@@ -1,7 +1,7 @@
 //! Names of members, parameters and variables that hold credentials.
 
 /// Names that contain one of these, without separators, are sensitive.
-const SENSITIVE: &[&str] = &[
+pub(crate) const SENSITIVE: &[&str] = &[
     "accesskey",
     "apikey",
     "authkey",
@@ -23,7 +23,7 @@ const SENSITIVE: &[&str] = &[
     "token",
 ];
 /// Words that are sensitive on their own, but not inside other words.
-const SENSITIVE_WORDS: &[&str] = &["creds", "pass", "pw", "pwd", "salt"];
+pub(crate) const SENSITIVE_WORDS: &[&str] = &["creds", "pass", "pw", "pwd", "salt"];
 /// Last words that turn a credential into a setting about it, such as `tokenTTL`, or into a
 /// reference to a Secret, such as `secretName`.
 const HARMLESS_ENDINGS: &[&str] = &[
@@ -60,8 +60,11 @@ pub fn is_sensitive_name(name: &str) -> bool {
         || words
             .last()
             .is_some_and(|word| HARMLESS_ENDINGS.contains(&word.as_str()));
+    // A plain `auth` is often a section or a method, but a header such as `X-Auth` is neither.
+    let is_header = matches!(&words[..], [first, .., last] if first == "x" && last == "auth");
     !is_harmless
-        && (SENSITIVE.iter().any(|sensitive| joined.contains(sensitive))
+        && (is_header
+            || SENSITIVE.iter().any(|sensitive| joined.contains(sensitive))
             || words.iter().any(|word| SENSITIVE_WORDS.contains(&word.as_str())))
 }
 

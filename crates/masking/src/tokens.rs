@@ -10,16 +10,11 @@ use std::{borrow::Cow, sync::LazyLock};
 /// The patterns are also applied to serialized JSON. They must not match quotes or backslashes,
 /// except `\\?["']` around the name and before the value of a member.
 const TOKEN_SHAPES: &[&str] = &[
-    // A private key, up to its end, or all that follows if it is cut. It comes first, because the
-    // other patterns would mask only the start of `token=-----BEGIN …`.
-    r"-----BEGIN [A-Z ]*PRIVATE KEY-----(?:(?:[^\\\x22]|\\+[nr/])*?-----END [A-Z ]*PRIVATE KEY-----|(?:[^\\\x22]|\\+[nr/])*)",
-    // The end of a log can start within a key.
-    r"^[A-Za-z0-9+/=\r\n]+-----END [A-Z ]*PRIVATE KEY-----",
     // Authorization: Bearer …, Cookie: …
     r"(?i)(?P<keep>authorization[\\\x22']*\s*[:=]\s*[\\\x22']*(?:basic|bearer|digest|token)\s+)[^\s\\\x22',;]+",
     r"(?i)(?P<keep>(?-u:\b)bearer\s+)[a-z0-9._~+/=-]{8,}",
     r"(?i)(?P<keep>(?-u:\b)(?:set-)?cookie:\s*)[^\\\x22'\r\n]+",
-    r"(?i)(?P<keep>(?-u:\b)x-api-key:\s*)[^\s\\\x22']+",
+    r"(?i)(?P<keep>(?-u:\b)x-api-key:\s*)[^\s\\\x22'\[][^\s\\\x22']*",
     // --password …
     r"(?i)(?P<keep>--[a-z-]*(?:password|token|secret|api-key)\s+)[^\s\\\x22'-][^\s\\\x22']*",
     // https://user:password@host
@@ -69,6 +64,8 @@ const TOKEN_SHAPES: &[&str] = &[
     r"(?-u:\b)pypi-[A-Za-z0-9_-]{16,}",
     r"(?-u:\b)SG\.[A-Za-z0-9_-]{16,}\.[A-Za-z0-9_-]{16,}",
     r"(?-u:\b)hv[brs]\.[A-Za-z0-9_-]{20,}",
+    // An API key of Opsdeck. The names of its metrics have no capital letters.
+    r"(?-u:\b)opsdeck_[a-z0-9_-]{0,26}[A-Z][A-Za-z0-9_-]{16,}",
     // Identity of an API key without a name: the start of its hash, which confirms a guessed key.
     r"(?P<keep>(?:^|[^A-Za-z0-9-])key-)[0-9a-f]{12}(?-u:\b)",
 ];
@@ -88,9 +85,7 @@ pub fn text(text: &str) -> Cow<'_, str> {
 
 /// Applies a mask to a text without its colors. A text without credentials keeps them.
 pub(crate) fn ignoring_colors(text: &str, mask: impl Fn(&str) -> Cow<'_, str>) -> Cow<'_, str> {
-    static COLOR: LazyLock<Regex> =
-        LazyLock::new(|| Regex::new(r"(?:\x1b|\\+(?:u001[bB]|x1b|033))\[[0-9;]*[mK]").expect("a valid pattern"));
-    let Cow::Owned(plain) = COLOR.replace_all(text, "") else {
+    let Cow::Owned(plain) = without_colors(text) else {
         return mask(text);
     };
     match mask(&plain) {
@@ -99,13 +94,21 @@ pub(crate) fn ignoring_colors(text: &str, mask: impl Fn(&str) -> Cow<'_, str>) -
     }
 }
 
+pub(crate) fn without_colors(text: &str) -> Cow<'_, str> {
+    static COLOR: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?:\x1b|\\+(?:u001[bB]|x1b|033))\[[0-9;]*[mK]").expect("a valid pattern"));
+    COLOR.replace_all(text, "")
+}
+
 fn mask_shapes(text: &str) -> Cow<'_, str> {
-    let mut masked = Cow::Borrowed(text);
+    // Keys come first, because the others would mask only the start of `token=-----BEGIN …`.
+    let mut masked = crate::private_keys::mask(text).map_or(Cow::Borrowed(text), Cow::Owned);
     for index in &SET.matches(text) {
         let shown = REGEXES[index].replace_all(&masked, "${keep}***${rest}");
         masked = shown.into_owned().into();
     }
     let masked = crate::markup::mask(&masked).map_or(masked, Cow::Owned);
     let masked = crate::assignments::mask(&masked).map_or(masked, Cow::Owned);
+    let masked = crate::pairs::mask(&masked).map_or(masked, Cow::Owned);
     crate::continuations::mask(&masked).map_or(masked, Cow::Owned)
 }

@@ -22,7 +22,7 @@ pub fn is_sensitive_variable(name: &str, value: &str) -> bool {
 }
 
 /// Recognizes `Tr0ub4dor&3`, but no options, paths, addresses or lists.
-fn is_password(value: &str) -> bool {
+pub(crate) fn is_password(value: &str) -> bool {
     let classes = [char::is_ascii_lowercase, char::is_ascii_uppercase, char::is_ascii_digit];
     value.len() >= MIN_PASSWORD_LENGTH
         && !value.starts_with('-')
@@ -31,7 +31,7 @@ fn is_password(value: &str) -> bool {
 }
 
 /// Recognizes random bytes in hexadecimal or Base64.
-fn has_token(value: &str) -> bool {
+pub(crate) fn has_token(value: &str) -> bool {
     let mut parts = value.split(|c: char| !c.is_ascii_alphanumeric());
     parts.any(|part| {
         let pairs = part.as_bytes().windows(2);

@@ -71,3 +71,11 @@ fn only_harmless_name_unmasks() {
     ));
     assert!(unmasks(&args("--password"), &args("--note")));
 }
+
+#[test]
+fn escapes_of_loggers_hide_no_value() {
+    let credentials = Credentials::of([&container(&[("DB_PASSWORD", "&sword/fïsh+")])]);
+    for escaped in [r"\u0026sword/fïsh+", r"&sword\/f\u00efsh\u002B"] {
+        assert_eq!(credentials.mask(&format!(r"\u003c{escaped}\/")), r"\u003c***\/");
+    }
+}

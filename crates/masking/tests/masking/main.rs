@@ -7,6 +7,8 @@ mod files;
 mod markup;
 mod names;
 mod objects;
+mod pairs;
 mod policy;
+mod private_keys;
 mod tokens;
 mod variables;

@@ -21,6 +21,7 @@ fn credentials_are_sensitive() {
         "private-key",
         "AWS_ACCESS_KEY",
         "Set-Cookie",
+        "X-Auth",
     ] {
         assert!(is_sensitive_name(name), "{name}");
     }

@@ -1,0 +1,78 @@
+//! Texts that can have credentials.
+
+use crate::Credentials;
+use std::fmt;
+
+/// The lines that a program has written. Only masking gives access to them, because a credential
+/// is not recognized after it has been cut, wrapped or grouped.
+#[derive(Clone, Default, PartialEq)]
+pub struct Unmasked(Vec<String>);
+
+impl Unmasked {
+    /// Returns the masked lines, each with its position among the original ones. One mask can
+    /// replace several lines, such as those of a private key.
+    pub fn mask(&self, credentials: &Credentials) -> Vec<(usize, String)> {
+        let text = self.0.join("\n");
+        let masked = credentials.mask(&text);
+        if masked == text {
+            return self.0.iter().cloned().enumerate().collect();
+        }
+        let positions = original_positions(&crate::tokens::without_colors(&text), &masked);
+        positions
+            .into_iter()
+            .zip(masked.split('\n').map(str::to_owned))
+            .collect()
+    }
+}
+
+impl From<&str> for Unmasked {
+    fn from(text: &str) -> Self {
+        Self(text.lines().map(str::to_owned).collect())
+    }
+}
+
+impl Extend<String> for Unmasked {
+    fn extend<T: IntoIterator<Item = String>>(&mut self, lines: T) {
+        self.0.extend(lines);
+    }
+}
+
+impl fmt::Debug for Unmasked {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "Unmasked({} lines)", self.0.len())
+    }
+}
+
+/// Returns, for each line of a masked text, its position among the original lines.
+pub fn original_positions(original: &str, masked: &str) -> Vec<usize> {
+    let [original, masked] = [original, masked].map(|text| text.split('\n').collect::<Vec<_>>());
+    let (mut positions, mut position) = (Vec::new(), 0);
+    let mut lost = original.len().saturating_sub(masked.len());
+    for (number, line) in masked.iter().enumerate() {
+        positions.push(position);
+        let is_changed = original.get(position) != Some(line);
+        position += 1;
+        if lost > 0 && is_changed {
+            let mut following = original.iter().skip(position).take(lost + 1);
+            let skipped = following.position(|it| Some(it) == masked.get(number + 1));
+            position += skipped.unwrap_or_default();
+            lost -= skipped.unwrap_or_default();
+        }
+    }
+    positions
+}
+
+/// Removes the last word of a text whose end was cut off before all credentials were known.
+pub fn without_last_word(text: &str) -> &str {
+    text.trim_end_matches(is_in_word)
+}
+
+/// Removes the first word of a text whose start was cut off.
+pub fn without_first_word(text: &str) -> &str {
+    text.trim_start_matches(is_in_word)
+}
+
+/// Neither JSON nor the scripts after Cyrillic, such as Chinese, need spaces between words.
+fn is_in_word(c: char) -> bool {
+    !c.is_whitespace() && c != '"' && c <= '\u{52f}'
+}
