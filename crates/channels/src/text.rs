@@ -1,17 +1,20 @@
 //! Cleans texts and cuts them to the limits of a receiver.
 
+use opsdeck_domain::text::is_directional;
+
 const ELLIPSIS: char = '…';
 const ZERO_WIDTH_SPACE: char = '\u{200B}';
 
-/// Removes control characters except line breaks.
+/// Removes control characters except line breaks, and changes of direction.
 pub(crate) fn printable(text: &str) -> String {
     let text = text
         .replace('\t', " ")
-        .replace(|c: char| c != '\n' && c.is_control(), "");
+        .replace(|c: char| is_directional(c) || (c != '\n' && c.is_control()), "");
     text.trim().to_owned()
 }
 
 pub(crate) fn one_line(text: &str) -> String {
+    let text = text.replace(is_directional, "");
     let words = text.split(|c: char| c.is_whitespace() || c.is_control());
     words.filter(|word| !word.is_empty()).collect::<Vec<_>>().join(" ")
 }
@@ -61,4 +64,14 @@ pub(crate) fn break_mentions(text: &str) -> String {
         }
     }
     broken
+}
+
+#[cfg(test)]
+mod tests {
+    #[test]
+    fn changes_of_direction_are_removed() {
+        for clean in [super::printable, super::one_line] {
+            assert_eq!(clean("scale to \u{202e}01\u{202c}"), "scale to 01");
+        }
+    }
 }

@@ -23,11 +23,18 @@ pub fn printable(text: &str) -> Cow<'_, str> {
 
 /// Returns the text of a person as one line, without the invisible characters of a pasted text.
 pub fn typed_line(text: &str) -> String {
-    // These characters change the direction of the text that follows them.
-    let is_directional = |c: char| matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}');
+    visible(text).split_whitespace().collect::<Vec<_>>().join(" ")
+}
+
+/// Like [`printable`], and also removes the control characters of Unicode and changes of direction.
+pub fn visible(text: &str) -> String {
     let is_hidden = |c: char| is_directional(c) || (c.is_control() && !c.is_whitespace());
-    let visible = printable(text).replace(is_hidden, "");
-    visible.split_whitespace().collect::<Vec<_>>().join(" ")
+    printable(text).replace(is_hidden, "")
+}
+
+/// Returns true for the characters that change the direction of the text that follows them.
+pub fn is_directional(c: char) -> bool {
+    matches!(c, '\u{202a}'..='\u{202e}' | '\u{2066}'..='\u{2069}')
 }
 
 /// Cuts a text after `max_chars` characters.

@@ -13,6 +13,7 @@ use opsdeck_api::{
     incident::{INCIDENTS, IncidentItem},
     kinds::KindInfo,
 };
+use opsdeck_domain::text::visible;
 use opsdeck_resources::moment;
 use opsdeck_store::catalog::{Indexed, Row};
 use regex::Regex;
@@ -117,9 +118,9 @@ fn cell(value: &Value) -> String {
         Value::Bool(_) | Value::Number(_) => value.to_string(),
         Value::String(text) => match time(text) {
             Some(time) => time,
-            None => escape_formulas(text).into_owned(),
+            None => escape_formulas(&visible(text)).into_owned(),
         },
-        Value::Array(_) | Value::Object(_) => escape_formulas(&value.to_string()).into_owned(),
+        Value::Array(_) | Value::Object(_) => escape_formulas(&visible(&value.to_string())).into_owned(),
     }
 }
 
@@ -167,6 +168,12 @@ mod tests {
             assert_eq!(cell(&json!(text)), escaped);
         }
         assert_eq!(cell(&json!({"a": ";=1"})), r#"{"a":";'=1"}"#);
+    }
+
+    #[test]
+    fn escape_sequences_are_removed() {
+        assert_eq!(cell(&json!("\x1b[2J=a\u{9b}\u{202e}b\x07\nc")), "'=ab\nc");
+        assert_eq!(cell(&json!(["a\u{202e}"])), r#"["a"]"#);
     }
 
     #[test]
