@@ -2,7 +2,7 @@
 
 use crate::{ObjectWatches, signals::get_json};
 use futures_util::{StreamExt as _, stream};
-use opsdeck_diagnosis::{Cluster, ConfigCredentials, CredentialCache, Diagnosis};
+use opsdeck_diagnosis::{Cluster, ConfigCredentials, CredentialCache, Diagnosis, Logs};
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -18,15 +18,23 @@ const PARALLEL_READS: usize = 8;
 #[derive(Debug, Default)]
 pub struct CredentialReader {
     cache: CredentialCache,
+    logs: Logs,
     listed: BTreeMap<String, (Instant, Vec<Arc<ConfigCredentials>>)>,
 }
 
 impl CredentialReader {
+    /// Adds the results of the last diagnosis, without a request.
+    pub fn add_known(&self, cluster: &mut Cluster) {
+        cluster.credential_cache = self.cache.clone();
+        cluster.logs.reuse(&self.logs);
+        self.add_listed(cluster);
+    }
+
     /// Only a server watches the values of ConfigMaps. A command lists them where it has log lines.
     pub async fn add_to(&mut self, cluster: &mut Cluster, watches: &ObjectWatches) {
         cluster.credential_cache = self.cache.clone();
         let counts = &cluster.log_counts;
-        let mut due = BTreeSet::from_iter(cluster.logs.iter().map(|(it, _)| it.namespace.clone()));
+        let mut due = BTreeSet::from_iter(cluster.logs.containers().map(|it| it.namespace.clone()));
         due.extend(
             counts
                 .workloads()
@@ -34,6 +42,8 @@ impl CredentialReader {
                 .map(|it| it.namespace.clone()),
         );
         self.list(due, cluster, watches).await;
+        cluster.mask_logs();
+        self.logs = cluster.logs.clone();
     }
 
     /// The remarks on a fix can quote notes and Events of a namespace in which no log has errors.
@@ -59,6 +69,12 @@ impl CredentialReader {
         });
         let read: Vec<_> = reads.buffer_unordered(PARALLEL_READS).collect().await;
         self.listed.extend(read.into_iter().flatten());
-        cluster.config_credentials = self.listed.values().flat_map(|(_, found)| found.clone()).collect();
+        self.add_listed(cluster);
+    }
+
+    fn add_listed(&self, cluster: &mut Cluster) {
+        if !self.listed.is_empty() {
+            cluster.config_credentials = self.listed.values().flat_map(|(_, found)| found.clone()).collect();
+        }
     }
 }

@@ -6,6 +6,7 @@ use http_body_util::BodyExt as _;
 use hyper::body::Bytes;
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{Cluster, ContainerRef, Unread, containers_to_explain, split_time};
+use opsdeck_masking::without_last_word;
 use serde_json::Value;
 use std::{
     collections::{BTreeMap, HashMap, HashSet},
@@ -196,7 +197,10 @@ impl LogCache {
             Ok(Some((StatusCode::FORBIDDEN, _))) => Err(Unread::Forbidden),
             Ok(Some((StatusCode::BAD_REQUEST, _))) if previous => Ok(Vec::new()),
             Ok(Some((status, log))) if status.is_success() => {
-                Ok(String::from_utf8_lossy(&log).lines().map(str::to_owned).collect())
+                let text = String::from_utf8_lossy(&log);
+                let is_cut = log.len() >= bytes;
+                let text = if is_cut { without_last_word(&text) } else { &text };
+                Ok(text.lines().map(str::to_owned).collect())
             }
             _ => Err(Unread::Failed),
         }
@@ -332,6 +336,18 @@ mod tests {
         let (container, deadline) = (ContainerRef::new("shop", "web", "app"), Instant::now() + LOG_TIMEOUT);
         let lines = cache.read_log(&container, MAX_LOGS, false, deadline).await.unwrap();
         assert!(lines[0].contains("tailLines=50&limitBytes=34568&"), "{lines:?}");
+    }
+
+    #[tokio::test]
+    async fn word_at_size_limit_is_dropped() {
+        let full = tower::service_fn(|_: Request<Body>| async {
+            let log = format!("{:>34568}", "login with swordfi");
+            http::Response::builder().body(Body::from(log.into_bytes()))
+        });
+        let cache = LogCache::new(Client::new(full, "shop"));
+        let (container, deadline) = (ContainerRef::new("shop", "web", "app"), Instant::now() + LOG_TIMEOUT);
+        let lines = cache.read_log(&container, MAX_LOGS, false, deadline).await.unwrap();
+        assert_eq!(lines[0].trim(), "login with");
     }
 
     #[test]

@@ -159,7 +159,7 @@ impl Sampler {
         let reads = schedule::next_reads(&targets, |it| self.logs.history(it), usize::MAX, false, now);
         self.logs.rules = cluster.log_rules.clone();
         let deadline = Instant::now() + ROUND_TIMEOUT;
-        self.logs.read(&self.client, reads, deadline, now).await;
+        self.logs.read(&self.client, cluster, reads, deadline, now).await;
     }
 
     /// Notes the ready replicas and the restarts of the workloads.
@@ -243,9 +243,9 @@ impl Sampler {
             is_large,
             now,
         );
-        let cut = self.logs.read(client, reads, deadline, now).await;
+        let cut = self.logs.read(client, cluster, reads, deadline, now).await;
         if reads_all {
-            self.logs.read(client, cut, deadline, now).await;
+            self.logs.read(client, cluster, cut, deadline, now).await;
         }
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
         let mut maps: Vec<_> = targets.into_iter().flat_map(|target| target.config_maps).collect();

@@ -179,7 +179,6 @@ impl Diagnoser {
         let mut part = self.part(&cluster, now);
         self.took = started.elapsed();
         self.add_signals(&mut cluster, &mut part, now).await;
-        self.credentials.add_to(&mut cluster, &self.watches).await;
         if let Some(descriptions) = &mut self.descriptions {
             descriptions.update(&cluster).await;
             descriptions.add_to(&mut cluster);
@@ -259,6 +258,7 @@ impl Diagnoser {
         self.sampler.note_states(followed, now);
         let logs = mem::take(&mut followed.logs);
         cluster.logs = logs;
+        self.credentials.add_known(cluster);
         if let Some(prometheus) = &mut self.prometheus {
             let signals = prometheus.read(cluster, self.sampler.has_problems(), now).await;
             cluster.unread_metrics = prometheus.warning().map(|_| Unread::Failed);
@@ -271,7 +271,10 @@ impl Diagnoser {
             true => self.sampler.copy_to(cluster),
             false => self.sampler.add_to(cluster, now).await,
         }
+        self.credentials.add_to(cluster, &self.watches).await;
         if let Some(part) = part.as_mut().filter(|_| !self.is_early) {
+            part.config_credentials.clone_from(&cluster.config_credentials);
+            part.credential_cache = cluster.credential_cache.clone();
             self.sampler.copy_to(part);
             (part.logs, part.unread_metrics) = (cluster.logs.clone(), cluster.unread_metrics);
         }
@@ -307,6 +310,7 @@ impl Diagnoser {
     pub(crate) async fn read_leaving_logs(&mut self, now: Timestamp) {
         let mut cluster = self.watches.cluster();
         cluster.log_rules = self.rules.borrow().clone();
+        self.credentials.add_known(&mut cluster);
         self.sampler.read_leaving_logs(&cluster, now).await;
     }
 

@@ -15,6 +15,7 @@ mod index;
 pub(crate) mod job;
 pub(crate) mod limits;
 pub(crate) mod load;
+pub(crate) mod logs;
 pub(crate) mod managers;
 pub(crate) mod metadata;
 pub(crate) mod migrations;

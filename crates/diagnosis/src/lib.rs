@@ -61,7 +61,7 @@ pub use crate::{
     changes::{
         declared::{LiveObjects, NamespacedKind, Release},
         edit::Edit,
-        failed::{FailureText, failed_fields, repair_of, sets_failed_value},
+        failed::{FailureText, failed_fields, lowers_failed_limit, repair_of, sets_failed_value},
         listing::list_changes,
         observed::{ObjectVersion, changes_between, clean_manifest, manifest_changes},
         recent::SuspectRollout,
@@ -77,9 +77,10 @@ pub use crate::{
         table::{Row, Table},
     },
     facts::{
-        cluster::{BuiltInKind, Cluster, Logs, MetadataList, ObjectList, Visitor, visit_kinds},
+        cluster::{BuiltInKind, Cluster, MetadataList, ObjectList, Visitor, visit_kinds},
         credentials::{ConfigCredentials, CredentialCache},
         dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
+        logs::Logs,
         metadata::{IGNORE_ANNOTATION, REPOSITORY_ANNOTATION, REVISION_ANNOTATION},
         old_revision::OldRevision,
         past::{ClientSymptoms, Past},
@@ -100,6 +101,7 @@ pub use crate::{
         messages::matching_message_ids,
         prohibitions::is_meant_to_stay,
         records::{Record as LogRecord, records as log_records},
+        stacks::is_stack_frame,
         team::LogRules,
     },
     model::{

@@ -22,6 +22,7 @@ mod contract;
 mod contradictions;
 mod crash_consistency;
 mod curl;
+mod cut_passwords;
 mod database;
 mod decision_forms;
 mod deployment;

@@ -2,6 +2,7 @@
 
 use crate::{
     agents::{call, logs::reader_of, with_recording},
+    cut_passwords::{PASSWORD, leaked_part},
     openapi_validation::DOCUMENT,
     page_routes,
     test_app::{ABOUT, ADMIN, KEYS, TestApp, access_control},
@@ -12,7 +13,7 @@ use jiff::Timestamp;
 use opsdeck_api::failed_value::FailedValue;
 use opsdeck_cluster::recording;
 use opsdeck_controllers::{Name, explanations, incidents::write_incidents};
-use opsdeck_diagnosis::{Cluster, ContainerRef, ResourceRef, Severity, failed_fields};
+use opsdeck_diagnosis::{BuiltInKind as _, Cluster, ContainerRef, ResourceRef, Severity, failed_fields};
 use opsdeck_domain::{
     fixes::Observed,
     incidents::{findings::find_problems, lifecycle::Observation},
@@ -38,7 +39,10 @@ const BARE: &str = "FATAL: password authentication failed with swordfish tunafis
 fn log() -> Vec<String> {
     let shapes = include_str!("passwords.txt").replace('␛', "\x1b");
     let plant = |(number, shape): (usize, &str)| shape.replace('§', &format!("Zebra{MARK}{number}x"));
-    shapes.lines().enumerate().map(plant).chain([BARE.into()]).collect()
+    // Wherever an output cuts this line, the cut is likely to be within a password.
+    let last = format!("{BARE}\u{202e}{}", format!(" {PASSWORD}").repeat(22));
+    let header = "expected -----BEGIN PRIVATE KEY-----".to_owned();
+    shapes.lines().enumerate().map(plant).chain([header, last]).collect()
 }
 
 fn add(cluster: &mut Cluster, kind: &str, name: &str, mut object: Value) {
@@ -57,6 +61,12 @@ fn cluster(now: Timestamp) -> Cluster {
     add(&mut cluster, "Deployment", "cache", json!({ "spec": spec }));
     let data = json!({"DB_PASSWORD": "tunafish", "app.ini": "[db]\npassword = catfish\n", "DEMO_PASSWORD": "password"});
     add(&mut cluster, "ConfigMap", "settings", json!({ "data": data }));
+    add(
+        &mut cluster,
+        "ConfigMap",
+        "mail",
+        json!({"data": {"SMTP_PASSWORD": PASSWORD}}),
+    );
     let crashed = json!({
         "name": "app", "ready": false, "restartCount": 5, "state": {"waiting": {"reason": "CrashLoopBackOff"}},
         "lastState": {"terminated": {"exitCode": 1, "reason": "Error", "finishedAt": now}},
@@ -81,6 +91,7 @@ fn cluster(now: Timestamp) -> Cluster {
         log(),
         true,
     );
+    cluster.mask_logs();
     cluster
 }
 
@@ -89,6 +100,7 @@ fn assert_no_password(output: &str, text: &str) {
     let context = |(at, _): (usize, &str)| &text[text.floor_char_boundary(at.saturating_sub(40))..at];
     let leaks = Vec::from_iter(text.match_indices(MARK).map(context));
     assert!(leaks.is_empty(), "{output}: {leaks:#?}");
+    assert_eq!(leaked_part(text, PASSWORD), None, "{output}");
 }
 
 /// The mask shows that the output has quoted a password.
@@ -184,7 +196,9 @@ async fn no_output_shows_a_planted_password() {
     }
     post(format!("/incidents/{name}/comment"), json!({"text": log().join("\n")})).await;
     post(format!("/incidents/{name}/correct"), json!({ "cause": BARE })).await;
-    search(&format!("/api/v1/incidents/{name}/issue")).await;
+    let draft = format!("/api/v1/incidents/{name}/issue");
+    search(&draft).await;
+    assert!(!app.get(&draft).key(ADMIN).expect_ok().await.text.contains('\u{202e}'));
     assert_no_route_shows_password(&app, "cache").await;
     post(format!("/incidents/{name}/resolve"), json!({ "resolution": BARE })).await;
     let postmortem = || app.object::<PostMortem>("shop", &format!("pm-{name}"))?.status.clone();
@@ -368,4 +382,25 @@ fn set_follows_changes_of_its_namespace() {
     );
     cluster.deployments.retain(|_| false);
     assert_eq!(cluster.credentials("shop").mask("swordfish catfish"), "swordfish ***");
+}
+
+#[test]
+fn password_of_old_revision_is_masked() {
+    let container = json!({"name": "app", "env": [{"name": "DB_PASSWORD", "value": "goldfish"}]});
+    let owner = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "api", "uid": "a", "controller": true});
+    let replica_set = json!({
+        "metadata": {
+            "namespace": "shop", "name": "api-old", "ownerReferences": [owner],
+            "annotations": {"deployment.kubernetes.io/revision": "1"},
+        },
+        "spec": {"replicas": 0, "selector": {}, "template": {"spec": {"containers": [container]}}},
+    });
+    let mut read = Cluster::default();
+    read.add_trimmed("ReplicaSet", &replica_set).unwrap();
+    let watched = Cluster {
+        old_replica_sets: vec![Arc::new(read.replica_sets[0].to_old_revision().unwrap())],
+        ..Cluster::default()
+    };
+    assert_eq!(watched.credentials("shop").mask("was goldfish"), "was ***");
+    assert!(watched.credentials("bank").is_empty());
 }

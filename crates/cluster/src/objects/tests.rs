@@ -452,8 +452,11 @@ async fn command_reads_credentials_of_config_maps() {
     let watches = server.read(&["shop"], ReadMode::Once).await;
     let (mut cluster, mut reader) = (watches.cluster(), crate::credentials::CredentialReader::default());
     let container = json!({"namespace": "shop", "pod": "web", "container": "app"});
-    cluster.logs.add(serde_json::from_value(container).unwrap(), [], true);
+    cluster
+        .logs
+        .add(serde_json::from_value(container).unwrap(), ["swordfish".into()], true);
     reader.add_to(&mut cluster, &watches).await;
+    assert_eq!(cluster.logs.iter().next().unwrap().1[0], ["***"]);
     assert_eq!(cluster.credentials("shop").mask("swordfish"), "***");
 }
 

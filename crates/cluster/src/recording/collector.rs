@@ -161,6 +161,7 @@ impl Collector {
         let has_damage = warnings.has_damage();
         let mut warnings = warnings.into_lines();
         self.logs.assign_namespaces(&mut self.cluster);
+        self.cluster.mask_logs();
         self.coverage.apply(&mut self.cluster);
         warnings.extend(signals::keep_recorded(&mut self.cluster));
         self.clock.add_signals(&self.cluster.signals);

@@ -7,9 +7,10 @@ use http::StatusCode;
 use hyper::body::Bytes;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use opsdeck_diagnosis::{ContainerRef, LogCounts, LogRules, LogTarget, SIGNAL_WINDOW};
+use opsdeck_diagnosis::{Cluster, ContainerRef, LogCounts, LogRules, LogTarget, SIGNAL_WINDOW};
 use opsdeck_masking::Credentials;
 use std::{
+    cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     ops::Range,
 };
@@ -94,6 +95,7 @@ impl LogSampler {
     pub(super) async fn read<'a>(
         &mut self,
         client: &Client,
+        cluster: &Cluster,
         reads: Vec<Read<'a>>,
         deadline: Instant,
         now: Timestamp,
@@ -118,7 +120,7 @@ impl LogSampler {
                 Outcome::Read(log, is_rotated, credentials) => {
                     (until, failures) = (deadline, None);
                     cut.extend((log.len() >= MAX_BYTES).then_some(query.read));
-                    self.count(&query, &log, is_rotated, credentials, now);
+                    self.count(cluster, &query, &log, is_rotated, credentials, now);
                 }
                 Outcome::Short(log) => {
                     (until, failures) = (deadline, None);
@@ -181,7 +183,15 @@ impl LogSampler {
         }
     }
 
-    fn count(&mut self, query: &Query<'_>, log: &[u8], is_rotated: bool, credentials: Credentials, now: Timestamp) {
+    fn count(
+        &mut self,
+        cluster: &Cluster,
+        query: &Query<'_>,
+        log: &[u8],
+        is_rotated: bool,
+        credentials: Credentials,
+        now: Timestamp,
+    ) {
         let (workload, container) = (query.read.workload, query.read.container);
         self.refused.remove(&container.namespace);
         let is_cut = log.len() >= MAX_BYTES;
@@ -201,7 +211,15 @@ impl LogSampler {
         let Some(covered) = covered(text, query.since..now, is_full || is_rotated, is_cut) else {
             return;
         };
-        let mask = |line: &str| credentials.mask(line);
+        // The sets of all namespaces would take much memory, and only a cut needs one this early.
+        let of_namespace = LazyCell::new(|| cluster.credentials(&container.namespace));
+        let mask = |line: &str| {
+            let masked = credentials.mask(line);
+            if masked.len() > LogCounts::MAX_EXAMPLE_CHARS {
+                return of_namespace.mask(&masked);
+            }
+            masked
+        };
         if query.read.is_further {
             let mut further = LogCounts::default();
             further.add(workload, container, covered, text, &self.rules, mask);

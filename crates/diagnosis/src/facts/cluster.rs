@@ -7,7 +7,6 @@ use std::{
     sync::{Arc, OnceLock},
 };
 
-use jiff::Timestamp;
 use k8s_openapi::{
     ListableResource, Metadata,
     api::{
@@ -29,6 +28,7 @@ use opsdeck_resources::built_in::Json;
 use super::{
     credentials::{ConfigCredentials, CredentialCache},
     dynamic::DynamicObject,
+    logs::Logs,
     metadata::{controller, name, namespace, namespaced_name},
     old_revision::OldRevision,
     past::Past,
@@ -39,7 +39,7 @@ use super::{
 };
 use crate::{
     logs::LogRules,
-    model::{Change, ContainerRef, Drift, ResourceRef, note::Note},
+    model::{Change, Drift, ResourceRef, note::Note},
     signals::{LogCounts, Signals},
 };
 
@@ -380,98 +380,5 @@ impl<K> Deref for ObjectList<K> {
 
     fn deref(&self) -> &[Arc<K>] {
         &self.objects
-    }
-}
-
-/// The last log lines of containers.
-#[derive(Clone, Debug, Default)]
-pub struct Logs {
-    read: BTreeMap<ContainerRef, ContainerLog>,
-    /// The containers whose logs were wanted, but not read.
-    pub unread: BTreeMap<ContainerRef, Unread>,
-}
-
-#[derive(Clone, Debug, Default)]
-struct ContainerLog {
-    previous: Vec<String>,
-    current: Vec<String>,
-    /// The times of the lines of both runs, if they are known and not part of the lines.
-    times: [Vec<Option<Timestamp>>; 2],
-}
-
-impl Logs {
-    /// Adds lines of the current run of a container, or of its previous run.
-    pub fn add(&mut self, container: ContainerRef, lines: impl IntoIterator<Item = String>, is_previous: bool) {
-        let log = self.read.entry(container).or_default();
-        if is_previous {
-            &mut log.previous
-        } else {
-            &mut log.current
-        }
-        .extend(lines);
-    }
-
-    /// Sets the times of the lines of the previous and of the current run.
-    pub fn set_times(&mut self, container: &ContainerRef, times: [Vec<Option<Timestamp>>; 2]) {
-        if let Some(log) = self.read.get_mut(container) {
-            log.times = times;
-        }
-    }
-
-    pub(crate) fn times(&self, container: &ContainerRef, is_previous: bool) -> &[Option<Timestamp>] {
-        let log = self.read.get(container);
-        log.map_or(&[], |log| &log.times[usize::from(!is_previous)])
-    }
-
-    /// Returns one run as `kubectl logs --timestamps` prints it, or None if the log was not read.
-    pub fn timed_text(&self, container: &ContainerRef, is_previous: bool) -> Option<String> {
-        let lines = self.runs(container)?[usize::from(!is_previous)];
-        let times = self.times(container, is_previous);
-        let timed = lines.iter().enumerate().map(|(at, line)| match times.get(at) {
-            Some(Some(time)) => format!("{time} {line}\n"),
-            _ => format!("{line}\n"),
-        });
-        Some(timed.collect())
-    }
-
-    /// Returns the lines of a container, oldest first.
-    pub(crate) fn lines(&self, container: &ContainerRef) -> impl DoubleEndedIterator<Item = &str> {
-        self.read.get(container).into_iter().flat_map(ContainerLog::lines)
-    }
-
-    /// Returns the lines of the previous and of the current run, or None if the log was not read.
-    pub fn runs(&self, container: &ContainerRef) -> Option<[&[String]; 2]> {
-        let log = self.read.get(container)?;
-        Some([&log.previous, &log.current])
-    }
-
-    /// Returns each container with the lines of its previous and of its current run.
-    pub fn iter(&self) -> impl Iterator<Item = (&ContainerRef, [&[String]; 2])> {
-        let logs = self.read.iter();
-        logs.map(|(container, log)| (container, [log.previous.as_slice(), log.current.as_slice()]))
-    }
-
-    pub(crate) fn containers(&self) -> impl Iterator<Item = &ContainerRef> {
-        self.read.keys()
-    }
-
-    /// Returns the namespace and name of the pods with logs.
-    pub(crate) fn pods(&self) -> impl Iterator<Item = (&str, &str)> {
-        self.read
-            .keys()
-            .map(|container| (container.namespace.as_str(), container.pod.as_str()))
-    }
-
-    /// Returns the lines of all containers.
-    pub(crate) fn all_lines(&self) -> impl Iterator<Item = (&ContainerRef, &str)> {
-        self.read
-            .iter()
-            .flat_map(|(container, log)| log.lines().map(move |line| (container, line)))
-    }
-}
-
-impl ContainerLog {
-    fn lines(&self) -> impl DoubleEndedIterator<Item = &str> {
-        self.previous.iter().chain(&self.current).map(String::as_str)
     }
 }

@@ -55,7 +55,7 @@ impl ConfigCredentials {
 }
 
 impl Cluster {
-    /// Returns the credentials in the workloads and ConfigMaps of a namespace.
+    /// Returns the credentials in the workloads, revisions and ConfigMaps of a namespace.
     pub fn credentials(&self, namespace: &str) -> Arc<Credentials> {
         let cache = || self.credential_cache.0.lock().unwrap_or_else(PoisonError::into_inner);
         let mut update = Update {
@@ -71,6 +71,14 @@ impl Cluster {
         update.add_all(&self.cron_jobs, |_| true);
         update.add_all(&self.jobs, |_| true);
         update.add_all(&self.pods, has_own_settings);
+        update.add_all(&self.controller_revisions, |_| true);
+        for revision in self
+            .old_replica_sets
+            .iter()
+            .filter(|it| it.workload.namespace == namespace)
+        {
+            update.add(revision, || Candidates::of(&json!(**revision)));
+        }
         for config in self.config_credentials.iter().filter(|it| it.namespace == namespace) {
             update.add(config, || config.candidates.clone());
         }

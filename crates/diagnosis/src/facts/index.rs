@@ -2,6 +2,7 @@
 
 mod related;
 mod start;
+mod termination;
 
 use std::{
     cell::{OnceCell, RefCell},
@@ -62,6 +63,7 @@ pub(crate) struct Index<'a> {
     last_report: Option<Timestamp>,
     start: start::Lookups<'a>,
     related: related::Lookups,
+    credentials: termination::CredentialsByNamespace,
     pub users: Users,
     losses: OnceCell<HashMap<String, Vec<Loss>>>,
     /// The ranked logs, by container and by whether the run is the previous one.
@@ -122,6 +124,7 @@ impl<'a> Index<'a> {
             last_report: cluster.time_is_lower_limit.then(|| last_report(cluster)).flatten(),
             start: start::Lookups::new(cluster),
             related: related::Lookups::default(),
+            credentials: RefCell::default(),
             users: Users::default(),
             losses: OnceCell::new(),
             summaries: RefCell::default(),

@@ -64,12 +64,11 @@ const MAX_RELATED_ERRORS: usize = 2;
 
 /// Returns the termination message as a log. The application writes it, or the kubelet fills it
 /// with the end of the log.
-fn termination_message(container: &ContainerView<'_>, run: Run) -> (Vec<String>, Summary) {
-    let message = match (run, container.terminated()) {
-        (Run::Ended, Some(ended)) => ended.message.as_deref().unwrap_or_default(),
-        _ => "",
+fn termination_message(index: &Index<'_>, container: &ContainerView<'_>, run: Run) -> (Vec<String>, Summary) {
+    let lines = match run {
+        Run::Ended => index.termination_message(container),
+        _ => Vec::new(),
     };
-    let lines: Vec<String> = message.lines().map(str::to_owned).collect();
     let summary = Summary::of(&lines, &[], |_| Novelty::Unknown);
     (lines, summary)
 }
@@ -91,7 +90,7 @@ pub(crate) fn deciding_quote(index: &Index<'_>, container: &ContainerView<'_>, r
         let evidence = quote(container, &log.lines[line.position], &line.text);
         (line, evidence)
     });
-    let (message, summary) = termination_message(container, run);
+    let (message, summary) = termination_message(index, container, run);
     let from_status = best_line(&summary).map(|mut line| {
         // A single line is not the end of a log, so the application has written it as its reason.
         if message.len() == 1 {
@@ -222,7 +221,7 @@ pub(crate) fn explain_run(
     };
     let log = runs::log(pod.index, container, run);
     explain(log.lines, &log.summary).or_else(|| {
-        let (lines, summary) = termination_message(container, run);
+        let (lines, summary) = termination_message(pod.index, container, run);
         explain(&lines, &summary)
     })
 }

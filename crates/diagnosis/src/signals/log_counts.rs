@@ -9,6 +9,7 @@ pub(crate) mod wordings;
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
 
 use jiff::Timestamp;
+use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
 use self::interval::{Interval, time_of};
@@ -20,7 +21,6 @@ use crate::{
     signals,
 };
 
-const MAX_EXAMPLE_CHARS: usize = 500;
 /// Pruning copies the counts that the last diagnosis shares. With many workloads, each one waits
 /// for this many seconds, so that they are not all in memory twice.
 const PRUNE_DELAY: i64 = 60;
@@ -38,6 +38,8 @@ type Containers = BTreeMap<String, Box<ContainerCounts>>;
 type Listed = Vec<(ResourceRef, Containers)>;
 
 impl LogCounts {
+    pub const MAX_EXAMPLE_CHARS: usize = 500;
+
     /// Counts the lines of a log that was read with `timestamps=true`. `covered` is the time of
     /// which it has all lines. Lines that an earlier read has covered are skipped.
     pub fn add(
@@ -253,6 +255,15 @@ impl LogCounts {
             }
             _ => Series::default(),
         }
+    }
+}
+
+/// Cuts a masked line between words, because a command reads the credentials of ConfigMaps only
+/// after it has found errors.
+fn shorten_example(line: &str) -> String {
+    match line.char_indices().nth(LogCounts::MAX_EXAMPLE_CHARS) {
+        Some((end, _)) => format!("{}…", without_last_word(&line[..end])),
+        None => line.to_owned(),
     }
 }
 

@@ -5,6 +5,7 @@
 use std::cmp::Reverse;
 
 use jiff::Timestamp;
+use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
 use super::{DynamicObject, conditions::Conditions, states};
@@ -87,9 +88,10 @@ pub(crate) struct Quote {
 
 impl Problem {
     pub(super) fn new(level: Level, state: String, message: &str, since: Option<Timestamp>) -> Self {
-        let message = message.trim();
-        let end = (0..=MAX_QUOTE_BYTES).rfind(|end| message.is_char_boundary(*end));
-        let message = &message[..end.unwrap_or(0)];
+        let mut message = message.trim();
+        if message.len() > MAX_QUOTE_BYTES {
+            message = without_last_word(&message[..message.floor_char_boundary(MAX_QUOTE_BYTES)]);
+        }
         let separator = if message.is_empty() { "" } else { ": " };
         let text = format!("{state}{separator}{message}");
         Self {

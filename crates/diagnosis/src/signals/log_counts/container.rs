@@ -10,9 +10,10 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    MAX_EXAMPLE_CHARS, Pattern,
+    Pattern,
     interval::{INTERVAL, Interval, interval_of, time_of},
     routes::Routes,
+    shorten_example,
     wordings::{Wordings, is_message, wording_of},
 };
 use crate::{
@@ -128,13 +129,17 @@ impl ContainerCounts {
                     self.last_failures.insert(pod.into(), time);
                 }
 
-                if let Some((rule, message)) = of_team {
+                if let Some((rule, _)) = of_team {
+                    let message = || {
+                        let masked = mask(text);
+                        team_error(log_rules, &masked).map_or(masked, |(_, message)| mask(&message))
+                    };
                     self.patterns
                         .entry(rule_key(rule))
                         .or_default()
-                        .count(pod, time, || mask(&message));
+                        .count(pod, time, message);
                 } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
-                    pattern.count(pod, time, || mask(&example(&record)));
+                    pattern.count(pod, time, || masked_example(own, &mask));
                 }
             }
         }
@@ -197,8 +202,7 @@ impl ContainerCounts {
         if self.migrations.len() == MAX_MIGRATIONS {
             self.migrations.remove(0);
         }
-        let line = line.chars().take(MAX_EXAMPLE_CHARS).collect();
-        self.migrations.push((pod.into(), line));
+        self.migrations.push((pod.into(), shorten_example(line)));
     }
 
     /// Returns None for a warning beyond the limit.
@@ -314,6 +318,13 @@ impl ContainerCounts {
         });
         points.collect()
     }
+}
+
+/// Masks a record before the reader cuts it, and again after the reader has unescaped it.
+fn masked_example(lines: &[(Timestamp, &str)], mask: impl Fn(&str) -> String) -> String {
+    let masked = mask(&Vec::from_iter(lines.iter().map(|(_, text)| *text)).join("\n"));
+    let record = records(masked.lines()).next();
+    record.map(|record| mask(&example(&record))).unwrap_or_default()
 }
 
 fn rule_key(id: &str) -> u64 {

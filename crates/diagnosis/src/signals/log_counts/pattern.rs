@@ -9,8 +9,8 @@ use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
 use super::{
-    MAX_EXAMPLE_CHARS,
     interval::{INTERVAL, interval_of, time_of},
+    shorten_example,
 };
 
 /// Seconds by which a repeated error can be late, and still go on.
@@ -33,7 +33,7 @@ impl Pattern {
             self.time = time;
         }
         if self.example.is_empty() {
-            self.example = example().chars().take(MAX_EXAMPLE_CHARS).collect();
+            self.example = shorten_example(&example());
         }
         *self.counts.entry(interval_of(time)).or_default() += 1;
         if self.pods.len() < 2 {

@@ -6,7 +6,7 @@ use std::collections::BTreeMap;
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use super::MAX_EXAMPLE_CHARS;
+use super::shorten_example;
 use crate::{
     logs::{lines::split_time, records::Record, requests::Request},
     model::prose::wording,
@@ -89,7 +89,7 @@ impl Wordings {
                 .map(|it| mask(it))
                 .filter(|it| !it.is_empty())
             {
-                example.line = line.chars().take(MAX_EXAMPLE_CHARS).collect();
+                example.line = shorten_example(&line);
             }
         }
     }
