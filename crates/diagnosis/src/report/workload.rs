@@ -26,6 +26,8 @@ use crate::{
 const DEFAULT_CONTAINER_ANNOTATION: &str = "kubectl.kubernetes.io/default-container";
 /// The length of the random end of a generated name.
 const RANDOM_SUFFIX_LENGTH: usize = 5;
+/// The API server cuts a longer `generateName`, so that the name has at most 63 characters.
+const MAX_PREFIX_LENGTH: usize = 58;
 
 #[derive(Clone, Debug, PartialEq)]
 pub struct WorkloadPod {
@@ -142,11 +144,8 @@ pub fn workload_events(cluster: &Cluster, resource: &ResourceRef, now: Timestamp
     objects.extend(workload.pods.iter().map(|pod| in_namespace("Pod", name(&pod.metadata))));
     objects.insert(in_namespace(&resource.kind, &resource.name));
     let was_own_pod = |object: &ResourceRef| {
-        let is_generated = |(prefix, suffix): (&str, &str)| {
-            prefixes.contains(prefix) && (suffix.len() == RANDOM_SUFFIX_LENGTH || suffix.parse::<u32>().is_ok())
-        };
         object.kind == "Pod"
-            && object.name.rsplit_once('-').is_some_and(is_generated)
+            && prefixes.iter().any(|owner| is_named_after(&object.name, owner))
             && cluster.pods.find(object).is_none()
     };
     let mut events: Vec<(ResourceRef, &Event)> = Vec::new();
@@ -167,6 +166,16 @@ pub fn workload_events(cluster: &Cluster, resource: &ResourceRef, now: Timestamp
     events.sort_by_key(|(_, event)| Reverse(event_time(event)));
     let summaries = events.into_iter().map(|(object, event)| (object, event_summary(event)));
     summaries.collect()
+}
+
+/// Returns whether a pod has a name that its owner would generate.
+fn is_named_after(pod: &str, owner: &str) -> bool {
+    let is_random = |suffix: &str| suffix.len() == RANDOM_SUFFIX_LENGTH && !suffix.contains('-');
+    if let Some(suffix) = pod.strip_prefix(owner).and_then(|rest| rest.strip_prefix('-')) {
+        return is_random(suffix) || suffix.parse::<u32>().is_ok();
+    }
+    let suffix = owner.get(..MAX_PREFIX_LENGTH).and_then(|cut| pod.strip_prefix(cut));
+    suffix.is_some_and(is_random)
 }
 
 /// Returns the versions of the pod template that the cluster still has, newest first.
@@ -202,4 +211,20 @@ pub(super) fn versions<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Wo
         });
     }
     versions
+}
+
+#[cfg(test)]
+mod tests {
+    use super::is_named_after;
+
+    #[test]
+    fn pod_of_long_owner_is_recognized() {
+        for length in [3, 57, 58, 70] {
+            let owner = "a".repeat(length);
+            let pod = format!("{:.58}x7k2p", format!("{owner}-"));
+            assert!(is_named_after(&pod, &owner), "{pod}");
+            assert!(!is_named_after(&pod, &"b".repeat(length)), "{pod}");
+        }
+        assert!(is_named_after("db-0", "db") && !is_named_after("db-old-0", "db"));
+    }
 }
