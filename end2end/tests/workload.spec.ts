@@ -39,4 +39,10 @@ test("tabs change without loading the page", async ({ page }) => {
     await expect(lines.filter({ hasNotText: "connection refused" })).toHaveCount(0);
     await expect(lines).not.toHaveCount(0);
   });
+
+  await test.step("phone shows the lines first", async () => {
+    await page.setViewportSize({ width: 390, height: 844 });
+    const top = (selector: string) => page.locator(selector).evaluate((it) => it.getBoundingClientRect().top);
+    await expect.poll(async () => (await top(".log-chart")) - (await top("#log"))).toBeGreaterThan(0);
+  });
 });

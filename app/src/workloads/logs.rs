@@ -29,6 +29,8 @@ use std::time::Duration;
 
 /// Each reload reads the ends of up to ten logs.
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(5);
+/// A search through whole logs is repeated only after this many intervals.
+const SCAN_INTERVALS: u8 = 12;
 /// People cannot tell more colours apart.
 const MAX_COLOURS: usize = 3;
 const PARAMETERS: [&str; 10] = [
@@ -56,11 +58,15 @@ pub(super) fn logs(page: Page) -> AnyView {
     }
     let logs = use_spec::<WorkloadLogs>(move || api_path(page));
     let can_grow = StoredValue::new(false);
+    let pause = StoredValue::new(0_u8);
     let logs = logs.reload_while(FOLLOW_INTERVAL, move || {
-        can_grow.get_value() && page.query.with_untracked(is_following) && !is_being_read()
+        pause.update_value(|intervals| *intervals = intervals.saturating_sub(1));
+        pause.get_value() == 0 && can_grow.get_value() && page.query.with_untracked(is_following) && !is_being_read()
     });
     let menus = quiet_transition(move || async move {
         let logs = logs.get().await.ok();
+        let is_scan = logs.as_ref().is_some_and(|it| it.scanned);
+        pause.try_set_value(if is_scan { SCAN_INTERVALS } else { 0 });
         can_grow.try_set_value(logs.as_ref().is_some_and(|it| it.live));
         logs.map(|it| filters::menus(page, &it)).into_any()
     });

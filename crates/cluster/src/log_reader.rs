@@ -1,5 +1,14 @@
 //! Reads the log of one container, or one object, on request.
 
+mod runs;
+mod scan;
+mod timed;
+
+pub use self::{
+    runs::Interruption,
+    scan::{LogScan, LogWindow},
+    timed::{LogPeriod, RunLog, TimedLog},
+};
 use crate::{
     ClusterAccess, ClusterConfigError,
     logs::{read_pod, request_log},
@@ -7,9 +16,8 @@ use crate::{
 };
 use http::StatusCode;
 use hyper::body::Bytes;
-use jiff::Timestamp;
 use kube::Client;
-use opsdeck_diagnosis::{ContainerRef, split_time};
+use opsdeck_diagnosis::is_output;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_masking::Credentials;
 use serde_json::Value;
@@ -18,11 +26,10 @@ use tokio::time::timeout;
 
 const MAX_BYTES: usize = 1 << 20;
 const READ_TIMEOUT: Duration = Duration::from_secs(10);
-pub const MAX_TIMED_LINES: usize = 5000;
+/// The runtime stores a long line in pieces of this size, and `tailLines` counts each piece.
+const PIECE_BYTES: usize = 16 << 10;
 /// The kubelet of a broken node does not respond, and the logs of the other pods wait for it.
 const TIMED_READ_TIMEOUT: Duration = Duration::from_secs(5);
-/// The reads of one log, each with fewer lines.
-const MAX_TIMED_READS: usize = 3;
 
 #[derive(Clone, OpaqueDebug)]
 pub struct LogReader {
@@ -38,18 +45,8 @@ pub struct RawLog {
     pub text: String,
     /// The newest lines are missing, because the lines before them have used up the size limit.
     pub is_cut: bool,
-    /// The credentials of the pod, which its log can repeat.
-    pub credentials: Credentials,
-}
-
-/// A part of a log with the time in front of each line, unmasked.
-#[derive(Debug, Default)]
-pub struct TimedLog {
-    pub text: String,
-    /// A limit has left out earlier lines.
+    /// The log can have lines before these.
     pub lacks_start: bool,
-    /// A limit has left out later lines.
-    pub lacks_end: bool,
     /// The credentials of the pod, which its log can repeat.
     pub credentials: Credentials,
 }
@@ -87,77 +84,21 @@ impl LogReader {
         let query = format!("previous={previous}&tailLines={lines}&limitBytes={MAX_BYTES}{selection}");
         let body = self.request(namespace, pod, &query).await?;
         let object = object.as_ref().ok_or_else(unread_pod)?;
+        let text = String::from_utf8_lossy(&body);
+        if text.lines().count() == 1 && !text.trim().is_empty() && !is_output(&text) {
+            return Err(unread_log());
+        }
+        let lacks_start = pieces(&text) >= lines;
+        let is_cut = body.len() >= MAX_BYTES;
+        let text = whole_lines(&text, lacks_start, is_cut).to_owned();
         Ok(RawLog {
             container: container.map(str::to_owned),
             containers: containers(object).map(str::to_owned).collect(),
             credentials: Credentials::of([object]),
-            ..whole_lines(&body)
+            text,
+            is_cut,
+            lacks_start,
         })
-    }
-
-    /// Reads the end of a log. If that begins after `period`, reads from the start of the period.
-    pub async fn read_timed(
-        &self,
-        container: &ContainerRef,
-        previous: bool,
-        period: Option<(Timestamp, Timestamp)>,
-    ) -> Result<TimedLog, LogError> {
-        let (namespace, pod) = (container.namespace.as_str(), container.pod.as_str());
-        if ![namespace, pod, &container.container].into_iter().all(is_name) {
-            return Err(LogError::Missing("the name of the pod or container is invalid".into()));
-        }
-        let reads = async {
-            tokio::join!(
-                read_pod(&self.client, namespace, pod),
-                self.read_part(container, previous, period)
-            )
-        };
-        let (object, log) = timeout(TIMED_READ_TIMEOUT, reads).await.map_err(|_| no_response())?;
-        let mut log = log?;
-        log.credentials = Credentials::of([&object.ok_or_else(unread_pod)?]);
-        Ok(log)
-    }
-
-    async fn read_part(
-        &self,
-        container: &ContainerRef,
-        previous: bool,
-        period: Option<(Timestamp, Timestamp)>,
-    ) -> Result<TimedLog, LogError> {
-        let (mut log, mut lines) = (TimedLog::default(), MAX_TIMED_LINES);
-        for _ in 0..MAX_TIMED_READS {
-            let end = self
-                .read_range(container, previous, format!("tailLines={lines}"))
-                .await?;
-            let count = end.text.lines().count();
-            log.lacks_start |= count >= lines || end.is_cut;
-            (log.text, log.lacks_end) = (end.text, end.is_cut);
-            if !log.lacks_end {
-                break;
-            }
-            // The size limit cuts the newest lines, which matter most.
-            lines = (count * 3 / 4).max(1);
-        }
-        let start = log.text.lines().next().and_then(|line| split_time(line).0);
-        let Some((since, until)) = period.filter(|(_, until)| log.lacks_start && start > Some(*until)) else {
-            return Ok(log);
-        };
-        let range = format!("sinceTime={}", since.strftime("%Y-%m-%dT%H:%M:%SZ"));
-        let part = self.read_range(container, previous, range).await?;
-        let is_in_period = |line: &&str| split_time(line).0 <= Some(until);
-        let within: Vec<&str> = part.text.lines().take_while(is_in_period).collect();
-        let has_reached_end = !part.is_cut || within.len() < part.text.lines().count();
-        Ok(TimedLog {
-            text: within[..within.len().min(MAX_TIMED_LINES)].join("\n"),
-            lacks_end: !has_reached_end || within.len() > MAX_TIMED_LINES,
-            ..TimedLog::default()
-        })
-    }
-
-    async fn read_range(&self, of: &ContainerRef, previous: bool, range: String) -> Result<RawLog, LogError> {
-        let container = &of.container;
-        let query = format!("previous={previous}&{range}&limitBytes={MAX_BYTES}&timestamps=true&container={container}");
-        Ok(whole_lines(&self.request(&of.namespace, &of.pod, &query).await?))
     }
 
     async fn request(&self, namespace: &str, pod: &str, query: &str) -> Result<Bytes, LogError> {
@@ -187,6 +128,11 @@ fn no_response() -> LogError {
     LogError::Unavailable("the API server or the node of the pod does not respond".into())
 }
 
+/// The kubelet sends its status before it opens the log, so its errors come with 200.
+fn unread_log() -> LogError {
+    LogError::Missing("the node cannot read the log of this container".into())
+}
+
 fn unread_pod() -> LogError {
     LogError::Unavailable("the pod cannot be read, so its log cannot be masked".into())
 }
@@ -211,18 +157,20 @@ fn message(status: StatusCode, body: &[u8]) -> String {
     (body["message"].as_str()).map_or_else(|| format!("the API server responds with {status}"), str::to_owned)
 }
 
-/// Leaves out a line that the size limit has cut, because a cut credential is not recognized.
-fn whole_lines(log: &[u8]) -> RawLog {
-    let is_cut = log.len() >= MAX_BYTES;
-    let end = match is_cut {
-        true => log.iter().rposition(|byte| *byte == b'\n').unwrap_or(0),
-        false => log.len(),
-    };
-    RawLog {
-        text: String::from_utf8_lossy(&log[..end]).into_owned(),
-        is_cut,
-        ..RawLog::default()
+/// Returns the number of lines as the kubelet counts them.
+fn pieces(log: &str) -> usize {
+    log.lines().map(|line| line.len() / PIECE_BYTES + 1).sum()
+}
+
+/// Leaves out the lines that a limit can have cut, because a cut credential is not recognized.
+fn whole_lines(mut log: &str, lacks_start: bool, lacks_end: bool) -> &str {
+    if lacks_start {
+        log = log.split_once('\n').unwrap_or_default().1;
     }
+    if lacks_end {
+        log = log.rsplit_once('\n').unwrap_or_default().0;
+    }
+    log
 }
 
 #[cfg(test)]
@@ -231,9 +179,8 @@ mod tests {
 
     #[test]
     fn cut_line_is_left_out() {
-        let log = whole_lines(format!("first\n{}", "x".repeat(MAX_BYTES)).as_bytes());
-        assert_eq!((log.text.as_str(), log.is_cut), ("first", true));
-        assert_eq!(whole_lines(b"first\nlast").text, "first\nlast");
+        assert_eq!(whole_lines("rst\nsecond\nla", true, true), "second");
+        assert_eq!(whole_lines("first\nlast", false, false), "first\nlast");
     }
 
     #[test]

@@ -25,8 +25,8 @@ use opsdeck_api::{
     diagnosis::ReplicaCount,
     workload::{WorkloadDetail, WorkloadHealth as Health, WorkloadItem, WorkloadProblem},
 };
-use opsdeck_diagnosis::{Concern, Member, ResourceRef, SIGNAL_WINDOW, Severity, Signal, profile};
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_diagnosis::{Cause, Concern, Member, ResourceRef, SIGNAL_WINDOW, Severity, Signal, profile};
+use opsdeck_resources::{Issue, Typed as _, audit_event::AuditedResource, moment};
 use std::{
     cmp::Reverse,
     collections::BTreeSet,
@@ -52,6 +52,15 @@ pub struct Row<'a> {
     pub member: &'a Member,
     pub health: Health,
     concern: Option<&'a Concern>,
+}
+
+/// The reason why the logs of a workload are open, although those of healthy workloads are off.
+#[derive(Clone, Debug, PartialEq)]
+pub enum LogAccess {
+    /// The diagnosis finds that the workload fails.
+    Diagnosed,
+    /// Only this Issue says so. Tenants can write one, with any labels.
+    Claimed(AuditedResource),
 }
 
 impl Row<'_> {
@@ -146,16 +155,24 @@ impl<'a> View<'a> {
         self.incidents.iter().copied().find(|issue| issue.spec.resource == root)
     }
 
-    /// Returns whether an open incident in the namespace of a workload has its cause in it.
-    pub fn has_own_incident(&self, row: &Row<'_>) -> bool {
+    /// Returns None unless an open incident has its cause in a workload, or is about its error.
+    pub fn log_access(&self, row: &Row<'_>) -> Option<LogAccess> {
         let own = &row.member.resource;
-        let failing = row.member.problems.iter().filter(|it| it.health == Health::Failing);
-        let mut roots = failing.map(|it| &it.root).chain([own]);
-        roots.any(|root| {
+        let incident = |root: &ResourceRef| {
             let root = object::resource(&root.kind, &root.namespace, &root.name);
             // Whoever can write an Issue in another namespace can name any object in it.
-            (self.incidents.iter()).any(|issue| issue.namespace() == own.namespace && issue.spec.resource == root)
-        })
+            (self.incidents.iter().copied())
+                .find(|issue| issue.namespace() == own.namespace && issue.spec.resource == root)
+        };
+        let is_diagnosed = |it: &Concern| match it.cause {
+            // The incident of several namespaces is in that of Opsdeck, which a tenant cannot see.
+            Cause::SharedError => it.health.needs_attention(),
+            _ => it.health == Health::Failing && incident(&it.root).is_some(),
+        };
+        if row.member.problems.iter().any(is_diagnosed) {
+            return Some(LogAccess::Diagnosed);
+        }
+        incident(own).map(|issue| LogAccess::Claimed(AuditedResource::of(issue)))
     }
 
     /// Returns the failed requests of each minute in percent, or nothing if none were measured.
@@ -246,4 +263,54 @@ pub fn fingerprint(observed: &Observed, is_selected: impl Fn(&str) -> bool) -> u
         (&it.resource.name, it.health as u8, it.replicas, it.updated).hash(&mut hasher);
     }
     hasher.finish()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn shared_error_opens_logs_of_members() {
+        let now = Timestamp::UNIX_EPOCH;
+        let view = View {
+            observed: &Observed::new(Default::default(), Default::default(), Vec::new(), now),
+            scope: &Scope::Cluster,
+            silences: &Silences::default(),
+            incidents: Vec::new(),
+            is_stale: false,
+            now,
+        };
+        for (cause, access) in [
+            (Cause::SharedError, Some(LogAccess::Diagnosed)),
+            (Cause::OutOfMemory, None),
+        ] {
+            let (health, root) = (Health::Affected, ResourceRef::new("Error", "", "same"));
+            let member = &Member {
+                resource: ResourceRef::new("Deployment", "shop", "cart"),
+                group: "shop".into(),
+                owner: None,
+                health,
+                problems: vec![Concern {
+                    health,
+                    root,
+                    cause,
+                    severity: Severity::High,
+                    title: String::new(),
+                    calls: false,
+                }],
+                replicas: None,
+                updated: None,
+                restarts: 0,
+                memory: None,
+            };
+            assert_eq!(
+                view.log_access(&Row {
+                    member,
+                    health,
+                    concern: None
+                }),
+                access
+            );
+        }
+    }
 }

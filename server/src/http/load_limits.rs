@@ -26,7 +26,8 @@ pub(crate) const MAX_ALERT_BYTES: usize = 32 << 20;
 /// The largest signed webhook. Twice as much can wait for the check of its signature.
 pub(crate) const MAX_SIGNED_ALERT_BYTES: usize = 16 << 20;
 
-/// Requests for the logs of a workload. Each holds up to 10 MiB of lines, and their masked copy.
+/// Requests for the logs of a workload. Each holds 1 MiB for each run of ten containers, its masked
+/// copy, and the matches of a search.
 const MAX_LOG_READS: usize = 4;
 const MAX_LOG_READS_PER_KEY: usize = 2;
 const MAX_LOG_READS_PER_NAMESPACE: usize = 1;

@@ -14,7 +14,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Query,
-    workload::logs::{LogEntry, LogEntryLevel, WorkloadLogs},
+    workload::logs::{LogEntry, LogMark, LogMarkKind, WorkloadLogs},
 };
 
 /// The shortest period that "Earlier lines" asks for.
@@ -38,7 +38,7 @@ pub(super) fn lines(page: Page, logs: &WorkloadLogs) -> AnyView {
         <section class="panel log-lines" aria-label=tr("Lines")>
             <header>
                 <h2>{plural(logs.total as u64, "line", "lines")}</h2>
-                {legend(page, logs)} {earlier}
+                {legend(page, logs)} {first_match(page, logs)} {earlier}
                 <a class="go" href=download rel="external" download="logs.txt">{tr("Download")}</a>
             </header>
             {notices(logs)} {body}
@@ -55,9 +55,27 @@ fn earlier(page: Page, logs: &WorkloadLogs) -> Option<String> {
     }
     // A busy pod has more lines than one request reads.
     let end = parse_time(logs.complete_since.as_deref()?)? - 1;
+    let is_lost = |it: &&LogMark| matches!(it.kind, LogMarkKind::LateStart | LogMarkKind::LostRuns);
+    if logs
+        .marks
+        .iter()
+        .filter(is_lost)
+        .any(|it| parse_time(&it.time) > Some(end))
+    {
+        return None;
+    }
     let length = (parse_time(&logs.until)? - end).max(MIN_PERIOD_SECONDS);
     let [since, until] = [end - length, end].map(format_rfc3339);
     Some(filtered(page, &[("since", &since), ("until", &until)]))
+}
+
+/// Links to the start of a failure, which can be many pages back.
+fn first_match(page: Page, logs: &WorkloadLogs) -> Option<AnyView> {
+    let at = parse_time(logs.first_match.as_ref()?.time.as_deref()?)?;
+    let [since, until] = [at, at + MIN_PERIOD_SECONDS].map(format_rfc3339);
+    let target = filtered(page, &[("since", &since), ("until", &until)]);
+    let label = tr_format!("First match at {}", Clock::current().short_time(at));
+    Some(view! { <a class="go" href=target data-noscroll="">{label}</a> })
 }
 
 fn legend(page: Page, logs: &WorkloadLogs) -> AnyView {
@@ -80,19 +98,27 @@ fn legend(page: Page, logs: &WorkloadLogs) -> AnyView {
     view! { <p class="pods">{pods.collect_view()}</p> }
 }
 
-/// Names the pods whose log is missing or cut, once for each reason.
+/// Names the pods whose log is missing, cut or interrupted, once for each reason.
 fn notices(logs: &WorkloadLogs) -> Vec<AnyView> {
-    let mut reasons: Vec<(&str, Vec<&str>)> = Vec::new();
-    for source in &logs.sources {
-        let Some(notice) = source.notice.as_deref() else {
-            continue;
-        };
+    let of_sources = logs
+        .sources
+        .iter()
+        .filter_map(|it| Some((it.notice.as_deref()?, it.short_name().to_owned())));
+    let of_marks = logs.marks.iter().filter_map(|mark| {
+        let time = Clock::current().short_time(parse_time(&mark.time)?);
+        Some((
+            mark.text.as_str(),
+            format!("{} {time}", logs.sources.get(mark.source)?.short_name()),
+        ))
+    });
+    let mut reasons: Vec<(&str, Vec<String>)> = Vec::new();
+    for (notice, pod) in of_sources.chain(of_marks) {
         match reasons.iter_mut().find(|(known, _)| *known == notice) {
-            Some((_, pods)) => pods.push(source.short_name()),
-            None => reasons.push((notice, vec![source.short_name()])),
+            Some((_, pods)) => pods.push(pod),
+            None => reasons.push((notice, vec![pod])),
         }
     }
-    let notice = |(reason, pods): (&str, Vec<&str>)| view! { <p class="warn"><code>{pods.join(", ")}</code> ": " {reason.to_owned()}</p> };
+    let notice = |(reason, pods): (&str, Vec<String>)| view! { <p class="warn"><code>{pods.join(", ")}</code> ": " {reason.to_owned()}</p> };
     reasons.into_iter().map(notice).collect()
 }
 
@@ -148,7 +174,7 @@ fn record(logs: &WorkloadLogs, entry: &LogEntry, local: Option<i64>) -> AnyView 
         let label = plural(entry.more.len() as u64, "more line", "more lines");
         view! { <details class="more"><summary>{label}</summary> <pre>{entry.more.join("\n")}</pre></details> }
     });
-    let level = entry.level.map(LogEntryLevel::word);
+    let level = entry.level.map(|level| level.word(entry.fatal));
     view! {
         <li class=level_class(entry.level)>
             <time>{time}</time> {pod_name(logs, entry.source)} <i>{level}</i> <p>{plain(&entry.text)}</p> {more}

@@ -22,9 +22,17 @@ pub struct WorkloadLogs {
     pub from: String,
     #[schema(format = DateTime)]
     pub until: String,
-    /// Set if a limit has cut a log within the period: earlier lines are missing.
+    /// Set if a limit or a rotation has cut a log within the period: earlier lines can be missing.
     #[schema(format = DateTime)]
     pub complete_since: Option<String>,
+    /// The restarts and gaps within the period, oldest first.
+    #[serde(default)]
+    pub marks: Vec<LogMark>,
+    /// True if the search has read more than the ends of the logs, which takes longer.
+    #[serde(default)]
+    pub scanned: bool,
+    /// The oldest record that a search or a level selects, if it is before `records`.
+    pub first_match: Option<LogEntry>,
     /// Number of the records that match.
     pub total: usize,
     /// Number of the matching records before `records`.
@@ -37,6 +45,29 @@ pub struct WorkloadLogs {
     pub patterns: Vec<LogPatternItem>,
     /// Number of all patterns that match the filters other than `pattern`.
     pub pattern_count: usize,
+}
+
+/// A place at which a log is interrupted.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct LogMark {
+    #[schema(format = DateTime)]
+    pub time: String,
+    /// A position in `sources`.
+    pub source: usize,
+    pub kind: LogMarkKind,
+    pub text: String,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub enum LogMarkKind {
+    /// A run of the container has ended, and another has begun.
+    Restart,
+    /// The node no longer has the logs of earlier runs.
+    LostRuns,
+    /// The log begins later than its container, as it does after a rotation.
+    LateStart,
+    /// A search has stopped before it has reached the newest lines.
+    SearchLimit,
 }
 
 /// The log of one container.
@@ -60,7 +91,10 @@ pub struct LogEntry {
     pub source: usize,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub level: Option<LogEntryLevel>,
-    /// The first line. Cut after 1 000 characters.
+    /// True for an error that the program calls fatal.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub fatal: bool,
+    /// The first line, shortened to about 1 000 characters.
     pub text: String,
     /// The further lines. At most 50.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -96,9 +130,12 @@ pub struct LogHistogram {
 pub struct LogPatternItem {
     /// The value for `pattern`.
     pub id: String,
-    /// The words, with `<*>` in place of the values.
+    /// The words, with `<*>` in place of the values that vary.
     pub template: String,
     pub level: Option<LogEntryLevel>,
+    /// True for errors that the program calls fatal.
+    #[serde(default)]
+    pub fatal: bool,
     pub count: u32,
     /// Positions in `sources`.
     pub sources: Vec<usize>,
@@ -111,10 +148,11 @@ pub struct LogPatternItem {
 
 impl LogEntryLevel {
     /// Returns the word with which programs print the level.
-    pub const fn word(self) -> &'static str {
+    pub const fn word(self, is_fatal: bool) -> &'static str {
         match self {
             Self::Info => "INFO",
             Self::Warning => "WARN",
+            Self::Error if is_fatal => "FATAL",
             Self::Error => "ERROR",
         }
     }
@@ -140,12 +178,18 @@ impl WorkloadLogs {
         self.sources.iter().filter_map(notice).collect()
     }
 
+    /// Returns a mark with its pod and its time, for a terminal or a model.
+    pub fn line_of(&self, mark: &LogMark) -> String {
+        let pod = self.sources.get(mark.source).map_or("", |source| source.pod.as_str());
+        format!("{pod} at {}Z: {}", mark.time.get(..19).unwrap_or_default(), mark.text)
+    }
+
     /// Returns the lines of a record for a terminal or a model.
     pub fn lines_of(&self, record: &LogEntry) -> Vec<String> {
         let time = record.time.as_deref().and_then(|time| time.get(..19));
         let time = time.map(|time| format!("{time}Z"));
         let pod = self.sources.get(record.source).map(LogSource::short_name);
-        let level = record.level.map(LogEntryLevel::word);
+        let level = record.level.map(|level| level.word(record.fatal));
         let words = [time.as_deref(), pod, level, Some(record.text.as_str())];
         let first = words.into_iter().flatten().collect::<Vec<_>>().join(" ");
         [first].into_iter().chain(record.more.iter().cloned()).collect()

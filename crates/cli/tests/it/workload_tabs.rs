@@ -1,5 +1,7 @@
 //! The logs, events, revisions and manifests of a workload: routes, pages, tools and the command.
 
+mod gaps;
+
 use crate::{
     agents::{call, logs::reader_of, with_recording},
     preview::preview,

@@ -50,6 +50,8 @@ pub struct LogPattern {
     /// The words of the first record, and their hashes. Those that vary have the hash [`VALUE`].
     words: Vec<Box<str>>,
     hashes: Vec<u64>,
+    /// True for each word that all records have had, even if it looks like a value.
+    is_constant: [bool; MAX_WORDS],
 }
 
 impl LogPatterns {
@@ -67,6 +69,7 @@ impl LogPatterns {
             }
         };
         self.patterns[position].count(record.time(), pod, &self.hashes);
+        self.patterns[position].compare_words(&message);
         position
     }
 
@@ -112,6 +115,7 @@ impl LogPatterns {
             pods: BTreeSet::new(),
             words: words(message).map(shorten).collect(),
             hashes: self.hashes.clone(),
+            is_constant: [true; MAX_WORDS],
         });
         position
     }
@@ -120,14 +124,29 @@ impl LogPatterns {
 impl LogPattern {
     /// Returns the words with `<*>` in place of the values. It is not masked.
     pub fn template(&self) -> String {
+        self.with_values([false; MAX_WORDS])
+    }
+
+    /// Returns the template with the values that have never varied. It is not masked.
+    pub fn text(&self) -> String {
+        self.with_values(self.is_constant)
+    }
+
+    fn with_values(&self, shown: [bool; MAX_WORDS]) -> String {
         if self.words.is_empty() {
             return WILDCARD.into();
         }
-        let words = self.words.iter().zip(&self.hashes);
+        let words = self.words.iter().zip(&self.hashes).zip(shown);
         let words: Vec<&str> = words
-            .map(|(word, hash)| if *hash == VALUE { WILDCARD } else { word })
+            .map(|((word, hash), is_shown)| if *hash == VALUE && !is_shown { WILDCARD } else { word })
             .collect();
         words.join(" ")
+    }
+
+    fn compare_words(&mut self, message: &str) {
+        for ((first, word), is_constant) in self.words.iter().zip(words(message)).zip(&mut self.is_constant) {
+            *is_constant &= **first == *word;
+        }
     }
 
     fn differences(&self, hashes: &[u64]) -> usize {

@@ -236,6 +236,11 @@ impl<'a> Record<'a> {
         before_stack.filter(|line| !is_blank(&line.text))
     }
 
+    /// Returns whether the record is the exception or the cause of the record before it.
+    pub fn explains_previous(&self) -> bool {
+        self.is_cause || (self.ends_traceback && self.is_exception)
+    }
+
     /// Returns the time, if the line has one with a date and a zone.
     pub fn time(&self) -> Option<Timestamp> {
         self.line.time

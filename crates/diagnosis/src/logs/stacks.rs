@@ -18,7 +18,7 @@ const INDENTED_FRAME_STARTS: &[&str] = &["at ", "... ", "from ", "/"];
 const CODE_STARTS: &[&str] = &["0x", "[internal", "{main}"];
 
 /// Returns whether a line is part of a stack trace.
-pub(crate) fn is_stack_frame(line: &str) -> bool {
+pub fn is_stack_frame(line: &str) -> bool {
     is_frame(&Line::parse(line))
 }
 

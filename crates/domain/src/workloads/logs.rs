@@ -1,12 +1,18 @@
 //! Merges the logs of the pods of a workload, and filters them.
 
+mod excerpt;
 mod figures;
 mod records;
+mod search;
 
-use self::records::{MaskedLog, Merged, Record};
-use crate::{masking::Credentials, text::shorten};
+pub use self::search::Search;
+use self::{
+    records::{MaskedLog, Merged, Record},
+    search::Matcher,
+};
+use crate::masking::Credentials;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::workload::logs::{LogEntry, LogEntryLevel, LogSource, WorkloadLogs};
+use opsdeck_api::workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs};
 use opsdeck_resources::moment;
 use std::sync::Arc;
 
@@ -17,9 +23,6 @@ pub const MAX_RECORDS: usize = 500;
 const PAGE_BYTES: usize = 110_000;
 /// The time, the pod, the level and the markup of a record, in both forms.
 const RECORD_BYTES: usize = 200;
-const MAX_LINE_CHARS: usize = 1000;
-const MAX_FURTHER_LINES: usize = 50;
-const MAX_FURTHER_LINE_CHARS: usize = 300;
 const MAX_DOWNLOAD_BYTES: usize = 512 * 1024;
 const DEFAULT_PERIOD: SignedDuration = SignedDuration::from_mins(15);
 /// With fewer records, the default period would hide the start or the crash of a quiet program.
@@ -29,12 +32,41 @@ const MIN_DEFAULT_RECORDS: usize = 100;
 #[derive(Debug, Default)]
 pub struct SourceLog {
     pub source: LogSource,
-    /// Each line can begin with the time of the runtime.
-    pub text: String,
-    /// A limit has left out earlier lines.
-    pub lacks_start: bool,
+    /// Oldest first.
+    pub runs: Vec<SourceRun>,
+    pub marks: Vec<Mark>,
     /// The credentials of the pod.
     pub credentials: Credentials,
+}
+
+/// The log of one run of a container, unmasked.
+#[derive(Debug, Default)]
+pub struct SourceRun {
+    pub previous: bool,
+    /// Each line can begin with the time of the runtime.
+    pub text: String,
+    /// Set if a limit has left out the lines before this time.
+    pub complete_since: Option<Timestamp>,
+}
+
+/// A place at which a log is interrupted.
+#[derive(Debug)]
+pub struct Mark {
+    pub time: Timestamp,
+    pub kind: LogMarkKind,
+    pub text: String,
+}
+
+/// A run whose earlier lines a limit has left out.
+#[derive(Debug)]
+struct Cut {
+    source: usize,
+    previous: bool,
+    time: Timestamp,
+    /// The time of the first line that a search has read before the cut.
+    searched_since: Option<Timestamp>,
+    /// A search has read all lines of the period that were left out.
+    is_searched: bool,
 }
 
 #[derive(Clone, Debug, Default)]
@@ -52,17 +84,26 @@ pub struct LogFilter {
     pub skip: usize,
     pub skip_patterns: usize,
     pub max_records: usize,
+    /// The lines of a record besides its first.
+    pub max_further_lines: Option<usize>,
 }
 
 /// The masked logs of one request.
 #[derive(Debug)]
 pub struct Logs {
+    sources: Vec<LogSource>,
     logs: Vec<MaskedLog>,
+    /// Each with the position of its source.
+    marks: Vec<(usize, Mark)>,
+    cuts: Vec<Cut>,
+    credentials: Arc<Credentials>,
     now: Timestamp,
 }
 
 /// The records that a filter selects.
 struct Selection<'m, 'a> {
+    /// The requested start, which can be before the oldest line.
+    since: Option<Timestamp>,
     from: Timestamp,
     until: Timestamp,
     /// The records that match everything except the pattern.
@@ -71,10 +112,15 @@ struct Selection<'m, 'a> {
 }
 
 impl LogFilter {
-    /// Returns the start and the end of a period that has an end.
-    pub fn closed_period(&self) -> Option<(Timestamp, Timestamp)> {
-        let until = self.until?;
-        Some((self.since.or(until.checked_sub(DEFAULT_PERIOD).ok())?, until))
+    /// Returns the start of the requested or the default period.
+    pub fn start(&self, now: Timestamp) -> Timestamp {
+        let until = self.until.unwrap_or(now);
+        self.since.or(until.checked_sub(DEFAULT_PERIOD).ok()).unwrap_or(until)
+    }
+
+    /// Returns whether the filter selects records by their text or level.
+    pub fn is_search(&self) -> bool {
+        !self.search.is_empty() || self.phrase.is_some() || self.level.is_some()
     }
 }
 
@@ -82,8 +128,27 @@ impl Logs {
     /// Masks the logs before anything else reads them, because a search could guess a password.
     pub fn new(logs: Vec<SourceLog>, of_namespace: Arc<Credentials>, now: Timestamp) -> Self {
         let credentials = logs.iter().fold(of_namespace, |all, log| all.and(&log.credentials));
+        let (mut sources, mut masked, mut marks, mut cuts) = (Vec::new(), Vec::new(), Vec::new(), Vec::new());
+        for (source, log) in logs.into_iter().enumerate() {
+            sources.push(log.source);
+            marks.extend(log.marks.into_iter().map(|mark| (source, mark)));
+            for run in log.runs {
+                masked.push(MaskedLog::new(source, &run.text, &credentials));
+                cuts.extend(run.complete_since.map(|time| Cut {
+                    source,
+                    previous: run.previous,
+                    time,
+                    searched_since: None,
+                    is_searched: false,
+                }));
+            }
+        }
         Self {
-            logs: logs.into_iter().map(|log| MaskedLog::new(log, &credentials)).collect(),
+            sources,
+            logs: masked,
+            marks,
+            cuts,
+            credentials,
             now,
         }
     }
@@ -93,9 +158,10 @@ impl Logs {
         let merged = Merged::new(&self.logs);
         let selection = self.select(&merged, filter);
         let (from, until, total) = (selection.from, selection.until, selection.matching.len());
+        let entry = |record: &&Record<'_>| excerpt::entry(record, filter);
         let (mut records, mut bytes) = (Vec::new(), 0);
         let newest = selection.matching.iter().rev().skip(filter.skip);
-        for entry in newest.take(filter.max_records.min(MAX_RECORDS)).map(|it| entry(it)) {
+        for entry in newest.take(filter.max_records.min(MAX_RECORDS)).map(entry) {
             bytes += page_bytes(&entry);
             if bytes > PAGE_BYTES && !records.is_empty() {
                 break;
@@ -103,20 +169,29 @@ impl Logs {
             records.push(entry);
         }
         records.reverse();
-        let cut_logs = self.logs.iter().filter(|log| log.lacks_start);
-        let complete_since = cut_logs.filter_map(MaskedLog::start).max();
-        let baseline = complete_since.or(merged.start()).unwrap_or(from);
+        let earlier = total.saturating_sub(filter.skip).saturating_sub(records.len());
+        let has_earlier_match = earlier > 0 && filter.is_search();
+        let starts = self.cuts.iter().map(|cut| cut.searched_since.unwrap_or(cut.time));
+        let start = starts.max().or(merged.start()).unwrap_or(from);
+        let baseline = |time| self.ends_of_gaps().filter(|end| *end <= time).fold(start, Ord::max);
         let mut patterns = figures::patterns(&merged, &selection.candidates, [from, until], baseline);
         let pattern_count = patterns.len();
         patterns.drain(..filter.skip_patterns.min(pattern_count));
         patterns.truncate(figures::MAX_PATTERNS);
         WorkloadLogs {
-            sources: self.logs.iter().map(|log| log.source.clone()).collect(),
+            sources: self.sources.clone(),
             from: moment::format_exact(from),
             until: moment::format_exact(until),
-            complete_since: complete_since.filter(|time| *time >= from).map(moment::format),
+            complete_since: self.complete_since(&selection),
+            marks: self.marks(&selection),
+            scanned: self.cuts.iter().any(|cut| cut.searched_since.is_some()),
+            first_match: if has_earlier_match {
+                selection.matching.first().map(entry)
+            } else {
+                None
+            },
             total,
-            earlier: total.saturating_sub(filter.skip).saturating_sub(records.len()),
+            earlier,
             records,
             histogram: figures::histogram(&selection.matching, [from, until]),
             patterns,
@@ -126,12 +201,14 @@ impl Logs {
     }
 
     /// Returns the newest matching lines as the programs have written them, with time and pod.
+    /// The gaps come first.
     pub fn text(&self, filter: &LogFilter) -> String {
         let merged = Merged::new(&self.logs);
         let (mut texts, mut bytes) = (Vec::new(), 0);
-        for record in self.select(&merged, filter).matching.iter().rev().skip(filter.skip) {
+        let selection = self.select(&merged, filter);
+        for record in selection.matching.iter().rev().skip(filter.skip) {
             let time = record.time.map_or_else(|| "-".to_owned(), moment::format_exact);
-            let pod = &self.logs[record.source].source.pod;
+            let pod = &self.sources[record.source].pod;
             let text = format!("{time} {pod} {}\n", record.lines.join("\n"));
             bytes += text.len();
             if bytes > MAX_DOWNLOAD_BYTES {
@@ -140,8 +217,51 @@ impl Logs {
             }
             texts.push(text);
         }
+        texts.push(self.gaps_as_text(&selection));
         texts.reverse();
         texts.concat()
+    }
+
+    fn gaps_as_text(&self, selection: &Selection<'_, '_>) -> String {
+        let page = WorkloadLogs {
+            sources: self.sources.clone(),
+            ..WorkloadLogs::default()
+        };
+        let mut lines = page.notices();
+        lines.extend(self.marks(selection).iter().map(|mark| page.line_of(mark)));
+        if let Some(time) = self.complete_since(selection) {
+            lines.push(format!("The lines are complete only since {time}."));
+        }
+        lines.into_iter().map(|line| line + "\n").collect()
+    }
+
+    /// Returns the times before which a log can lack lines.
+    fn ends_of_gaps(&self) -> impl Iterator<Item = Timestamp> {
+        let cuts = self.cuts.iter().filter(|cut| !cut.is_searched).map(|cut| cut.time);
+        let marks = self.marks.iter().map(|(_, mark)| mark);
+        let losses = marks.filter(|mark| matches!(mark.kind, LogMarkKind::LateStart | LogMarkKind::LostRuns));
+        cuts.chain(losses.map(|mark| mark.time))
+    }
+
+    fn complete_since(&self, selection: &Selection<'_, '_>) -> Option<String> {
+        let time = self.ends_of_gaps().max()?;
+        (Some(time) >= selection.since).then(|| moment::format(time))
+    }
+
+    /// Includes the losses after the period, because they explain why it lacks lines.
+    fn marks(&self, selection: &Selection<'_, '_>) -> Vec<LogMark> {
+        let mut marks: Vec<_> = self.marks.iter().collect();
+        marks.retain(|(_, it)| {
+            Some(it.time) >= selection.since && (it.time <= selection.until || it.kind != LogMarkKind::Restart)
+        });
+        marks.sort_by_key(|(_, mark)| mark.time);
+        let item = |(source, mark): &(usize, Mark)| LogMark {
+            time: moment::format_exact(mark.time),
+            source: *source,
+            kind: mark.kind,
+            text: mark.text.clone(),
+        };
+        marks.into_iter().map(item).collect()
     }
 
     fn select<'m, 'a>(&self, merged: &'m Merged<'a>, filter: &LogFilter) -> Selection<'m, 'a> {
@@ -151,47 +271,25 @@ impl Logs {
         let since = filter.since.or_else(|| {
             let since = until.checked_sub(DEFAULT_PERIOD).ok()?;
             let recent = merged.records.iter().filter(|it| it.is_within(since, until));
-            (recent.count() >= MIN_DEFAULT_RECORDS).then_some(since)
+            let is_searched = self.cuts.iter().any(|cut| cut.is_searched);
+            (is_searched || recent.count() >= MIN_DEFAULT_RECORDS).then_some(since)
         });
-        let from = since.max(merged.start()).unwrap_or(until);
-        let search = filter.search.to_lowercase();
-        let is_found = |record: &Record<'_>| record.lines.iter().any(|it| it.to_lowercase().contains(&search));
+        let searched = self.cuts.iter().filter_map(|cut| cut.searched_since);
+        let from = since.max(searched.chain(merged.start()).min()).unwrap_or(until);
+        let matcher = Matcher::new(filter);
         let mut candidates: Vec<_> = merged.records.iter().collect();
-        candidates.retain(|it| it.is_within(from, until) && it.level >= filter.level);
-        if !search.is_empty() {
-            candidates.retain(|it| is_found(it));
-        }
-        if let Some(rule) = filter.phrase.as_deref().map(opsdeck_diagnosis::LogRules::of_text) {
-            candidates.retain(|it| it.lines.iter().any(|line| rule.match_line(line)));
-        }
+        candidates.retain(|it| it.is_within(from, until) && matcher.matches(it));
         let mut matching = candidates.clone();
         if let Some(wanted) = &filter.pattern {
             matching.retain(|it| merged.patterns[it.pattern].id == *wanted);
         }
         Selection {
+            since,
             from: from.min(until),
             until,
             candidates,
             matching,
         }
-    }
-}
-
-fn entry(record: &Record<'_>) -> LogEntry {
-    let further = record.lines.iter().skip(1).filter(|line| !line.trim().is_empty());
-    let mut more: Vec<_> = further.map(|line| shorten(line, MAX_FURTHER_LINE_CHARS)).collect();
-    if more.len() > MAX_FURTHER_LINES {
-        // A stack trace can have its cause at either end.
-        let (start, end) = (MAX_FURTHER_LINES / 2 - 1, more.len() - MAX_FURTHER_LINES / 2);
-        more.drain(start + 1..end);
-        more[start] = "…".into();
-    }
-    LogEntry {
-        time: record.time.map(moment::format_exact),
-        source: record.source,
-        level: record.level,
-        text: shorten(&record.headline(), MAX_LINE_CHARS),
-        more,
     }
 }
 

@@ -7,14 +7,16 @@ use crate::{
 };
 use opsdeck_api::{
     Query,
-    workload::logs::{LogEntryLevel, LogPatternItem, WorkloadLogs},
+    workload::logs::{LogEntry, LogPatternItem, WorkloadLogs},
 };
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
 const DEFAULT_RECORDS: i32 = 30;
 const MAX_LINES: usize = 200;
-const MAX_RECORD_LINES: usize = 12;
+const MAX_BYTES: usize = 32 << 10;
+const MAX_FURTHER_LINES: usize = 16;
+const MAX_MARKS: usize = 10;
 const MAX_PATTERNS: usize = 10;
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -29,8 +31,10 @@ pub(crate) struct SearchLogs {
     search: Option<String>,
     /// The lowest level: warning or error.
     level: Option<String>,
-    /// A duration such as 1h. The default is 15m.
+    /// A duration such as 1h, or a time. The default is 15m.
     since: Option<String>,
+    /// The end of the period: a duration or a time.
+    until: Option<String>,
     /// The default is up to ten pods, failing ones first.
     pod: Option<String>,
     container: Option<String>,
@@ -48,6 +52,9 @@ pub(crate) struct Logs {
     warnings: Vec<String>,
     /// The matching lines, grouped by their words. New and severe ones come first.
     patterns: Vec<String>,
+    /// The oldest match, if it is before `lines`.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    first: Vec<String>,
     /// Oldest first.
     lines: Vec<String>,
 }
@@ -68,28 +75,54 @@ impl Tool for SearchLogs {
             .with("search", &self.search.unwrap_or_default())
             .with("level", &self.level.unwrap_or_default())
             .with("since", &self.since.unwrap_or_default())
+            .with("until", &self.until.unwrap_or_default())
+            .with("furtherLines", &MAX_FURTHER_LINES.to_string())
             .with("pod", &self.pod.unwrap_or_default())
             .with("container", &self.container.unwrap_or_default())
             .with("previous", &self.previous.unwrap_or_default().to_string())
             .with("lines", &self.lines.unwrap_or(DEFAULT_RECORDS).max(1).to_string());
         let logs: WorkloadLogs = client.spec(&workload.target_with("/logs", query)).await?;
-        let records = logs.records.iter().map(|record| logs.lines_of(record).into_iter());
-        let mut lines: Vec<_> = records.flat_map(|lines| first_lines(lines, MAX_RECORD_LINES)).collect();
-        lines.drain(..lines.len().saturating_sub(MAX_LINES));
+        let (omitted, shown) = logs.records.split_at(logs.records.len() - fitting_records(&logs));
+        let first = logs
+            .first_match
+            .as_ref()
+            .or(if logs.earlier == 0 { omitted.first() } else { None });
+        let mut warnings: Vec<_> = logs.notices().iter().map(|notice| short(notice)).collect();
+        warnings.extend(first_lines(logs.marks.iter().map(|mark| logs.line_of(mark)), MAX_MARKS));
         let (total, read, pods) = (logs.total, logs.sources.len(), logs.pod_count);
         let since = logs.complete_since.as_ref().unwrap_or(&logs.from);
         Ok(Logs {
             summary: format!("{total} lines match in {read} of {pods} pods. The logs are complete since {since}."),
             note: DATA_NOTE,
-            warnings: logs.notices().iter().map(|notice| short(notice)).collect(),
+            warnings,
             patterns: first_lines(logs.patterns.iter().map(pattern), MAX_PATTERNS),
-            lines,
+            first: first.map(|record| lines(&logs, record)).unwrap_or_default(),
+            lines: shown.iter().flat_map(|record| lines(&logs, record)).collect(),
         })
     }
 }
 
+/// The API has shortened the record. Another cut could remove its match or its reason.
+fn lines(logs: &WorkloadLogs, record: &LogEntry) -> Vec<String> {
+    logs.lines_of(record)
+        .iter()
+        .map(|line| opsdeck_masking::for_model(line))
+        .collect()
+}
+
+/// Returns the number of the newest records that fit into an answer as a whole.
+fn fitting_records(logs: &WorkloadLogs) -> usize {
+    let (mut lines, mut bytes) = (0, 0);
+    let fitting = logs.records.iter().rev().take_while(|record| {
+        lines += 1 + record.more.len();
+        bytes += record.text.len() + record.more.iter().map(String::len).sum::<usize>();
+        lines <= MAX_LINES && bytes <= MAX_BYTES
+    });
+    fitting.count()
+}
+
 fn pattern(item: &LogPatternItem) -> String {
-    let level = item.level.map_or("-", LogEntryLevel::word);
+    let level = item.level.map_or("-", |level| level.word(item.fatal));
     let new = item.new_since.as_ref().map(|time| format!(", new since {time}"));
     let (count, pods) = (item.count, item.sources.len());
     format!(

@@ -21,6 +21,7 @@ const FILTERED_LINES: usize = 2000;
 const NO_READER: &str = "Opsdeck reads no live cluster";
 const NO_ROLE: &str = "live logs need the role operator in this namespace";
 const RESOLVED: &str = "the incident is resolved";
+const ONLY_END: &str = "Earlier lines are missing, because only the end of this log was read.";
 const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";
 
 /// Get the log of a pod of an incident
@@ -56,8 +57,10 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let filter = request.params.get("filter").unwrap_or_default().to_owned();
     let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
     let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
+    let mut lacks_start = false;
     let (text, credentials) = match read_current(&request, issue, &log, tail).await {
         Ok(current) => {
+            lacks_start = current.lacks_start;
             log.notice = current.is_cut.then(|| CUT.to_owned());
             (log.container, log.containers) = (current.container, current.containers);
             (current.text, current.credentials)
@@ -77,6 +80,9 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let respond = move |request: &ApiRequest| {
         let credentials = request.app.credentials(&namespace).and(&credentials);
         log.lines = logs::masked_end(&text, &filter, lines, &credentials);
+        if lacks_start && log.lines.len() < lines.min(logs::DEFAULT_LINES) {
+            log.notice.get_or_insert_with(|| ONLY_END.into());
+        }
         Ok(request.with_warnings(json(&Single::<_, ()>::report("PodLog", log))?))
     };
     request.run_blocking(respond).await

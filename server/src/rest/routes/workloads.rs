@@ -17,7 +17,7 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     changes::Change,
     fixes::Observed,
-    workloads::{self, Row, View},
+    workloads::{self, LogAccess, Row, View},
 };
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Selection;
@@ -176,21 +176,20 @@ fn find<'a>(request: &ApiRequest, view: &View<'a>, name: &str) -> Result<Row<'a>
 struct Target {
     observed: Arc<Observed>,
     resource: ResourceRef,
-    /// An open incident has its cause in the workload.
-    has_incident: bool,
+    log_access: Option<LogAccess>,
 }
 
 impl Target {
     /// Can block, because the first request after a diagnosis computes its workloads.
     fn find(request: &ApiRequest, name: &str) -> Result<Self, Error> {
         let found = request.with_workloads(|view| {
-            find(request, view, name).map(|row| (row.member.resource.clone(), view.has_own_incident(&row)))
+            find(request, view, name).map(|row| (row.member.resource.clone(), view.log_access(&row)))
         });
-        let (resource, has_incident) = found.ok_or_else(no_diagnosis)??;
+        let (resource, log_access) = found.ok_or_else(no_diagnosis)??;
         Ok(Self {
             observed: request.app.observed().ok_or_else(no_diagnosis)?,
             resource,
-            has_incident,
+            log_access,
         })
     }
 }

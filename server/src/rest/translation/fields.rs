@@ -37,7 +37,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["oncall"] => "error warning",
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
-        ["workloads", _, "logs"] => "sources.notice",
+        ["workloads", _, "logs"] => "sources.notice marks.text",
         ["incidents", "bulk"] | ["slos" | "warnings", ..] => "message",
         _ => "",
     }

@@ -1,5 +1,8 @@
 //! The command `opsdeck logs`.
 
+mod printed;
+
+use self::printed::Printed;
 use super::{
     CommonArgs,
     client::{Client, Refusal},
@@ -14,13 +17,12 @@ use crate::cli::{
 use axum::BoxError;
 use clap::Args;
 use http::StatusCode;
-use jiff::Timestamp;
 use opsdeck_api::{
     Query, ResourceRef, WorkloadKind,
     incident::NUMBER_PREFIX,
     workload::logs::{LogEntry, LogEntryLevel, WorkloadLogs},
 };
-use std::{collections::HashMap, time::Duration};
+use std::time::Duration;
 use tokio::time::sleep;
 
 const FOLLOW_INTERVAL: Duration = Duration::from_secs(3);
@@ -40,7 +42,7 @@ pub struct LogsArgs {
     /// Container to read [default: the one that fails, or else that of the application].
     #[arg(short, long, value_name = "NAME")]
     container: Option<String>,
-    /// Read the runs before the last restart.
+    /// Read only the runs before the last restart.
     #[arg(short, long, conflicts_with = "follow")]
     previous: bool,
     /// Only lines with this text, in any case.
@@ -52,6 +54,9 @@ pub struct LogsArgs {
     /// A duration such as 1h, or a time such as 2026-09-23T12:00:00Z.
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
+    /// The end of the period, written like --since.
+    #[arg(long, value_name = "TIME", conflicts_with = "follow")]
+    until: Option<String>,
     /// Number of lines from the end, at most 500.
     #[arg(long, default_value_t = 100, value_name = "N", value_parser = clap::value_parser!(u16).range(1..=500))]
     tail: u16,
@@ -62,10 +67,6 @@ pub struct LogsArgs {
     #[arg(short, long)]
     follow: bool,
 }
-
-/// The time of the last printed record of each pod. Their clocks can differ.
-#[derive(Default)]
-struct Printed(HashMap<String, Option<Timestamp>>);
 
 pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
     if args.follow && matches!(args.common.output, FixFormat::Json) {
@@ -88,15 +89,12 @@ pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
     if !logs.live {
         return Err("the server shows a recording, which gets no new lines".into());
     }
-    follow(&client, &args.target(&workload, FOLLOW_RECORDS), &logs).await
+    let target = args.target(&workload, FOLLOW_RECORDS) + "&scan=false";
+    follow(&client, &target, &logs).await
 }
 
 async fn follow(client: &Client, target: &str, first: &WorkloadLogs) -> Result<(), BoxError> {
-    // A pod whose lines are all before the first printed one has nothing new before that time.
-    let start = first.records.first().and_then(time);
-    let mut printed = Printed(first.sources.iter().map(|it| (it.pod.clone(), start)).collect());
-    printed.take_new(first);
-    let mut notices = first.notices();
+    let mut printed = Printed::new(first);
     loop {
         sleep(FOLLOW_INTERVAL).await;
         let logs: WorkloadLogs = match client.get(target).await {
@@ -107,44 +105,19 @@ async fn follow(client: &Client, target: &str, first: &WorkloadLogs) -> Result<(
         if logs.earlier > 0 && new.len() == logs.records.len() {
             warn("some lines are left out, because the pods write too many. Use --search or --level.");
         }
-        let current = logs.notices();
-        for notice in current.iter().filter(|it| !notices.contains(it)) {
-            warn(notice);
-        }
-        notices = current;
         for record in new {
             write_record(&mut text, &logs, record);
         }
         if !print(&text.to_string())? {
             return Ok(());
         }
+        printed.take_gaps(&logs).iter().for_each(|gap| warn(gap));
     }
 }
 
 fn is_busy(error: &BoxError) -> bool {
     let refusal = error.downcast_ref::<Refusal>();
     refusal.is_some_and(|it| it.status == StatusCode::TOO_MANY_REQUESTS)
-}
-
-fn time(record: &LogEntry) -> Option<Timestamp> {
-    record.time.as_deref()?.parse().ok()
-}
-
-impl Printed {
-    /// Returns the records that were not printed yet, and notes them as printed.
-    fn take_new<'a>(&mut self, logs: &'a WorkloadLogs) -> Vec<&'a LogEntry> {
-        let (before, mut new) = (self.0.clone(), Vec::new());
-        for record in &logs.records {
-            let Some(source) = logs.sources.get(record.source) else {
-                continue;
-            };
-            if time(record) > before.get(&source.pod).copied().flatten() {
-                self.0.insert(source.pod.clone(), time(record));
-                new.push(record);
-            }
-        }
-        new
-    }
 }
 
 impl LogsArgs {
@@ -171,6 +144,7 @@ impl LogsArgs {
             ("search", &self.search),
             ("level", &self.level),
             ("since", &self.since),
+            ("until", &self.until),
         ];
         let mut query = Query::default()
             .with("namespace", namespace)
@@ -206,6 +180,12 @@ fn is_incident_number(text: &str) -> bool {
 fn warn_of_gaps(logs: &WorkloadLogs, args: &LogsArgs) {
     let (read, pods) = (logs.sources.len(), logs.pod_count);
     logs.notices().iter().for_each(|notice| warn(notice));
+    logs.marks.iter().for_each(|mark| warn(&logs.line_of(mark)));
+    if let Some(time) = logs.first_match.as_ref().and_then(|it| it.time.as_ref())
+        && !args.patterns
+    {
+        warn(&format!("earlier lines match, too. See the first with --until {time}."));
+    }
     if pods == 0 {
         warn("the workload has no pods.");
     } else if logs.total == 0 && !args.follow {
@@ -234,7 +214,7 @@ fn write_record(text: &mut Text, logs: &WorkloadLogs, record: &LogEntry) {
 
 fn write_patterns(text: &mut Text, logs: &WorkloadLogs) {
     for pattern in &logs.patterns {
-        let level = pattern.level.map_or("", LogEntryLevel::word);
+        let level = pattern.level.map_or("", |level| level.word(pattern.fatal));
         let new = pattern.new_since.as_ref().map(|time| format!(" (new since {time})"));
         let (count, template) = (pattern.count, &pattern.template);
         text.line(format!("{count:>6} {level:<5} {template}{}", new.unwrap_or_default()));

@@ -17,6 +17,11 @@ async fn reader() -> LogReader {
 }
 
 pub(crate) async fn reader_of(log: fn(&Uri) -> String) -> LogReader {
+    reader_with_status(log, || json!({})).await
+}
+
+/// `status` returns the status of each pod.
+pub(crate) async fn reader_with_status(log: fn(&Uri) -> String, status: fn() -> Value) -> LogReader {
     let respond = async move |uri: Uri| match uri.query().unwrap_or_default().ends_with("container=missing") {
         true => (
             StatusCode::BAD_REQUEST,
@@ -24,7 +29,10 @@ pub(crate) async fn reader_of(log: fn(&Uri) -> String) -> LogReader {
         ),
         false if !uri.path().ends_with("/log") => {
             let container = json!({"name": "proxy", "env": [{"name": "API_TOKEN", "value": "swordfish"}]});
-            (StatusCode::OK, json!({"spec": {"containers": [container]}}).to_string())
+            (
+                StatusCode::OK,
+                json!({"spec": {"containers": [container]}, "status": status()}).to_string(),
+            )
         }
         false => (StatusCode::OK, log(&uri)),
     };
@@ -40,6 +48,7 @@ pub(crate) async fn reader_of(log: fn(&Uri) -> String) -> LogReader {
     let access = ClusterAccess {
         kubeconfig: Some(file.path().into()),
         context: None,
+        ..ClusterAccess::default()
     };
     LogReader::connect(&access).await.unwrap()
 }

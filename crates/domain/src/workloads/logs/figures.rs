@@ -58,12 +58,13 @@ pub(super) fn histogram(records: &[&Record<'_>], period: [Timestamp; 2]) -> Opti
     Some(histogram)
 }
 
-/// Returns the patterns of `records`. All logs are complete from `baseline` on.
+/// Returns the patterns of `records`. `baseline` returns the time since which the logs have no gap
+/// before a given time.
 pub(super) fn patterns(
     merged: &Merged<'_>,
     records: &[&Record<'_>],
     [from, until]: [Timestamp; 2],
-    baseline: Timestamp,
+    baseline: impl Fn(Timestamp) -> Timestamp,
 ) -> Vec<LogPatternItem> {
     let occurrences = occurrences(merged);
     let length = until.duration_since(from).as_secs_f64().max(1.0);
@@ -71,11 +72,13 @@ pub(super) fn patterns(
     for record in records {
         let item = items.entry(record.pattern).or_insert_with(|| {
             let pattern = &merged.patterns[record.pattern];
-            let new = occurrences[record.pattern].filter(|it| it.first >= from && it.is_new(record.level, baseline));
+            let new = occurrences[record.pattern]
+                .filter(|it| it.first >= from && it.is_new(record.level, baseline(it.first)));
             LogPatternItem {
                 id: pattern.id.clone(),
                 template: shorten(&pattern.template, MAX_TEMPLATE_CHARS),
                 level: record.level,
+                fatal: record.is_fatal,
                 new_since: new.map(|it| moment::format(it.first)),
                 counts: vec![0; PATTERN_STEPS],
                 ..LogPatternItem::default()

@@ -1,10 +1,12 @@
 //! Masks logs, and reads their records in the order of their times.
 
-use super::SourceLog;
-use crate::{masking::Credentials, text::printable};
+use crate::{
+    masking::{Credentials, original_positions},
+    text::printable,
+};
 use jiff::Timestamp;
-use opsdeck_api::workload::logs::{LogEntryLevel, LogSource};
-use opsdeck_diagnosis::{LogLevel, LogPatterns, log_records, split_time};
+use opsdeck_api::workload::logs::LogEntryLevel;
+use opsdeck_diagnosis::{LogLevel, LogPatterns, LogRecord, log_records, split_time};
 use sha2::{Digest as _, Sha256};
 
 /// A date, a time and a level. A longer header has more to tell, such as the id of a request.
@@ -15,8 +17,8 @@ const ID_BYTES: usize = 5;
 
 #[derive(Debug)]
 pub(super) struct MaskedLog {
-    pub source: LogSource,
-    pub lacks_start: bool,
+    /// A position in the sources.
+    source: usize,
     text: String,
     /// One for each line of `text`.
     times: Vec<Option<Timestamp>>,
@@ -26,6 +28,11 @@ pub(super) struct Record<'a> {
     pub time: Option<Timestamp>,
     pub source: usize,
     pub level: Option<LogEntryLevel>,
+    pub is_fatal: bool,
+    /// The record is the exception or the cause of the record before it.
+    pub explains_previous: bool,
+    /// The first line of the last record that explains this one.
+    pub reason: Option<&'a str>,
     /// A position in the patterns.
     pub pattern: usize,
     pub lines: Vec<&'a str>,
@@ -43,16 +50,16 @@ pub(super) struct Merged<'a> {
 }
 
 impl MaskedLog {
-    pub(super) fn new(log: SourceLog, credentials: &Credentials) -> Self {
+    pub(super) fn new(source: usize, log: &str, credentials: &Credentials) -> Self {
         // With a time in front of each line, a credential of several lines would not be masked.
-        let (times, lines): (Vec<_>, Vec<_>) = log.text.lines().map(split_time).unzip();
+        let (times, lines): (Vec<_>, Vec<_>) = log.lines().map(split_time).unzip();
         let joined = lines.join("\n");
         let plain = printable(&joined);
         let text = credentials.mask(&plain);
+        let positions = original_positions(&plain, &text).into_iter();
         Self {
-            times: times_of_masked_lines(&times, &plain, &text),
-            source: log.source,
-            lacks_start: log.lacks_start,
+            times: positions.map(|at| times.get(at).copied().flatten()).collect(),
+            source,
             text,
         }
     }
@@ -60,45 +67,59 @@ impl MaskedLog {
     pub(super) fn start(&self) -> Option<Timestamp> {
         self.times.iter().find_map(|time| *time)
     }
-}
 
-/// Drops the times of the lines that one mask has replaced, such as those of a private key.
-fn times_of_masked_lines(times: &[Option<Timestamp>], plain: &str, masked: &str) -> Vec<Option<Timestamp>> {
-    let [plain, masked] = [plain, masked].map(|text| text.split('\n').collect::<Vec<_>>());
-    let (mut kept, mut position) = (Vec::new(), 0);
-    let mut lost = plain.len().saturating_sub(masked.len());
-    for (number, line) in masked.iter().enumerate() {
-        kept.push(times.get(position).copied().flatten());
-        let is_changed = plain.get(position) != Some(line);
-        position += 1;
-        if lost > 0 && is_changed {
-            let mut following = plain.iter().skip(position).take(lost + 1);
-            let skipped = following.position(|it| Some(it) == masked.get(number + 1));
-            position += skipped.unwrap_or_default();
-            lost -= skipped.unwrap_or_default();
+    pub(super) fn bytes(&self) -> usize {
+        self.text.len() + size_of_val(self.times.as_slice())
+    }
+
+    /// Returns a log with only the records that `keep` accepts.
+    pub(super) fn filtered(&self, mut keep: impl FnMut(&Record<'_>) -> bool) -> Self {
+        let (mut lines, mut times) = (Vec::new(), Vec::new());
+        for record in self.records(|_| 0).into_iter().filter(|record| keep(record)) {
+            lines.extend(record.lines);
+            times.resize(lines.len(), record.time);
+        }
+        Self {
+            source: self.source,
+            text: lines.join("\n"),
+            times,
         }
     }
-    kept
+
+    fn records(&self, mut pattern_of: impl FnMut(&LogRecord<'_>) -> usize) -> Vec<Record<'_>> {
+        let lines: Vec<&str> = self.text.lines().collect();
+        let (mut records, mut position, mut time) = (Vec::new(), 0, None);
+        for record in log_records(lines.iter().copied()) {
+            let end = position + record.lines().count();
+            time = self.times.get(position).copied().flatten().or(record.time()).or(time);
+            records.push(Record {
+                time,
+                source: self.source,
+                level: record.implied_level().map(level),
+                is_fatal: record.level() == Some(LogLevel::Fatal),
+                explains_previous: record.explains_previous(),
+                reason: None,
+                pattern: pattern_of(&record),
+                lines: lines.get(position..end).unwrap_or_default().to_vec(),
+            });
+            position = end;
+        }
+        let mut reason = None;
+        for record in records.iter_mut().rev() {
+            record.reason = reason.take();
+            if record.explains_previous {
+                reason = record.reason.or(record.lines.first().copied());
+            }
+        }
+        records
+    }
 }
 
 impl<'a> Merged<'a> {
     pub(super) fn new(logs: &'a [MaskedLog]) -> Self {
         let (mut records, mut patterns) = (Vec::new(), LogPatterns::default());
-        for (source, log) in logs.iter().enumerate() {
-            let lines: Vec<&str> = log.text.lines().collect();
-            let (mut position, mut time) = (0, None);
-            for record in log_records(lines.iter().copied()) {
-                let end = position + record.lines().count();
-                time = log.times.get(position).copied().flatten().or(record.time()).or(time);
-                records.push(Record {
-                    time,
-                    source,
-                    level: record.implied_level().map(level),
-                    pattern: patterns.add(&record, &log.source.pod),
-                    lines: lines.get(position..end).unwrap_or_default().to_vec(),
-                });
-                position = end;
-            }
+        for log in logs {
+            records.extend(log.records(|record| patterns.add(record, "")));
         }
         records.sort_by_key(|record| record.time);
         let patterns = patterns.patterns().iter().map(|pattern| {
@@ -106,7 +127,10 @@ impl<'a> Merged<'a> {
             // The position of a pattern changes with each read.
             let hash = Sha256::digest(format!("{:?} {template}", pattern.level));
             let id = hex::encode(&hash[..ID_BYTES]);
-            Pattern { id, template }
+            Pattern {
+                id,
+                template: pattern.text(),
+            }
         });
         Self {
             records,

@@ -1,7 +1,10 @@
 //! The logs of all pods of a workload.
 
+mod access;
+mod live;
+
 use super::Target;
-use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_time, scope::missing_role};
+use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_time};
 use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
@@ -10,23 +13,20 @@ use futures_util::future::join_all;
 use http::header;
 use jiff::Timestamp;
 use opsdeck_api::{
-    Role, Single,
+    Single,
     workload::logs::{LogEntryLevel, LogSource, WorkloadLogs},
 };
 use opsdeck_diagnosis::{ContainerRef, WorkloadPod, workload_pods};
-use opsdeck_domain::workloads::logs::{LogFilter, Logs, MAX_RECORDS, MAX_SOURCES, SourceLog};
+use opsdeck_domain::workloads::logs::{LogFilter, Logs, MAX_RECORDS, MAX_SOURCES, SourceLog, SourceRun};
 
 const MAX_LISTED_PODS: usize = 50;
 const MAX_SEARCH_BYTES: usize = 200;
 
-const SWITCHED_OFF: &str = "this workload has no open incident, and the logs of other workloads are off: start \
-                            Opsdeck with --workload-logs, or set workloadLogs.enabled in the Helm chart";
 const BUSY: &str = "too many logs are being read at the same time; try again";
 const NOT_RECORDED: &str = "The recording lacks this log.";
 const ONLY_PREVIOUS: &str = "Only the log of the previous container has lines.";
 const NOT_STARTED: &str = "The container has not started.";
 const NO_PREVIOUS: &str = "There is no log of an earlier run.";
-const CUT: &str = "The newest lines are missing, because the log has reached a limit.";
 
 /// The logs that a request reads.
 struct Choice {
@@ -39,6 +39,7 @@ struct Choice {
 /// Get the logs of a workload
 ///
 /// Reads the last 5 000 lines or 1 MiB of at most 10 pods, masks them, and merges them by time.
+/// `search`, `phrase` and `level` also search the earlier lines of the period.
 /// It needs the role operator, or agent with `--mcp`. Without `--workload-logs`, it also needs an
 /// open incident of the workload.
 #[utoipa::path(
@@ -48,7 +49,7 @@ struct Choice {
         ("kind" = Option<String>, Query, description = "Required if workloads of several kinds have the name."),
         ("pod" = Option<Vec<String>>, Query, description = "The default is all pods, failing ones first."),
         ("container" = Option<String>, Query, description = "The default is the one that fails, or else that of the application."),
-        ("previous" = Option<bool>, Query, description = "Selects the run before the last restart."),
+        ("previous" = Option<bool>, Query, description = "Selects only the run before the last restart. The default includes it if it has ended within the period."),
         ("search" = Option<String>, Query, description = "Text to find in the masked lines, in any case."),
         ("phrase" = Option<String>, Query, description = "Selects the records that a log rule with this text matches."),
         ("level" = Option<String>, Query, description = "`warning` selects warnings and errors, and `error` only errors."),
@@ -56,6 +57,8 @@ struct Choice {
         ("since" = Option<String>, Query, description = "A duration such as `1h`, or a time in RFC 3339. The default is 15 minutes, or everything if these have fewer than 100 records."),
         ("until" = Option<String>, Query, description = "A duration or a time, like `since`."),
         ("lines" = Option<u64>, Query, minimum = 1, description = "The number of records: at most 500, which is the default."),
+        ("furtherLines" = Option<u64>, Query, minimum = 1, description = "The lines of a record besides its first: at most 50, which is the default."),
+        ("scan" = Option<bool>, Query, description = "`false` searches only the ends of the logs, which suits a client that polls."),
         ("skip" = Option<u64>, Query, minimum = 1, description = "Leaves out this many of the newest records."),
         ("skipPatterns" = Option<u64>, Query, minimum = 1, description = "Leaves out this many of the first patterns."),
         ("download" = Option<bool>, Query, description = "Returns the newest 512 KiB of the matching lines as text."),
@@ -66,7 +69,7 @@ struct Choice {
 pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let choose = move |request: &ApiRequest| {
         let target = Target::find(request, &name)?;
-        check_access(request, &target)?;
+        access::check(request, &target)?;
         let choice = Choice::new(request, &target)?;
         Ok((target, choice))
     };
@@ -77,17 +80,26 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
     let limits = &request.app.load_limits.logs;
     let permits = limits.acquire(&request.caller.id, &target.resource.namespace).await;
     let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
-    let reads = choice.sources.iter().map(|(position, container)| {
-        let container = ContainerRef::new(&target.resource.namespace, &choice.pods[*position].name, container);
-        read_current(&request, container, choice.previous, &filter)
-    });
-    let current = join_all(reads).await;
-    let respond = move |request: &ApiRequest| {
-        // The permits also limit the memory for the lines.
-        let _permits = permits;
-        let sources = choice.logs(request, &target, current, now);
+    access::audit(&request, &target).await?;
+    let sources = Vec::from_iter(choice.sources.iter().map(|(position, container)| {
+        ContainerRef::new(&target.resource.namespace, &choice.pods[*position].name, container)
+    }));
+    let current = join_all(
+        sources
+            .iter()
+            .map(|of| live::read(&request, of, choice.previous, &filter)),
+    )
+    .await;
+    let mask = move |request: &ApiRequest| {
         let credentials = target.observed.cluster.credentials(&target.resource.namespace);
-        let logs = Logs::new(sources, credentials, now);
+        let logs = Logs::new(choice.logs(request, &target, current, now), credentials, now);
+        // The permits also limit the memory for the lines.
+        Ok((logs, choice, permits))
+    };
+    let (request, (logs, choice, permits)) = request.prepare_blocking(mask).await?;
+    let (request, logs) = live::search_earlier_lines(request, logs, &sources, &filter).await?;
+    let respond = move |request: &ApiRequest| {
+        let _permits = permits;
         if request.params.flag("download") == Some(true) {
             let headers = [(header::CONTENT_DISPOSITION, "attachment; filename=\"logs.txt\"")];
             return Ok((headers, logs.text(&filter)).into_response());
@@ -103,18 +115,6 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
         Ok(request.with_warnings(json(&Single::<_, ()>::report("WorkloadLogs", page))?))
     };
     request.run_blocking(respond).await
-}
-
-fn check_access(request: &ApiRequest, target: &Target) -> Result<(), Error> {
-    let namespace = &target.resource.namespace;
-    // Unlike the logs of an incident, these are closed to viewers even with `--mcp`.
-    if !request.may_read_manifests(namespace) {
-        return Err(missing_role(Role::Operator, namespace));
-    }
-    if !request.app.workload_logs && !target.has_incident {
-        return Err(Error::forbidden(SWITCHED_OFF));
-    }
-    Ok(())
 }
 
 fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
@@ -147,6 +147,7 @@ fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
         skip: params.positive_integer("skip").unwrap_or_default(),
         skip_patterns: params.positive_integer("skipPatterns").unwrap_or_default(),
         max_records: params.positive_integer("lines").unwrap_or(MAX_RECORDS),
+        max_further_lines: params.positive_integer("furtherLines"),
     })
 }
 
@@ -206,29 +207,6 @@ fn containers(pods: &[WorkloadPod]) -> Vec<String> {
     names.into_iter().cloned().collect()
 }
 
-/// Returns None without a live cluster.
-async fn read_current(
-    request: &ApiRequest,
-    container: ContainerRef,
-    previous: bool,
-    filter: &LogFilter,
-) -> Option<SourceLog> {
-    let (reader, period) = (request.app.logs.as_ref()?, filter.closed_period());
-    Some(match reader.read_timed(&container, previous, period).await {
-        Ok(log) => SourceLog {
-            source: LogSource {
-                notice: log.lacks_end.then(|| CUT.into()),
-                ..LogSource::default()
-            },
-            text: log.text,
-            lacks_start: log.lacks_start,
-            credentials: log.credentials,
-        },
-        Err(error) if previous && error.to_string().contains("previous terminated container") => missing(NO_PREVIOUS),
-        Err(error) => missing(&error.to_string()),
-    })
-}
-
 fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, container: &str, previous: bool) -> SourceLog {
     let (observed, workload) = (&target.observed, &target.resource);
     let container = ContainerRef::new(&workload.namespace, &pod.name, container);
@@ -243,7 +221,10 @@ fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, contain
         (_, Some(_)) => return missing(NOT_STARTED),
     };
     SourceLog {
-        text,
+        runs: vec![SourceRun {
+            text,
+            ..SourceRun::default()
+        }],
         ..SourceLog::default()
     }
 }
