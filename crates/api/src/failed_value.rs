@@ -1,4 +1,4 @@
-//! The values that have caused an incident, as a proven fix has shown.
+//! The values that have caused an incident, as a proven fix or a revert has shown.
 
 use crate::{Phrase, ResourceRef};
 use serde::{Deserialize, Serialize};
@@ -44,7 +44,8 @@ pub struct FailedField {
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct FailedIncident {
-    /// The incident can be deleted before the value is forgotten.
+    /// The incident can be deleted before the value is forgotten. Empty if the deploy was taken
+    /// back before an incident opened.
     pub name: String,
     /// For example `INC-20261224-002`.
     pub number: Option<String>,

@@ -3,6 +3,9 @@
 //! Every replica judges its own journal. Only final verdicts are stored, so a restart begins the
 //! open trials again, from the times of the pods.
 
+mod reverts;
+
+use self::reverts::Reverts;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     incident::NUMBER_LABEL,
@@ -37,6 +40,7 @@ pub(crate) struct Verdicts {
     idle: BTreeSet<Key>,
     /// The problems of the last diagnosis.
     before: Option<Problems>,
+    reverts: Reverts,
 }
 
 fn key(write: &Write) -> Key {
@@ -64,7 +68,9 @@ impl Verdicts {
             objects.past = diagnosed.cluster.past.clone();
             self.judge(late, &Reaches::new(&objects, now), journal, diagnosed);
         }
-        link_incidents(&current_verdicts(journal, diagnosed), journal, snapshot);
+        let verdicts = current_verdicts(journal, diagnosed);
+        link_incidents(&verdicts, journal, snapshot);
+        self.reverts.update(&verdicts, journal, diagnosed, snapshot);
     }
 
     /// Starts and ends trials. Returns those of the writes that a finding blames after their

@@ -9,6 +9,7 @@ pub mod approval;
 mod automatic;
 mod containment;
 mod execution;
+pub mod failed_deploy;
 pub mod failed_values;
 pub mod incident;
 mod masked_diff;

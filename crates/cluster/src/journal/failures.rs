@@ -139,6 +139,13 @@ fn is_current(value: &FailedValue, now: Timestamp) -> bool {
 }
 
 impl Journal {
+    /// Returns the UID and the present manifest of an object. The manifest is not masked.
+    pub fn present_version(&self, object: &ResourceRef) -> Option<(String, Value)> {
+        let state = self.lock();
+        let record = state.records.get(object).filter(|it| !it.is_deleted)?;
+        Some((record.uid.clone().unwrap_or_default(), record.manifest()))
+    }
+
     /// Remembers the failed values of the object with this UID. A repeated call changes nothing.
     pub fn add_failed_value(&self, object: &ResourceRef, uid: &str, value: FailedValue) {
         self.update(|state| {

@@ -254,6 +254,7 @@ replays! {
     failed_hotfix_gets_new_proposal,
     failed_hotfix_returns_to_healthy_revision,
     failed_revision_is_skipped_after_restart,
+    failed_value_is_learned_from_manual_revert,
     failed_value_names_its_earlier_incident,
     failing_requests_in_logs_open_incident,
     failing_requests_in_metrics_open_incident,

@@ -15,7 +15,7 @@ use super::{
     diff::text,
     observed::fields_of,
 };
-use crate::model::{Change, ResourceRef, change::overlaps, text::join};
+use crate::model::{Change, ResourceRef, change::overlaps, quantity::millicores, text::join};
 
 /// A larger fix does not tell which value was at fault.
 const MAX_FIELDS: usize = 8;
@@ -93,10 +93,39 @@ fn lines(file: &str) -> BTreeSet<String> {
     lines
 }
 
-/// Returns whether a manifest of the object has all the failed values. It may leave out defaults.
+/// Returns whether a manifest of the object has all the failed values, or still lower limits. It
+/// may leave out defaults.
 pub fn sets_failed_value(manifest: &Value, value: &FailedValue) -> bool {
     let manifest = as_accepted(manifest);
-    !value.fields.is_empty() && value.fields.iter().all(|field| sets(&manifest, field))
+    !value.fields.is_empty()
+        && value
+            .fields
+            .iter()
+            .all(|field| sets(&manifest, field) || lowers(&manifest, field))
+}
+
+/// Returns whether a manifest has a limit below one that was too low.
+pub fn lowers_failed_limit(manifest: &Value, value: &FailedValue) -> bool {
+    let manifest = as_accepted(manifest);
+    value.fields.iter().any(|field| lowers(&manifest, field))
+}
+
+fn lowers(manifest: &Value, field: &FailedField) -> bool {
+    let path = FieldPath::from(field.field.as_str());
+    if path.key_after("resources") != Some("limits") {
+        return false;
+    }
+    // A limit of zero is no limit.
+    let amount = |value: &Value| millicores(value.as_str()?).filter(|amount| *amount > 0);
+    let declared = path
+        .resolve(manifest)
+        .ok()
+        .and_then(|path| amount(get(manifest, &path)?));
+    let (Some(declared), Some(failed)) = (declared, amount(&field.failed)) else {
+        return false;
+    };
+    // A limit can also fail because it is too high for a LimitRange.
+    declared < failed && amount(&field.repaired).is_none_or(|repaired| failed < repaired)
 }
 
 fn sets(manifest: &Value, field: &FailedField) -> bool {
@@ -166,7 +195,9 @@ impl FailureText {
         let incident = value.incident.number.as_ref().unwrap_or(&value.incident.name);
         let minutes = (value.incident.outage_seconds.saturating_add(30) / 60).max(1);
         let others = value.affected.join(", ");
-        let cause = if others.is_empty() {
+        let cause = if incident.is_empty() {
+            phrase!("{settings} made a deploy fail.")
+        } else if others.is_empty() {
             phrase!("{settings} caused {incident} ({minutes} min).")
         } else {
             phrase!("{settings} caused {incident} ({minutes} min, {others} failed too).")

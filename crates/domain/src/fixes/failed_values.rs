@@ -14,7 +14,7 @@ use opsdeck_api::{
     failed_value::{FailedField, FailedIncident, FailedValue},
     incident::NUMBER_LABEL,
 };
-use opsdeck_diagnosis::{Blame, Change, Cluster, ResourceRef, failed_fields, repair_of};
+use opsdeck_diagnosis::{Blame, Change, Cluster, Finding, ResourceRef, failed_fields, repair_of};
 use opsdeck_remediation::Request;
 use opsdeck_resources::{Issue, Typed as _, moment};
 use serde::{Deserialize, Serialize};
@@ -54,13 +54,19 @@ impl Incident<'_> {
         if !has_evidence || proposal.undoes.is_some() || record.is_containment() {
             return None;
         }
+        Some(Experiment::of(finding))
+    }
+}
+
+impl Experiment {
+    pub(super) fn of(finding: &Finding) -> Self {
         let others = (finding.affected.iter())
             .filter(|it| it.namespace == finding.resource.namespace && it.name != finding.resource.name);
         let mut affected: Vec<_> = others.map(|it| it.name.clone()).take(MAX_AFFECTED).collect();
         affected.sort();
         affected.dedup();
         let cause = finding.cause.name().into();
-        Some(Experiment { cause, affected })
+        Self { cause, affected }
     }
 }
 

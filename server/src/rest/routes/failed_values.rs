@@ -7,7 +7,7 @@ use opsdeck_domain::fixes::failed_values::has_secret;
 
 /// List failed values
 ///
-/// Returns the values that have broken a workload, as a proven fix has shown, newest first. The
+/// Returns the values that have broken a workload, as their repair has shown, newest first. The
 /// server keeps each for 90 days, or until it has run well for a day. None is a credential.
 #[utoipa::path(
     get,

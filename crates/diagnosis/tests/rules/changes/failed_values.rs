@@ -84,3 +84,12 @@ fn restart_teaches_no_value() {
     after["spec"]["template"]["metadata"]["annotations"]["kubectl.kubernetes.io/restartedAt"] = "now".into();
     assert_eq!(learned(&before, &after).fields, []);
 }
+
+#[test]
+fn limit_below_failed_one_matches() {
+    let limit = |memory: &str| deployment(json!({"resources": {"limits": {"memory": memory}}}));
+    let too_low = learned(&limit("64Mi"), &limit("512Mi"));
+    assert!(sets_failed_value(&limit("32Mi"), &too_low) && !sets_failed_value(&limit("0"), &too_low));
+    let too_high = learned(&limit("64Gi"), &limit("512Mi"));
+    assert!(!sets_failed_value(&limit("512Mi"), &too_high));
+}
