@@ -276,6 +276,7 @@ impl TryFrom<ServeArgs> for Config {
                 access: ClusterAccess {
                     kubeconfig: args.cluster.kubeconfig,
                     context: args.cluster.context,
+                    ..ClusterAccess::default()
                 },
                 detect_beside_operator: args.detect == DetectMode::On,
                 pace: args

@@ -1,7 +1,7 @@
 //! Connects to the API server, in the same way as kubectl.
 //!
-//! The client has three layers: [`retry`] repeats throttled reads, [`renewal`] replaces expired
-//! credentials, and [`transport`] opens the connections.
+//! The client has four layers: [`slow`] repeats reads that time out, [`retry`] repeats throttled
+//! ones, [`renewal`] replaces expired credentials, and [`transport`] opens the connections.
 
 mod exec;
 mod kubeconfig;
@@ -11,6 +11,7 @@ mod pages;
 pub(crate) mod prefetch;
 mod renewal;
 pub(crate) mod retry;
+mod slow;
 mod transport;
 
 pub use self::kubeconfig::{ClusterAccess, runs_in_pod};
@@ -47,6 +48,7 @@ pub struct ClusterConfig {
     pub context: Option<String>,
     api: Config,
     user: Option<UserEntry>,
+    retry_time: Duration,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -82,11 +84,12 @@ pub enum ClusterConfigError {
 impl ClusterConfig {
     /// Returns a client. Runs the sign-in command of the kubeconfig, if there is one.
     pub async fn client(&self) -> Result<Client, ClusterConfigError> {
+        let timeouts = transport::Timeouts::within(self.retry_time);
         let client = match CredentialSource::of(self) {
-            Some(source) => renewal::client(self.api.clone(), source).await?,
-            None => transport::api_client(&self.api)?,
+            Some(source) => renewal::client(self.api.clone(), source, timeouts).await?,
+            None => transport::api_client(&self.api, timeouts)?,
         };
-        Ok(retry::client(client))
+        Ok(slow::client(retry::client(client), self.retry_time))
     }
 
     /// Returns the URL of the API server.
@@ -106,6 +109,7 @@ impl From<Config> for ClusterConfig {
             context: None,
             api,
             user: None,
+            retry_time: Duration::ZERO,
         }
     }
 }

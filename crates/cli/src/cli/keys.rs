@@ -138,6 +138,7 @@ impl ClusterKeysArgs {
         let access = ClusterAccess {
             kubeconfig: self.kubeconfig.clone(),
             context: None,
+            ..ClusterAccess::default()
         };
         let name = &self.secret.api_keys_secret;
         let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build()?;

@@ -32,6 +32,9 @@ pub struct McpArgs {
     pub namespace: Option<String>,
     #[command(flatten)]
     pub connection: ConnectionArgs,
+    /// Time for which a read is repeated while the API server is slow.
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_proof_timeout)]
+    timeout: SignedDuration,
     /// Objects that approved fixes may change. `all` adds nodes, configuration and commands in
     /// containers.
     #[arg(long, value_name = "RIGHTS", default_value = "workloads", value_parser = super::remediation::rights())]
@@ -95,7 +98,8 @@ async fn config(args: &McpArgs, namespace: Option<&str>) -> Result<Config, BoxEr
         return Ok(config);
     }
     let namespaces = namespace.into_iter().map(str::to_owned).collect();
-    let mut config = Config::for_diagnosis(DiagnosisInput::Cluster(args.connection.access(), namespaces))?;
+    let access = args.connection.access_with_retries(args.timeout);
+    let mut config = Config::for_diagnosis(DiagnosisInput::Cluster(access, namespaces))?;
     config.prometheus_signals = args.signals.for_terminal()?;
     config.workload_logs = args.workload_logs;
     config.controllers.insert(Name::Remediation);

@@ -112,6 +112,7 @@ async fn open(args: &PruneArgs, catalog: &Arc<Catalog>) -> Result<Arc<dyn Source
     let access = ClusterAccess {
         kubeconfig: args.cluster.kubeconfig.clone(),
         context: args.cluster.context.clone(),
+        ..ClusterAccess::default()
     };
     let server = access.server_name().await.map_err(ConfigError::from)?;
     if !serves_custom_resources(&access).await.map_err(ConfigError::from)? {

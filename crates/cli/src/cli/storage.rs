@@ -34,6 +34,7 @@ impl StorageArgs {
         let access = ClusterAccess {
             kubeconfig: self.kubeconfig.clone(),
             context: self.context.clone(),
+            ..ClusterAccess::default()
         };
         match (self.source, self.kubeconfig.is_some() || self.context.is_some()) {
             (Some(Backend::Embedded), true) => Err(ConfigError(

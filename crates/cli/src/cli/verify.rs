@@ -55,6 +55,7 @@ pub struct VerifyArgs {
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_soak_time)]
     soak_time: SignedDuration,
     /// Exit with 2 if there is no verdict after this time. It runs from the end of the command.
+    /// Slow reads are repeated for as long.
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = parse_proof_timeout)]
     timeout: SignedDuration,
     /// Exit with 0 instead of 2 if nothing has changed.
@@ -135,7 +136,10 @@ async fn verify(args: &VerifyArgs) -> Result<u8, BoxError> {
 }
 
 async fn start(args: &VerifyArgs) -> Result<(Verification, Scope), BoxError> {
-    let (access, is_afterwards) = (args.connection.access(), args.command.is_empty());
+    let (access, is_afterwards) = (
+        args.connection.access_with_retries(args.timeout),
+        args.command.is_empty(),
+    );
     let (rules, prometheus) = (args.rules.open()?.subscribe(), args.signals.for_terminal()?);
     let namespace = match &args.namespace {
         Some(name) => parse_namespace(name, "--namespace")?,

@@ -7,13 +7,15 @@ use kube::{
 };
 use opsdeck_outgoing::{proxy, trust};
 use opsdeck_remediation::commands::quote;
-use std::{env, io, path::PathBuf};
+use std::{env, io, path::PathBuf, time::Duration};
 
 /// Command line options that select a cluster.
 #[derive(Clone, Debug, Default)]
 pub struct ClusterAccess {
     pub kubeconfig: Option<PathBuf>,
     pub context: Option<String>,
+    /// A read that times out is repeated for this long. Zero suits a server, which has own retries.
+    pub retry_time: Duration,
 }
 
 /// The location of a user's credentials.
@@ -36,7 +38,10 @@ impl ClusterAccess {
     pub async fn config(&self) -> Result<ClusterConfig, ClusterConfigError> {
         let is_explicit = self.kubeconfig.is_some() || self.context.is_some() || env::var_os("KUBECONFIG").is_some();
         if !is_explicit && runs_in_pod() {
-            return pod_config().map(ClusterConfig::from);
+            return Ok(ClusterConfig {
+                retry_time: self.retry_time,
+                ..pod_config()?.into()
+            });
         }
         let (kubeconfig, users) = self.read_files()?;
         let known: Vec<_> = kubeconfig.contexts.iter().map(|context| &*context.name).collect();
@@ -67,7 +72,12 @@ impl ClusterAccess {
         let user = users
             .into_iter()
             .find(|user| Some(&user.name) == selected.user.as_ref());
-        Ok(ClusterConfig { context, api, user })
+        Ok(ClusterConfig {
+            context,
+            api,
+            user,
+            retry_time: self.retry_time,
+        })
     }
 
     pub fn context_names(&self) -> Result<Vec<String>, ClusterConfigError> {

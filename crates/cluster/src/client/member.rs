@@ -20,7 +20,7 @@ const MAX_RESPONSE_BYTES: usize = 32 << 20;
 
 /// Returns a client for the current context. An error quotes no value of the kubeconfig.
 pub fn member_client(kubeconfig: &[u8]) -> Result<Client, String> {
-    let client = transport::api_client(&config(kubeconfig)?);
+    let client = transport::api_client(&config(kubeconfig)?, transport::Timeouts::SHORT);
     let client = retry::client(client.map_err(|_| "a certificate, the key or the token is invalid")?);
     let limited = service_fn(move |request: Request<Body>| {
         let client = client.clone();

@@ -141,7 +141,7 @@ impl Oidc {
     }
 
     async fn send<T: DeserializeOwned>(&self, request: Request<Body>) -> Result<T, BoxError> {
-        let client = transport::http_client(&self.issuer_config(request.uri())?)?;
+        let client = transport::http_client(&self.issuer_config(request.uri())?, transport::Timeouts::SHORT)?;
         let response = client.oneshot(request).await?;
         if !response.status().is_success() {
             return Err(Refusal(response.status()).into());

@@ -43,6 +43,7 @@ struct Session {
 
 struct Renewer {
     config: Config,
+    timeouts: transport::Timeouts,
     source: CredentialSource,
     session: Arc<Session>,
     last_renewal: Option<Renewal>,
@@ -54,11 +55,16 @@ struct Renewal {
 }
 
 /// Signs in, and returns a client that signs in again when it has to.
-pub(super) async fn client(config: Config, mut source: CredentialSource) -> Result<Client, ClusterConfigError> {
+pub(super) async fn client(
+    config: Config,
+    mut source: CredentialSource,
+    timeouts: transport::Timeouts,
+) -> Result<Client, ClusterConfigError> {
     let namespace = config.default_namespace.clone();
-    let session = Session::new(&config, source.credentials().await?)?;
+    let session = Session::new(&config, timeouts, source.credentials().await?)?;
     let renewer = Arc::new(Mutex::new(Renewer {
         config,
+        timeouts,
         source,
         session,
         last_renewal: None,
@@ -136,7 +142,11 @@ impl CredentialSource {
 // === impl Session ===
 
 impl Session {
-    fn new(config: &Config, credentials: Credentials) -> Result<Arc<Self>, ClusterConfigError> {
+    fn new(
+        config: &Config,
+        timeouts: transport::Timeouts,
+        credentials: Credentials,
+    ) -> Result<Arc<Self>, ClusterConfigError> {
         let mut config = config.clone();
         let user = &mut config.auth_info;
         user.exec = None;
@@ -149,7 +159,7 @@ impl Session {
             user.client_key_data = Some(BASE64_STANDARD.encode(key).into());
         }
         Ok(Arc::new(Self {
-            client: transport::api_client(&config)?,
+            client: transport::api_client(&config, timeouts)?,
             // If the clock is ahead, new credentials seem to have expired. Then the server decides.
             expires_at: credentials.expiration_timestamp.filter(|time| *time > Timestamp::now()),
             is_accepted: AtomicBool::new(false),
@@ -178,7 +188,7 @@ impl Renewer {
     /// Keeps the old credentials after a failure. Callers then get the refusal of the API server.
     async fn renew(&mut self) {
         let credentials = self.source.credentials().await;
-        let session = credentials.and_then(|credentials| Session::new(&self.config, credentials));
+        let session = credentials.and_then(|credentials| Session::new(&self.config, self.timeouts, credentials));
         self.last_renewal = Some(Renewal {
             time: Instant::now(),
             has_failed: session.is_err(),

@@ -33,29 +33,59 @@ use std::{
         Arc,
         atomic::{AtomicBool, Ordering},
     },
+    time::Duration,
 };
 use tower::{BoxError, ServiceBuilder, ServiceExt as _, service_fn, util::BoxCloneService};
 
 /// Each connection keeps the buffer of its largest response, by default up to 400 kB.
 const MAX_BUFFER_BYTES: usize = 64 << 10;
+/// The time that kubectl gives a connection.
+const MAX_CONNECT_TIMEOUT: Duration = Duration::from_secs(30);
+/// By default, the API server ends a request after a minute.
+const MAX_READ_TIMEOUT: Duration = Duration::from_secs(65);
+
+/// The limits of one attempt.
+#[derive(Clone, Copy)]
+pub(super) struct Timeouts {
+    connect: Duration,
+    read: Duration,
+}
+
+impl Timeouts {
+    pub(super) const SHORT: Self = Self {
+        connect: CONNECT_TIMEOUT,
+        read: READ_TIMEOUT,
+    };
+
+    /// Returns the limits for a caller that can wait. Short attempts would all fail under load.
+    pub(super) fn within(retry_time: Duration) -> Self {
+        Self {
+            connect: retry_time.clamp(CONNECT_TIMEOUT, MAX_CONNECT_TIMEOUT),
+            read: retry_time.clamp(READ_TIMEOUT, MAX_READ_TIMEOUT),
+        }
+    }
+}
 
 pub(super) type HttpClient = BoxCloneService<Request<Body>, Response<Incoming>, BoxError>;
 
 /// Returns a client of the API server that always sends the credentials of `config`.
-pub(super) fn api_client(config: &Config) -> Result<Client, ClusterConfigError> {
+pub(super) fn api_client(config: &Config, timeouts: Timeouts) -> Result<Client, ClusterConfigError> {
     let service = ServiceBuilder::new()
         .layer(config.base_uri_layer())
         .option_layer(config.auth_layer()?)
         .layer(config.extra_headers_layer()?)
-        .service(http_client(config)?);
+        .service(http_client(config, timeouts)?);
     Ok(Client::new(service, config.default_namespace.clone()))
 }
 
 /// Returns a client for absolute URLs, with the proxy and TLS settings of `config`.
-pub(super) fn http_client(config: &Config) -> Result<HttpClient, ClusterConfigError> {
+pub(super) fn http_client(config: &Config, timeouts: Timeouts) -> Result<HttpClient, ClusterConfigError> {
     let tls = tls_config(config)?;
-    let requests = connections(config, tls.clone(), false)?;
-    let (watches, has_pings) = (connections(config, tls, true)?, Arc::new(AtomicBool::new(false)));
+    let requests = connections(config, tls.clone(), timeouts, false)?;
+    let (watches, has_pings) = (
+        connections(config, tls, timeouts, true)?,
+        Arc::new(AtomicBool::new(false)),
+    );
     Ok(HttpClient::new(service_fn(move |mut request: Request<Body>| {
         let is_watch = request.uri().query().is_some_and(|query| query.contains("watch=true"));
         if is_watch && !has_pings.load(Ordering::Relaxed) {
@@ -72,7 +102,12 @@ pub(super) fn http_client(config: &Config) -> Result<HttpClient, ClusterConfigEr
     })))
 }
 
-fn connections(config: &Config, mut tls: ClientConfig, for_watches: bool) -> Result<HttpClient, ClusterConfigError> {
+fn connections(
+    config: &Config,
+    mut tls: ClientConfig,
+    timeouts: Timeouts,
+    for_watches: bool,
+) -> Result<HttpClient, ClusterConfigError> {
     let mut names: Arc<dyn ResolveServerName + Send + Sync> = Arc::new(DefaultServerNameResolver::default());
     if let Some(name) = config.tls_server_name.clone().filter(|name| !name.is_empty()) {
         let name = ServerName::try_from(name).map_err(|error| ClusterConfigError::Client(error.into()))?;
@@ -91,8 +126,8 @@ fn connections(config: &Config, mut tls: ClientConfig, for_watches: bool) -> Res
             .http2_keep_alive_while_idle(true);
     }
     let mut connector = TimeoutConnector::new(HttpsConnector::new(connector, tls, false, names));
-    connector.set_connect_timeout(Some(CONNECT_TIMEOUT));
-    connector.set_read_timeout(Some(READ_TIMEOUT));
+    connector.set_connect_timeout(Some(timeouts.connect));
+    connector.set_read_timeout(Some(if for_watches { READ_TIMEOUT } else { timeouts.read }));
     connector.set_write_timeout(Some(READ_TIMEOUT));
     connector.set_reset_reader_on_write(true);
     let client: legacy::Client<_, Body> = builder.build(connector);

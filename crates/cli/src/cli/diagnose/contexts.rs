@@ -9,10 +9,12 @@ use crate::cli::{
     print,
     progress::show_progress,
     terminal::{BOLD, PLAIN, RED, Text},
+    values::parse_proof_timeout,
 };
 use axum::BoxError;
 use clap::Args;
 use futures_util::future::try_join_all;
+use jiff::SignedDuration;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_controllers::prometheus::SignalSettings;
 use std::{collections::BTreeSet, io, path::PathBuf, time::Duration};
@@ -20,7 +22,7 @@ use tokio::time::timeout;
 use tracing::Instrument as _;
 
 /// A sign-in command can wait for a person forever, and JSON needs the results of all clusters.
-const READ_TIMEOUT: Duration = Duration::from_secs(120);
+const SIGN_IN_TIME: Duration = Duration::from_secs(60);
 const ABSENT: &str = "Not in this cluster";
 
 #[derive(Clone, Debug, Args)]
@@ -35,6 +37,9 @@ pub(super) struct ContextArgs {
     /// Check all contexts of the kubeconfig at once.
     #[arg(long, conflicts_with = "context")]
     all_contexts: bool,
+    /// Time for which a read is repeated while the API server is slow.
+    #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_proof_timeout)]
+    timeout: SignedDuration,
 }
 
 pub(super) struct ContextResult {
@@ -75,6 +80,7 @@ impl ContextArgs {
         ClusterAccess {
             kubeconfig: self.kubeconfig.clone(),
             context: self.context.first().cloned(),
+            retry_time: self.timeout.unsigned_abs(),
         }
     }
 
@@ -150,8 +156,9 @@ async fn check(args: &DiagnoseArgs, name: &str, prometheus: Option<SignalSetting
         ..settings
     });
     let connect = LiveCluster::connect(args, args.contexts.access(name), prometheus);
-    let connected = timeout(READ_TIMEOUT, connect).await;
-    let too_slow = |_| format!("no result after {} s. Check this context alone", READ_TIMEOUT.as_secs());
+    let limit = SIGN_IN_TIME + args.contexts.timeout.unsigned_abs();
+    let connected = timeout(limit, connect).await;
+    let too_slow = |_| format!("no result after {} s. Check this context alone", limit.as_secs());
     let mut cluster = connected.map_err(too_slow)??;
     let span = tracing::info_span!("diagnose", context = name);
     let (report, _) = cluster.diagnose().instrument(span).await?;
