@@ -3,12 +3,13 @@
 use crate::diagnoser::{AccessError, Diagnoser};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::verdict::{UnclearReason, VerdictState};
+use opsdeck_cluster::ObjectWatches;
 use opsdeck_diagnosis::{
-    Change, Cluster, Diagnosis, Finding, Reach, Reaches, ResourceRef, Write, list_deploys, writes,
+    Change, Cluster, Diagnosis, Finding, Reach, Reaches, ResourceRef, Write, WriteKind, list_deploys, writes,
 };
 use opsdeck_remediation::proof::{Diagnosed, Problems, Trial};
 use std::collections::BTreeMap;
-use tokio::{sync::watch, task::JoinError};
+use tokio::{sync::watch, task::JoinError, time::timeout};
 
 /// Writes still count for this time after the deploy, because watches and controllers lag.
 const ARRIVAL_TIME: SignedDuration = SignedDuration::from_secs(5);
@@ -50,6 +51,8 @@ pub enum Stage {
 pub enum Error {
     #[error("you may not read {kinds} in the namespace {namespace}. Ask for the ClusterRole `view` in that namespace")]
     Forbidden { kinds: String, namespace: String },
+    #[error("the API server has not listed {0} in time. --timeout allows more time")]
+    Unlisted(String),
     #[error("the diagnosis has failed: {0}")]
     Diagnosis(#[from] JoinError),
 }
@@ -84,6 +87,7 @@ pub struct Verification {
 impl Verification {
     /// Notes the problems, and reads the logs that a rollout is about to delete.
     pub async fn start(mut diagnoser: Diagnoser, settings: Settings) -> Result<Self, Error> {
+        wait_for_needed_kinds(&mut diagnoser.watches, settings.timeout).await?;
         let now = diagnoser.watches.now();
         diagnoser.read_leaving_logs(now).await;
         let (cluster, diagnosis) = diagnoser.diagnose(now).await?;
@@ -113,11 +117,13 @@ impl Verification {
         mut stages: watch::Receiver<Stage>,
         mut report: impl FnMut(&Self),
     ) -> Result<(), Error> {
-        let mut deployed_at = None;
+        let (mut deployed_at, mut takes_writes) = (None, true);
         loop {
             let (stage, now) = (*stages.borrow_and_update(), self.now());
             let waited = (stage != Stage::Deploying).then(|| now.duration_since(*deployed_at.get_or_insert(now)));
-            let takes_writes = waited.is_none_or(|time| time <= ARRIVAL_TIME) || self.writes.is_empty();
+            // The writes of a deploy during an outage arrive after its end.
+            let has_missed = takes_writes && self.outage.is_some();
+            takes_writes = has_missed || waited.is_none_or(|time| time <= ARRIVAL_TIME) || self.writes.is_empty();
             self.check(takes_writes).await?;
             let is_done = match self.state() {
                 Some(VerdictState::Failed) => waited.is_some(),
@@ -291,6 +297,22 @@ impl Verification {
     }
 }
 
+/// A diagnosis starts without a slow list, but a verification would miss the changes of its kind.
+async fn wait_for_needed_kinds(watches: &mut ObjectWatches, limit: SignedDuration) -> Result<(), Error> {
+    let missing = |watches: &ObjectWatches| {
+        let mut kinds = watches.unavailable();
+        kinds.retain(|kind| NEEDED_KINDS.contains(&kind.as_str()));
+        kinds
+    };
+    let listed = async {
+        while !missing(watches).is_empty() {
+            watches.changed().await;
+        }
+    };
+    let result = timeout(limit.unsigned_abs(), listed).await;
+    result.map_err(|_| Error::Unlisted(missing(watches).join(", ")))
+}
+
 fn diagnosed<'a>(cluster: &'a Cluster, diagnosis: &'a Diagnosis, time: Timestamp) -> Diagnosed<'a> {
     Diagnosed {
         cluster,
@@ -299,13 +321,17 @@ fn diagnosed<'a>(cluster: &'a Cluster, diagnosis: &'a Diagnosis, time: Timestamp
     }
 }
 
-/// Returns the state that decides. A write that no pod runs with counts only if it is the only kind.
+/// Returns the state that decides. A write that no pod runs with counts only if it is the only
+/// kind, or if it is the rollout of a running workload.
 fn overall_state(writes: &[Verified]) -> Option<VerdictState> {
+    let is_held = |it: &Verified| {
+        it.trial.write.kind == WriteKind::Rollout && it.reach.workloads.iter().any(|own| own.uses_write)
+    };
     let rank = |it: &&Verified| match (it.trial.judgement.state, it.trial.judgement.reason) {
         (VerdictState::Failed, _) => 0,
         (VerdictState::RollingOut, _) => 1,
         (VerdictState::Watching, _) => 2,
-        (VerdictState::Unclear, Some(UnclearReason::NotRunning)) => 5,
+        (VerdictState::Unclear, Some(UnclearReason::NotRunning)) if !is_held(it) => 5,
         (VerdictState::Unclear, _) => 3,
         (VerdictState::Healthy, _) => 4,
     };

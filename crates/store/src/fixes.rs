@@ -430,6 +430,7 @@ mod tests {
         store.read_only_access = Some(ClusterAccess {
             kubeconfig: None,
             context: Some("prod eu".into()),
+            ..ClusterAccess::default()
         });
         let command = store.command_for(&object).unwrap();
         assert_eq!(command, "opsdeck fix deployment/web -n shop --context 'prod eu'");

@@ -14,6 +14,7 @@ import requests
 from helpers import TIMEOUT, create_namespace, objects, reset_cluster, run, wait_for
 
 CHART = Path(__file__).with_name("catalog")
+MANUAL = Path(__file__).parents[3] / "docs/how-to/verify.md"
 # The logs need some time from before the change.
 BASELINE_SECONDS = 30
 # On two cores, the API server stalls if all upgrades start at once.
@@ -205,3 +206,19 @@ def test_verify_fails_what_helmfile_passes(results):
     result = results["helmfile"]
     assert (result.works, result.helm, result.verify) == (False, 0, 1)
     assert result.report["undo"] == ["helm -n verify-helmfile rollback catalog 1"]
+
+
+def test_role_of_manual_is_enough(tmp_path):
+    reset_cluster()
+    blocks = MANUAL.read_text().split("```")[1::2]
+    role, binding = (block.split("\n", 1)[1] for block in blocks if "opsdeck-verify" in block)
+    for namespace in ["shop", "ci"]:
+        create_namespace(namespace)
+    (tmp_path / "role.yaml").write_text(role)
+    run(f"kubectl apply --filename {tmp_path}/role.yaml && {binding}")
+    run("kubectl --namespace ci create serviceaccount deployer")
+    config = json.loads(run("kubectl config view --minify --flatten --output json"))
+    config["users"][0]["user"] = {"token": run("kubectl --namespace ci create token deployer").strip()}
+    (tmp_path / "config").write_text(json.dumps(config))
+    verify = f"{os.environ['OPSDECK_BIN']} verify -n shop --kubeconfig {tmp_path}/config --soak-time 5s"
+    assert "HEALTHY" in run(f"{verify} -- kubectl -n shop {NEIGHBOR} 'sleep 3600'")

@@ -15,7 +15,7 @@ Examples:
   opsdeck preview --samples own                   # the dashboard with sample data
   opsdeck diagnose -n shop                        # what is broken, and why
   opsdeck fix deploy/web -n shop                  # shows the diff, and asks
-  opsdeck verify -n shop -- helm upgrade shop .   # whether a deploy works
+  opsdeck verify -- helm upgrade shop .           # whether a deploy works
   opsdeck login --server https://ops.example.com
   opsdeck show 7                                  # an incident, by number or workload
   opsdeck keys create --name ci --role viewer --expires-in 90d

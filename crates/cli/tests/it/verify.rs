@@ -1,6 +1,7 @@
 //! The exit codes and the formats of `opsdeck verify`. The real node tests its verdicts.
 
 mod api_server;
+mod pipelines;
 
 use self::api_server::Contents;
 use jiff::{SignedDuration, Timestamp};
@@ -200,4 +201,69 @@ async fn signal_reaches_the_command() {
     let script = "trap 'echo rolling back; exit 9' TERM; kill $PPID; while /bin/sleep 0.1; do :; done";
     let (code, text, errors) = verify(running(900, true), &["--", "/bin/sh", "-c", script]).await;
     assert!(code == 9 && text.starts_with("rolling back\n"), "{code} {text}{errors}");
+}
+
+#[tokio::test]
+#[ignore = "slow: waits for late writes"]
+async fn held_rollout_beside_healthy_one_is_unclear() {
+    let check = async |kind: &str, field: &str, value: Value, reason: &str| {
+        let mut contents = running(100, true);
+        let labels = json!({"app": "db"});
+        let template = json!({"metadata": {"labels": labels}, "spec": {"containers": [{"name": "db"}]}});
+        contents.objects.push(json!({
+            "apiVersion": "apps/v1", "kind": kind,
+            "metadata": {"name": "db", "namespace": "shop", "creationTimestamp": ago(100)},
+            "spec": {"replicas": 1, "selector": {"matchLabels": labels}, "template": template, field: value},
+            "status": {"replicas": 1, "readyReplicas": 1, "availableReplicas": 1},
+        }));
+        let (code, text, errors) = verify(contents, &["--soak-time", "1s", "--timeout", "1m"]).await;
+        assert!(code == 2 && text.contains(reason), "{code} {text}{errors}");
+    };
+    tokio::join!(
+        check("StatefulSet", "updateStrategy", json!({"type": "OnDelete"}), "OnDelete"),
+        check(
+            "StatefulSet",
+            "updateStrategy",
+            json!({"rollingUpdate": {"partition": 1}}),
+            "partition"
+        ),
+        check("Deployment", "paused", json!(true), "paused"),
+    );
+}
+
+/// Returns a release whose old pod serves, and leaves no room in the quota for a new one.
+fn refused_by_quota() -> Contents {
+    let mut contents = running(100, true);
+    let [_, deployment, old, new, pod] = &mut contents.objects[..] else {
+        unreachable!()
+    };
+    deployment["status"]["updatedReplicas"] = 0.into();
+    (old["spec"]["replicas"], old["status"]) = (1.into(), new["status"].take());
+    new["status"] = json!({"replicas": 0, "conditions": [{
+        "type": "ReplicaFailure", "status": "True", "reason": "FailedCreate", "lastTransitionTime": ago(100),
+        "message": "pods is forbidden: exceeded quota: team, requested: pods=1, used: pods=1, limited: pods=1",
+    }]});
+    let old_pod = running(9000, true).objects[4].to_string().replace("v2", "v1");
+    *pod = serde_json::from_str(&old_pod).unwrap();
+    contents
+}
+
+#[tokio::test]
+async fn rollout_refused_by_quota_fails() {
+    let (code, text, errors) = verify(refused_by_quota(), &["--timeout", "30s"]).await;
+    assert!(
+        code == 1 && text.contains("pod quota exceeded"),
+        "{code} {text}{errors}"
+    );
+}
+
+#[tokio::test]
+async fn quota_held_by_terminating_pod_fails_nothing() {
+    let mut contents = refused_by_quota();
+    let mut leaving = contents.objects[4].clone();
+    leaving["metadata"]["name"] = "web-v1-b".into();
+    leaving["metadata"]["deletionTimestamp"] = ago(-30).into();
+    contents.objects.push(leaving);
+    let (code, text, errors) = verify(contents, &["--timeout", "1s"]).await;
+    assert!(code == 2 && text.contains("no verdict"), "{code} {text}{errors}");
 }

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use k8s_openapi::{
     api::{
         apps::v1::{ControllerRevision, ReplicaSet, ReplicaSetStatus},
-        core::v1::{Pod, PodSpec, PodTemplateSpec},
+        core::v1::{Event, Pod, PodSpec, PodTemplateSpec},
     },
     apimachinery::pkg::{apis::meta::v1::ObjectMeta, runtime::RawExtension},
 };
@@ -15,6 +15,7 @@ use serde_json::Value;
 
 use super::{
     annotations,
+    event::{event_message, event_time, has_reason, is_warning},
     index::Index,
     job::condition,
     metadata::{self, annotation, controller, created, name},
@@ -49,6 +50,17 @@ const JOB_LABELS: &[&str] = &[
     "job-name",
     "batch.kubernetes.io/controller-uid",
     "batch.kubernetes.io/job-name",
+];
+
+/// Reasons of the warnings of a pod that cannot run. Probes also fail while healthy pods start.
+const FAILURE_EVENTS: &[&str] = &[
+    "BackOff",
+    "ErrImageNeverPull",
+    "Failed",
+    "FailedCreatePodSandBox",
+    "FailedMount",
+    "FailedScheduling",
+    "InspectFailed",
 ];
 
 /// One version of the pod template of a workload.
@@ -111,6 +123,23 @@ impl<'a> Revision<'a> {
 
     pub(crate) fn has_had_number(&self, number: i64) -> bool {
         self.number == Some(number) || self.earlier_numbers.split(',').any(|it| it.parse() == Ok(number))
+    }
+
+    /// Returns whether all pods of an earlier ReplicaSet failed, or None if its events do not tell.
+    pub(crate) fn has_failed(&self, index: &Index<'_>) -> Option<bool> {
+        if self.was_at_fault || !self.failing_pods.is_empty() {
+            return Some(true);
+        }
+        let namespace = metadata::namespace(self.metadata);
+        let events = index.events("ReplicaSet", namespace, self.name);
+        let pods = events
+            .iter()
+            .filter_map(|event| event_message(event).strip_prefix("Created pod: "));
+        let failed = pods.map(|pod| ends_with_failure(index.events("Pod", namespace, pod)));
+        let was_refused = events.iter().any(|event| has_reason(event, &["FailedCreate"]));
+        failed
+            .reduce(|all, failed| all && failed)
+            .or(was_refused.then_some(true))
     }
 
     /// Estimates the latest rollout without the field managers of the workload.
@@ -178,6 +207,17 @@ pub(crate) fn of<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Revision
         revision.was_at_fault = index.cluster.past.faults.has_failed(resource, revision.name);
     }
     revisions
+}
+
+/// Returns whether a pod had a failure after the last start of a container.
+fn ends_with_failure(events: &[&Event]) -> bool {
+    let start = events.iter().find(|event| has_reason(event, &["Started"]));
+    let start = start.and_then(|event| event_time(event));
+    let mut failures = events
+        .iter()
+        .filter(|event| is_warning(event) && has_reason(event, FAILURE_EVENTS));
+    // A container can crash in the second of its start.
+    failures.any(|event| event_time(event) > start || (event_time(event) == start && has_reason(event, &["BackOff"])))
 }
 
 fn history(metadata: &ObjectMeta) -> impl Iterator<Item = (&String, &String)> {

@@ -62,6 +62,8 @@ pub struct Reach {
     pub has_working_caller: bool,
     /// Another workload of the namespace is not ready, or has become so since the write.
     pub has_unsteady_neighbor: bool,
+    /// A pod of the namespace starts or terminates, so a part of a quota can soon be free.
+    pub has_changing_pods: bool,
 }
 
 /// A workload that runs with a write. After a rollout, only its new pods count.
@@ -144,7 +146,9 @@ impl<'a> Reaches<'a> {
             logs.any(|(_, counts)| counts.activity().within(write.time..).quantile(0.5) > Some(0.0))
         };
         let has_failing_caller = new_errors.iter().any(|it| callers.contains(&it.workload));
+        let mut servers = index.workloads_in(&object.namespace).filter(|it| !it.is_batch());
         Reach {
+            has_changing_pods: servers.any(|it| it.pods.iter().any(|pod| is_changing(index, pod))),
             has_working_caller: !has_failing_caller && callers.iter().any(is_working),
             new_errors,
             has_unsteady_neighbor,
@@ -271,6 +275,15 @@ fn is_further_replica(workload: &Workload<'_>, pod: &Pod) -> bool {
             && controller(&other.metadata).is_some_and(|it| it.name == owner.name)
             && ready_since(other).is_some_and(|time| Some(time) < created(&pod.metadata))
     })
+}
+
+/// Returns whether a pod starts or terminates, and is not stuck at that.
+fn is_changing(index: &Index<'_>, pod: &Pod) -> bool {
+    let is_recent = |time: Timestamp| index.age(time) < MAX_START_TIME;
+    match &pod.metadata.deletion_timestamp {
+        Some(deadline) => is_recent(deadline.0),
+        None => is_active(pod) && !is_ready(pod) && is_starting(pod) && created(&pod.metadata).is_some_and(is_recent),
+    }
 }
 
 fn runner(workload: &Workload<'_>, write: &Write) -> Runner {

@@ -1,9 +1,6 @@
 //! Chooses the earlier revisions of a workload that can end a problem.
 
-use k8s_openapi::{
-    api::core::v1::{Event, Service},
-    apimachinery::pkg::util::intstr::IntOrString,
-};
+use k8s_openapi::{api::core::v1::Service, apimachinery::pkg::util::intstr::IntOrString};
 use opsdeck_api::WorkloadKind;
 use opsdeck_resources::built_in::Json;
 use serde_json::Value;
@@ -21,24 +18,12 @@ use crate::{
     facts::{
         Index, Workload,
         config::UsedConfig,
-        event::{event_message, event_time, has_reason, is_warning},
         managers::last_write,
         metadata::{controller, name},
         revisions::Revision,
     },
     model::{Cause, Change, Remedy, Symptom},
 };
-
-/// Reasons of the warnings of a pod that cannot run. Probes also fail while healthy pods start.
-const FAILURE_EVENTS: &[&str] = &[
-    "BackOff",
-    "ErrImageNeverPull",
-    "Failed",
-    "FailedCreatePodSandBox",
-    "FailedMount",
-    "FailedScheduling",
-    "InspectFailed",
-];
 
 /// The revisions of the workload of a symptom.
 pub(super) struct Revisions<'r, 'a> {
@@ -83,7 +68,8 @@ impl<'r, 'a> Revisions<'r, 'a> {
         if last_good == Some(first) || self.workload.is_batch() {
             return Vec::from_iter(last_good.and_then(|position| self.rollback(position)));
         }
-        let mut candidates = (first..self.list.len()).filter(|position| self.has_failed(*position) != Some(true));
+        let mut candidates =
+            (first..self.list.len()).filter(|position| self.list[*position].has_failed(self.index) != Some(true));
         let Some(best) = candidates.next() else {
             return Vec::new();
         };
@@ -177,31 +163,13 @@ impl<'r, 'a> Revisions<'r, 'a> {
         let (old, new) = (&self.list[position], &self.list[position - 1]);
         // A template that was used before keeps its creation time. It can be somebody's rollback.
         let rollout = if new.created < old.created {
-            new.first_pod.filter(|_| self.has_failed(position) == Some(false))?
+            new.first_pod.filter(|_| old.has_failed(self.index) == Some(false))?
         } else {
             new.rolled_out()?
         };
         // A restart after the rollout can have read other configuration.
         let is_config_known = position == 1 || config.unknown.is_empty();
         (is_config_known && onset.is_known() && onset.follows(rollout, PROVEN_AFTER)).then_some(position)
-    }
-
-    /// Returns whether all pods of an earlier ReplicaSet failed, or None if its events do not tell.
-    fn has_failed(&self, position: usize) -> Option<bool> {
-        let revision = &self.list[position];
-        if revision.was_at_fault || !revision.failing_pods.is_empty() {
-            return Some(true);
-        }
-        let namespace = &self.workload.resource.namespace;
-        let events = self.index.events("ReplicaSet", namespace, revision.name);
-        let pods = events
-            .iter()
-            .filter_map(|event| event_message(event).strip_prefix("Created pod: "));
-        let failed = pods.map(|pod| ends_with_failure(self.index.events("Pod", namespace, pod)));
-        let was_refused = events.iter().any(|event| has_reason(event, &["FailedCreate"]));
-        failed
-            .reduce(|all, failed| all && failed)
-            .or(was_refused.then_some(true))
     }
 
     /// Returns the changes from the revision at a position to a template, except for restarts.
@@ -256,17 +224,6 @@ impl<'r, 'a> Revisions<'r, 'a> {
             subject: "activeDeadlineSeconds".into(),
         })
     }
-}
-
-/// Returns whether a pod had a failure after the last start of a container.
-fn ends_with_failure(events: &[&Event]) -> bool {
-    let start = events.iter().find(|event| has_reason(event, &["Started"]));
-    let start = start.and_then(|event| event_time(event));
-    let mut failures = events
-        .iter()
-        .filter(|event| is_warning(event) && has_reason(event, FAILURE_EVENTS));
-    // A container can crash in the second of its start.
-    failures.any(|event| event_time(event) > start || (event_time(event) == start && has_reason(event, &["BackOff"])))
 }
 
 /// Returns whether a Service selects an earlier template but not the current one, or whether the

@@ -145,3 +145,62 @@ fn exit_of_monitored_worker_is_no_crash() {
     assert_eq!(crashes("http-metrics", 1), 2);
     assert_eq!(crashes("http", 0), 2);
 }
+
+/// Returns the command that undoes the third release. `second` is Helm's status of the one before.
+fn undo(manager: &str, second: &str, serving: &str) -> String {
+    let releases = [
+        (1, LONG_AGO, "superseded"),
+        (2, "11:00:00", second),
+        (3, WRITTEN, "deployed"),
+    ];
+    let history = releases.map(|(number, time, status)| {
+        format!(
+            "
+---
+kind: Secret
+metadata:
+  name: sh.helm.release.v1.shop.v{number}
+  namespace: shop
+  creationTimestamp: '2026-01-01T{time}Z'
+  labels: {{owner: helm, name: shop, version: '{number}', status: {status}}}
+---
+kind: ReplicaSet
+metadata:
+  name: orders-v{number}
+  namespace: shop
+  creationTimestamp: '2026-01-01T{time}Z'
+  annotations: {{deployment.kubernetes.io/revision: '{number}'}}
+  ownerReferences: [{{apiVersion: apps/v1, kind: Deployment, name: orders, uid: a, controller: true}}]
+spec: {{selector: {{}}, template: {{spec: {{containers: [{{name: app, image: 'orders:{number}'}}]}}}}}}
+"
+        )
+    });
+    let cluster = shop("http", &(history.concat() + serving));
+    let write = Write {
+        object: deployment("orders"),
+        time: at(WRITTEN),
+        kind: WriteKind::Rollout,
+    };
+    let change = Change {
+        field: "spec.template.spec.containers[app].image".into(),
+        manager: Some(manager.into()),
+        ..Change::default()
+    };
+    let command = Reaches::new(&cluster, NOW.parse().unwrap()).undo(&write, &[change]);
+    command.unwrap().to_string()
+}
+
+#[test]
+fn undo_skips_failed_helm_revision() {
+    assert_eq!(undo("helm", "superseded", ""), "helm -n shop rollback shop 2");
+    for status in ["failed", "pending-upgrade"] {
+        assert_eq!(undo("helm", status, ""), "helm -n shop rollback shop 1");
+    }
+}
+
+#[test]
+fn undo_skips_revision_that_never_served() {
+    let first = pod("orders", "v1", LONG_AGO, LONG_AGO);
+    assert_eq!(undo("helm", "superseded", &first), "helm -n shop rollback shop 1");
+    assert!(undo("kubectl", "superseded", &first).ends_with("--to-revision=1"));
+}

@@ -6,6 +6,7 @@
 mod bearing;
 mod errors;
 mod signals;
+mod stalls;
 
 pub use self::signals::Watched;
 
@@ -50,6 +51,8 @@ pub struct Trial {
     known: Option<Problems>,
     /// The end of the rollout. It stays, so that an autoscaler cannot start the soak time again.
     ready_at: Option<Timestamp>,
+    /// The last time at which a pod of the namespace was starting or terminating.
+    pods_changed_at: Timestamp,
 }
 
 /// A verdict with its grounds.
@@ -100,6 +103,7 @@ impl Trial {
                 ..Judgement::new(VerdictState::RollingOut, "")
             },
             known: known.cloned(),
+            pods_changed_at: write.time,
             write,
             follows_failure: false,
             started_at: now,
@@ -116,9 +120,12 @@ impl Trial {
         if self.judgement.state == VerdictState::Failed {
             return;
         }
+        if reach.has_changing_pods {
+            self.pods_changed_at = diagnosed.time;
+        }
         let case = Case::new(&self.write, reach, self.known.as_ref(), self.ready_at, diagnosed);
         let is_current = diagnosed.time >= after(self.write.time, WATCH_DELAY);
-        let unfinished = case.unfinished();
+        let unfinished = case.hold().map(String::from).or_else(|| case.unfinished());
         let ready_at = self.ready_at.or_else(|| {
             let starts = reach.workloads.iter().filter_map(|it| it.last_start);
             let last = starts.fold(self.write.time, Ord::max).min(diagnosed.time);
@@ -174,6 +181,13 @@ impl Trial {
     fn await_rollout(&self, case: &Case<'_>, step: String, soak: SignedDuration) -> Judgement {
         let workloads = &case.reach.workloads;
         let has_waited = case.diagnosed.time >= after(self.write.time, soak);
+        if let Some(finding) = case.lasting_refusal(self.pods_changed_at) {
+            return Judgement::new(VerdictState::Failed, format!("{}.", finding.summary)).about(Some(finding));
+        }
+        // An operator or a script can still replace the pods within the soak time.
+        if has_waited && let Some(reason) = case.hold() {
+            return Judgement::unclear(UnclearReason::NotRunning, format!("No pod has run with it. {reason}"));
+        }
         if has_waited && workloads.iter().any(|it| it.is_failing) && case.first(Bearing::Caused).is_none() {
             if let Some(finding) = case.first(Bearing::Followed) {
                 let text = "Its pods fail, but another problem can explain that.";

@@ -8,6 +8,7 @@ fn eu() -> ClusterAccess {
     ClusterAccess {
         kubeconfig: None,
         context: Some("eu".into()),
+        ..ClusterAccess::default()
     }
 }
 

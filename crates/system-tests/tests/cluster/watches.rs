@@ -22,6 +22,7 @@ pub(crate) fn access(kubeconfig: PathBuf) -> ClusterAccess {
     ClusterAccess {
         kubeconfig: Some(kubeconfig),
         context: None,
+        ..ClusterAccess::default()
     }
 }
 

@@ -4,14 +4,15 @@ use axum::BoxError;
 use futures_util::future::select_all;
 use opsdeck_controllers::verification::Stage;
 use rustix::process::{Pid, Signal, kill_process};
-use std::{convert::Infallible, ffi::OsString, future::pending, io, os::unix::process::ExitStatusExt as _};
+use std::{convert::Infallible, ffi::OsString, fs, future::pending, io, os::unix::process::ExitStatusExt as _};
 use tokio::{
     process::{Child, Command},
     signal::unix::{self, SignalKind},
     sync::watch,
 };
 
-const SIGNALS: [Signal; 4] = [Signal::INT, Signal::TERM, Signal::HUP, Signal::QUIT];
+/// The signals after which deploy tools clean up. Any other one would kill Helm in mid-upgrade.
+const SIGNALS: [Signal; 2] = [Signal::INT, Signal::TERM];
 /// A shell adds this number to that of the signal which has ended a process.
 const SIGNAL_EXIT_BASE: i32 = 128;
 
@@ -27,7 +28,7 @@ pub(super) struct Ending {
 pub(super) struct Deploy {
     /// None after its end.
     child: Option<Child>,
-    listeners: Vec<unix::Signal>,
+    listeners: Vec<(Signal, unix::Signal)>,
     ending: Ending,
 }
 
@@ -41,8 +42,11 @@ impl Ending {
 impl Deploy {
     /// Without `shares_output`, the command prints to standard error, so that a document stays whole.
     pub(super) fn start(words: &[OsString], shares_output: bool) -> Result<Self, BoxError> {
-        let listeners = SIGNALS.iter().map(|it| unix::signal(SignalKind::from_raw(it.as_raw())));
-        let listeners = listeners.collect::<io::Result<_>>()?;
+        let mut listeners = Vec::new();
+        // The command inherits that a signal is ignored only if this process has no handler for it.
+        for signal in SIGNALS.into_iter().filter(|it| !is_ignored(*it)) {
+            listeners.push((signal, unix::signal(SignalKind::from_raw(signal.as_raw()))?));
+        }
         let mut child = None;
         if let [program, arguments @ ..] = words {
             let mut command = Command::new(program);
@@ -86,7 +90,15 @@ impl Deploy {
                 None => pending().await,
             }
         };
-        let signal = async { SIGNALS[select_all(listeners.iter_mut().map(|it| Box::pin(it.recv()))).await.1] };
+        let signal = async {
+            if listeners.is_empty() {
+                return pending().await;
+            }
+            let position = select_all(listeners.iter_mut().map(|(_, it)| Box::pin(it.recv())))
+                .await
+                .1;
+            listeners[position].0
+        };
         tokio::select! {
             status = end => {
                 let code = status.ok().and_then(|it| it.code().or_else(|| Some(SIGNAL_EXIT_BASE + it.signal()?)));
@@ -102,6 +114,14 @@ impl Deploy {
             }
         }
     }
+}
+
+/// Returns whether the parent has made this process ignore a signal. Only Linux tells that.
+fn is_ignored(signal: Signal) -> bool {
+    let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
+    let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
+    let mask = mask.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok());
+    mask.is_some_and(|bits| bits & (1 << (signal.as_raw() - 1)) != 0)
 }
 
 fn exit_code(number: i32) -> u8 {

@@ -8,7 +8,13 @@ use axum::{
 };
 use futures_util::stream;
 use serde_json::{Value, json};
-use std::{fs, io, sync::Arc};
+use std::{
+    fs, io,
+    sync::{
+        Arc,
+        atomic::{AtomicBool, Ordering},
+    },
+};
 use tempfile::NamedTempFile;
 use tokio::net::TcpListener;
 
@@ -19,6 +25,8 @@ pub(super) struct Contents {
     pub log: String,
     /// The end of the paths that the user may not read.
     pub forbidden: Option<&'static str>,
+    /// The next list of pods times out.
+    pub is_slow: AtomicBool,
 }
 
 /// Serves until the runtime ends. Returns the kubeconfig.
@@ -49,6 +57,9 @@ impl Contents {
         }
         if uri.query().is_some_and(|query| query.contains("watch=true")) {
             return Body::from_stream(stream::pending::<io::Result<String>>()).into_response();
+        }
+        if path.ends_with("/shop/pods") && self.is_slow.swap(false, Ordering::Relaxed) {
+            return failure(StatusCode::GATEWAY_TIMEOUT);
         }
         let of_kind = |plural: &str| {
             let kind = |object: &Value| object["kind"].as_str().unwrap().to_lowercase() + "s";

@@ -1,14 +1,15 @@
 //! The commands that take a write back.
 
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
+use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 
 use super::Reaches;
 use crate::{
     changes::writes::{Write, WriteKind},
     facts::{
-        Index,
+        Index, Workload,
         metadata::{created, label, namespace},
-        revisions::{self, can_roll_back},
+        revisions::{self, Revision, can_roll_back},
     },
     model::{Change, Command, Remedy, Verb},
 };
@@ -21,7 +22,7 @@ impl Reaches<'_> {
     pub fn undo(&self, write: &Write, changes: &[Change]) -> Option<Command> {
         let (index, object) = (&self.0, &write.object);
         if changes.iter().any(|change| change.manager.as_deref() == Some("helm"))
-            && let Some(command) = helm_rollback(index, write)
+            && let Some(command) = helm_rollback(index, write, &self.users(object))
         {
             return Some(command);
         }
@@ -30,7 +31,8 @@ impl Reaches<'_> {
             if changes.iter().all(Change::is_restart) || !can_roll_back(index, object) {
                 return None;
             }
-            let revision = revisions::of(index, index.workload(object)?).get(1)?.number?;
+            let all = revisions::of(index, index.workload(object)?);
+            let revision = all[last_working(index, &all, write)?].number?;
             return Some(Command::rollback(object, revision));
         }
         if write.kind == WriteKind::Deletion {
@@ -47,25 +49,74 @@ impl Reaches<'_> {
     }
 }
 
-/// Returns None if several releases can have made the write.
-fn helm_rollback(index: &Index<'_>, write: &Write) -> Option<Command> {
+/// Returns the position of the newest earlier revision that serves, or else has not failed.
+fn last_working(index: &Index<'_>, all: &[Revision<'_>], write: &Write) -> Option<usize> {
+    // The configuration of a release can also break the pods of the revision before it.
+    let was_ready = |pod: &&Pod| {
+        let mut conditions = pod.status.iter().flat_map(|it| it.conditions.iter().flatten());
+        conditions.any(|it| it.type_ == "Ready" && it.last_transition_time.as_ref().is_some_and(|at| at.0 > write.time))
+    };
+    let has_worked = |it: &Revision<'_>| it.has_failed(index) != Some(true) || it.failing_pods.iter().any(was_ready);
+    let earlier = all.get(1..)?;
+    let serving = earlier.iter().position(|it| it.works && !it.was_at_fault);
+    Some(serving.or_else(|| earlier.iter().position(has_worked))? + 1)
+}
+
+/// One revision of a Helm release.
+struct HelmRevision<'a> {
+    release: &'a str,
+    number: u32,
+    status: &'a str,
+    created: Timestamp,
+}
+
+impl<'a> HelmRevision<'a> {
+    fn parse(secret: &'a ObjectMeta) -> Option<Self> {
+        Some(Self {
+            release: label(secret, "name")?,
+            number: label(secret, "version")?.parse().ok()?,
+            status: label(secret, "status")?,
+            created: created(secret)?,
+        })
+    }
+
+    fn can_have_written_at(&self, time: Timestamp) -> bool {
+        (SignedDuration::ZERO..=HOOK_TIME).contains(&time.duration_since(self.created))
+    }
+}
+
+/// Returns None if several releases can have made the write, or if no revision has worked.
+fn helm_rollback<'a>(index: &Index<'a>, write: &Write, users: &[&Workload<'a>]) -> Option<Command> {
     let place = write.object.namespace.as_str();
     let secrets = index.cluster.secrets.iter().map(|secret| &**secret);
-    let mut recent = secrets.filter(|secret| {
-        let age = created(secret).map(|time| write.time.duration_since(time));
-        namespace(secret) == place
-            && label(secret, "owner") == Some("helm")
-            && matches!(label(secret, "status"), Some("deployed" | "failed"))
-            && age.is_some_and(|age| (SignedDuration::ZERO..=HOOK_TIME).contains(&age))
-    });
-    let first = recent.next()?;
-    let rest: Vec<_> = recent.collect();
-    let name = label(first, "name")?;
-    if rest.iter().any(|other| label(other, "name") != Some(name)) {
+    let of_helm = secrets.filter(|it| namespace(it) == place && label(it, "owner") == Some("helm"));
+    let stored: Vec<_> = of_helm.filter_map(HelmRevision::parse).collect();
+    let mut recent: Vec<_> = stored.iter().collect();
+    recent.retain(|it| matches!(it.status, "deployed" | "failed") && it.can_have_written_at(write.time));
+    let latest = recent.iter().max_by_key(|it| it.number)?;
+    if recent.iter().any(|it| it.release != latest.release) {
         return None;
     }
-    let all = rest.into_iter().chain([first]);
-    let revision = all.filter_map(|it| label(it, "version")?.parse::<u32>().ok()).max()?;
-    let earlier = revision.checked_sub(1).filter(|number| *number > 0)?;
-    Some(Verb::HelmRollback.within(place, &[name, &earlier.to_string()]))
+    let history = || stored.iter().filter(|it| it.release == latest.release);
+    // Without --wait, Helm also calls a revision deployed whose pods have never run.
+    let mut first_broken = latest.number;
+    for user in users.iter().filter(|it| !it.is_batch()) {
+        let all = revisions::of(index, user);
+        let [current, _, ..] = &all[..] else { continue };
+        let is_own_rollout = write.kind == WriteKind::Rollout;
+        if !is_own_rollout && current.rolled_out() < Some(latest.created) {
+            continue;
+        }
+        let good = last_working(index, &all, write)?;
+        if good > 1 {
+            let broken_at = all[good - 1].rolled_out()?;
+            let authors =
+                history().filter(|it| it.can_have_written_at(broken_at) && Some(it.created) > all[good].created);
+            first_broken = first_broken.min(authors.map(|it| it.number).max()?);
+        }
+    }
+    let earlier = history().filter(|it| it.number < first_broken && matches!(it.status, "deployed" | "superseded"));
+    // A failed rollback marks the failed revision before it as superseded.
+    let target = earlier.max_by_key(|it| (it.status == "deployed", it.number))?;
+    Some(Verb::HelmRollback.within(place, &[target.release, &target.number.to_string()]))
 }
