@@ -21,8 +21,8 @@ const SETTINGS: [&str; 4] = [
 const FURTHER_NEEDS: [&str; 3] = ["/api/v1/pods", "/api/v1/services", "/apis/apps/v1/replicasets"];
 /// Each ConfigMap can have 1 MiB.
 const PAGE_SIZE: u32 = 100;
-/// The deploy waits for the search.
-const SEARCH_TIMEOUT: Duration = Duration::from_secs(10);
+/// The search gets this time even if the retry time is shorter.
+const MIN_SEARCH_TIME: Duration = Duration::from_secs(10);
 /// Each namespace needs a watch for each kind.
 const MAX_NAMESPACES: usize = 10;
 
@@ -33,29 +33,30 @@ pub async fn caller_namespaces(
     namespace: &str,
 ) -> Result<Option<BTreeSet<String>>, ClusterConfigError> {
     let client = access.config().await?.client().await?;
-    let found = timeout(SEARCH_TIMEOUT, search(&client, namespace)).await;
+    let limit = access.retry_time.max(MIN_SEARCH_TIME);
+    let found = timeout(limit, search(&client, namespace, limit)).await;
     Ok(found.ok().flatten().filter(|names| names.len() <= MAX_NAMESPACES))
 }
 
-async fn search(client: &Client, namespace: &str) -> Option<BTreeSet<String>> {
+async fn search(client: &Client, namespace: &str, limit: Duration) -> Option<BTreeSet<String>> {
     for collection in FURTHER_NEEDS {
-        get_json::<Value>(client, &format!("{collection}?limit=1"), SEARCH_TIMEOUT).await?;
+        get_json::<Value>(client, &format!("{collection}?limit=1"), limit).await?;
     }
     let services = format!("/api/v1/namespaces/{namespace}/services");
     let name = |service: &Value| Some(format!("{}.{namespace}", service["metadata"]["name"].as_str()?));
-    let hosts = collect(client, &services, &name).await?;
+    let hosts = collect(client, &services, limit, &name).await?;
     let caller = |object: &Value| {
         let place = object["metadata"]["namespace"].as_str()?;
         let calls = names_host(&object["spec"]["template"]["spec"], &hosts) || names_host(&object["data"], &hosts);
         (calls && place != namespace).then(|| place.to_owned())
     };
-    let lists = join_all(SETTINGS.map(|collection| collect(client, collection, &caller))).await;
+    let lists = join_all(SETTINGS.map(|collection| collect(client, collection, limit, &caller))).await;
     let lists: Option<Vec<_>> = lists.into_iter().collect();
     Some(lists?.into_iter().flatten().collect())
 }
 
 /// Lists a collection page by page, and keeps only what `select` returns.
-async fn collect<F>(client: &Client, collection: &str, select: &F) -> Option<BTreeSet<String>>
+async fn collect<F>(client: &Client, collection: &str, limit: Duration, select: &F) -> Option<BTreeSet<String>>
 where
     F: Fn(&Value) -> Option<String> + Sync,
 {
@@ -63,7 +64,7 @@ where
     loop {
         // The token is base64 in the alphabet for URLs.
         let path = format!("{collection}?limit={PAGE_SIZE}&continue={next}");
-        let page: Value = get_json(client, &path, SEARCH_TIMEOUT).await?;
+        let page: Value = get_json(client, &path, limit).await?;
         found.extend(page["items"].as_array().into_iter().flatten().filter_map(select));
         match page["metadata"]["continue"].as_str() {
             Some(token) if !token.is_empty() => token.clone_into(&mut next),

@@ -36,6 +36,8 @@ use tokio::{
 
 /// The diagnosis starts without the missing optional kinds if no list has advanced for this long.
 const STALL_TIMEOUT: Duration = Duration::from_secs(5);
+/// A command notices its deadline and its cancellation only between two probes.
+const MAX_PROBE_TIMEOUT: Duration = Duration::from_secs(30);
 /// Name of the subresource with the logs in RBAC rules.
 const LOGS: &str = "pods/log";
 
@@ -47,6 +49,7 @@ pub struct ObjectWatches {
     /// True if the findings go only to the user of the kubeconfig. See [`Cluster::is_private`].
     pub is_private: bool,
     server: String,
+    probe_timeout: Duration,
     reader: Arc<Reader>,
     /// The diagnosis fails if the API server cannot list one of these kinds.
     required: Vec<WatchedKind>,
@@ -90,6 +93,7 @@ impl ObjectWatches {
         Ok(Self {
             context: config.context,
             server,
+            probe_timeout: access.retry_time.clamp(PROBE_TIMEOUT, MAX_PROBE_TIMEOUT),
             ..Self::start(client, namespaces.to_vec(), mode, Clock::system())
         })
     }
@@ -113,6 +117,7 @@ impl ObjectWatches {
             context: None,
             is_private: false,
             server: String::new(),
+            probe_timeout: PROBE_TIMEOUT,
             changes,
             required,
             selected_namespaces,
@@ -135,6 +140,7 @@ impl ObjectWatches {
             context: self.context,
             is_private: self.is_private,
             server: self.server,
+            probe_timeout: self.probe_timeout,
             lacks_other_namespaces: true,
             ..Self::start(
                 client.clone(),
@@ -243,7 +249,7 @@ impl ObjectWatches {
     pub async fn probe(&self) -> Result<(), Unreachable> {
         let request = Request::get("/readyz").body(Body::empty());
         let request = request.map_err(|error| self.unreachable(&error))?;
-        match timeout(PROBE_TIMEOUT, self.reader.client.send(request)).await {
+        match timeout(self.probe_timeout, self.reader.client.send(request)).await {
             Ok(Ok(response)) if response.status() == StatusCode::UNAUTHORIZED => Err(self.unreachable(&UNAUTHORIZED)),
             Ok(Ok(response)) if response.status().is_server_error() => {
                 Err(self.unreachable(&format!("it responds with {}", response.status())))
@@ -258,7 +264,20 @@ impl ObjectWatches {
     ///
     /// Such objects still show problems, but cannot tell whether a change has helped.
     pub fn check_current(&self) -> Result<(), Unreachable> {
-        match self.required.iter().find(|kind| !kind.is_current()) {
+        self.check_kinds(self.required.iter())
+    }
+
+    /// Like [`Self::check_current`], for a caller that must also see each change of configuration.
+    pub fn check_current_with_config(&self) -> Result<(), Unreachable> {
+        let config = self
+            .optional
+            .iter()
+            .filter(|it| matches!(it.kind.as_str(), "ConfigMap" | "Secret"));
+        self.check_kinds(self.required.iter().chain(config))
+    }
+
+    fn check_kinds<'a>(&self, mut kinds: impl Iterator<Item = &'a WatchedKind>) -> Result<(), Unreachable> {
+        match kinds.find(|kind| !kind.is_current()) {
             Some(kind) => Err(self.unreachable(&format!("the watch of {} is interrupted", kind.plural))),
             None => Ok(()),
         }

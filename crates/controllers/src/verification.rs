@@ -117,14 +117,18 @@ impl Verification {
         mut stages: watch::Receiver<Stage>,
         mut report: impl FnMut(&Self),
     ) -> Result<(), Error> {
-        let (mut deployed_at, mut takes_writes) = (None, true);
+        let (mut deployed_at, mut takes_writes) = (None::<Timestamp>, true);
         loop {
             let (stage, now) = (*stages.borrow_and_update(), self.now());
-            let waited = (stage != Stage::Deploying).then(|| now.duration_since(*deployed_at.get_or_insert(now)));
+            let waited = (stage != Stage::Deploying).then(|| now.duration_since(deployed_at.unwrap_or(now)));
             // The writes of a deploy during an outage arrive after its end.
             let has_missed = takes_writes && self.outage.is_some();
             takes_writes = has_missed || waited.is_none_or(|time| time <= ARRIVAL_TIME) || self.writes.is_empty();
             self.check(takes_writes).await?;
+            // A stall of the API server during this check must not use up the time for late writes.
+            if waited.is_some() && deployed_at.is_none() {
+                deployed_at = Some(self.now());
+            }
             let is_done = match self.state() {
                 Some(VerdictState::Failed) => waited.is_some(),
                 state => {
@@ -154,7 +158,12 @@ impl Verification {
 
     async fn check(&mut self, takes_writes: bool) -> Result<(), Error> {
         self.outage = match self.diagnoser.check_access().await {
-            Ok(()) => self.diagnoser.watches.check_current().err().map(|it| it.to_string()),
+            Ok(()) => self
+                .diagnoser
+                .watches
+                .check_current_with_config()
+                .err()
+                .map(|it| it.to_string()),
             Err(AccessError::PodsForbidden) => return Err(self.forbidden("pods".into())),
             Err(AccessError::Unreachable(error)) => Some(error.to_string()),
         };

@@ -60,7 +60,7 @@
   resources: ["*"]
   verbs: [list, watch]
 # The metrics of Traefik name these routes. Its other kinds can contain credentials.
-- apiGroups: [traefik.io]
+- apiGroups: [traefik.containo.us, traefik.io]
   resources: [ingressroutes]
   verbs: [list, watch]
 # Proposed fixes. The rights to apply them have roles of their own.

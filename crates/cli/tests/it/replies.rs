@@ -175,6 +175,26 @@ fn mistakes_in_slack_users_are_named() {
 }
 
 #[tokio::test]
+async fn escalation_passes_rate_limited_pager() {
+    let (pager, lead) = (Receiver::start(Vendor::PagerDuty), Receiver::start(Vendor::PagerDuty));
+    pager.set_mode(Mode::Respond {
+        status: 429,
+        headers: vec![("retry-after", "600".into())],
+        body: String::new(),
+    });
+    let mut channels = policy("default", &pager, "webhook_secret", "old-secret");
+    let second = json!({"name": "lead", "type": lead.kind(), "config": lead.settings()});
+    channels["spec"]["channels"].as_array_mut().unwrap().push(second);
+    let level = |name: &str| json!({"name": name, "timeoutMinutes": 0, "targets": [], "notifyChannels": [name]});
+    let levels = json!({"enabled": true, "levels": [level("team"), level("lead")]});
+    let escalation = object("EscalationPolicy", "default", "night", levels);
+    let _app = start(vec![channels, escalation], None).await;
+    wait_until("the pager has asked for a pause", async || !pager.requests().is_empty()).await;
+    lead.wait_for(1).await;
+    assert!(pager.accepted().is_empty());
+}
+
+#[tokio::test]
 async fn pagerduty_acknowledgement_stops_escalation_once() {
     let pager = Receiver::start(Vendor::PagerDuty);
     let mut channels = policy("default", &pager, "webhook_secret", "old-secret\nnew-secret\n");

@@ -363,6 +363,19 @@ async fn objects_are_outdated_until_watch_resumes() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn interrupted_config_watch_counts_on_request() {
+    for (status, is_current) in [(503, false), (403, true)] {
+        let server = ApiServer::default();
+        server.reply("/api/v1/secrets", Reply::Status(403));
+        server.reply("watch /api/v1/configmaps", Reply::Status(status));
+        let watches = server.read(&[], ReadMode::Watch).await;
+        sleep(Duration::from_secs(5)).await;
+        watches.check_current().unwrap();
+        assert_eq!(watches.check_current_with_config().is_ok(), is_current);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn lists_replace_watch_that_keeps_failing() {
     let server = ApiServer::default();
     server.reply("watch /api/v1/pods", Reply::Status(502));

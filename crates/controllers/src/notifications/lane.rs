@@ -13,7 +13,8 @@ use opsdeck_domain::{
         batches::PageLimit,
         record::{Batch, DeliveryRecord, Entry},
         timing::{
-            Next, StormLimit, ends_pause, is_read_by_people, max_delay, not_found_delay, retry_delay, summary_interval,
+            MAX_NOT_FOUND_TIME, Next, StormLimit, ends_pause, is_read_by_people, max_delay, not_found_delay,
+            retry_delay, summary_interval,
         },
     },
 };
@@ -46,8 +47,8 @@ pub(super) struct Lane {
     requests: usize,
     paused_until: Option<Timestamp>,
     failing_since: Option<Timestamp>,
-    /// The start of an unbroken series of 404.
-    missing_since: Option<Timestamp>,
+    /// The first and the last time of an unbroken series of 404.
+    missing: Option<(Timestamp, Timestamp)>,
     /// The pages that have ended a pause since `failing_since`. Each one does so only once.
     early_pages: BTreeSet<(IncidentKey, String)>,
     /// The failures since the last success. Parallel requests count as one.
@@ -137,7 +138,7 @@ impl Lane {
             requests: 0,
             paused_until: None,
             failing_since: None,
-            missing_since: None,
+            missing: None,
             early_pages: BTreeSet::new(),
             failed_rounds: 0,
             answered: 0,
@@ -243,7 +244,7 @@ impl Lane {
         if before.duration_since(now) >= MIN_CLOCK_STEP {
             self.paused_until = None;
             self.failing_since = self.failing_since.and(Some(now));
-            self.missing_since = None;
+            self.missing = None;
             (self.retries, self.storm, self.pages) = Default::default();
         }
     }
@@ -288,15 +289,23 @@ impl Lane {
     /// attempt. Other verdicts stay as they are.
     pub(super) fn judge(&mut self, verdict: Verdict, now: Timestamp) -> Verdict {
         match verdict {
-            Verdict::NotFound => match not_found_delay(now.duration_since(*self.missing_since.get_or_insert(now))) {
-                Some(delay) => Verdict::Retry {
-                    after: Some(delay.unsigned_abs()),
-                },
-                None => Verdict::Refused,
-            },
+            Verdict::NotFound => {
+                // The receiver can have worked during a long time without requests.
+                let series = self
+                    .missing
+                    .filter(|(_, last)| now.duration_since(*last) < MAX_NOT_FOUND_TIME);
+                let first = series.map_or(now, |(first, _)| first);
+                self.missing = Some((first, now));
+                match not_found_delay(&self.destination.route, now.duration_since(first)) {
+                    Some(delay) => Verdict::Retry {
+                        after: Some(delay.unsigned_abs()),
+                    },
+                    None => Verdict::Refused,
+                }
+            }
             Verdict::Skipped => verdict,
             _ => {
-                self.missing_since = None;
+                self.missing = None;
                 verdict
             }
         }

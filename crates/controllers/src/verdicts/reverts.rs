@@ -24,7 +24,8 @@ impl Reverts {
                 continue;
             };
             let later: Vec<_> = history.iter().filter(|(it, _)| it.replaces(&deploy.write)).collect();
-            if !later.last().is_some_and(|it| has_state(it, VerdictState::Healthy)) {
+            // If a revert has needed a further write, such as a restart, it proves nothing.
+            if later.is_empty() || !later.iter().all(|it| has_state(it, VerdictState::Healthy)) {
                 self.0.insert(object.clone(), (uid, deploy));
                 continue;
             }

@@ -141,7 +141,7 @@ pub(super) fn link(index: &Index<'_>, managed: &HelmRelease, releases: &mut Rele
     }
 }
 
-fn workloads(index: &Index<'_>, namespace: &str, release: &str) -> Vec<ResourceRef> {
+pub(crate) fn workloads(index: &Index<'_>, namespace: &str, release: &str) -> Vec<ResourceRef> {
     let is_of_release = |metadata: &ObjectMeta| RELEASE_LABELS.iter().any(|key| label(metadata, key) == Some(release));
     let workloads = index.workloads_in(namespace);
     let members = workloads.filter(|workload| workload.metadata.is_some_and(is_of_release));

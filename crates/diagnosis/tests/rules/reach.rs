@@ -204,3 +204,31 @@ fn undo_skips_revision_that_never_served() {
     assert_eq!(undo("helm", "superseded", &first), "helm -n shop rollback shop 1");
     assert!(undo("kubectl", "superseded", &first).ends_with("--to-revision=1"));
 }
+
+#[test]
+fn undo_skips_revision_that_broke_another_workload() {
+    let revisions = [(1, LONG_AGO), (2, "11:00:00"), (3, WRITTEN)].map(|(number, time)| {
+        format!(
+            "
+---
+kind: ReplicaSet
+metadata:
+  name: mail-v{number}
+  namespace: shop
+  creationTimestamp: '2026-01-01T{time}Z'
+  annotations: {{deployment.kubernetes.io/revision: '{number}'}}
+  ownerReferences: [{{apiVersion: apps/v1, kind: Deployment, name: mail, uid: a, controller: true}}]
+spec: {{selector: {{}}, template: {{spec: {{containers: [{{name: app, image: 'mail:{number}'}}]}}}}}}
+"
+        )
+    });
+    for (label, target) in [("instance: shop", 1), ("managed-by: Helm", 1), ("instance: other", 2)] {
+        let labeled = format!("namespace: shop, labels: {{app.kubernetes.io/{label}}}");
+        let mail = application("mail", "localhost", "http").replace("namespace: shop", &labeled);
+        let objects = [mail, revisions.concat(), pod("mail", "v1", LONG_AGO, LONG_AGO)].concat();
+        assert_eq!(
+            undo("helm", "superseded", &objects),
+            format!("helm -n shop rollback shop {target}")
+        );
+    }
+}

@@ -39,9 +39,10 @@ pub fn retry_delay(failing_for: SignedDuration, requested: Option<SignedDuration
 }
 
 /// Returns the pause after a 404, or None if the retries end. It grows fast, because Discord
-/// restricts callers that repeat such requests.
-pub fn not_found_delay(missing_for: SignedDuration) -> Option<SignedDuration> {
-    (missing_for < MAX_NOT_FOUND_TIME).then(|| (missing_for * 4).clamp(MIN_RETRY_DELAY, MAX_NOT_FOUND_DELAY))
+/// restricts callers that repeat such requests. A pager goes on, because no page may be lost.
+pub fn not_found_delay(route: &Route, missing_for: SignedDuration) -> Option<SignedDuration> {
+    (pages(route) || missing_for < MAX_NOT_FOUND_TIME)
+        .then(|| (missing_for * 4).clamp(MIN_RETRY_DELAY, MAX_NOT_FOUND_DELAY))
 }
 
 /// Returns the longest pause of a channel, whatever its receiver asks for.

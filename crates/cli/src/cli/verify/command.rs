@@ -12,7 +12,9 @@ use tokio::{
 };
 
 /// The signals after which deploy tools clean up. Any other one would kill Helm in mid-upgrade.
-const SIGNALS: [Signal; 2] = [Signal::INT, Signal::TERM];
+const FORWARDED: [Signal; 2] = [Signal::INT, Signal::TERM];
+/// After these signals, this process only waits for the command.
+const WITHHELD: [Signal; 2] = [Signal::HUP, Signal::QUIT];
 /// A shell adds this number to that of the signal which has ended a process.
 const SIGNAL_EXIT_BASE: i32 = 128;
 
@@ -44,7 +46,10 @@ impl Deploy {
     pub(super) fn start(words: &[OsString], shares_output: bool) -> Result<Self, BoxError> {
         let mut listeners = Vec::new();
         // The command inherits that a signal is ignored only if this process has no handler for it.
-        for signal in SIGNALS.into_iter().filter(|it| !is_ignored(*it)) {
+        // Where that is unknown, `nohup` must keep working.
+        let forwarded = FORWARDED.into_iter().filter(|it| is_ignored(*it) != Some(true));
+        let withheld = WITHHELD.into_iter().filter(|it| is_ignored(*it) == Some(false));
+        for signal in forwarded.chain(withheld) {
             listeners.push((signal, unix::signal(SignalKind::from_raw(signal.as_raw()))?));
         }
         let mut child = None;
@@ -107,7 +112,7 @@ impl Deploy {
             }
             signal = signal => {
                 self.ending.signal_code.get_or_insert(exit_code(SIGNAL_EXIT_BASE + signal.as_raw()));
-                if let Some(process) = process {
+                if let Some(process) = process.filter(|_| FORWARDED.contains(&signal)) {
                     // The command can have just ended.
                     let _ = kill_process(process, signal);
                 }
@@ -117,11 +122,11 @@ impl Deploy {
 }
 
 /// Returns whether the parent has made this process ignore a signal. Only Linux tells that.
-fn is_ignored(signal: Signal) -> bool {
+fn is_ignored(signal: Signal) -> Option<bool> {
     let status = fs::read_to_string("/proc/self/status").unwrap_or_default();
     let mask = status.lines().find_map(|line| line.strip_prefix("SigIgn:"));
     let mask = mask.and_then(|digits| u64::from_str_radix(digits.trim(), 16).ok());
-    mask.is_some_and(|bits| bits & (1 << (signal.as_raw() - 1)) != 0)
+    mask.map(|bits| bits & (1 << (signal.as_raw() - 1)) != 0)
 }
 
 fn exit_code(number: i32) -> u8 {

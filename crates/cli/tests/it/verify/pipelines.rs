@@ -135,6 +135,14 @@ async fn ignored_signal_stays_ignored() {
 }
 
 #[tokio::test]
+#[cfg(target_os = "linux")]
+async fn hangup_lets_command_finish() {
+    let script = "opsdeck verify -- sh -c 'kill -s HUP $PPID; kill -s QUIT $PPID; sleep 1; exit 7'";
+    let (code, text) = run(running(900, true), script).await;
+    assert_eq!(code, Some(7), "{text}");
+}
+
+#[tokio::test]
 async fn timed_out_list_is_repeated() {
     join_all(["verify", "diagnose"].map(async |command| {
         let contents = Contents {

@@ -247,18 +247,33 @@ fn new_page_ends_pause_once() {
 }
 
 #[test]
-fn lasting_404_ends_retries() {
-    let mut pager = Pager::with_low(1);
-    let retries = (0..20).position(|_| pager.attempt(Verdict::NotFound) == Verdict::Refused);
-    assert_eq!((retries, pager.elapsed().as_mins()), (Some(8), 5));
-
-    let after = Some(Duration::from_secs(1));
-    for (response, expected) in [
-        (Verdict::NotFound, Verdict::Refused),
-        (ACCEPTED, ACCEPTED),
-        (Verdict::NotFound, Verdict::Retry { after }),
+fn lasting_404_ends_retries_of_chat() {
+    let mut chat = Pager::with_low(0);
+    chat.lane.destination.route.kind = ChannelType::Slack;
+    let retry = |seconds| Verdict::Retry {
+        after: Some(Duration::from_secs(seconds)),
+    };
+    for (minute, response, expected) in [
+        (0, Verdict::NotFound, retry(1)),
+        (3, Verdict::NotFound, retry(120)),
+        (5, Verdict::NotFound, Verdict::Refused),
+        (9, Verdict::NotFound, Verdict::Refused),
+        // A long silence ends the series, and so does a success.
+        (60, Verdict::NotFound, retry(1)),
+        (61, ACCEPTED, ACCEPTED),
+        (62, Verdict::NotFound, retry(1)),
     ] {
-        pager.store("ledger", &Severity::Critical, 0);
-        assert_eq!(pager.attempt(response), expected);
+        let now = later(noon(), SignedDuration::from_mins(minute));
+        assert_eq!(chat.lane.judge(response, now), expected, "minute {minute}");
     }
+}
+
+#[test]
+fn pager_retries_404_every_minute() {
+    let mut pager = Pager::with_low(1);
+    for _ in 0..20 {
+        assert!(matches!(pager.attempt(Verdict::NotFound), Verdict::Retry { .. }));
+    }
+    // The first four attempts are within one minute.
+    assert_eq!(pager.elapsed().as_mins(), 16);
 }

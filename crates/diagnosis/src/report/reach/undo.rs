@@ -12,10 +12,13 @@ use crate::{
         revisions::{self, Revision, can_roll_back},
     },
     model::{Change, Command, Remedy, Verb},
+    rules::helm,
 };
 
 /// Helm stores a revision, runs its hooks, and then writes the objects.
 const HOOK_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// Helm adds this label to each object.
+const MANAGER_LABEL: &str = "app.kubernetes.io/managed-by";
 
 impl Reaches<'_> {
     /// Returns None unless one command can restore the earlier state without showing a credential.
@@ -85,7 +88,8 @@ impl<'a> HelmRevision<'a> {
     }
 }
 
-/// Returns None if several releases can have made the write, or if no revision has worked.
+/// Returns None if several releases can have made the write, or if no revision has worked for all
+/// workloads of the release.
 fn helm_rollback<'a>(index: &Index<'a>, write: &Write, users: &[&Workload<'a>]) -> Option<Command> {
     let place = write.object.namespace.as_str();
     let secrets = index.cluster.secrets.iter().map(|secret| &**secret);
@@ -100,20 +104,35 @@ fn helm_rollback<'a>(index: &Index<'a>, write: &Write, users: &[&Workload<'a>]) 
     let history = || stored.iter().filter(|it| it.release == latest.release);
     // Without --wait, Helm also calls a revision deployed whose pods have never run.
     let mut first_broken = latest.number;
-    for user in users.iter().filter(|it| !it.is_batch()) {
-        let all = revisions::of(index, user);
-        let [current, _, ..] = &all[..] else { continue };
-        let is_own_rollout = write.kind == WriteKind::Rollout;
-        if !is_own_rollout && current.rolled_out() < Some(latest.created) {
+    let labeled = helm::workloads(index, place, latest.release);
+    let is_only_author = |time: Timestamp| {
+        let mut authors = stored.iter().filter(|it| it.can_have_written_at(time));
+        latest.can_have_written_at(time) && authors.all(|it| it.release == latest.release)
+    };
+    for workload in index.workloads_in(place).filter(|it| !it.is_batch()) {
+        let all = revisions::of(index, workload);
+        let [current, before @ ..] = &all[..] else { continue };
+        let is_user = users.iter().any(|it| it.resource == workload.resource);
+        // Not every chart names its release in a label.
+        let manager = workload.metadata.and_then(|it| label(it, MANAGER_LABEL));
+        let is_member = is_user
+            || labeled.contains(&workload.resource)
+            || (manager == Some("Helm") && current.rolled_out().is_some_and(is_only_author));
+        if !is_member || before.is_empty() {
+            continue;
+        }
+        let is_upgraded = (is_user && write.kind == WriteKind::Rollout) || current.rolled_out() >= Some(latest.created);
+        let is_stuck = !current.works && !current.failing_pods.is_empty() && before.iter().any(|it| it.works);
+        if !is_upgraded && !is_stuck {
             continue;
         }
         let good = last_working(index, &all, write)?;
-        if good > 1 {
-            let broken_at = all[good - 1].rolled_out()?;
-            let authors =
-                history().filter(|it| it.can_have_written_at(broken_at) && Some(it.created) > all[good].created);
-            first_broken = first_broken.min(authors.map(|it| it.number).max()?);
+        if is_upgraded && good == 1 {
+            continue;
         }
+        let broken_at = all[good - 1].rolled_out()?;
+        let authors = history().filter(|it| it.can_have_written_at(broken_at) && Some(it.created) > all[good].created);
+        first_broken = first_broken.min(authors.map(|it| it.number).max()?);
     }
     let earlier = history().filter(|it| it.number < first_broken && matches!(it.status, "deployed" | "superseded"));
     // A failed rollback marks the failed revision before it as superseded.
