@@ -15,6 +15,6 @@ pub struct PodLog {
     pub previous: bool,
     /// Oldest first. At most 200 lines and 16 KiB.
     pub lines: Vec<String>,
-    /// Tells why the lines are not the current end of the log.
+    /// Tells why lines are missing, or are not current.
     pub notice: Option<String>,
 }

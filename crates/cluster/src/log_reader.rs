@@ -17,9 +17,9 @@ use crate::{
 use http::StatusCode;
 use hyper::body::Bytes;
 use kube::Client;
-use opsdeck_diagnosis::is_output;
+use opsdeck_diagnosis::{ContainerRef, is_output};
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_masking::Credentials;
+use opsdeck_masking::{Credentials, Unmasked};
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -42,11 +42,13 @@ pub struct RawLog {
     pub container: Option<String>,
     /// All containers of the pod.
     pub containers: Vec<String>,
-    pub text: String,
+    pub text: Unmasked,
     /// The newest lines are missing, because the lines before them have used up the size limit.
     pub is_cut: bool,
     /// The log can have lines before these.
     pub lacks_start: bool,
+    /// The reasons why the container can have written more than this log.
+    pub interruptions: Vec<Interruption>,
     /// The credentials of the pod, which its log can repeat.
     pub credentials: Credentials,
 }
@@ -90,7 +92,9 @@ impl LogReader {
         }
         let lacks_start = pieces(&text) >= lines;
         let is_cut = body.len() >= MAX_BYTES;
-        let text = whole_lines(&text, lacks_start, is_cut).to_owned();
+        let text = Unmasked::from(whole_lines(&text, lacks_start, is_cut));
+        let of = ContainerRef::new(namespace, pod, container.unwrap_or_default());
+        let interruptions = self.interruptions_before(&of, object, previous, lacks_start).await;
         Ok(RawLog {
             container: container.map(str::to_owned),
             containers: containers(object).map(str::to_owned).collect(),
@@ -98,6 +102,7 @@ impl LogReader {
             text,
             is_cut,
             lacks_start,
+            interruptions,
         })
     }
 

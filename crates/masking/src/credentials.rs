@@ -2,7 +2,7 @@
 
 use crate::{
     MASK, assignments::EXPLANATIONS, escapes::Unescaped, files::secret_settings, is_sensitive_name,
-    is_sensitive_variable, json_value, private_keys::is_marker,
+    is_sensitive_variable, json_value, names::is_choice, private_keys::is_marker,
 };
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use opsdeck_resources::limits;
@@ -226,11 +226,32 @@ pub fn unmasks(before: &Value, after: &Value) -> bool {
         shown
     };
     let (shown_before, shown_after) = (shown(before), shown(after));
-    find(before).difference(&find(after)).any(|value| {
+    // Otherwise two changes could show a credential, with the name of a choice between them.
+    let lost = &(&find(before) - &find(after)) | &(&choices(before) - &choices(after));
+    lost.iter().any(|value| {
         // A short value, such as `true`, can stand in another field by chance.
         let is_same_secret = value.len() >= MIN_LENGTH_WITHIN_WORD || count(after, value) == count(before, value);
         is_same_secret && count(&shown_after, value) > count(&shown_before, value)
     })
+}
+
+fn choices(value: &Value) -> BTreeSet<String> {
+    let mut found: BTreeSet<_> = value.as_array().into_iter().flatten().flat_map(choices).collect();
+    for (name, member) in value.as_object().into_iter().flatten() {
+        found.extend(choice(value, name).map(str::to_owned));
+        found.extend(choices(member));
+    }
+    found
+}
+
+/// Returns a member of an object, or the value of a variable, if it only selects an implementation.
+fn choice<'a>(object: &'a Value, member: &str) -> Option<&'a str> {
+    let name = if member == "value" {
+        object["name"].as_str()?
+    } else {
+        member
+    };
+    object[member].as_str().filter(|value| is_choice(name, value))
 }
 
 fn shortest<'a>(values: impl IntoIterator<Item = &'a String>) -> BTreeSet<String> {
@@ -264,7 +285,8 @@ fn find_in_layer(object: &Value, layer: usize) -> BTreeSet<String> {
     if object["kind"] == "ConfigMap" {
         // Pods can read each key as a variable or as a file.
         visit_texts("", &object["data"], &mut |key, text| {
-            let variable = Some(text.trim()).filter(|it| !it.contains('\n') && is_sensitive_variable(key, it));
+            let variable = Some(text.trim())
+                .filter(|it| !it.contains('\n') && is_sensitive_variable(key, it) && !is_choice(key, it));
             found.extend(secret_settings(text).chain(variable).map(str::to_owned));
         });
     }
@@ -280,7 +302,9 @@ fn compare(value: &Value, masked: &Value, layer: usize, found: &mut BTreeSet<Str
         Value::Object(members) => {
             // Every pod has this volume, and it holds only the settings of a token.
             for (name, member) in members.iter().filter(|(name, _)| *name != "serviceAccountToken") {
-                compare(member, &masked[name], layer, found);
+                if choice(value, name).is_none() {
+                    compare(member, &masked[name], layer, found);
+                }
             }
         }
         Value::Array(items) => {
@@ -336,7 +360,7 @@ fn sensitive_setting(line: &str) -> Option<&str> {
     const PUNCTUATION: [char; 5] = [' ', '\t', '"', '\'', ','];
     let (name, value) = line.split_once([':', '='])?;
     let (name, value) = (name.trim_matches(PUNCTUATION), value.trim_matches(PUNCTUATION));
-    (!name.contains(' ') && is_sensitive_name(name)).then_some(value)
+    (!name.contains(' ') && is_sensitive_name(name) && !is_choice(name, value)).then_some(value)
 }
 
 /// Calls `visit` for every text below `value`, with the name of its member.

@@ -39,6 +39,24 @@ const HARMLESS_ENDINGS: &[&str] = &[
     "ttl",
     "type",
 ];
+/// Last words of settings that select an implementation, or give its address with a credential.
+const CHOICE_ENDINGS: &[&str] = &[
+    "adapter",
+    "algorithm",
+    "backend",
+    "cache",
+    "driver",
+    "engine",
+    "format",
+    "method",
+    "mode",
+    "provider",
+    "source",
+    "storage",
+    "store",
+    "strategy",
+];
+const MAX_CHOICE_LENGTH: usize = 12;
 /// References to Secret objects, and limits for language models.
 const HARMLESS: &[&str] = &[
     "existingsecret",
@@ -66,6 +84,17 @@ pub fn is_sensitive_name(name: &str) -> bool {
         && (is_header
             || SENSITIVE.iter().any(|sensitive| joined.contains(sensitive))
             || words.iter().any(|word| SENSITIVE_WORDS.contains(&word.as_str())))
+}
+
+/// Recognizes `TOKEN_STORE=memory`. The field is masked, but other texts keep the word.
+pub(crate) fn is_choice(name: &str, value: &str) -> bool {
+    if value.len() > MAX_CHOICE_LENGTH || !value.chars().all(|c| c.is_ascii_lowercase()) {
+        return false;
+    }
+    let words = words(name);
+    // People choose words as passwords, and `PASSWORD_CACHE` can be that of a cache.
+    let is_password = words.iter().any(|word| word.contains("pass") || word.starts_with("pw"));
+    !is_password && words.last().is_some_and(|word| CHOICE_ENDINGS.contains(&word.as_str())) && is_sensitive_name(name)
 }
 
 /// Splits `dbPassword`, `DB_PASSWORD` and `db-password` into the same two words.

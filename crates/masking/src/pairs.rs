@@ -18,9 +18,9 @@ static HEAD: LazyLock<Regex> = LazyLock::new(|| {
     let endings = [SENSITIVE, SENSITIVE_WORDS, &["auth", "key"]].concat().join("|");
     let pattern = format!(
         r#"(?xi-u)
-        (?P<ending> {endings} ) (?P<close> \\*["']\]? )?
+        (?P<ending> {endings} ) (?P<close> \\*["'`]\]? )?
         (?: [\ \t]* (?P<sign> => | [:=,] ) [\ \t]* | [\ \t]+ )
-        (?P<list> \[\]string\{{ | \[ )? (?P<open> \\*["'] )?
+        (?P<list> \[\]string\{{ | \[ )? (?P<open> \\*["'`] )?
         (?P<scheme> (?:basic|bearer|token|negotiate|ntlm|api-?key)\ + )?"#
     );
     Regex::new(&pattern).expect("the pattern is tested")
@@ -31,6 +31,7 @@ struct Pair<'a> {
     before: &'a str,
     name: &'a str,
     head: Captures<'a>,
+    has_scheme: bool,
     rest: &'a str,
 }
 
@@ -43,16 +44,21 @@ pub(crate) fn mask(text: &str) -> Option<String> {
         let name = name.take_while(|byte| byte.is_ascii_alphanumeric() || b"-_.".contains(byte));
         let (before, name) = text[..name_end].split_at(name_end - name.count());
         let rest = &text[value_start..];
-        let pair = Pair {
+        let mut pair = Pair {
             before,
             name,
+            has_scheme: head.name("scheme").is_some(),
             head,
             rest,
         };
+        if let Some(length) = pair.other_scheme_length() {
+            (pair.has_scheme, pair.rest) = (true, &rest[length..]);
+        }
         position = value_start;
         if pair.is_credential() {
-            position += pair.value_length(rest);
-            secrets.push(value_start..position);
+            let start = text.len() - pair.rest.len();
+            position = start + pair.value_length(pair.rest);
+            secrets.push(start..position);
         }
     }
     (!secrets.is_empty()).then(|| crate::replace_ranges(text, secrets))
@@ -75,15 +81,54 @@ impl Pair<'_> {
         text.find(ends).unwrap_or(text.len())
     }
 
+    /// Any word can be the scheme of an authorization, such as `SSWS`. Includes its space.
+    fn other_scheme_length(&self) -> Option<usize> {
+        let is_enclosed = self.has("open") || self.has("list");
+        if self.has_scheme || !self.part("ending").eq_ignore_ascii_case("authorization") {
+            return None;
+        }
+        let (word, after) = self.rest[..self.rest.floor_char_boundary(MAX_JUDGED_BYTES)].split_once(' ')?;
+        let is_word = word.starts_with(char::is_alphabetic) && word.chars().all(|c| c.is_alphanumeric() || c == '-');
+        if !is_word || is_password(word) || has_token(word) {
+            return None;
+        }
+        let value = &after[..self.value_length(after)];
+        let is_field = value.trim_end_matches('=').contains('=');
+        let is_token = value == MASK || (!is_field && (has_token(value) || is_password(value)));
+        let (is_name, is_assigned) = (
+            word.starts_with(char::is_uppercase),
+            !matches!(self.part("sign"), "" | ","),
+        );
+        let is_scheme = if is_random(word) {
+            is_name && is_token
+        } else {
+            is_enclosed || (is_name && is_assigned) || (is_token && (is_name || is_assigned))
+        };
+        is_scheme.then_some(word.len() + 1)
+    }
+
+    /// Returns the function whose first argument is the name. It is empty for a tuple.
+    fn function(&self) -> Option<&str> {
+        self.head.name("close")?;
+        let before = self
+            .before
+            .trim_end_matches(['"', '\'', '`', '\\', ' '])
+            .strip_suffix('(')?;
+        before.rsplit(|c: char| !c.is_alphabetic()).next()
+    }
+
     fn is_header(&self) -> bool {
         self.name.starts_with("X-")
             || self.name.starts_with("x-")
+            || self
+                .function()
+                .is_some_and(|name| name.contains("Header") || name.starts_with("Query"))
             || ["Authorization", "Proxy-Authorization", "Cookie", "Set-Cookie"].contains(&self.name)
     }
 
     fn is_credential(&self) -> bool {
         let is_constant = !self.name.contains(char::is_lowercase);
-        let is_argument = self.has("close") && self.before.trim_end_matches(['"', '\'', '\\', ' ']).ends_with('(');
+        let is_argument = self.function().is_some();
         let is_sensitive =
             is_sensitive_name(self.name) || (is_argument && is_constant && is_sensitive_variable(self.name, ""));
         // Paths and images end with such names, too.
@@ -99,7 +144,7 @@ impl Pair<'_> {
         }
         let after = after.strip_prefix(self.part("open")).unwrap_or(after);
         let is_header = self.is_header();
-        if self.has("scheme") && (is_header || self.part("ending").eq_ignore_ascii_case("authorization")) {
+        if self.has_scheme && (is_header || self.part("ending").eq_ignore_ascii_case("authorization")) {
             let is_encoded = value.chars().skip(1).any(char::is_uppercase) || is_random(value);
             return is_encoded || self.has("open") || self.has("list");
         }

@@ -13,7 +13,10 @@ const TOKEN_SHAPES: &[&str] = &[
     // Authorization: Bearer …, Cookie: …
     r"(?i)(?P<keep>authorization[\\\x22']*\s*[:=]\s*[\\\x22']*(?:basic|bearer|digest|token)\s+)[^\s\\\x22',;]+",
     r"(?i)(?P<keep>(?-u:\b)bearer\s+)[a-z0-9._~+/=-]{8,}",
-    r"(?i)(?P<keep>(?-u:\b)(?:set-)?cookie:\s*)[^\\\x22'\r\n]+",
+    r"(?P<keep>(?-u:\b)(?:Cookie|COOKIE|(?i:set-cookie)):\s*)[^\\\x22'\r\n]+",
+    // In a chain of errors, a sentence follows `cookie:`. A header has a pair, or a single value.
+    r"(?P<keep>(?-u:\b)cookie:\s*)(?:[^\s\\\x22']+ ?[=;]|[A-Za-z0-9%+/_-]{16})[^\\\x22'\r\n]*",
+    r"(?P<keep>(?-u:\b)cookie:\s*)[^\s\\\x22']+(?P<rest>$|[\\\x22'\r\n])",
     r"(?i)(?P<keep>(?-u:\b)x-api-key:\s*)[^\s\\\x22'\[][^\s\\\x22']*",
     // --password …
     r"(?i)(?P<keep>--[a-z-]*(?:password|token|secret|api-key)\s+)[^\s\\\x22'-][^\s\\\x22']*",

@@ -9,6 +9,24 @@ use std::fmt;
 pub struct Unmasked(Vec<String>);
 
 impl Unmasked {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    /// Masks lines with additions that would hide a credential, such as times and colors. `decode`
+    /// separates them from the text, and must keep all of the text.
+    pub fn mask_decoded<T: Copy + Default>(
+        &self,
+        credentials: &Credentials,
+        decode: fn(&str) -> (T, String),
+    ) -> Vec<(T, String)> {
+        let (additions, lines): (Vec<_>, Vec<_>) = self.0.iter().map(|line| decode(line)).unzip();
+        let masked = Self(lines).mask(credentials).into_iter();
+        masked
+            .map(|(at, line)| (additions.get(at).copied().unwrap_or_default(), line))
+            .collect()
+    }
+
     /// Returns the masked lines, each with its position among the original ones. One mask can
     /// replace several lines, such as those of a private key.
     pub fn mask(&self, credentials: &Credentials) -> Vec<(usize, String)> {

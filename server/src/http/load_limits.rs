@@ -31,6 +31,9 @@ pub(crate) const MAX_SIGNED_ALERT_BYTES: usize = 16 << 20;
 const MAX_LOG_READS: usize = 4;
 const MAX_LOG_READS_PER_KEY: usize = 2;
 const MAX_LOG_READS_PER_NAMESPACE: usize = 1;
+/// Searches of a whole period take much longer, so they have their own turns.
+const MAX_LOG_SCANS: usize = 2;
+const MAX_LOG_SCANS_PER_KEY: usize = 1;
 /// Longer than a read that waits for a broken node.
 const LOG_WAIT_TIMEOUT: Duration = Duration::from_secs(8);
 
@@ -43,6 +46,7 @@ pub struct LoadLimits {
     pub(crate) waits: KeyPermits,
     responses: KeyPermits,
     pub(crate) logs: LogLimits,
+    pub(crate) log_scans: LogLimits,
     /// One permit for each byte of the webhooks in progress.
     pub(crate) alert_bytes: Arc<Semaphore>,
     pub(crate) unverified_alert_bytes: Arc<Semaphore>,
@@ -79,7 +83,8 @@ impl Default for LoadLimits {
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
             waits: KeyPermits::new(MAX_WAITS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
-            logs: LogLimits::default(),
+            logs: LogLimits::new(MAX_LOG_READS, MAX_LOG_READS_PER_KEY),
+            log_scans: LogLimits::new(MAX_LOG_SCANS, MAX_LOG_SCANS_PER_KEY),
             alert_bytes: Arc::new(Semaphore::new(MAX_ALERT_BYTES)),
             unverified_alert_bytes: Arc::new(Semaphore::new(2 * MAX_SIGNED_ALERT_BYTES)),
         }
@@ -104,17 +109,15 @@ impl LoadLimits {
 
 // === impl LogLimits ===
 
-impl Default for LogLimits {
-    fn default() -> Self {
+impl LogLimits {
+    fn new(all: usize, per_key: usize) -> Self {
         Self {
-            keys: KeyPermits::new(MAX_LOG_READS_PER_KEY),
+            keys: KeyPermits::new(per_key),
             namespaces: KeyPermits::new(MAX_LOG_READS_PER_NAMESPACE),
-            all: Arc::new(Semaphore::new(MAX_LOG_READS)),
+            all: Arc::new(Semaphore::new(all)),
         }
     }
-}
 
-impl LogLimits {
     /// Waits for a turn. Returns None after a timeout.
     pub(crate) async fn acquire(&self, key_id: &str, namespace: &str) -> Option<[OwnedSemaphorePermit; 3]> {
         // The shared permit comes last, so that a request holds none while it waits for its own.
@@ -161,17 +164,25 @@ impl KeyPermits {
 
 #[cfg(test)]
 mod tests {
-    use super::{KeyPermits, LogLimits};
+    use super::{KeyPermits, LoadLimits};
 
     #[tokio::test(start_paused = true)]
     async fn busy_tenant_leaves_log_turns() {
-        let limits = LogLimits::default();
+        let limits = LoadLimits::default().logs;
         let first = limits.acquire("a", "shop").await;
         assert!(limits.acquire("b", "shop").await.is_none());
         let second = limits.acquire("a", "shop-staging").await;
         assert!(first.is_some() && second.is_some());
         assert!(limits.acquire("a", "shop-test").await.is_none());
         assert!(limits.acquire("c", "bank").await.is_some());
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn scan_leaves_turn_of_its_namespace() {
+        let limits = LoadLimits::default();
+        let scan = limits.log_scans.acquire("a", "shop").await;
+        assert!(scan.is_some() && limits.logs.acquire("a", "shop").await.is_some());
+        assert!(limits.log_scans.acquire("a", "bank").await.is_none());
     }
 
     #[test]

@@ -14,7 +14,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Query,
-    workload::logs::{LogEntry, LogMark, LogMarkKind, WorkloadLogs},
+    workload::logs::{LogEntry, WorkloadLogs},
 };
 
 /// The shortest period that "Earlier lines" asks for.
@@ -54,16 +54,7 @@ fn earlier(page: Page, logs: &WorkloadLogs) -> Option<String> {
         return Some(page.href_with(&[("since", &logs.from), ("until", &logs.until), ("skip", &skip)]));
     }
     // A busy pod has more lines than one request reads.
-    let end = parse_time(logs.complete_since.as_deref()?)? - 1;
-    let is_lost = |it: &&LogMark| matches!(it.kind, LogMarkKind::LateStart | LogMarkKind::LostRuns);
-    if logs
-        .marks
-        .iter()
-        .filter(is_lost)
-        .any(|it| parse_time(&it.time) > Some(end))
-    {
-        return None;
-    }
+    let end = parse_time(logs.unread_before.as_deref()?)? - 1;
     let length = (parse_time(&logs.until)? - end).max(MIN_PERIOD_SECONDS);
     let [since, until] = [end - length, end].map(format_rfc3339);
     Some(filtered(page, &[("since", &since), ("until", &until)]))

@@ -22,9 +22,12 @@ pub struct WorkloadLogs {
     pub from: String,
     #[schema(format = DateTime)]
     pub until: String,
-    /// Set if a limit or a rotation has cut a log within the period: earlier lines can be missing.
+    /// Set if earlier lines of the period can be missing, after a limit, a rotation or restarts.
     #[schema(format = DateTime)]
     pub complete_since: Option<String>,
+    /// Set if a limit has left out lines that a request with an earlier `until` can read.
+    #[schema(format = DateTime)]
+    pub unread_before: Option<String>,
     /// The restarts and gaps within the period, oldest first.
     #[serde(default)]
     pub marks: Vec<LogMark>,

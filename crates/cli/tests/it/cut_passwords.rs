@@ -26,7 +26,7 @@ fn formats() -> Vec<String> {
     samples.map(|sample| sample.as_str().unwrap().to_owned()).collect()
 }
 
-fn planted(format: &str, offset: usize, password: &str) -> String {
+pub(crate) fn planted(format: &str, offset: usize, password: &str) -> String {
     let filler = String::from_iter("shard ".chars().cycle().take(offset));
     format.replace(SAMPLE_MESSAGE, &format!("cannot open {filler}{password} for writing"))
 }
@@ -85,7 +85,7 @@ fn assert_no_leak(format: &str, offset: usize, password: &str) {
     let findings = json!(find_problems(&cluster, now).findings).to_string();
     assert!(findings.contains("cannot open"), "{format}: {findings}");
     let stored = cluster.logs.timed_text(&container, true).unwrap();
-    let live = masked_end(&format!("{line}\n{LATER_LINE}"), "", 10, &credentials).join("\n");
+    let live = masked_end(&format!("{line}\n{LATER_LINE}").as_str().into(), "", 10, &credentials).join("\n");
     assert!(stored.contains(LATER_LINE) && live.contains(LATER_LINE), "{format}");
     let examples = credentials.mask(&json!(counted(&line, &container, now)).to_string());
     for output in [findings, stored, live, examples] {
@@ -119,6 +119,15 @@ fn no_offset_shows_part_of_password() {
     assert!(formats.len() <= PASSWORD.len() - LEAK_CHARS);
     for (offset, format) in (0..MAX_OFFSET).zip(formats.iter().cycle()) {
         assert_no_leak(format, offset, PASSWORD);
+    }
+}
+
+#[test]
+#[ignore = "slow: diagnoses very long lines"]
+fn longest_line_shows_no_part_of_password() {
+    const MAX_LINE_BYTES: usize = 16 << 10;
+    for offset in (MAX_LINE_BYTES - 2 * PASSWORD.len()..MAX_LINE_BYTES).step_by(LEAK_CHARS) {
+        assert_no_leak("ERROR no shards", offset, PASSWORD);
     }
 }
 

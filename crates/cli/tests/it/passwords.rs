@@ -385,6 +385,14 @@ fn set_follows_changes_of_its_namespace() {
 }
 
 #[test]
+fn full_cache_keeps_sets() {
+    let cluster = cluster(Timestamp::now());
+    let first = cluster.credentials("shop");
+    assert!((0..600).all(|number| cluster.credentials(&format!("team-{number}")).is_empty()));
+    assert!(Arc::ptr_eq(&first, &cluster.credentials("shop")));
+}
+
+#[test]
 fn password_of_old_revision_is_masked() {
     let container = json!({"name": "app", "env": [{"name": "DB_PASSWORD", "value": "goldfish"}]});
     let owner = json!({"apiVersion": "apps/v1", "kind": "Deployment", "name": "api", "uid": "a", "controller": true});

@@ -10,6 +10,7 @@ use jiff::Timestamp;
 use kube::client::Body;
 use opsdeck_diagnosis::ContainerRef;
 use opsdeck_macros::OpaqueDebug;
+use opsdeck_masking::Unmasked;
 use std::ops::Range;
 
 /// Longer than a private key or a stack trace.
@@ -29,7 +30,7 @@ pub struct LogScan {
 #[derive(Debug)]
 pub struct LogWindow {
     /// Also has lines around `period`, so that no credential and no record in it is cut.
-    pub text: String,
+    pub text: Unmasked,
     pub period: Range<Timestamp>,
 }
 
@@ -61,7 +62,7 @@ impl LogScan {
         }
         let has_ended = self.fill().await?;
         let end = self.line_start(self.buffer.len());
-        let text = String::from_utf8_lossy(&self.buffer[..end]).into_owned();
+        let text = Unmasked::from(&*String::from_utf8_lossy(&self.buffer[..end]));
         let boundary = self.line_start(end.saturating_sub(if has_ended { 1 } else { OVERLAP_BYTES }));
         let reached = time_of(&String::from_utf8_lossy(&self.buffer[boundary..end])).unwrap_or(self.rest.start);
         let period = self.rest.start..reached.clamp(self.rest.start, self.rest.end);

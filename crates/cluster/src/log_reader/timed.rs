@@ -8,7 +8,8 @@ use super::{
 use crate::logs::read_pod;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{ContainerRef, is_output, split_time};
-use opsdeck_masking::Credentials;
+use opsdeck_masking::{Credentials, Unmasked};
+use serde_json::Value;
 use tokio::time::{Instant, timeout_at};
 
 const MAX_LINES: usize = 5000;
@@ -25,6 +26,8 @@ pub struct LogPeriod {
     pub since: Timestamp,
     /// None for the end of the log.
     pub until: Option<Timestamp>,
+    /// The view shows all earlier lines too, if the period has few.
+    pub can_widen: bool,
 }
 
 /// The log of a container, unmasked.
@@ -43,7 +46,7 @@ pub struct TimedLog {
 #[derive(Debug)]
 pub struct RunLog {
     pub previous: bool,
-    pub text: String,
+    pub text: Unmasked,
     /// Set if a limit has left out the lines before this time.
     pub complete_since: Option<Timestamp>,
     /// A limit or an error has left out later lines.
@@ -92,8 +95,9 @@ impl LogReader {
         let mut oldest = runs.last();
         if let [current, earlier] = &runs[..] {
             let mut end = earlier.finished.unwrap_or(current.started);
+            let can_be_shown = period.can_widen && newest.complete_since.is_none();
             // The status has whole seconds.
-            if end.as_second() >= period.since.as_second() {
+            if can_be_shown || end.as_second() >= period.since.as_second() {
                 match timeout_at(deadline, self.read_run(of, true, period)).await {
                     // After a restart between the reads, both have returned the same run.
                     Ok(Ok(read)) if read.first_time == newest.first_time => {}
@@ -115,6 +119,34 @@ impl LogReader {
         Ok(log)
     }
 
+    /// Returns the interruptions before the lines of one run. A rotation matters only to a caller
+    /// that has the start of the log.
+    pub(super) async fn interruptions_before(
+        &self,
+        of: &ContainerRef,
+        pod: &Value,
+        previous: bool,
+        lacks_start: bool,
+    ) -> Vec<Interruption> {
+        let runs = served_runs(pod, &of.container, previous);
+        let mut found = match &runs[..] {
+            [current, earlier] => vec![Interruption::Restart {
+                number: current.restarts,
+                exit_code: earlier.exit_code,
+            }],
+            [only] if only.restarts > 0 => vec![Interruption::LostRuns],
+            _ => Vec::new(),
+        };
+        if !lacks_start && let Some(run) = runs.first() {
+            let head = self.read_part(of, previous, "", HEAD_BYTES).await;
+            let first = head.ok().and_then(|head| time_of(&head.text));
+            if first.or(run.finished).is_none_or(|time| is_late(run, time)) {
+                found.push(Interruption::LateStart);
+            }
+        }
+        found
+    }
+
     async fn read_run(&self, of: &ContainerRef, previous: bool, period: LogPeriod) -> Result<RunLog, LogError> {
         let (head, end) = tokio::join!(
             self.read_part(of, previous, "", HEAD_BYTES),
@@ -130,7 +162,7 @@ impl LogReader {
         }
         let mut log = RunLog {
             previous,
-            text: text.to_owned(),
+            text: text.into(),
             complete_since: if lacks_start {
                 time_of(text).or(time_of(&end.text))
             } else {
@@ -150,7 +182,7 @@ impl LogReader {
         let lines = whole_lines(&part.text, time_of(&part.text).is_none(), part.is_cut).lines();
         let within: Vec<&str> = lines.take_while(|line| time_of(line) <= period.until).collect();
         let has_reached_end = !part.is_cut || part.text.lines().any(|line| time_of(line) > period.until);
-        log.text = within[..within.len().min(MAX_LINES)].join("\n");
+        log.text = within[..within.len().min(MAX_LINES)].join("\n").as_str().into();
         log.lacks_end = !has_reached_end || within.len() > MAX_LINES;
         log.complete_since = None;
         Ok(log)

@@ -13,6 +13,7 @@ use std::{
     cell::LazyCell,
     collections::{BTreeMap, BTreeSet},
     ops::Range,
+    sync::Arc,
 };
 use tokio::time::{Instant, timeout_at};
 
@@ -102,6 +103,8 @@ impl LogSampler {
     ) -> Vec<Read<'a>> {
         let (mut waiting, mut running, mut cut) = (reads.into_iter(), FuturesUnordered::new(), Vec::new());
         let (mut until, mut failures) = (deadline - deadline.duration_since(Instant::now()) / 2, Some(0));
+        // Even a cached set is compared with all objects of its namespace.
+        let mut sets = BTreeMap::<String, Arc<Credentials>>::new();
         while Instant::now() < until && failures.is_none_or(|count: usize| count < MAX_FAILURES) {
             while running.len() < MAX_CONCURRENT_READS
                 && let Some(read) = waiting.next()
@@ -120,7 +123,9 @@ impl LogSampler {
                 Outcome::Read(log, is_rotated, credentials) => {
                     (until, failures) = (deadline, None);
                     cut.extend((log.len() >= MAX_BYTES).then_some(query.read));
-                    self.count(cluster, &query, &log, is_rotated, credentials, now);
+                    let set = sets.entry(query.read.container.namespace.clone());
+                    let of_namespace = move || Arc::clone(set.or_insert_with_key(|name| cluster.credentials(name)));
+                    self.count(of_namespace, &query, &log, is_rotated, credentials, now);
                 }
                 Outcome::Short(log) => {
                     (until, failures) = (deadline, None);
@@ -174,7 +179,7 @@ impl LogSampler {
             return;
         };
         let (rules, mut trial) = (&self.rules, LogCounts::default());
-        trial.add(workload, container, covered.clone(), &text, rules, |_| String::new());
+        trial.add(workload, container, covered.clone(), &text, rules, str::to_owned);
         let is_new_start = query.read.started == Some(covered.start) && self.counts.lacks_wording_of(&trial, workload);
         if !trial.has_errors(workload) && !trial.has_migration(workload) && !is_new_start {
             (self.counts).add(workload, container, covered, &text, rules, |_| String::new());
@@ -185,7 +190,7 @@ impl LogSampler {
 
     fn count(
         &mut self,
-        cluster: &Cluster,
+        of_namespace: impl FnOnce() -> Arc<Credentials>,
         query: &Query<'_>,
         log: &[u8],
         is_rotated: bool,
@@ -211,11 +216,11 @@ impl LogSampler {
         let Some(covered) = covered(text, query.since..now, is_full || is_rotated, is_cut) else {
             return;
         };
-        // The sets of all namespaces would take much memory, and only a cut needs one this early.
-        let of_namespace = LazyCell::new(|| cluster.credentials(&container.namespace));
+        // The sets of all namespaces would take much memory. Only cuts and rules need one so early.
+        let of_namespace = LazyCell::new(of_namespace);
         let mask = |line: &str| {
             let masked = credentials.mask(line);
-            if masked.len() > LogCounts::MAX_EXAMPLE_CHARS {
+            if masked.len() > LogCounts::MAX_EXAMPLE_CHARS || self.rules.match_line(&masked) {
                 return of_namespace.mask(&masked);
             }
             masked

@@ -17,7 +17,7 @@ use super::{
     metadata,
 };
 
-/// Keeps the sets of deleted namespaces from piling up.
+/// Bounds the memory of the cache.
 const MAX_NAMESPACES: usize = 500;
 
 /// The sets that were built. The diagnoses of one cluster share it.
@@ -89,7 +89,11 @@ impl Cluster {
         };
         let mut sets = cache();
         if sets.len() >= MAX_NAMESPACES {
-            sets.clear();
+            sets.retain(|_, set| set.sources.values().any(|(object, _)| object.strong_count() > 0));
+        }
+        if sets.len() >= MAX_NAMESPACES {
+            // The namespaces take turns, so the set that was used longest ago is needed next.
+            sets.pop_last();
         }
         sets.entry(namespace.to_owned())
             .insert_entry(new)

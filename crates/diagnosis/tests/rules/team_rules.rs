@@ -1,7 +1,9 @@
 //! Tests of the log patterns that a team adds.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Finding, LogRules, ResourceRef, diagnose_log, is_log};
+use opsdeck_diagnosis::{
+    Cause, Cluster, ContainerRef, Finding, LogCounts, LogRules, ResourceRef, diagnose_log, is_log,
+};
 use serde_json::json;
 
 use crate::{
@@ -136,6 +138,23 @@ fn sampled_line_counts_while_it_goes_on() {
     assert_eq!(sampled("11:00:00", vec![10, 20]), []);
     assert_eq!(sampled("11:00:00", Vec::from_iter(120..900)), []);
     assert_eq!(sampled("11:59:40", Vec::from_iter(30..900)), []);
+}
+
+#[test]
+fn rule_cannot_guess_sampled_password() {
+    let rules = LogRules::parse(RULES.as_bytes()).unwrap();
+    let now: Timestamp = NOW.parse().unwrap();
+    let start = now - SignedDuration::from_secs(10);
+    let (workload, log) = (
+        ResourceRef::new("Deployment", "shop", "checkout"),
+        format!("{start} {EXPIRED}\n"),
+    );
+    for (password, is_counted) in [("swordfish", true), ("licence", false)] {
+        let mut counts = LogCounts::default();
+        let mask = |line: &str| line.replace(password, "***");
+        counts.add(&workload, &container(), start..now, &log, &rules, mask);
+        assert_eq!(counts.has_errors(&workload), is_counted);
+    }
 }
 
 #[test]

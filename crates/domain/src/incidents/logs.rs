@@ -1,7 +1,7 @@
 //! Selects the logs that a caller may read for an incident, and masks them.
 
 use crate::{
-    masking::Credentials,
+    masking::{Credentials, Unmasked},
     text::{printable, shorten},
 };
 use opsdeck_api::{diagnosis::IncidentDiagnosis, log::PodLog};
@@ -60,10 +60,15 @@ pub fn stored(report: &IncidentDiagnosis, selected: &PodLog) -> Option<String> {
 }
 
 /// Masks a log, and returns its last lines that contain `filter` in any case and fit the limits.
-pub fn masked_end(log: &str, filter: &str, max_lines: usize, credentials: &Credentials) -> Vec<String> {
+pub fn masked_end(log: &Unmasked, filter: &str, max_lines: usize, credentials: &Credentials) -> Vec<String> {
     // Masked first, because a private key has several lines, and a filter could guess a password.
-    let (log, filter) = (credentials.mask(&printable(log)), filter.to_lowercase());
-    let matching = log.lines().rev().filter(|line| line.to_lowercase().contains(&filter));
+    let masked = log.mask_decoded(credentials, |line| ((), printable(line).into_owned()));
+    let filter = filter.to_lowercase();
+    let matching = masked
+        .iter()
+        .rev()
+        .map(|((), line)| line)
+        .filter(|line| line.to_lowercase().contains(&filter));
     let mut lines = first_lines(matching, max_lines.min(MAX_LINES), MAX_BYTES);
     lines.reverse();
     lines
@@ -129,7 +134,10 @@ mod tests {
     #[test]
     fn private_key_is_masked_before_cut() {
         let log = "-----BEGIN PRIVATE KEY-----\nfirst\nsecond\n-----END PRIVATE KEY-----\n\x1b[31mpassword=hunter2";
-        assert_eq!(masked_end(log, "", 3, &Credentials::default()), ["***", "password=***"]);
+        assert_eq!(
+            masked_end(&log.into(), "", 3, &Credentials::default()),
+            ["***", "password=***"]
+        );
     }
 
     #[test]
@@ -137,10 +145,16 @@ mod tests {
         let log: Vec<_> = (0..300)
             .map(|number| format!("{number} {}", "x ".repeat(500)))
             .collect();
-        let lines = masked_end(&log.join("\n"), "", usize::MAX, &Credentials::default());
+        let lines = masked_end(&log.join("\n").as_str().into(), "", usize::MAX, &Credentials::default());
         assert!(lines.concat().len() <= MAX_BYTES && lines.last().unwrap().starts_with("299 "));
         assert_eq!(
-            masked_end(&"x\n".repeat(300), "", usize::MAX, &Credentials::default()).len(),
+            masked_end(
+                &"x\n".repeat(300).as_str().into(),
+                "",
+                usize::MAX,
+                &Credentials::default()
+            )
+            .len(),
             MAX_LINES
         );
     }

@@ -10,7 +10,7 @@ use self::{
     records::{MaskedLog, Merged, Record},
     search::Matcher,
 };
-use crate::masking::Credentials;
+use crate::masking::{Credentials, Unmasked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs};
 use opsdeck_resources::moment;
@@ -44,7 +44,7 @@ pub struct SourceLog {
 pub struct SourceRun {
     pub previous: bool,
     /// Each line can begin with the time of the runtime.
-    pub text: String,
+    pub text: Unmasked,
     /// Set if a limit has left out the lines before this time.
     pub complete_since: Option<Timestamp>,
 }
@@ -173,7 +173,11 @@ impl Logs {
         let has_earlier_match = earlier > 0 && filter.is_search();
         let starts = self.cuts.iter().map(|cut| cut.searched_since.unwrap_or(cut.time));
         let start = starts.max().or(merged.start()).unwrap_or(from);
-        let baseline = |time| self.ends_of_gaps().filter(|end| *end <= time).fold(start, Ord::max);
+        let baseline = |source: usize, time: Timestamp| {
+            let gaps = self.ends_of_gaps().filter(|(of, end)| *of == source && *end <= time);
+            gaps.map(|(_, end)| end).fold(start, Ord::max)
+        };
+        let unread_before = self.ends_of_unread().map(|(_, end)| end).max();
         let mut patterns = figures::patterns(&merged, &selection.candidates, [from, until], baseline);
         let pattern_count = patterns.len();
         patterns.drain(..filter.skip_patterns.min(pattern_count));
@@ -183,6 +187,9 @@ impl Logs {
             from: moment::format_exact(from),
             until: moment::format_exact(until),
             complete_since: self.complete_since(&selection),
+            unread_before: unread_before
+                .filter(|end| Some(*end) >= selection.since)
+                .map(moment::format),
             marks: self.marks(&selection),
             scanned: self.cuts.iter().any(|cut| cut.searched_since.is_some()),
             first_match: if has_earlier_match {
@@ -235,16 +242,24 @@ impl Logs {
         lines.into_iter().map(|line| line + "\n").collect()
     }
 
-    /// Returns the times before which a log can lack lines.
-    fn ends_of_gaps(&self) -> impl Iterator<Item = Timestamp> {
-        let cuts = self.cuts.iter().filter(|cut| !cut.is_searched).map(|cut| cut.time);
-        let marks = self.marks.iter().map(|(_, mark)| mark);
-        let losses = marks.filter(|mark| matches!(mark.kind, LogMarkKind::LateStart | LogMarkKind::LostRuns));
-        cuts.chain(losses.map(|mark| mark.time))
+    /// Returns the sources with the times before which a limit has left out lines.
+    fn ends_of_unread(&self) -> impl Iterator<Item = (usize, Timestamp)> {
+        self.cuts
+            .iter()
+            .filter(|cut| !cut.is_searched)
+            .map(|cut| (cut.source, cut.time))
+    }
+
+    /// Returns the sources with the times before which they can lack lines for any reason.
+    fn ends_of_gaps(&self) -> impl Iterator<Item = (usize, Timestamp)> {
+        let marks = self.marks.iter();
+        let losses = marks.filter(|(_, mark)| matches!(mark.kind, LogMarkKind::LateStart | LogMarkKind::LostRuns));
+        self.ends_of_unread()
+            .chain(losses.map(|(source, mark)| (*source, mark.time)))
     }
 
     fn complete_since(&self, selection: &Selection<'_, '_>) -> Option<String> {
-        let time = self.ends_of_gaps().max()?;
+        let time = self.ends_of_gaps().map(|(_, end)| end).max()?;
         (Some(time) >= selection.since).then(|| moment::format(time))
     }
 

@@ -79,3 +79,25 @@ fn escapes_of_loggers_hide_no_value() {
         assert_eq!(credentials.mask(&format!(r"\u003c{escaped}\/")), r"\u003c***\/");
     }
 }
+
+#[test]
+fn choice_of_implementation_masks_no_word() {
+    let choice = container(&[("TOKEN_STORE", "memory")]);
+    let applied = json!({"applied": choice.to_string()});
+    let config = json!({"kind": "ConfigMap", "data": {"TOKEN_STORE": "memory"}});
+    assert_eq!(
+        Credentials::of([&choice, &applied, &config]).mask("out of memory"),
+        "out of memory"
+    );
+    assert!(unmasks(&choice, &container(&[("NOTE", "memory")])));
+    for (name, value) in [
+        ("TOKEN_STORE", "hunter2"),
+        ("TOKEN_PROD", "memory"),
+        ("PASSWORD_STORE", "memory"),
+    ] {
+        assert_eq!(
+            Credentials::of([&choice, &container(&[(name, value)])]).mask(value),
+            "***"
+        );
+    }
+}

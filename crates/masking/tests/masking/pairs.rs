@@ -21,6 +21,11 @@ fn directives_calls_and_maps_are_masked() {
         r#"http.Header{"Authorization":[]string{"Token §"}}"#,
         r#"{"X-Auth":["§"],"Accept":["*/*"]}"#,
         "['authorization', 'Basic §']",
+        "map[Authorization:[SSWS §] Via:[a]]",
+        r#"{"Authorization":"Splunk §"}"#,
+        "Host(`shop`) && Header(`X-Api-Key`, `§`)",
+        "Headers(`Api-Key`,`§`) || Query(`token`, `§`)",
+        "Header(`Authorization`, `OAuth §`)",
         "define('DB_PASSWORD', '§');",
         r#"define( "NONCE_KEY", "§" );"#,
     ] {
@@ -42,6 +47,36 @@ fn generated_value_is_masked_behind_any_separator() {
 }
 
 #[test]
+fn token_is_masked_behind_any_scheme() {
+    for scheme in [
+        "SSWS",
+        "Splunk",
+        "OAuth",
+        "OAuth2",
+        "Zoho-oauthtoken",
+        "HMAC-SHA256",
+        "key",
+    ] {
+        for form in [
+            "Authorization: # § sent",
+            "authorization=# §",
+            "map[Authorization:[# §]]",
+        ] {
+            for value in ["Hx4mPw82Qa", "4f9a77b01c3d5e6f"] {
+                assert_masked(&form.replace('#', scheme), value);
+            }
+        }
+    }
+}
+
+#[test]
+fn cookie_in_lowercase_is_masked() {
+    for value in ["theme=dark; id=swordfish", "swordfish"] {
+        assert_masked("cookie: §", value);
+    }
+}
+
+#[test]
 fn prose_names_and_variables_stay() {
     for given in [
         "proxy_set_header Authorization $http_authorization;",
@@ -49,6 +84,10 @@ fn prose_names_and_variables_stay() {
         "proxy_hide_header X-Api-Key;",
         "request Authorization failed; retrying",
         "Authorization token expired",
+        "authorization: Permission denied",
+        "authorization=denied trace=4f9a77b01c3d5e6f",
+        "load session cookie: dial tcp 10.0.0.7:6379: connection refused",
+        "INSERT INTO users(`password`, `email`)",
         "the X-Api-Key header is missing",
         "pod refresh-token web-7d9f8c6b5d-x2m4q",
         "invalid token requestId=Hx4mPw82Qa",
@@ -64,7 +103,7 @@ fn prose_names_and_variables_stay() {
 proptest! {
     #[test]
     fn json_with_pairs_stays_valid(
-        texts in prop::array::uniform3(r#"(X-Auth|Authorization|Basic |a_b |Abc12345|[=:,;()\[\] "'\\\né]){0,9}"#),
+        texts in prop::array::uniform3(r#"(X-Auth|Authorization|Basic |SSWS |cookie:|`|a_b |Abc12345|[=:,;()\[\] "'\\\né]){0,9}"#),
     ) {
         let [a, b, c] = &texts;
         let json = json!([{a: b}, {b: [1]}, {c: [a]}, texts]).to_string();

@@ -32,7 +32,7 @@ pub(crate) struct Log {
     #[serde(skip_serializing_if = "Option::is_none")]
     container: Option<String>,
     previous: bool,
-    /// Tells why the lines are not the current end of the log.
+    /// Tells why lines are missing, or are not current.
     #[serde(skip_serializing_if = "Option::is_none")]
     warning: Option<String>,
     /// Oldest first.

@@ -3,13 +3,14 @@
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Single, log::PodLog};
-use opsdeck_cluster::log_reader::{LogError, RawLog};
+use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
 use opsdeck_domain::{
     incidents::{
         logs::{self, LogChoice},
         report,
         status::is_open,
     },
+    masking::Unmasked,
     redaction,
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
@@ -23,6 +24,8 @@ const NO_ROLE: &str = "live logs need the role operator in this namespace";
 const RESOLVED: &str = "the incident is resolved";
 const ONLY_END: &str = "Earlier lines are missing, because only the end of this log was read.";
 const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";
+const LOST_RUNS: &str = "The logs of earlier runs are not available.";
+const ROTATED: &str = "The node may have rotated earlier lines away.";
 
 /// Get the log of a pod of an incident
 ///
@@ -57,17 +60,18 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let filter = request.params.get("filter").unwrap_or_default().to_owned();
     let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
     let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
-    let mut lacks_start = false;
+    let (mut lacks_start, mut gaps) = (false, Vec::<String>::new());
     let (text, credentials) = match read_current(&request, issue, &log, tail).await {
         Ok(current) => {
             lacks_start = current.lacks_start;
-            log.notice = current.is_cut.then(|| CUT.to_owned());
+            gaps.extend(current.interruptions.into_iter().map(describe));
+            gaps.extend(current.is_cut.then(|| CUT.to_owned()));
             (log.container, log.containers) = (current.container, current.containers);
             (current.text, current.credentials)
         }
         Err(error) => {
             log.notice = Some(format!("These lines were stored by the diagnosis, because {error}."));
-            let stored = logs::stored(&report, &log).map(|text| (text, Default::default()));
+            let stored = logs::stored(&report, &log).map(|text| (Unmasked::from(text.as_str()), Default::default()));
             stored.ok_or_else(|| match error {
                 LogError::Missing(cause) => {
                     not_found(format!("{cause}, and the diagnosis has not stored this log either"))
@@ -81,7 +85,10 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
         let credentials = request.app.credentials(&namespace).and(&credentials);
         log.lines = logs::masked_end(&text, &filter, lines, &credentials);
         if lacks_start && log.lines.len() < lines.min(logs::DEFAULT_LINES) {
-            log.notice.get_or_insert_with(|| ONLY_END.into());
+            gaps.push(ONLY_END.into());
+        }
+        if !gaps.is_empty() {
+            log.notice = Some(gaps.join(" "));
         }
         Ok(request.with_warnings(json(&Single::<_, ()>::report("PodLog", log))?))
     };
@@ -103,6 +110,17 @@ async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog, lines: 
                 whole => Ok(whole),
             }
         }
+    }
+}
+
+fn describe(interruption: Interruption) -> String {
+    match interruption {
+        Interruption::Restart { number, exit_code } => format!(
+            "The container has ended with exit code {exit_code}, before restart {number}. \
+             Earlier lines are in the log of the previous container."
+        ),
+        Interruption::LostRuns => LOST_RUNS.into(),
+        Interruption::LateStart => ROTATED.into(),
     }
 }
 

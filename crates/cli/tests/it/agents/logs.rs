@@ -1,7 +1,10 @@
 //! The tool `read_logs`, its route, and the page with live logs.
 
 use super::{assert_fails, call, problem_of, start, with_recording};
-use crate::test_app::{KEYS, OPERATOR, TestApp, VIEWER, access_control};
+use crate::{
+    cut_passwords::PASSWORD,
+    test_app::{KEYS, OPERATOR, TestApp, VIEWER, access_control},
+};
 use axum::Router;
 use http::{StatusCode, Uri};
 use opsdeck_cluster::{ClusterAccess, log_reader::LogReader};
@@ -28,7 +31,8 @@ pub(crate) async fn reader_with_status(log: fn(&Uri) -> String, status: fn() -> 
             json!({"message": "container missing is not valid"}).to_string(),
         ),
         false if !uri.path().ends_with("/log") => {
-            let container = json!({"name": "proxy", "env": [{"name": "API_TOKEN", "value": "swordfish"}]});
+            let env = json!([{"name": "API_TOKEN", "value": "swordfish"}, {"name": "DB_PASSWORD", "value": PASSWORD}]);
+            let container = json!({"name": "proxy", "env": env});
             (
                 StatusCode::OK,
                 json!({"spec": {"containers": [container]}, "status": status()}).to_string(),
@@ -177,4 +181,25 @@ async fn page_shows_log_as_text() {
     assert!(!page("follow=false").await.contains("Stop following"));
     let failed = page("container=missing").await;
     assert!(failed.contains("container missing is not valid") && failed.contains(&format!("pod={POD}")));
+}
+
+#[tokio::test]
+async fn incident_log_marks_restart_and_rotation() {
+    let status = || {
+        json!({"containerStatuses": [{
+            "name": "proxy", "restartCount": 2, "state": {"running": {"startedAt": "2026-01-01T11:00:00Z"}},
+            "lastState": {"terminated": {"startedAt": "2026-01-01T10:00:00Z", "exitCode": 3}},
+        }]})
+    };
+    let app = App {
+        logs: Some(reader_with_status(|_| "2026-01-01T12:00:00Z INFO tick\n".into(), status).await),
+        ..with_recording(access_control(KEYS, "")).await
+    };
+    let app = TestApp::from_app(app, None);
+    let listed = call(&app, VIEWER, "list_problems", &json!({})).await.unwrap();
+    for (previous, text) in [(false, "exit code 3"), (true, "earlier runs")] {
+        let arguments = problem_of(&listed, "loyalty", json!({"container": "proxy", "previous": previous}));
+        let warning = call(&app, VIEWER, "read_logs", &arguments).await.unwrap()["warning"].to_string();
+        assert!(warning.contains(text) && warning.contains("rotated"), "{warning}");
+    }
 }

@@ -6,14 +6,16 @@ use crate::{
         call,
         logs::{reader_of, reader_with_status},
     },
+    cut_passwords::{PASSWORD, leaked_part, planted},
     test_app::{AGENT, OPERATOR, TestApp},
 };
 use http::Uri;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::Query;
+use opsdeck_api::{Query, workload::logs::LogMarkKind};
+use opsdeck_domain::workloads::logs::{LogFilter, Logs, Mark, SourceLog, SourceRun};
 use opsdeck_server::state::App;
 use serde_json::{Value, json};
-use std::fmt::Write as _;
+use std::{fmt::Write as _, sync::Arc};
 
 fn ago(seconds: i64) -> Timestamp {
     *NOW - SignedDuration::from_secs(seconds)
@@ -95,6 +97,84 @@ async fn restart_keeps_the_panic() {
     for text in ["no shards", "exit code 2, before restart 2", "runs before this time"] {
         assert_each_view_has(&app, text).await;
     }
+}
+
+#[tokio::test]
+async fn quiet_log_includes_old_crash() {
+    fn log(uri: &Uri) -> String {
+        if uri.to_string().contains("previous=true") {
+            return kubelet(uri, [(3001, "panic: no shards".into())]);
+        }
+        kubelet(uri, [(2999, "INFO started".into())])
+    }
+    let status = || {
+        json!({"containerStatuses": [{
+            "name": "app", "restartCount": 1, "state": {"running": {"startedAt": ago(3000)}},
+            "lastState": {"terminated": {"startedAt": ago(3002), "finishedAt": ago(3001), "exitCode": 2}},
+        }]})
+    };
+    let logs = read(&with_status(log, status).await, OPERATOR, "logs").await;
+    assert!(logs["records"].to_string().contains("no shards"), "{logs}");
+}
+
+#[test]
+fn gap_affects_only_its_pod() {
+    let busy = SourceLog {
+        runs: vec![SourceRun {
+            previous: false,
+            text: short_log(&Uri::default()).as_str().into(),
+            complete_since: Some(ago(600)),
+        }],
+        ..SourceLog::default()
+    };
+    let crashing = SourceLog {
+        marks: vec![Mark {
+            time: ago(70),
+            kind: LogMarkKind::LostRuns,
+            text: String::new(),
+        }],
+        ..SourceLog::default()
+    };
+    let page = Logs::new(vec![crashing, busy], Arc::default(), *NOW).page(&LogFilter::default());
+    assert!(page.patterns[0].new_since.is_some());
+    assert!(page.unread_before.is_some() && page.unread_before < page.complete_since);
+}
+
+#[tokio::test]
+#[ignore = "slow: masks megabytes of lines"]
+async fn no_view_shows_part_of_password() {
+    fn log(uri: &Uri) -> String {
+        // The limits of patterns and records, and the end of a piece.
+        let offsets = (16_300..16_400).step_by(20).chain((0..1100).step_by(20));
+        let errors = |age| {
+            offsets
+                .clone()
+                .map(move |at| (age, planted("ERROR no shards", at, PASSWORD)))
+        };
+        let others = (0..5000).map(|number| (200 - number / 50, "INFO tick".to_owned()));
+        kubelet(uri, errors(300).chain(others).chain(errors(10)))
+    }
+    let app = start(1, log).await;
+    assert_eq!(read(&app, OPERATOR, "logs?search=writing").await["scanned"], true);
+    let earlier = format!("until={}", ago(250));
+    for filter in [
+        "scan=false",
+        "search=writing",
+        earlier.as_str(),
+        format!("{earlier}&level=error").as_str(),
+    ] {
+        for path in [
+            format!("{API}/logs?lines=500"),
+            format!("{API}/logs?download=true"),
+            format!("{PAGE}&tab=logs"),
+        ] {
+            let target = format!("{path}&{filter}");
+            let text = app.get(&target).key(OPERATOR).expect_ok().await.text;
+            assert!(text.contains("*** for writing"), "{target}");
+            assert_eq!(leaked_part(&text, PASSWORD), None, "{target}");
+        }
+    }
+    assert_eq!(leaked_part(&search(&app, "writing").await.to_string(), PASSWORD), None);
 }
 
 #[tokio::test]

@@ -112,7 +112,8 @@ impl ContainerCounts {
                 if is_first && is_message(text, request) {
                     messages.push((wording_of(&record), time, text));
                 }
-                let of_team = team_error(log_rules, text);
+                // A rule could guess a password. Masking is slow, so only its hits are masked.
+                let of_team = log_rules.of_team(text).and_then(|_| team_error(log_rules, &mask(text)));
                 let is_error = of_team.is_some() || problem == Some(Problem::Error);
 
                 let interval = self.intervals.entry(interval_of(time)).or_default();
@@ -129,15 +130,11 @@ impl ContainerCounts {
                     self.last_failures.insert(pod.into(), time);
                 }
 
-                if let Some((rule, _)) = of_team {
-                    let message = || {
-                        let masked = mask(text);
-                        team_error(log_rules, &masked).map_or(masked, |(_, message)| mask(&message))
-                    };
+                if let Some((rule, message)) = of_team {
                     self.patterns
                         .entry(rule_key(rule))
                         .or_default()
-                        .count(pod, time, message);
+                        .count(pod, time, || mask(&message));
                 } else if let Some(pattern) = problem.and_then(|problem| self.pattern_of(&record, problem, time)) {
                     pattern.count(pod, time, || masked_example(own, &mask));
                 }

@@ -58,13 +58,13 @@ pub(super) fn histogram(records: &[&Record<'_>], period: [Timestamp; 2]) -> Opti
     Some(histogram)
 }
 
-/// Returns the patterns of `records`. `baseline` returns the time since which the logs have no gap
+/// Returns the patterns of `records`. `baseline` returns the time since which a source has no gap
 /// before a given time.
 pub(super) fn patterns(
     merged: &Merged<'_>,
     records: &[&Record<'_>],
     [from, until]: [Timestamp; 2],
-    baseline: impl Fn(Timestamp) -> Timestamp,
+    baseline: impl Fn(usize, Timestamp) -> Timestamp,
 ) -> Vec<LogPatternItem> {
     let occurrences = occurrences(merged);
     let length = until.duration_since(from).as_secs_f64().max(1.0);
@@ -72,14 +72,11 @@ pub(super) fn patterns(
     for record in records {
         let item = items.entry(record.pattern).or_insert_with(|| {
             let pattern = &merged.patterns[record.pattern];
-            let new = occurrences[record.pattern]
-                .filter(|it| it.first >= from && it.is_new(record.level, baseline(it.first)));
             LogPatternItem {
                 id: pattern.id.clone(),
                 template: shorten(&pattern.template, MAX_TEMPLATE_CHARS),
                 level: record.level,
                 fatal: record.is_fatal,
-                new_since: new.map(|it| moment::format(it.first)),
                 counts: vec![0; PATTERN_STEPS],
                 ..LogPatternItem::default()
             }
@@ -87,6 +84,13 @@ pub(super) fn patterns(
         item.count += 1;
         if let Err(position) = item.sources.binary_search(&record.source) {
             item.sources.insert(position, record.source);
+            // One log that has lacked the pattern is enough, whatever gaps the others have.
+            if let Some((all, time)) = occurrences[record.pattern].zip(record.time)
+                && all.first >= from
+                && all.is_new(record.level, baseline(record.source, time))
+            {
+                item.new_since = Some(moment::format(all.first));
+            }
         }
         if let Some(time) = record.time {
             let step = time.duration_since(from).as_secs_f64() / length * PATTERN_STEPS as f64;

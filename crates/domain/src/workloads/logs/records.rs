@@ -1,7 +1,7 @@
 //! Masks logs, and reads their records in the order of their times.
 
 use crate::{
-    masking::{Credentials, original_positions},
+    masking::{Credentials, Unmasked},
     text::printable,
 };
 use jiff::Timestamp;
@@ -50,17 +50,17 @@ pub(super) struct Merged<'a> {
 }
 
 impl MaskedLog {
-    pub(super) fn new(source: usize, log: &str, credentials: &Credentials) -> Self {
+    pub(super) fn new(source: usize, log: &Unmasked, credentials: &Credentials) -> Self {
         // With a time in front of each line, a credential of several lines would not be masked.
-        let (times, lines): (Vec<_>, Vec<_>) = log.lines().map(split_time).unzip();
-        let joined = lines.join("\n");
-        let plain = printable(&joined);
-        let text = credentials.mask(&plain);
-        let positions = original_positions(&plain, &text).into_iter();
+        let masked = log.mask_decoded(credentials, |line| {
+            let (time, text) = split_time(line);
+            (time, printable(text).into_owned())
+        });
+        let (times, lines): (Vec<_>, Vec<String>) = masked.into_iter().unzip();
         Self {
-            times: positions.map(|at| times.get(at).copied().flatten()).collect(),
             source,
-            text,
+            text: lines.join("\n"),
+            times,
         }
     }
 

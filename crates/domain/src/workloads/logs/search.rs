@@ -4,6 +4,7 @@ use super::{
     LogFilter, Logs, Mark,
     records::{MaskedLog, Record},
 };
+use crate::masking::Unmasked;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::workload::logs::{LogEntryLevel, LogMarkKind};
 use opsdeck_diagnosis::LogRules;
@@ -75,7 +76,7 @@ impl Logs {
     }
 
     /// Masks a part of a log, and keeps the matching records that begin within `period`.
-    pub fn search(&mut self, search: &mut Search, text: &str, period: Range<Timestamp>, filter: &LogFilter) {
+    pub fn search(&mut self, search: &mut Search, text: &Unmasked, period: Range<Timestamp>, filter: &LogFilter) {
         let (log, matcher) = (
             MaskedLog::new(search.source, text, &self.credentials),
             Matcher::new(filter),

@@ -77,7 +77,11 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
     let is_live = request.app.logs.is_some();
     let now = if is_live { request.now } else { target.observed.time };
     let filter = filter(&request, now)?;
-    let limits = &request.app.load_limits.logs;
+    let limits = if is_live && live::scans(&request, &filter) {
+        &request.app.load_limits.log_scans
+    } else {
+        &request.app.load_limits.logs
+    };
     let permits = limits.acquire(&request.caller.id, &target.resource.namespace).await;
     let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
     access::audit(&request, &target).await?;
@@ -222,7 +226,7 @@ fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, contain
     };
     SourceLog {
         runs: vec![SourceRun {
-            text,
+            text: text.as_str().into(),
             ..SourceRun::default()
         }],
         ..SourceLog::default()

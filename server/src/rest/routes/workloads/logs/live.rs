@@ -29,6 +29,7 @@ pub(super) async fn read(
     let period = LogPeriod {
         since: filter.start(request.now),
         until: if scans(request, filter) { None } else { filter.until },
+        can_widen: filter.since.is_none(),
     };
     Some(
         match reader.read_timed(container, previous, period, request.now).await {
@@ -41,7 +42,7 @@ pub(super) async fn read(
     )
 }
 
-fn scans(request: &ApiRequest, filter: &LogFilter) -> bool {
+pub(super) fn scans(request: &ApiRequest, filter: &LogFilter) -> bool {
     request.params.flag("scan") != Some(false) && filter.is_search()
 }
 
