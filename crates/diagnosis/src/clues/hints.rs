@@ -16,6 +16,8 @@ use crate::{
 };
 
 const MIN_COUNT: u32 = 5;
+/// Only so many errors with the longest pause fit into the counted part of a log.
+const MIN_COUNT_WITH_PAUSES: u32 = 3;
 /// A shorter burst is no repetition.
 const MIN_DURATION: SignedDuration = SignedDuration::from_secs(30);
 /// A controller can wait some minutes before its next attempt.
@@ -66,8 +68,9 @@ fn is_lasting(fact: &Fact, now: Timestamp) -> bool {
     let Some((first, last)) = fact.evidence.time.zip(fact.last_time) else {
         return false;
     };
+    let has_pauses = last.duration_since(first) >= MAX_PAUSE;
     fact.traits.weight >= Weight::Error
-        && fact.count >= MIN_COUNT
+        && fact.count >= if has_pauses { MIN_COUNT_WITH_PAUSES } else { MIN_COUNT }
         && last.duration_since(first) >= MIN_DURATION
         && now.duration_since(last) <= MAX_PAUSE
 }

@@ -10,6 +10,7 @@ use super::{
     runs::{self, Run},
 };
 use crate::{
+    changes::topics::Topic,
     facts::{
         Index, Workload,
         pod::{ContainerView, containers, is_ready},
@@ -193,7 +194,7 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
     callees.extend(named.flat_map(|object| index.with_backends(object)));
     // Any team can name a foreign Service in its variables, and must not get its log for that.
     callees.retain(|callee| has_say(&symptom.resource, callee) && subjects.iter().all(|it| it.resource != *callee));
-    let mut facts = Vec::new();
+    let (mut facts, topic) = (Vec::new(), Topic::of(symptom));
     for callee in callees
         .iter()
         .filter_map(|callee| index.workload(callee))
@@ -206,9 +207,10 @@ fn of_callees(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]) 
             let is_present = traits.novelty != Novelty::Usual && traits.order != Order::Passed && !traits.has_ended;
             // A message from before the problem cannot be one of its effects.
             let came_first = traits.is_new() && traits.weight >= Weight::Error && fact.evidence.time < symptom.start();
+            let is_on_topic = topic.is_some() && Topic::of_line(&fact.evidence.text) == topic;
             if is_present
                 && (traits.is_new() || is_repeated || traits.weight >= Weight::Error)
-                && (came_first || !is_incidental(&fact.evidence.text))
+                && (came_first || is_on_topic || !is_incidental(&fact.evidence.text))
             {
                 (fact.traits.place, fact.traits.order) = (Place::Callee, Order::Unknown);
                 fact.evidence.source = phrase!("log of {}", callee.resource);

@@ -139,6 +139,8 @@ pub(super) fn specificity(record: &Record<'_>, words: Words) -> Specificity {
     }
     let own_words = informative(&message).count();
     let tail = message.rsplit_once(": ").map(|(_, tail)| tail);
+    // Programs print a missing value as `<nil>` or the like.
+    let tail = tail.filter(|tail| !tail.starts_with('<') || tail.contains(' '));
     let has_reason =
         tail.is_some_and(|tail| informative(tail).next().is_some() && !Words::of(tail).has(Class::Consequence));
     if words.has(Class::Consequence) {

@@ -285,6 +285,7 @@ fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_er
     let used = match config_maps(pod, &container.status.name).as_slice() {
         _ if fix.rules_out_rollback => return fix,
         [] => return fix,
+        [name] if fix.text.values().contains(name) => return fix,
         [name] => phrase!("The container uses the ConfigMap {name}."),
         names => phrase!("The container uses the ConfigMaps {}.", names.join(", ")),
     };

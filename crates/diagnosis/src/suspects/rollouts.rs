@@ -175,16 +175,11 @@ impl<'a> Search<'_, 'a> {
                 suspect.remedies.extend(revisions.narrow(rollback, &strategy));
             }
         }
-        // A rollback needs a change that is shown as its reason.
-        if suspect.is_doubtful {
-            let fitting = suspect
-                .also_undone
-                .iter()
-                .filter(|it| relevance(self.symptom, it) > Fit::Unrelated);
-            suspect.changes = fitting.cloned().collect();
-            if suspect.changes.is_empty() {
-                suspect.remedies.clear();
-            }
+        // A rollback is advised only together with the changes that it suspects.
+        if suspect.is_doubtful && self.symptom.fix.as_ref().is_some_and(|fix| !fix.remedies.is_empty()) {
+            suspect.remedies.clear();
+        } else if suspect.is_doubtful {
+            suspect.changes.clone_from(&suspect.also_undone);
         }
         (suspected.is_some() || !suspect.remedies.is_empty()).then_some(suspect)
     }

@@ -51,7 +51,8 @@ fn volume_hides_the_command() {
 
 #[test]
 fn names_in_error_lead_to_their_place() {
-    let container = "{name: app, args: [--shard-map=east.v2], env: [{name: PEER, value: 'grpc://vault-7:9000'}], \
+    let container = "{name: app, args: [--shard-map=east.v2], env: [{name: PEER, value: 'grpc://vault-7:9000'}, \
+                     {name: SHOP_PAGE_SIZE}], \
                      volumeMounts: [{name: conf, mountPath: /etc/shop}, {name: run, mountPath: /data}]}";
     let volumes = "spec: {volumes: [{name: conf, configMap: {name: router}}, {name: run, emptyDir: {}}], containers";
     let yaml = checkout(container, &crashing("exitCode: 1")).replace("spec: {containers", volumes)
@@ -70,6 +71,7 @@ fn names_in_error_lead_to_their_place() {
             "routes.json is in the ConfigMap router.",
         ),
         ("panic: http://rates:80 ist leer", "an address of Service shop/rates."),
+        ("panic: page-size ist leer", "sets the variable SHOP_PAGE_SIZE."),
         ("panic: east.v2 ist leer", "the argument --shard-map, or its value."),
         ("panic: vault-7 ist leer", "a value in the variable PEER."),
     ] {

@@ -584,3 +584,18 @@ fn failure_of_most_requests_needs_no_history() {
         .log("web", 300, |_| FAILED.into())
         .only("web", Cause::RequestsFail);
 }
+
+#[test]
+fn error_every_five_minutes_is_a_hint() {
+    let lines = |second| {
+        if second % 300 == 40 {
+            "ERROR the channel is archived"
+        } else {
+            OK
+        }
+        .into()
+    };
+    let Shop(cluster) = Shop::unchanged().log("mail", 700, lines);
+    let hints = diagnose(&cluster, ago(0)).hints(&cluster, ago(0));
+    assert_eq!(hints[0].resource, workload("mail"));
+}

@@ -164,10 +164,9 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     let value = input
         .verbatim("value")
         .and_then(|text| parse_value(text, &path, &before));
-    let name = opsdeck_diagnosis::Change::name_of_field(&field);
     let title = match value {
-        Some(_) => phrase!("Set {} of {}", name, before.label()),
-        None => phrase!("Remove {} of {}", name, before.label()),
+        Some(_) => phrase!("Set {} of {}", field, before.label()),
+        None => phrase!("Remove {} of {}", field, before.label()),
     };
     let mut after = before.clone();
     if !fields::set(&mut after, &path, value) {

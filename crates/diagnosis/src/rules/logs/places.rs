@@ -171,7 +171,11 @@ fn in_arguments(spec: &Container, name: &str) -> Option<Phrase> {
 
 fn in_variables(spec: &Container, name: &str) -> Option<Phrase> {
     let mut variables = spec.env.iter().flatten();
-    if let Some(variable) = variables.clone().find(|it| it.name == name) {
+    // Many programs take each option also from a variable, in upper case and behind a prefix.
+    let upper = name.trim_start_matches('-').to_uppercase().replace(['-', '.'], "_");
+    let is_named =
+        |variable: &str| variable == upper || (upper.contains('_') && variable.ends_with(&format!("_{upper}")));
+    if let Some(variable) = variables.clone().find(|it| is_named(&it.name)) {
         return Some(phrase!("The pod template sets the variable {}.", variable.name));
     }
     let variable = variables.find(|it| it.value.as_ref().is_some_and(|value| has_word(value, name)))?;

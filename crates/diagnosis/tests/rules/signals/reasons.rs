@@ -33,3 +33,14 @@ fn old_line_and_echo_keep_the_advice() {
         assert!(!finding.fix.unwrap().text.is_empty());
     }
 }
+
+#[test]
+fn other_side_of_error_is_a_clue() {
+    let line = "ERROR TLS handshake error from 10.0.0.7:51234: the certificate has another key usage";
+    assert!(
+        with_line_of_callee(line, FAULT)
+            .clues
+            .iter()
+            .any(|clue| clue.text == line)
+    );
+}
