@@ -172,7 +172,11 @@ pub fn resolve(
     access::assess(&mut builder);
     workloads::warn_of_autoscaler(&mut builder)?;
     crate::owner::describe(&mut builder)?;
-    let title = title(&builder);
+    let title = if builder.steps.len() == 1 && builder.short_titles.len() == actions.len() {
+        join_titles(builder.short_titles.clone())
+    } else {
+        title(&builder)
+    };
     builder.fix.title = builder.fix.phrases.add(title);
     builder.fix.actions = actions.to_vec();
     let draft = builder.finish()?;

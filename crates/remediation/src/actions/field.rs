@@ -11,7 +11,7 @@ use crate::{
     reads::{Stop, refuse},
     revisions::Revisions,
 };
-use opsdeck_api::{WorkloadKind, phrase};
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::{Value, json};
 
 /// Fields of a kind that `RevertField` may set, with everything below them.
@@ -164,10 +164,14 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     let value = input
         .verbatim("value")
         .and_then(|text| parse_value(text, &path, &before));
-    let title = match value {
-        Some(_) => phrase!("Set {} of {}", field, before.label()),
-        None => phrase!("Remove {} of {}", field, before.label()),
+    let describe = |name: Phrase| match value {
+        Some(_) => phrase!("Set {} of {}", name, before.label()),
+        None => phrase!("Remove {} of {}", name, before.label()),
     };
+    let title = describe(Phrase::verbatim(&field));
+    builder
+        .short_titles
+        .push(describe(opsdeck_diagnosis::Change::name_of_field(&field)));
     let mut after = before.clone();
     if !fields::set(&mut after, &path, value) {
         return refuse(format!("{} has no {field}.", before.label()));

@@ -30,6 +30,8 @@ pub(crate) struct Builder<'a> {
     pub(crate) wait: Wait,
     /// The reason why the steps of the present action cannot be undone.
     pub(crate) no_undo: Option<&'static str>,
+    /// For the title of the fix. Those of the operations are hashed, so their words cannot change.
+    pub(crate) short_titles: Vec<Phrase>,
 }
 
 impl<'a> Builder<'a> {
@@ -47,6 +49,7 @@ impl<'a> Builder<'a> {
             steps: Vec::new(),
             wait: Wait::Nothing,
             no_undo: None,
+            short_titles: Vec::new(),
         }
     }
 

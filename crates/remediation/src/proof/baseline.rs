@@ -127,6 +127,11 @@ impl Baseline {
             .iter()
             .filter_map(|reading| Some((reading.flaw(has_new_traffic)?, reading)));
         let Some((flaw, reading)) = flaws.min_by_key(|(flaw, reading)| (*flaw, reading.level.role)) else {
+            // The figures of a workload with another problem tell nothing about this fix.
+            let others = || findings(diagnosed.diagnosis).filter(|it| it.is_relevant() && it.resource != scope.problem);
+            let has_other_problem =
+                |level: &Level| others().any(|it| it.concerns().any(|object| *object == level.resource));
+            readings.retain(|it| it.level.role != Role::Optional || !has_other_problem(it.level));
             return Comparison::Passed(summary(&readings, &scope.problem.namespace));
         };
         let facts = reading.describe();

@@ -212,3 +212,10 @@ fn changes_and_their_reversal_are_exact() {
         assert_eq!(list, *before);
     }
 }
+
+#[test]
+fn title_has_short_name_of_field() {
+    let field = format!("{CONTAINER}.resources.limits.memory");
+    let fix = deployment().prepare("RevertField", &[("field", &field), ("value", "2Gi")]);
+    assert_eq!(fix.title, "Set memory limit of Deployment web");
+}
