@@ -369,7 +369,16 @@ where
                 }
                 Some(Ok(Event::Delete(object))) => self.update(key(&object), None),
                 Some(Ok(_)) | None => return WatchEnd::Expired,
-                Some(Err(error)) if self.is_refusal(&error) => return WatchEnd::Refused,
+                Some(Err(error)) if self.is_refusal(&error) => {
+                    // Changes can be missing until the next list.
+                    if self.handling.is_optional
+                        && status_of(&error)
+                            .is_some_and(|it| it.is_server_error() || it == StatusCode::TOO_MANY_REQUESTS)
+                    {
+                        self.freshness.set_interrupted();
+                    }
+                    return WatchEnd::Refused;
+                }
                 // The watch goes on after an invalid object.
                 Some(Err(watcher::Error::WatchFailed(kube::Error::SerdeError(_)))) => {}
                 // The stream starts the watch again after a backoff.
@@ -404,18 +413,13 @@ where
     /// Returns whether another attempt to watch would fail, too. RBAC grants `list` and `watch`
     /// separately, and a broken conversion webhook fails only the watches of its kinds.
     fn is_refusal(&self, error: &watcher::Error) -> bool {
-        let (watcher::Error::WatchStartFailed(kube::Error::Api(status))
-        | watcher::Error::WatchFailed(kube::Error::Api(status))
-        | watcher::Error::WatchError(status)) = error
-        else {
-            return false;
-        };
-        match StatusCode::from_u16(status.code) {
-            Ok(StatusCode::FORBIDDEN | StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) => true,
+        match status_of(error) {
+            None => false,
+            Some(StatusCode::FORBIDDEN | StatusCode::NOT_FOUND | StatusCode::METHOD_NOT_ALLOWED) => true,
             // Lists would add to the overload.
-            Ok(StatusCode::TOO_MANY_REQUESTS) => self.handling.is_optional,
+            Some(StatusCode::TOO_MANY_REQUESTS) => self.handling.is_optional,
             _ if self.freshness.failure_time() >= MAX_WATCH_FAILURE_TIME => true,
-            Ok(StatusCode::GONE) => false,
+            Some(StatusCode::GONE) => false,
             _ => self.handling.is_optional,
         }
     }
@@ -456,4 +460,14 @@ pub(super) fn cause_with_advice(error: &kube::Error) -> String {
         "Check that the cluster runs, and whether you need a VPN"
     };
     format!("{cause}. {advice}")
+}
+
+fn status_of(error: &watcher::Error) -> Option<StatusCode> {
+    let (watcher::Error::WatchStartFailed(kube::Error::Api(status))
+    | watcher::Error::WatchFailed(kube::Error::Api(status))
+    | watcher::Error::WatchError(status)) = error
+    else {
+        return None;
+    };
+    StatusCode::from_u16(status.code).ok()
 }
