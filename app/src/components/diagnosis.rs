@@ -2,11 +2,11 @@
 
 use crate::{
     Session,
-    access::limit,
+    access::{has_role, limit},
     components::{
         cluster_name::cluster_name,
         format::plural,
-        link::resource_href,
+        link::{resource_href, workload_tab_href},
         notice::settings_notice,
         time::{Ago, DateTime},
     },
@@ -14,7 +14,7 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Role,
+    Query, Role,
     diagnosis::{Basis, DiagnosisStatus, ErrorHint, Origin},
 };
 
@@ -143,9 +143,14 @@ fn result(status: &DiagnosisStatus) -> String {
 
 fn hint(hint: &ErrorHint) -> AnyView {
     let workload = &hint.resource;
+    let href = if has_role(Role::Operator, &workload.namespace) {
+        Some(workload_tab_href(workload, "logs", Query::default()))
+    } else {
+        resource_href(workload)
+    };
     view! {
         <p>
-            <a href=resource_href(workload)>{format!("{}/{}", workload.namespace, workload.name)}</a> " "
+            <a class="go" href=href>{format!("{}/{}", workload.namespace, workload.name)}</a> " "
             {tr_format!("has logged one error {} times, last at", hint.count)} " " <DateTime at=hint.last_time.clone() />
         </p>
     }

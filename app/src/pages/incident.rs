@@ -319,6 +319,7 @@ fn folds(details: &IncidentDetails) -> AnyView {
     let is_open = incident.cause.is_empty();
     // For a symptom, Opsdeck looks for changes only if it finds the workload.
     let is_inspected = !report.cause.is_empty() && !incident.is_symptom() || report.replicas.is_some();
+    let is_inspected = is_inspected && report.probably_part_of.is_none();
     let changes = (is_inspected || !report.changes.is_empty()).then(|| diagnosis::changes_panel(incident, report));
     let model = vec![
         explanation::explanation_panel(incident, &details.explanations, &details.fixes),
@@ -425,11 +426,11 @@ fn head(details: &IncidentDetails) -> AnyView {
     }
 }
 
-/// Renders the newest note. While the cause is unknown, its row also offers the next one.
+/// Renders the newest note. Above unfolded clues, its row also offers the next one.
 fn notes(details: &IncidentDetails) -> Option<AnyView> {
     let incident = &details.incident;
     let note = newest_note(incident).filter(|_| !incident.cause.is_empty());
-    let may_add = details.lacks_cause() && has_role(Role::Operator, &incident.namespace);
+    let may_add = details.shows_workload() && has_role(Role::Operator, &incident.namespace);
     if note.is_none() && !may_add {
         return None;
     }

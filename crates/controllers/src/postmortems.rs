@@ -11,7 +11,7 @@ use opsdeck_domain::{
     audit::Author,
     duration::later,
     incidents::report::quoted_facts,
-    object::is_managed,
+    object::{is_managed, whole_second},
     postmortem::{
         content::Facts,
         writing::{self, PostMortemWrite},
@@ -52,7 +52,7 @@ impl Reconciler for PostMortems {
     async fn follow(&self, context: &Context, snapshot: &Snapshot, changed: Changed<'_>, queue: &mut Keys) {
         let Some(changed) = changed else {
             let installed_at = self.directory.store.read().await.0.acting_since;
-            let since = since(snapshot, installed_at, context.responsible_since());
+            let since = since(snapshot, installed_at, whole_second(context.responsible_since()));
             *lock(&self.since) = since;
             return queue
                 .recheck_incidents(context, snapshot, |issue: &Issue| is_due(issue, since))

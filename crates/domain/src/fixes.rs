@@ -8,6 +8,7 @@ pub mod alternatives;
 pub mod approval;
 mod automatic;
 mod containment;
+pub mod earlier;
 mod execution;
 pub mod failed_deploy;
 pub mod failed_values;

@@ -88,7 +88,11 @@ fn facts(fix: &Fix) -> (AnyView, AnyView) {
     });
     let proposed = view! { {tr("by ")} {fix.proposed_by.clone()} ", " {time(&fix.proposed_at)} };
     let is_ahead = matches!(fix.state, Suggested | WaitingForApproval | Approved);
-    let is_undone = is_ahead && is_open(fix) && fix.reversible && fix.gitops.is_none();
+    let stops_workload = fix
+        .actions
+        .iter()
+        .any(|it| it.params.get("replicas").is_some_and(|count| count == "0"));
+    let is_undone = is_ahead && !stops_workload && is_open(fix) && fix.reversible && fix.gitops.is_none();
     // The last condition is about the problem itself.
     let proof = fix.success.split_last();
     let has_quorum = is_open(fix) && fix.approval.iter().any(|it| it.required_approvers > 1);

@@ -23,6 +23,7 @@ use opsdeck_api::{
     postmortem::{IncidentPicture, PostMortemItem},
 };
 
+const TEAM_RULE_CAUSE: &str = "TeamRuleMatched";
 const MAX_NAMED: usize = 3;
 
 /// None if no cause is known. The alerts of an incident stand for its cause.
@@ -81,16 +82,19 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
 }
 
 fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
+    // The words of a person can blame any object, so the box shows only what fails.
+    let is_stated =
+        incident.cause == TEAM_RULE_CAUSE || incident.correction.as_ref().is_some_and(|it| it.cause.is_some());
     // The report of an SLO has its measurements, and names no cause.
     let title = tr(if incident.cause == SLO_CAUSE {
         "Error budget"
-    } else if diagnosis.certainty == Some(Certainty::Unknown) || incident.is_symptom() {
+    } else if diagnosis.certainty == Some(Certainty::Unknown) || incident.is_symptom() || is_stated {
         "Problem"
     } else {
         "Cause"
     });
     let is_rated = !incident.cause.is_empty() && !incident.is_symptom();
-    let certainty = is_rated.then(|| format_certainty(diagnosis.certainty, diagnosis.confidence.0));
+    let certainty = (is_rated && !is_stated).then(|| format_certainty(diagnosis.certainty, diagnosis.confidence.0));
     // The text of the diagnosis is in the present tense.
     let text = match incident.status.ended_at {
         Some(_) if is_rated => headline(incident),

@@ -14,7 +14,7 @@ use leptos::prelude::*;
 use opsdeck_api::{
     dependency::PathRole,
     diagnosis::{Blame, Certainty, IncidentDiagnosis},
-    incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE, Stage},
+    incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem, SLO_CAUSE, Stage},
 };
 
 pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, is_fix_applied: bool) -> AnyView {
@@ -68,6 +68,7 @@ fn effect(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let effect = match (diagnosis.replicas, incident.cause.as_str()) {
         (Some(it), _) if it.ready < it.desired => tr_format!("{} of {} replicas ready", it.ready, it.desired),
         (_, ALERT_CAUSE) => tr("Alerts have been firing").to_owned(),
+        (_, DECLARED_CAUSE) => tr("This incident has been open").to_owned(),
         (_, SLO_CAUSE) => tr("The error budget has been at risk").to_owned(),
         _ => tr_format!("{} has had this problem", resource_label(&incident.resource)),
     };

@@ -113,6 +113,7 @@ fn log_line_stays_masked_in_code_block() {
         ..IncidentDiagnosis::default()
     };
     let facts = Facts {
+        notes: &[],
         title: "web",
         task: "",
         summary: &[],

@@ -204,7 +204,7 @@ async fn declared_incident_gets_evidence() {
 async fn declaration_points_to_known_cause() {
     let preview = Preview::start().await;
     let declared = preview.post(
-        "incidents",
+        "incidents/declare",
         &json!({"title": "Charged twice", "namespace": "shop", "workload": "checkout"}),
     );
     let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
@@ -255,10 +255,29 @@ async fn stated_cause_reaches_issue_and_post_mortem() {
         draft.contains("has confirmed it") && draft.contains("a stale series"),
         "{draft}"
     );
+    let has_request = || preview.read("approvals?state=Pending")["items"][0].is_object();
+    wait_until("the controllers run", async || has_request()).await;
     post("resolve", json!({}));
     let cause = || preview.read(&format!("postmortems/pm-{incident}"))["spec"]["rootCause"].to_string();
     wait_until("the post-mortem has the cause", async || {
         cause().contains("a stale series (stated by")
+    })
+    .await;
+}
+
+#[tokio::test]
+async fn preview_stops_scaled_workload() {
+    let preview = Preview::start().await;
+    let action = json!({"type": "ScaleDeployment", "params": {"replicas": "0", "containment": "true"}});
+    let proposed = preview.post(
+        "workloads/timetables/fixes?namespace=travel",
+        &json!({"actions": [action]}),
+    );
+    assert!(!proposed.text.contains("incident stays open"));
+    preview.approve(&proposed, "Verifying").await;
+    let replicas = || preview.read("workloads/timetables?namespace=travel")["spec"]["replicas"].take();
+    wait_until("it has no replicas", async || {
+        replicas() == json!({"ready": 0, "desired": 0})
     })
     .await;
 }

@@ -141,18 +141,13 @@ impl SimulatedCluster {
     fn roll_out(&self, now: Timestamp) {
         let (mut cluster, mut diagnosis) = (self.recording.cluster.clone(), lock(&self.explained).clone());
         for finding in diagnosis.findings.extract_if(.., |it| self.is_repaired(it, now)) {
-            let (name, mut object) = (&finding.resource.name, self.object(&finding.resource));
+            let (name, object) = (&finding.resource.name, self.object(&finding.resource));
             if finding.resource.kind == "Service" {
                 cluster.services.retain(|it| it.metadata.name.as_ref() != Some(name));
+                add_objects(&mut cluster, &[object]);
             } else {
-                cluster.deployments.retain(|it| it.metadata.name.as_ref() != Some(name));
-                (cluster.pods).retain(|pod| !pod.metadata.name.iter().any(|it| it.starts_with(name)));
-                add_objects(&mut cluster, &shop::ready_pods(&object, 0, now));
-                for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
-                    object["status"][count] = object["spec"]["replicas"].clone();
-                }
+                run_deployment(&mut cluster, object, now);
             }
-            add_objects(&mut cluster, &[object]);
             for workload in finding.concerns().filter(|it| it.kind == "Deployment") {
                 diagnosis.healthy_workloads += 1;
                 *diagnosis
@@ -164,6 +159,19 @@ impl SimulatedCluster {
         if let Some(restarted) = self.restarted_dependency() {
             (cluster.pods).retain(|pod| !pod.metadata.name.iter().any(|it| it.starts_with(shop::STALE)));
             add_objects(&mut cluster, &shop::ready_pods(&restarted, 0, now));
+        }
+        for (object, recorded) in self.objects().iter().zip(&self.recorded_objects) {
+            let replicas = &object["spec"]["replicas"];
+            let is_failing = diagnosis
+                .findings
+                .iter()
+                .any(|it| object["metadata"]["name"] == it.resource.name);
+            if object["kind"] == "Deployment"
+                && *replicas != recorded["spec"]["replicas"]
+                && (!is_failing || replicas == 0)
+            {
+                run_deployment(&mut cluster, object.clone(), now);
+            }
         }
         let mut present = lock(&self.present);
         cluster.signals = present.0.signals.clone();
@@ -293,6 +301,22 @@ fn add_shop(cluster: &mut Cluster, journal: &Journal, now: Timestamp) -> Vec<sho
         add_objects(cluster, &objects);
     }
     workloads
+}
+
+/// Replaces a Deployment and its pods. The new pods are ready.
+fn run_deployment(cluster: &mut Cluster, mut object: Value, now: Timestamp) {
+    let name = object["metadata"]["name"].as_str().unwrap_or_default().to_owned();
+    cluster
+        .deployments
+        .retain(|it| it.metadata.name.as_ref() != Some(&name));
+    cluster
+        .pods
+        .retain(|pod| !pod.metadata.name.iter().any(|it| it.starts_with(&name)));
+    add_objects(cluster, &shop::ready_pods(&object, 0, now));
+    for count in ["replicas", "updatedReplicas", "readyReplicas", "availableReplicas"] {
+        object["status"][count] = object["spec"]["replicas"].clone();
+    }
+    add_objects(cluster, &[object]);
 }
 
 pub(super) fn add_objects(cluster: &mut Cluster, objects: &[Value]) {

@@ -71,7 +71,7 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
             && !prepared.destroys_data()
             && prepared.operations.iter().all(|it| it.is_reversible);
         fix.warnings.clone_from(&prepared.warnings);
-        if record.is_containment() && !record.has_ended() {
+        if record.is_containment() && !record.has_ended() && !record.incident.is_standalone() {
             let warning = phrase!(
                 "This fix stops the workload, and repairs nothing. The incident stays open until the replicas return."
             );

@@ -1,17 +1,9 @@
-//! What other incidents tell about an open one: the known cause behind it, and a proven restart.
+//! The known problem behind an alert or a declaration.
 
 use super::status::is_open;
-use crate::{
-    fixes::{FixRecord, FixState},
-    origin,
-};
-use opsdeck_api::{
-    ResourceRef,
-    diagnosis::{EarlierIncident, RelatedIncident},
-    incident::NUMBER_LABEL,
-};
+use crate::origin;
+use opsdeck_api::{diagnosis::RelatedIncident, incident::NUMBER_LABEL};
 use opsdeck_diagnosis::Finding;
-use opsdeck_remediation::propose::treats_symptom;
 use opsdeck_resources::{Issue, Typed as _};
 
 /// Returns the findings that are about the object of an alert or a declaration, or affect it.
@@ -32,18 +24,4 @@ pub fn incident_of<'a>(finding: &Finding, mut issues: impl Iterator<Item = &'a I
         number: issue.label(NUMBER_LABEL).unwrap_or(issue.name()).to_owned(),
         title: issue.spec.description.clone(),
     })
-}
-
-/// Returns the workload whose restart has ended an earlier incident. The records are those of the
-/// namespace of `issue`, oldest first.
-pub fn proven_restart<'a>(
-    issue: &Issue,
-    earlier: &EarlierIncident,
-    mut records: impl DoubleEndedIterator<Item = &'a FixRecord>,
-) -> Option<ResourceRef> {
-    let last = records.rfind(|it| it.is_attempt() && it.incident.name == earlier.name)?;
-    let target = &last.proposal.target;
-    let has_helped = last.state == FixState::Fixed && treats_symptom(&last.proposal.actions);
-    (has_helped && is_open(issue) && target.namespace == issue.namespace())
-        .then(|| ResourceRef::new(&target.kind, &target.namespace, &target.name))
 }

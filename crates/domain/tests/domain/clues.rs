@@ -99,7 +99,7 @@ fn bare_log_gets_all_errors() {
 fn headline_keeps_messages_of_stack_trace() {
     for (text, expected) in [
         (
-            "Traceback:\n  File \"a.py\"\nKeyError: 'a'",
+            "Traceback:\n  File \"a.py\"\n    b[a]\nKeyError: 'a'",
             "Traceback: … KeyError: 'a'",
         ),
         (
@@ -107,14 +107,18 @@ fn headline_keeps_messages_of_stack_trace() {
             "IOException: a … Caused by: c",
         ),
         (
-            "panic: nil map\n\ngoroutine 1 [running]:\nmain.main()",
+            "panic: nil map\n\ngoroutine 1 [running]:\nmain.main()\n\tmain.go:7",
             "panic: nil map",
         ),
         (
-            "2 errors occurred:\n\t* no key\n\t* no disk",
-            "2 errors occurred: … * no key",
+            "3 errors occurred:\n\t* no key\n\t* no disk\n\t* no port",
+            "3 errors occurred: … * no key",
         ),
-        ("cannot load a\n- needs b", "cannot load a … - needs b"),
+        ("cannot load a\n- needs b", "cannot load a - needs b"),
+        (
+            "FATAL: no login\nDETAIL: expired\nrule: 7",
+            "FATAL: no login DETAIL: expired rule: 7",
+        ),
     ] {
         assert_eq!(headline(text), expected);
     }

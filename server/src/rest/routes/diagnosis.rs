@@ -9,10 +9,12 @@ use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
     access::Scope,
+    clue::Check,
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
 };
 use opsdeck_domain::{
     correction,
+    fixes::earlier::proven_restart,
     fleet::Summary,
     incidents::{earlier, imports, related, report, status::is_open},
     origin, redaction,
@@ -83,10 +85,14 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let others = snapshot.table::<Issue>().matching(&same_object);
         report.earlier_correction = correction::earlier(issue, others.map(|row| &*row.object));
         report.probably_part_of = known_cause(&request, snapshot, issue);
+        if report.probably_part_of.is_some() {
+            // The check covers only the callees of the same namespace.
+            report.inconclusive.retain(|it| it.check != Check::Calls);
+        }
         if let Some(last) = report.earlier.first() {
             let plans = request.app.fixes.plans(snapshot);
             let own = plans.iter().filter(|plan| plan.object.namespace() == issue.namespace());
-            report.proven_restart = related::proven_restart(issue, last, own.map(|plan| &*plan.record));
+            report.proven_restart = proven_restart(issue, last, own.map(|plan| &*plan.record));
         }
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         report.links = request.incident_links(issue, &report);

@@ -246,7 +246,7 @@ fn describe(issue: &Issue) -> Vec<String> {
         issue.spec.severity, issue.spec.description
     )];
     if let Some(status) = &issue.status {
-        lines.extend(status.detected_at.map(|at| format!("Detected: {}", moment::format(at))));
+        lines.extend(status.detected_at.map(|at| format!("Began:    {}", moment::format(at))));
         lines.extend(status.resolved_at.map(|at| format!("Resolved: {}", moment::format(at))));
     }
     lines

@@ -40,7 +40,7 @@ impl<'a> Additions<'a> {
         for clue in clues.iter().filter(|clue| !told.contains(clue)) {
             let new: Vec<_> = words(&clue.text).filter(|word| !said.contains(word)).collect();
             let is_settled = told.certainty == Some(Certainty::Likely) && !told.is_bare_log;
-            if new.is_empty() || (is_settled && is_weak(clue)) {
+            if new.is_empty() || (is_settled && is_weak(clue) && Some(clue) != clues.first()) {
                 continue;
             }
             said.extend(new);

@@ -362,7 +362,7 @@ fn victim_of_later_problem_keeps_its_rollout() {
     finding.affected = vec![IncidentRef::of(&issue).problem];
     for (minutes, has_rollback) in [(-6, false), (-600, true)] {
         finding.since = Some(at(minutes));
-        let evidence = AlertEvidence::collect([&issue].into_iter(), &cluster, noon());
+        let evidence = AlertEvidence::collect([&*issue].into_iter(), &cluster, noon());
         let evidence = evidence.sparing_victims(std::slice::from_ref(&finding));
         assert_eq!(evidence.of(&issue).unwrap().rollback.is_some(), has_rollback);
     }
@@ -380,7 +380,7 @@ fn only_proven_restart_is_offered_again() {
         ("RollbackDeployment", FixState::Fixed, false),
     ] {
         (record.proposal.actions[0].action, record.state) = (action.into(), state);
-        let offered = opsdeck_domain::incidents::related::proven_restart(&issue, &earlier, [&record].into_iter());
+        let offered = opsdeck_domain::fixes::earlier::proven_restart(&issue, &earlier, [&record].into_iter());
         assert_eq!(offered.is_some(), is_offered, "{action} {state:?}");
     }
 }
