@@ -20,7 +20,7 @@ static HEAD: LazyLock<Regex> = LazyLock::new(|| {
         r#"(?xi-u)
         (?P<ending> {endings} ) (?P<close> \\*["'`]\]? )?
         (?: [\ \t]* (?P<sign> => | [:=,] ) [\ \t]* | [\ \t]+ )
-        (?P<list> \[\]string\{{ | \[ )? (?P<open> \\*["'`] )?
+        (?P<list> \[\]string\{{ | \[ )? (?: [bu]? (?P<open> \\*["'`] ) )?
         (?P<scheme> (?:basic|bearer|token|negotiate|ntlm|api-?key)\ + )?"#
     );
     Regex::new(&pattern).expect("the pattern is tested")
@@ -113,6 +113,8 @@ impl Pair<'_> {
         let before = self
             .before
             .trim_end_matches(['"', '\'', '`', '\\', ' '])
+            // Python puts the type of a string before its quote.
+            .trim_end_matches(['b', 'u'])
             .strip_suffix('(')?;
         before.rsplit(|c: char| !c.is_alphabetic()).next()
     }

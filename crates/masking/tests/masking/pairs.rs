@@ -21,6 +21,7 @@ fn directives_calls_and_maps_are_masked() {
         r#"http.Header{"Authorization":[]string{"Token §"}}"#,
         r#"{"X-Auth":["§"],"Accept":["*/*"]}"#,
         "['authorization', 'Basic §']",
+        "[(b'x-api-key', b'§')]",
         "map[Authorization:[SSWS §] Via:[a]]",
         r#"{"Authorization":"Splunk §"}"#,
         "Host(`shop`) && Header(`X-Api-Key`, `§`)",
