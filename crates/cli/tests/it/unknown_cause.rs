@@ -258,7 +258,8 @@ async fn stated_cause_reaches_issue_and_post_mortem() {
     let has_request = || preview.read("approvals?state=Pending")["items"][0].is_object();
     wait_until("the controllers run", async || has_request()).await;
     post("resolve", json!({}));
-    let cause = || preview.read(&format!("postmortems/pm-{incident}"))["spec"]["rootCause"].to_string();
+    let cause =
+        || preview.read(&format!("postmortems/pm-{incident}?namespace=travel"))["spec"]["rootCause"].to_string();
     wait_until("the post-mortem has the cause", async || {
         cause().contains("a stale series (stated by")
     })

@@ -107,13 +107,20 @@ impl Player {
         ticks.tick().await;
         for elapsed in (0..self.timeline.end.as_secs()).map(SignedDuration::from_secs) {
             let now = self.timeline.start + elapsed;
+            let mut approvals = Vec::new();
             while let Some(step) = steps.pop_front_if(|step| step.at <= elapsed) {
-                let applied = self.apply(&step, now).await;
-                applied.map_err(|error| format!("at {}: {}: {error}", show(step.at), step.label))?;
-                self.outcome.note(now, STEP, step.label);
+                if matches!(step.action, Action::Approve {}) {
+                    approvals.push(step);
+                } else {
+                    self.take(step, now).await?;
+                }
             }
             let news = lock(&self.cluster).tick(now);
             news.into_iter().for_each(|line| self.outcome.note(now, "pods", line));
+            // A fix can be applied while its vote is stored, so it would race with the tick above.
+            for step in approvals {
+                self.take(step, now).await?;
+            }
             for _ in 1..TICKS_PER_SECOND {
                 self.add_captured(self.harness.clock.now())?;
                 ticks.tick().await;
@@ -134,6 +141,13 @@ impl Player {
             ticks.tick().await;
         }
         check_verdicts(&self.journal, &self.harness.catalog.snapshot())
+    }
+
+    async fn take(&mut self, step: Step, now: Timestamp) -> Result<(), String> {
+        let applied = self.apply(&step, now).await;
+        applied.map_err(|error| format!("at {}: {}: {error}", show(step.at), step.label))?;
+        self.outcome.note(now, STEP, step.label);
+        Ok(())
     }
 
     /// Without this check, a controller that does not work would pass as one that is quiet.
