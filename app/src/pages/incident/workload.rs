@@ -1,4 +1,4 @@
-//! What each open incident of a workload has: the facts, the calls and the next steps.
+//! The facts, the calls and the next steps on the open incident of a workload.
 
 use super::{
     clues::{Clues, check_label, news_panel},
