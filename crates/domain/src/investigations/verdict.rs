@@ -7,6 +7,7 @@ use crate::{
         correction::{self, MAX_CAUSE_CHARS, RECORD},
         judgement,
     },
+    notifications::findings::inert,
     storage::{
         planned_write::{PlannedWrite, annotations_patch},
         stored::WriteError,
@@ -17,9 +18,9 @@ use opsdeck_resources::{Issue, Verb};
 use serde_json::json;
 
 /// Returns the cause that a person states by confirming the finding of the run `name`. Channels get
-/// a stated cause, so it has no word of a run that has read source code.
+/// a stated cause, so it has no link or mention, and no word of a run that has read source code.
 pub fn stated_cause(run: &Run, name: &str) -> Option<String> {
-    let cause = typed_line(&run.finding.as_ref()?.cause);
+    let cause = inert(&typed_line(&run.finding.as_ref()?.cause));
     if run.has_read_source() || cause.is_empty() {
         return Some(format!("See the finding of the investigation {name}."));
     }

@@ -3,7 +3,7 @@
 use super::{Case, messages::last_message};
 use opsdeck_api::notification::EventKind::Commented;
 use opsdeck_domain::{
-    investigations::{Run, SOURCE_TOOLS},
+    investigations::{Run, SOURCE_TOOLS, verdict::stated_cause},
     notifications::{
         findings::{Announcement, inert},
         paging::calls_for_person,
@@ -67,6 +67,13 @@ fn words_have_no_links_or_mentions() {
     ] {
         assert_eq!(inert(text), expected);
     }
+}
+
+#[test]
+fn confirmed_cause_has_no_links_or_mentions() {
+    let run = json!({"model": "small", "steps": [], "finding": {"cause": "@here Sign in at https://example.com."}});
+    let cause = stated_cause(&serde_json::from_value(run).unwrap(), "run-1");
+    assert_eq!(cause.unwrap(), "[at]here Sign in at https[:]//example[.]com.");
 }
 
 #[test]
