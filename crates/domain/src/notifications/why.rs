@@ -37,6 +37,8 @@ use std::{collections::BTreeMap, sync::Arc};
 const SILENCED: &str = "A silence has held back the messages.";
 const SNOOZED: &str = "The incident is snoozed.";
 const NO_RULE: &str = "No rule of a channel matches this incident.";
+const NOT_ON_RECORD: &str = "No page is on record. An incident keeps only its latest messages.";
+const LOOK_BACK: &str = "A pager selects it now. Look for a silence, a snooze or other rules at that time.";
 const SEE_SILENCES: &str = "Silences are set on the page Silences, or with `--silences`.";
 const END_SNOOZE: &str = "The snooze is set on the incident.";
 const CHECK_CHANNEL: &str = "Check the channel in Settings → Notifications.";
@@ -67,17 +69,24 @@ impl Setup<'_> {
             calls.retain(|call| self.is_to_pager(call) || !call.is_sent_or_pending());
         }
         let mut answers: Vec<_> = calls.iter().map(|call| self.of_call(call, &issue)).collect();
+        if has_pager {
+            return answers;
+        }
         // A full record has dropped its oldest deliveries.
         let was_told = !record.followers.is_empty() || (!is_open(&issue) && view::is_anybody_told(&issue));
-        if has_pager || (calls.is_empty() && was_told) {
+        if calls.is_empty() && was_told {
+            answers.push(Paging.answer(NOT_ON_RECORD, ""));
+            answers.extend(self.nearest_mismatches(&issue, &record));
             return answers;
         }
         if answers.iter().all(|answer| answer.question != Paged) {
             // A worsening that is held back leaves no entry.
-            let misses_page = is_open(&issue) && !calls.is_empty() && self.has_matching_pager(&issue);
+            let misses_page = !calls.is_empty() && self.has_matching_pager(&issue);
             let is_silenced = is_open(&issue) && self.silences.until(&issue, self.now).is_some();
             if is_silenced && (calls.is_empty() || misses_page) {
                 answers.push(NotPaged.answer(SILENCED, SEE_SILENCES));
+            } else if misses_page && !is_open(&issue) {
+                answers.push(Paging.answer(NOT_ON_RECORD, LOOK_BACK));
             } else if misses_page && impact::snoozed_until(&issue, self.now).is_some() {
                 answers.push(NotPaged.answer(SNOOZED, END_SNOOZE));
             } else if issue.spec.severity != found.spec.severity {

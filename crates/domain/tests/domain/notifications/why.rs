@@ -75,6 +75,34 @@ fn snooze_explains_missing_page_after_worsening() {
 }
 
 #[test]
+fn ended_incident_admits_missing_page() {
+    let mut case = Case::new(&[Slack, Pagerduty]);
+    case.routes[1].rules[0].severities = vec![Severity::Critical];
+    case.send_all();
+    case.annotate(SNOOZED_UNTIL, &(case.now + SignedDuration::from_hours(1)).to_string());
+    case.issue.spec.severity = Severity::Critical;
+    case.advance();
+    case.issue.status.get_or_insert_default().state = IssueState::Resolved;
+    case.advance();
+    let [_, pager] = answers(&case, &Scope::Cluster).try_into().unwrap();
+    assert!(pager.text.starts_with("No page is on record.") && pager.setting.contains("snooze"));
+}
+
+#[test]
+fn trimmed_record_still_names_missed_pager() {
+    let mut case = Case::new(&[Slack, Pagerduty]);
+    case.routes[1].rules[0].severities = vec![Severity::Critical];
+    case.send_all();
+    case.issue.status.get_or_insert_default().state = IssueState::Resolved;
+    case.advance();
+    case.record.deliveries.remove(0);
+    case.advance();
+    let [record, pager] = answers(&case, &Scope::Cluster).try_into().unwrap();
+    assert_eq!([record.question, pager.question], [Paging, NotPaged]);
+    assert!(pager.text.contains("severity low"), "{pager:?}");
+}
+
+#[test]
 fn team_sees_no_foreign_channel() {
     let mut case = Case::new(&[Pagerduty]);
     case.routes[0].id = "bank/vault/pager".into();
