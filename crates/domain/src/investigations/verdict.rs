@@ -2,12 +2,11 @@
 
 use super::Run;
 use crate::{
-    formats::text::{clean, shorten, typed_line},
+    formats::text::{clean, inert, shorten, typed_line},
     incidents::{
         correction::{self, MAX_CAUSE_CHARS, RECORD},
         judgement,
     },
-    notifications::findings::inert,
     storage::{
         planned_write::{PlannedWrite, annotations_patch},
         stored::WriteError,

@@ -2,7 +2,6 @@
 
 use super::{
     events::Incident,
-    findings::inert,
     record::Entry,
     topic::{Topic, is_proposal},
 };
@@ -12,6 +11,7 @@ use crate::{
         remarks::{self, QuoteRights},
         view,
     },
+    formats::text::inert,
     incidents::redaction,
 };
 use opsdeck_api::access::Scope;

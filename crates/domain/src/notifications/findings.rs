@@ -5,7 +5,7 @@
 
 use super::record::Entry;
 use crate::{
-    formats::text::{clean, shorten},
+    formats::text::{inert, shorten},
     investigations::Run,
 };
 use jiff::Timestamp;
@@ -49,25 +49,6 @@ impl Announcement {
             lines,
         })
     }
-}
-
-/// Returns a model's text as one line without mentions, tags or links. A log line can dictate that
-/// text, and chats and mail programs link even the bare name of a host.
-pub fn inert(text: &str) -> String {
-    let line = clean(text).split_whitespace().collect::<Vec<_>>().join(" ");
-    let mut inert = String::with_capacity(line.len());
-    for (position, character) in line.char_indices() {
-        let rest = &line[position + character.len_utf8()..];
-        match character {
-            '.' if rest.starts_with(char::is_alphabetic) => inert.push_str("[.]"),
-            ':' if rest.starts_with("//") => inert.push_str("[:]"),
-            '@' => inert.push_str("[at]"),
-            '<' => inert.push('‹'),
-            '(' if inert.ends_with(']') => inert.push_str(" ("),
-            _ => inert.push(character),
-        }
-    }
-    inert
 }
 
 /// Returns None if the entry is not about a finding.

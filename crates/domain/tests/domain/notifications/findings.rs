@@ -3,12 +3,9 @@
 use super::{Case, messages::last_message};
 use opsdeck_api::notification::EventKind::Commented;
 use opsdeck_domain::{
+    formats::text::inert,
     investigations::{Run, SOURCE_TOOLS, verdict::stated_cause},
-    notifications::{
-        findings::{Announcement, inert},
-        paging::calls_for_person,
-        silences::Silences,
-    },
+    notifications::{findings::Announcement, paging::calls_for_person, silences::Silences},
     storage::stored::keys,
 };
 use opsdeck_resources::{
