@@ -74,10 +74,12 @@ pub struct FixStance {
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(default)]
 pub struct FindingVerdict {
+    #[serde(default)]
     pub correct: bool,
+    #[serde(default)]
     pub by: String,
+    #[serde(default)]
     #[schema(format = DateTime)]
     pub at: String,
 }

@@ -17,6 +17,17 @@ async fn document_requires_no_key() {
     assert_eq!(response.json(), *DOCUMENT);
 }
 
+/// `#[serde(default)]` on a struct publishes such a default, which client generators cannot parse.
+#[test]
+fn formatted_text_has_no_empty_default() {
+    for (name, schema) in DOCUMENT["components"]["schemas"].as_object().unwrap() {
+        for (field, property) in schema["properties"].as_object().into_iter().flatten() {
+            let is_invalid = property["format"].is_string() && property["default"] == "";
+            assert!(!is_invalid, "{name}.{field}: move #[serde(default)] to the fields");
+        }
+    }
+}
+
 #[tokio::test]
 async fn document_respects_base_path() {
     let app = TestApp::with_base_path(Vec::new(), "[]", "/ops").await;
