@@ -49,11 +49,13 @@ async function answer(page) {
   await page.getByLabel("Search these logs").fill("round");
   await page.keyboard.press("Enter");
   await expect(log).not.toContainText("signing in");
-  const last = Number((await log.innerText()).trim().split(" ").at(-1));
+  // innerText would lack the lines that the browser has not rendered.
+  const newest = log.getByText(/^round \d+$/).last();
+  const last = Number((await newest.textContent()).split(" ").at(-1));
   await expect(log).toContainText(`round ${last + 3}`);
   await clickFrom(web, "Logs");
   await click("Previous container");
-  await expect(log).toContainText("fatal: unknown mode trial");
+  await expect(log).toContainText(/FATAL\s*unknown mode trial/);
 }
 
 void withPage(web, answer);
