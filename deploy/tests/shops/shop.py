@@ -2,6 +2,7 @@
 
 import json
 import os
+import pty
 import statistics
 import subprocess
 import time
@@ -131,16 +132,23 @@ class Shop:
         wait_for(read, expected, interval=CHECK_INTERVAL)
         return checks[-1]
 
-    def opsdeck(self, *arguments: str) -> str:
+    def opsdeck(self, *arguments: str, stdin: int | None = None) -> str:
         command = [os.environ["OPSDECK_BIN"], *arguments, "--namespace", self.namespace]
-        result = subprocess.run(command, capture_output=True, text=True, timeout=2 * TIMEOUT)
+        result = subprocess.run(command, stdin=stdin, capture_output=True, text=True, timeout=2 * TIMEOUT)
         assert result.returncode in (0, 1), result.stderr
         return result.stdout
 
-    def opsdeck_items(self, *arguments: str) -> list[dict[str, Any]]:
-        output = self.opsdeck(*arguments, "--output", "json")
+    def opsdeck_items(self, *arguments: str, stdin: int | None = None) -> list[dict[str, Any]]:
+        output = self.opsdeck(*arguments, "--output", "json", stdin=stdin)
         self.save(f"{arguments[0]}.json", output)
         return json.loads(output)["items"]
+
+    def fix_as_person(self, *arguments: str) -> list[dict[str, Any]]:
+        """Approves each fix in a terminal. `--yes` would skip those with remarks."""
+        keyboard, terminal = pty.openpty()
+        with open(keyboard, "wb", buffering=0) as keys, open(terminal, "rb"):
+            keys.write(b"y\n" * 16)
+            return self.opsdeck_items("fix", *arguments, stdin=terminal)
 
     def save(self, name: str, text: str) -> None:
         if folder := os.environ.get("OPSDECK_REPORTS"):

@@ -117,7 +117,7 @@ def judge_fix(shop: Shop, result: Result) -> None:
     # The proof compares with the traffic of the new version.
     time.sleep(BASELINE_SECONDS)
     shop.save_state("before/")
-    items = shop.opsdeck_items("fix", *shop.case.objects, "--yes", "--soak-time", "30s")
+    items = shop.fix_as_person(*shop.case.objects, "--soak-time", "30s")
     result.fixes = [item["result"] for item in items]
     result.image = shop.kubectl("get deployment/orders --output jsonpath={.spec.template.spec.containers[0].image}")
     result.check = shop.wait_until(Orders.WORK) if "Undone" in result.fixes else shop.check()
