@@ -5,12 +5,14 @@ import itertools
 import json
 import os
 import random
+import socket
 import subprocess
 import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
 from pathlib import Path
+from urllib.request import urlopen
 
 from inventory import REPLICAS, REVISIONS, event, make, node, pod, team, workload
 from stand_in import StandIn, encode, timestamp
@@ -47,20 +49,26 @@ class Simulation:
             "clusters": [{"name": "costs", "cluster": {"server": f"http://127.0.0.1:{self.api.server_port}"}}],
             "contexts": [{"name": "costs", "context": {"cluster": "costs"}}],
         }
+        with socket.create_server(("127.0.0.1", 0)) as free:
+            self.address = f"127.0.0.1:{free.getsockname()[1]}"
+        variables = {"TOKIO_WORKER_THREADS": "2", "RUST_LOG": "error", "CHATCLI_OPERATOR_DEV_MODE": "true", **ALLOCATOR}
         with tempfile.TemporaryDirectory() as directory:
             path = Path(directory, "kubeconfig")
             path.write_text(json.dumps(kubeconfig))
             command = [binary, "serve", "--source=kubernetes", "--remediation=all", f"--kubeconfig={path}", *flags]
-            command += ["--listen=127.0.0.1:0", "--metrics-listen=127.0.0.1:0"]
-            with subprocess.Popen(
-                command, env={"HOME": directory, "TOKIO_WORKER_THREADS": "2", "RUST_LOG": "error", **ALLOCATOR}
-            ) as self.process:
+            command += [f"--listen={self.address}", "--metrics-listen=127.0.0.1:0"]
+            with subprocess.Popen(command, env={"HOME": directory, **variables}) as self.process:
                 try:
                     # The first incident shows that the server has listed and diagnosed everything.
                     self.fail_pull()
                     yield
                 finally:
                     self.process.kill()
+
+    def has_incident(self, namespace: str) -> bool:
+        """Asks the server, because a shared incident is stored in another namespace."""
+        with urlopen(f"http://{self.address}/api/v1/workloads?namespace={namespace}", timeout=60) as response:
+            return any("incident" in item for item in json.load(response)["items"])
 
     def peak_mebibytes(self) -> float:
         return int(Path(f"/proc/{self.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
