@@ -22,7 +22,7 @@ help: ## List all targets
 # compiled dependencies.
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
 	@echo "== Builds the dashboard and the server, then serves sample data."
-	@echo "== The first time takes about 14 minutes on 2 slow cores."
+	@echo "== The first time takes about 18 minutes on 2 slow cores."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
@@ -43,7 +43,7 @@ dist: ## Write the release archive to target/dist
 
 test: ## Run the Rust, conformance and browser tests, and the lints other than Clippy
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
-	@echo "== After make run, this takes about 24 minutes on 2 slow cores."
+	@echo "== After make run, this takes about 26 minutes on 2 slow cores."
 	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
