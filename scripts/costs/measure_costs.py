@@ -42,7 +42,7 @@ def logs(cluster: Simulation, binary: str) -> str:
         cluster.run(60, cluster.elections)
         cluster.api.failing = {cluster.teams.pop(): time.time() for _ in range(FAILING_WORKLOADS)}
         used = cluster.run(300, cluster.elections, cluster.churn)
-        noticed = sum(map(cluster.has_incident, cluster.api.failing))
+        noticed = sum(map(cluster.has_problem, cluster.api.failing))
         return (
             f"CPU s/min {used:.2f}; {noticed} of {FAILING_WORKLOADS} noticed in five minutes; {pulls(cluster)}; "
             f"peak {cluster.peak_mebibytes():.0f} MiB"

@@ -65,10 +65,10 @@ class Simulation:
                 finally:
                     self.process.kill()
 
-    def has_incident(self, namespace: str) -> bool:
+    def has_problem(self, namespace: str) -> bool:
         """Asks the server, because a shared incident is stored in another namespace."""
         with urlopen(f"http://{self.address}/api/v1/workloads?namespace={namespace}", timeout=60) as response:
-            return any("incident" in item for item in json.load(response)["items"])
+            return any(item["problem"] for item in json.load(response)["items"])
 
     def peak_mebibytes(self) -> float:
         return int(Path(f"/proc/{self.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
