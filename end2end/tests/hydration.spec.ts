@@ -89,3 +89,11 @@ test.describe("after a refused form", () => {
     await expect(page).toHaveURL(/\/settings#/);
   });
 });
+
+// During a rollout, a browser would otherwise keep the file of another version for a year.
+test("bundle is served only under its hash", async ({ page }) => {
+  await open(page, "/incidents");
+  const styles = (await page.locator("link[rel=stylesheet]").getAttribute("href"))!;
+  expect((await page.request.get(styles)).status()).toBe(200);
+  expect((await page.request.get(styles.replace("/pkg-", "/pkg-0"))).status()).toBe(404);
+});

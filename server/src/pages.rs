@@ -48,7 +48,6 @@ use opsdeck_app::{
     session, shell, wallboard,
 };
 use std::sync::{Arc, Mutex};
-use tokio::sync::OnceCell;
 use tower::ServiceExt as _;
 
 /// State of the page handlers.
@@ -57,9 +56,8 @@ pub struct Pages {
     app: AppState,
     /// The REST API for requests in process.
     api: Router,
-    bundle_directory: Arc<str>,
     /// The page about the API in each theme, rendered on the first request.
-    reference: Arc<[OnceCell<reference::ReferencePage>; Theme::ALL.len()]>,
+    reference: Arc<[reference::CachedPage; Theme::ALL.len()]>,
 }
 
 /// The result of a form, which the next page shows.
@@ -75,14 +73,13 @@ struct FormOutcome {
 pub fn router(app: AppState, api: Router) -> Router {
     // Fails if another router has initialized the executor already.
     let _ = any_spawner::Executor::init_tokio();
+    assets::warn_if_missing();
     let pages = Pages {
         app,
         api,
-        bundle_directory: assets::bundle_directory(),
         reference: Arc::default(),
     };
     let editor = get(runbook_editor::show).post(runbook_editor::submit);
-    let bundled = format!("/{}/{{*file}}", pages.bundle_directory);
     Router::new()
         .route("/index.html", any(redirect_to_home))
         .route("/sign-in/{token}", get(forms::follow_sign_in_link))
@@ -100,7 +97,7 @@ pub fn router(app: AppState, api: Router) -> Router {
         .merge(proposal_editor::routes())
         .route("/runbooks/new", editor.clone())
         .route("/runbooks/{namespace}/{name}/edit", editor)
-        .route(&bundled, get(assets::bundled_file))
+        .route("/pkg-{hash}/{*file}", get(assets::bundled_file))
         .fallback(page_or_file)
         .with_state(pages)
 }
@@ -244,7 +241,7 @@ impl Pages {
             provider: (self.app.access.single_sign_on.as_ref()).map(|sign_on| sign_on.options.name.clone()),
             submission: action,
         };
-        let assets = Assets(self.bundle_directory.clone());
+        let assets = Assets(assets::bundle_directory());
         if request.uri().path() == "/wallboard" && context.session.is_ok() {
             let nonce = Nonce::new();
             let html = wallboard(&api, &context, &assets, language, &nonce).await;

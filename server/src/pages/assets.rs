@@ -14,17 +14,27 @@ const BUNDLE: [&str; 5] = ["app.js", "app_bg.wasm", "main.css", "page.js", "pt-B
 /// The file in which `scripts/bundle.sh` stores the hash of the bundle.
 const HASH_FILE: &str = "bundle.hash";
 
-/// Returns the directory in the URLs of the bundle, which contains the hash of its files.
-pub(super) fn bundle_directory() -> Arc<str> {
-    let Some(hash) = site_file(HASH_FILE) else {
+pub(super) fn warn_if_missing() {
+    if site_file(HASH_FILE).is_none() {
         tracing::warn!("the dashboard's bundle is missing: run `make bundle`");
-        return "pkg-missing".into();
-    };
-    format!("pkg-{}", String::from_utf8_lossy(&hash).trim()).into()
+    }
 }
 
-pub(super) async fn bundled_file(Path(file): Path<String>, headers: HeaderMap) -> Response {
-    if !BUNDLE.contains(&file.as_str()) {
+/// Returns the directory in the URLs of the bundle, which contains the hash of its files.
+pub(super) fn bundle_directory() -> Arc<str> {
+    format!("pkg-{}", bundle_hash()).into()
+}
+
+/// Reads the hash at each call, because `make dev` replaces the bundle of a running server.
+fn bundle_hash() -> String {
+    match site_file(HASH_FILE) {
+        Some(hash) => String::from_utf8_lossy(&hash).trim().to_owned(),
+        None => "missing".to_owned(),
+    }
+}
+
+pub(super) async fn bundled_file(Path((hash, file)): Path<(String, String)>, headers: HeaderMap) -> Response {
+    if hash != bundle_hash() || !BUNDLE.contains(&file.as_str()) {
         return StatusCode::NOT_FOUND.into_response();
     }
     respond(&file, &headers, CachePolicy::Immutable).unwrap_or_else(|| StatusCode::NOT_FOUND.into_response())

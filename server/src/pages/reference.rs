@@ -1,6 +1,10 @@
 //! The page `/docs/api`: the OpenAPI document as HTML. Works without JavaScript and API key.
 
-use super::{Pages, assets::accepts_encoding, internal_error, theme};
+use super::{
+    Pages,
+    assets::{accepts_encoding, bundle_directory},
+    internal_error, theme,
+};
 use crate::{
     http::headers::{CachePolicy, PagePolicy},
     rest,
@@ -15,15 +19,21 @@ use http::{HeaderValue, header};
 use leptos::prelude::*;
 use opsdeck_app::Theme;
 use serde_json::{Map, Value};
-use std::{collections::BTreeMap, io::Read as _};
-use tokio::task::spawn_blocking;
+use std::{collections::BTreeMap, io::Read as _, sync::Arc};
+use tokio::{
+    sync::Mutex,
+    task::{JoinError, spawn_blocking},
+};
 
 /// The other resources follow in alphabetical order.
 const FIRST_RESOURCES: [&str; 4] = ["incidents", "approvals", "instances", "keys"];
 
+pub(super) type CachedPage = Mutex<Option<ReferencePage>>;
+
 /// The complete page. All responses share its memory, because anybody can request it.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub(super) struct ReferencePage {
+    bundle_directory: Arc<str>,
     html: Bytes,
     gzip: Bytes,
 }
@@ -31,16 +41,13 @@ pub(super) struct ReferencePage {
 pub(super) async fn reference(State(pages): State<Pages>, request: Request) -> Response {
     let theme = theme(&request);
     let accepts_gzip = accepts_encoding(request.headers(), "gzip");
-    let cache = pages.reference.clone();
-    // Rendering takes too long for a thread that serves requests.
-    let render = move || spawn_blocking(move || ReferencePage::new(&pages, theme));
-    let Ok(page) = cache[theme as usize].get_or_try_init(render).await else {
+    let Ok(page) = current_page(&pages, theme).await else {
         return internal_error();
     };
     let mut response = if accepts_gzip {
-        ([(header::CONTENT_ENCODING, "gzip")], Html(page.gzip.clone())).into_response()
+        ([(header::CONTENT_ENCODING, "gzip")], Html(page.gzip)).into_response()
     } else {
-        Html(page.html.clone()).into_response()
+        Html(page.html).into_response()
     };
     let headers = response.headers_mut();
     headers.insert(header::VARY, HeaderValue::from_static("Accept-Encoding"));
@@ -49,11 +56,27 @@ pub(super) async fn reference(State(pages): State<Pages>, request: Request) -> R
     response
 }
 
+/// Renders the page once for each bundle, because it has the URL of the bundle's styles.
+async fn current_page(pages: &Pages, theme: Theme) -> Result<ReferencePage, JoinError> {
+    let mut cached = pages.reference[theme as usize].lock().await;
+    if let Some(page) = &*cached
+        && page.bundle_directory == bundle_directory()
+    {
+        return Ok(page.clone());
+    }
+    let pages = pages.clone();
+    // Rendering takes too long for a thread that serves requests.
+    let page = spawn_blocking(move || ReferencePage::new(&pages, theme)).await?;
+    *cached = Some(page.clone());
+    Ok(page)
+}
+
 // === impl ReferencePage ===
 
 impl ReferencePage {
     fn new(pages: &Pages, theme: Theme) -> Self {
         let base = &pages.app.base_path;
+        let bundle_directory = bundle_directory();
         let theme = match theme {
             Theme::System => None,
             theme => Some(theme.as_str()),
@@ -66,7 +89,7 @@ impl ReferencePage {
                     <meta name="color-scheme" content="light dark" />
                     <title>"REST API · Opsdeck"</title>
                     <link rel="icon" href=format!("{base}/favicon.svg") type="image/svg+xml" />
-                    <link rel="stylesheet" href=format!("{base}/{}/main.css", pages.bundle_directory) />
+                    <link rel="stylesheet" href=format!("{base}/{bundle_directory}/main.css") />
                     <link rel="stylesheet" href=format!("{base}/reference.css") />
                 </head>
                 <body class="reference" inner_html=render(&rest::document(base))></body>
@@ -78,6 +101,7 @@ impl ReferencePage {
             .read_to_end(&mut gzip)
             .expect("reading from memory does not fail");
         Self {
+            bundle_directory,
             html: html.into(),
             gzip: gzip.into(),
         }

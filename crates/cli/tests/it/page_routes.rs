@@ -8,7 +8,7 @@ use std::collections::BTreeSet;
 
 const OBJECT: &str = "/:namespace/:name";
 /// These routes of the server show no objects.
-const NO_PAGES: [&str; 5] = ["/act", "/docs/api", "/index.html", "/session", "/sign-in/"];
+const NO_PAGES: [&str; 6] = ["/act", "/docs/api", "/index.html", "/pkg-", "/session", "/sign-in/"];
 
 fn routes() -> BTreeSet<String> {
     let find = |pattern: &str, source: &str| {
