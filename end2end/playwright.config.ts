@@ -2,6 +2,7 @@ import { defineConfig } from "@playwright/test";
 import { availableParallelism } from "node:os";
 
 const EVERY_PAGE = "every-page.spec.ts";
+const DEV_LOOP = "dev-loop.spec.ts";
 const SLOW = /@slow/;
 
 export default defineConfig({
@@ -9,7 +10,8 @@ export default defineConfig({
   outputDir: "test-results",
   // A test that passes only after a retry has found a bug.
   retries: 0,
-  forbidOnly: !!process.env["CI"],
+  // A forgotten `test.only` would let the stage pass without the other tests. Select with ARGS.
+  forbidOnly: true,
   fullyParallel: true,
   // Each worker keeps a browser and a server busy.
   workers: Math.max(1, Math.floor(availableParallelism() / 2)),
@@ -38,9 +40,10 @@ export default defineConfig({
     },
   },
   projects: [
-    { name: "tests", testDir: "tests", testIgnore: EVERY_PAGE, grepInvert: SLOW },
+    { name: "tests", testDir: "tests", testIgnore: [EVERY_PAGE, DEV_LOOP], grepInvert: SLOW },
     { name: "slow", testDir: "tests", grep: SLOW },
     { name: "every-page", testDir: "tests", testMatch: EVERY_PAGE },
+    { name: "dev-loop", testDir: "tests", testMatch: DEV_LOOP },
     { name: "shots", testDir: "shots", testMatch: "*.shots.ts" },
   ],
 });

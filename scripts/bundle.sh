@@ -41,7 +41,15 @@ cp -R public "$new"
 names=keep-names
 # Unoptimized code has many functions with long names, and every browser test loads them.
 [ "$profile" != wasm-dev ] || [ "${CARGO_PROFILE_DEV_DEBUG:-}" = true ] || names=remove-names
-opsdeck-bindgen "$TARGET/wasm32-unknown-unknown/$profile/opsdeck-app.wasm" "$new" $names
+# The bindings take many seconds, which a change of the styles should not wait for.
+module=$TARGET/wasm32-unknown-unknown/$profile/opsdeck-app.wasm
+bindings=$module.bindings/$names-$(cksum <"$module" | tr ' ' -)
+if [ ! -d "$bindings" ]; then
+  rm -rf "$module.bindings"
+  opsdeck-bindgen "$module" "$bindings.new" $names
+  mv "$bindings.new" "$bindings"
+fi
+cp -R "$bindings"/* "$new"
 # Similar functions compress better if they are next to each other, and not inlined.
 [ "$profile" = wasm-dev ] || wasm-opt -Oz --reorder-functions-by-name --one-caller-inline-max-function-size 20 \
   --enable-bulk-memory --enable-nontrapping-float-to-int --enable-sign-ext \
@@ -54,6 +62,7 @@ opsdeck-bindgen "$TARGET/wasm32-unknown-unknown/$profile/opsdeck-app.wasm" "$new
 } >"$new/main.css"
 esbuild --log-level=warning --minify --allow-overwrite --outdir="$new" "$new/app.js" "$new/main.css"
 esbuild --log-level=warning --minify --bundle --format=esm --outdir="$new" app/js/page.js
+[ "$profile" != wasm-dev ] || esbuild --minify --format=iife <app/trunk/reload.js >>"$new/page.js"
 node scripts/browser-translations.mjs | esbuild --minify --charset=utf8 >"$new/pt-BR.js"
 [ "$profile" = wasm-dev ] || node scripts/compress.mjs "$new"
 # The server puts this hash into the URLs of the bundle, so that browsers can keep the files.
