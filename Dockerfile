@@ -9,7 +9,7 @@ RUN apt-get update \
 WORKDIR /src
 # A layer of their own for the tools: they take minutes to build and rarely change.
 COPY rust-toolchain.toml Cargo.lock ./
-COPY scripts/env.sh scripts/tools.sh scripts/
+COPY scripts/env.sh scripts/prerequisites.sh scripts/tools.sh scripts/
 COPY scripts/bindgen scripts/bindgen
 RUN scripts/tools.sh build
 COPY . .

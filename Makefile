@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run build build-static dist test test-system test-slow test-all test-rust test-cluster test-e2e test-node test-shops \
+.PHONY: help run dev build build-static dist test test-system test-slow test-all test-status test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
 	measure-busy bench lint fmt deny bundle shots
 
@@ -13,7 +13,13 @@ export CARGO_INCREMENTAL ?= 0
 ifneq ($(wildcard /sys/kernel/mm/transparent_hugepage),)
 export MALLOC_CONF ?= thp:always,metadata_thp:always
 endif
-LINTS := +format,lint_shell,lint_workflows,lint_python lint_js chart
+
+# Lists of stages for scripts/test.sh.
+LINTS := +format,lint_python lint_js chart_readme
+SYSTEM_LINTS := lint_shell,lint_workflows,chart
+TESTS := $(LINTS) bundle build +conformance,agents,e2e rust
+ALL_TESTS := $(SYSTEM_LINTS) script_tests $(TESTS) embed archive size clippy scenarios +every_page,slow_e2e slow_rust \
+	cluster slow_cluster +in_pod,alerting,model,contract overload argo_cd dev_loop +static real_node upgrade shops image
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile
@@ -21,12 +27,18 @@ help: ## List all targets
 # With --examples, Cargo enables the features of the dev-dependencies, so the tests can use the same
 # compiled dependencies.
 run: ## Serve sample data on http://127.0.0.1:8085; pass flags with ARGS='--samples all'
+	@scripts/prerequisites.sh checkout run_disk dev_bundle
 	@echo "== Builds the dashboard and the server, then serves sample data."
-	@echo "== The first time takes about 18 minutes on 2 slow cores."
+	@echo "== The first time takes 8 to 18 minutes on 2 cores."
 	@scripts/bundle.sh dev
 	@echo "== Building the server"
 	@cargo build --locked --workspace --bin opsdeck --examples
 	@"$(TARGET_DIR)/debug/opsdeck" preview --samples own $(ARGS)
+
+# Trunk refuses the usual NO_COLOR=1.
+dev: ## Serve sample data on http://127.0.0.1:8086, and rebuild and reload the dashboard after each change
+	@scripts/tools.sh checkout test_disk trunk
+	@source scripts/env.sh && exec env -u NO_COLOR trunk serve
 
 build: ## Build the release binary target/release/opsdeck
 	@scripts/tools.sh build
@@ -41,22 +53,28 @@ dist: ## Write the release archive to target/dist
 	@cargo build --profile dist --locked --package opsdeck
 	@scripts/dist.sh "$(TARGET_DIR)/dist/opsdeck" "$(TARGET_DIR)/dist"
 
-test: ## Run the Rust, conformance and browser tests, and the lints other than Clippy
+test: ## Run the Rust, conformance and browser tests, and the quick lints; leave stages out with SKIP_STAGES=e2e
 	@echo "== Installs missing tools, runs the lints, then the Rust tests beside the browser tests."
-	@echo "== After make run, this takes about 26 minutes on 2 slow cores."
-	@scripts/test.sh $(LINTS) bundle build +conformance,agents,e2e rust
+	@echo "== After make run, this takes 14 to 26 minutes on 2 cores."
+	@scripts/test.sh $(TESTS)
 
 # Clippy compiles all crates once more, so it runs beside the tests that mostly wait for timers.
-test-system: ## Run Clippy, the tests with a real API server, and the tutorials with their repairs on a real node; needs root
-	@scripts/test.sh bundle build scenarios cluster +clippy tutorial
+test-system: ## Run the other lints, the tests with a real API server, and the tutorials with their repairs on a real node; needs root
+	@scripts/test.sh +$(SYSTEM_LINTS),script_tests bundle build scenarios cluster +clippy tutorial
 
 test-slow: ## Run the slow tests that make test and make test-system leave out
 	@scripts/test.sh bundle build +slow_e2e slow_rust slow_cluster
 
-test-all: export OPSDECK_EMBED_BUNDLE := true
-test-all: test ## Run all tests with the release bundle, as before a release; needs root
-	@scripts/test.sh embed archive size clippy scenarios +every_page,slow_e2e slow_rust cluster slow_cluster \
-		+in_pod,alerting,model,contract overload argo_cd +static real_node upgrade shops image
+test-all test-status: export OPSDECK_EMBED_BUNDLE := true
+test-all: ## Run all stages that have not passed on this tree, with the release bundle; select some with STAGES=upgrade; needs root
+	@scripts/test.sh --resume $(if $(STAGES),embed $(STAGES),$(ALL_TESTS))
+ifdef STAGES
+	@echo "== Of all stages:"
+	@scripts/test.sh --status $(ALL_TESTS) || true
+endif
+
+test-status: ## List the stages that make test-all still has to run
+	@scripts/test.sh --status $(ALL_TESTS)
 
 test-rust: ## Run the Rust tests that need no other programs
 	@scripts/test.sh rust
@@ -130,7 +148,7 @@ bench: ## Run the benchmarks
 	@cargo bench --locked --workspace --bench '*'
 
 lint: ## Check formatting and lints of all languages, the workflows and the chart
-	@scripts/test.sh $(LINTS) clippy
+	@scripts/test.sh $(LINTS) $(SYSTEM_LINTS) clippy
 
 fmt: ## Format the Rust code
 	@cargo fmt --all

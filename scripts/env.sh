@@ -4,6 +4,8 @@ set -euo pipefail
 
 ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
 cd "$ROOT"
+# Without HOME, the tilde stands for the home folder of the account.
+export HOME=${HOME:-~}
 
 ACTIONLINT=1.7.12
 # Only apt has Alertmanager, in one version per distribution: 0.25 in Debian 12.
@@ -38,6 +40,7 @@ SHOP_PROGRAMS=1
 TICKET_PROGRAMS=1
 SMOLLM=SmolLM2-135M-Instruct
 STANDARD_WEBHOOKS=1.4.2
+TRUNK=0.21.14
 VALKEY=9.1.0
 RUST=$(awk -F'"' '$1 ~ /^channel/ { print $2 }' rust-toolchain.toml)
 # The command must have the same version as the crate.
@@ -54,7 +57,7 @@ UNAVAILABLE=69
 PATH=$TOOLS/bindgen-$WASM_BINDGEN/bin:$TOOLS/cargo-deny-$CARGO_DENY/bin:$TOOLS/binaryen-$BINARYEN/node_modules/.bin:$TOOLS/esbuild-$ESBUILD/node_modules/.bin:$PATH
 PATH=$TOOLS/actionlint-$ACTIONLINT:$TOOLS/cluster-$KUBERNETES:$TOOLS/gitea-$GITEA:$TOOLS/helm-$HELM:$PATH
 PATH=$TOOLS/grpcurl-$GRPCURL:$TOOLS/helmfile-$HELMFILE:$TOOLS/oxlint-$OXLINT/node_modules/.bin:$TOOLS/shellcheck-$SHELLCHECK:$PATH
-export PATH
+export PATH=$TOOLS/trunk-$TRUNK:$PATH
 
 say() { printf '%s\n' "== $*"; }
 
@@ -63,11 +66,16 @@ die() {
   exit 1
 }
 
-# Exits because a prerequisite is missing. test.sh then reports the stage as skipped.
-unavailable() {
-  printf '%s\n' "opsdeck: $*" >&2
-  exit $UNAVAILABLE
-}
+has() { command -v "$1" >/dev/null; }
+
+is_root() { [ "$(id -u)" = 0 ]; }
+
+# Of the systems with apt, only Debian has Chromium as a package. Ubuntu has a snap.
+is_debian() { has apt-get && grep -qsx ID=debian /etc/os-release; }
+
+has_wasm_target() { [ -d "$("${RUSTC:-rustc}" --print sysroot)/lib/rustlib/wasm32-unknown-unknown" ]; }
+
+has_rust_linters() { cargo fmt --version >/dev/null 2>&1 && cargo clippy --version >/dev/null 2>&1; }
 
 # python_packages FILE: prints the folder for the packages of a requirements file. The name changes
 # with the file and with the version of Python.
@@ -78,9 +86,12 @@ python_packages() {
 needs_libraries() { [[ $(ldd "$1" 2>/dev/null) = *'=>'* ]]; }
 
 find_chromium() {
-  local name
+  local name playwright=${XDG_CACHE_HOME:-$HOME/.cache}/ms-playwright
+  [ "$(uname)" != Darwin ] || playwright=$HOME/Library/Caches/ms-playwright
   # The headless shell opens pages about a third faster than the whole browser.
-  for name in "${CHROMIUM:-chromium-headless-shell}" chromium google-chrome; do
+  for name in "${CHROMIUM:-chromium-headless-shell}" chromium google-chrome \
+    "${PLAYWRIGHT_BROWSERS_PATH:-$playwright}"/chromium_headless_shell-*/*/*headless?shell \
+    chromium-browser '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'; do
     command -v "$name" && return
     [ -z "${CHROMIUM:-}" ] || break
   done

@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """Measures time and peak memory of `opsdeck diagnose` on large recordings and a large cluster.
 
-Needs Linux, curl, openssl, and etcd and kube-apiserver in PATH. See developers/figures.md.
+Needs Linux, curl, openssl, and etcd and kube-apiserver in PATH. See developers/measuring.md.
 """
 
 import argparse

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # node.sh COMMAND…: starts a Kubernetes cluster with one real node, and runs COMMAND with its
-# kubeconfig. `node.sh bash` opens a shell. `node.sh --check` fails if this machine cannot run a node.
+# kubeconfig. `node.sh bash` opens a shell.
 #
 # The node and COMMAND have their own network, mount and process namespaces. They cannot reach any
 # other host, and the kernel removes their processes, mounts and firewall rules when COMMAND ends.
@@ -22,14 +22,6 @@ stand_in=${CHATCLI_STAND_IN:-$TARGET/debug/chatcli-stand-in}
 # Prints the mount points of cgroups: one for version 2, one per controller for version 1.
 cgroup_mounts() {
   findmnt --noheadings --list --types cgroup,cgroup2 --output TARGET
-}
-
-check() {
-  [ "$(id -u)" = 0 ] || unavailable "the node needs root"
-  "${UNSHARE[@]}" true 2>/dev/null || unavailable "the node needs the permission to create Linux namespaces"
-  [ -w /sys/fs/cgroup/cgroup.procs ] || [ -w /sys/fs/cgroup/memory/cgroup.procs ] ||
-    unavailable "the node needs writable cgroups in /sys/fs/cgroup"
-  [ -d /proc/sys/net/bridge ] || unavailable "the node needs a kernel module: run modprobe br_netfilter"
 }
 
 remove_cgroups() {
@@ -248,12 +240,9 @@ END
   wait_for "the controller manager" kubectl get serviceaccount default
 }
 
-[ $# -gt 0 ] || die "usage: node.sh --check|COMMAND…"
-if [ "$1" = --check ]; then
-  check
-elif [ -z "${NODE_CGROUP:-}" ]; then
-  check
-  [ -x "$binary" ] || die "$binary is missing: run make server, or set OPSDECK_BIN"
+[ $# -gt 0 ] || die "usage: node.sh COMMAND…"
+if [ -z "${NODE_CGROUP:-}" ]; then
+  [ -x "$binary" ] || die "$binary is missing: run scripts/test.sh build, or set OPSDECK_BIN"
   [ -x "$stand_in" ] || die "$stand_in is missing: run scripts/test.sh build, or set CHATCLI_STAND_IN"
   scripts/tools.sh node
   export NODE_CGROUP=opsdeck-node-$$

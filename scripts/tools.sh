@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
-# tools.sh GROUP: installs the missing tools of a group. Exits with $UNAVAILABLE and names what to
-# install if that is not possible. Only the groups `alerting`, `browser` and `node` may need root.
+# tools.sh GROUP…: checks the groups with prerequisites.sh, and installs their missing tools. It never
+# calls sudo, because a stage in the background cannot ask for a password. Only root uses apt.
 #
 # The groups `rust`, `dev_bundle` and `build` also run on macOS: use only Bash 3.2 and POSIX tools.
 # shellcheck source=scripts/env.sh
@@ -8,30 +8,15 @@ source "$(dirname "$0")/env.sh"
 
 CONDA_CLIENT=$(command -v micromamba || command -v conda || true)
 
-require() {
-  command -v "$1" >/dev/null || unavailable "$1 is missing: $2"
-}
-
-as_root() {
-  if [ "$(id -u)" = 0 ]; then "$@"; else sudo "$@"; fi
-}
-
-# apt_update PACKAGE…: loads the package lists, or names the packages if apt cannot be used.
-apt_update() {
-  command -v apt-get >/dev/null || unavailable "missing: $*: install them with your system's package manager"
-  [ "$(id -u)" = 0 ] || command -v sudo >/dev/null || unavailable "missing: $*: run as root: apt-get install $*"
-  as_root apt-get update -qq
-}
-
 # apt_install COMMAND[:PACKAGE]…: installs the packages of missing commands. By default, a package has
 # the name of its command.
 apt_install() {
   local missing=()
-  for entry in "$@"; do command -v "${entry%:*}" >/dev/null || missing+=("${entry#*:}"); done
+  for entry in "$@"; do has "${entry%:*}" || missing+=("${entry#*:}"); done
   [ ${#missing[@]} -gt 0 ] || return 0
-  apt_update "${missing[@]}"
+  apt-get update -qq
   say "Installing ${missing[*]}"
-  as_root env DEBIAN_FRONTEND=noninteractive apt-get install -qq --yes --no-install-recommends "${missing[@]}" >/dev/null
+  DEBIAN_FRONTEND=noninteractive apt-get install -qq --yes --no-install-recommends "${missing[@]}" >/dev/null
 }
 
 # cached NAME COMMAND…: runs COMMAND with a new folder as its last argument and keeps the folder as
@@ -64,7 +49,7 @@ install_crate() {
 
 # unpack_apt_package PACKAGE ROOT. An installation would also start the service of the package.
 unpack_apt_package() {
-  apt_update "$1"
+  apt-get update -qq
   (cd "$2" && apt-get download -qq "$1" && dpkg-deb --extract ./*.deb . && rm ./*.deb)
 }
 
@@ -89,69 +74,40 @@ install_conda_programs() {
 }
 
 # from_conda NAME PACKAGE=VERSION…: installs programs from conda-forge as $TOOLS/NAME.
-from_conda() {
-  [ -d "$TOOLS/$1" ] || [ -n "$CONDA_CLIENT" ] || unavailable "micromamba is missing: install it, or conda, to download $1"
-  cached "$1" install_conda_programs "${@:2}"
-}
+from_conda() { cached "$1" install_conda_programs "${@:2}"; }
 
 # program_from_conda COMMAND VERSION [PACKAGE]. Without a conda client, any installed version will do.
 program_from_conda() {
-  if [ -z "$CONDA_CLIENT" ] && command -v "$1" >/dev/null; then return; fi
+  if [ -z "$CONDA_CLIENT" ] && has "$1"; then return; fi
   from_conda "$1-$2" "${3:-$1}=$2"
 }
 
 # from_pypi FILE: installs the packages of a requirements file.
 from_pypi() {
-  for_python
   local folder
   folder=$(python_packages "$1")
-  [ -d "$folder" ] || python3 -m pip --version >/dev/null 2>&1 ||
-    unavailable "pip is missing: install it, on Debian: apt-get install python3-pip"
   cached "${folder##*/}" install_python_packages "$1"
 }
 
-require_cargo() {
-  require "${CARGO:-cargo}" "install Rust $RUST from https://rustup.rs"
-}
-
-require_nodejs() {
-  require node "install Node.js 20 or newer from https://nodejs.org"
-  require npm "install npm, which comes with Node.js"
-  [ "$(node -p 'parseInt(process.versions.node)')" -ge 20 ] || unavailable "Node.js $(node -v) is too old: install 20 or newer"
-}
-
-has_wasm_target() {
-  [ -d "$("${RUSTC:-rustc}" --print sysroot)/lib/rustlib/wasm32-unknown-unknown" ]
-}
-
 for_rust() {
-  require_cargo
   if ! "${RUSTC:-rustc}" --version >/dev/null 2>&1; then
-    require rustup "install it from https://rustup.rs"
     say "Installing Rust $RUST"
     rustup toolchain install "$RUST" --no-self-update --profile minimal --component rustfmt,clippy \
       --target wasm32-unknown-unknown
   fi
   # The active toolchain can differ from rust-toolchain.toml, because `cargo install` ignores that file.
-  if ! has_wasm_target && command -v rustup >/dev/null; then
+  if ! has_wasm_target; then
     say "Installing Rust's target for WebAssembly"
     rustup target add wasm32-unknown-unknown
   fi
-  has_wasm_target || unavailable "Rust's target wasm32-unknown-unknown is missing: install it, or use Rust from https://rustup.rs"
 }
 
 for_lint_rust() {
   for_rust
-  if cargo fmt --version >/dev/null 2>&1 && cargo clippy --version >/dev/null 2>&1; then return; fi
-  require rustup "install it from https://rustup.rs, or install rustfmt and Clippy"
-  rustup component add rustfmt clippy
+  has_rust_linters || rustup component add rustfmt clippy
 }
 
 for_dev_bundle() {
-  # All checks come first, so that a missing program does not show up after a long installation.
-  require_cargo
-  require cc "install a C compiler, on Debian: apt-get install build-essential, on macOS: xcode-select --install"
-  require_nodejs
   for_rust
   cached "bindgen-$WASM_BINDGEN" install_crate --locked --path scripts/bindgen
   cached "esbuild-$ESBUILD" install_npm_package "esbuild@$ESBUILD"
@@ -163,26 +119,21 @@ for_build() {
 }
 
 install_end2end_packages() {
-  require_nodejs
   cmp -s end2end/package-lock.json end2end/node_modules/.installed && return
   say "Installing the packages of the browser tests"
-  npm ci --silent --no-audit --no-fund --prefix end2end
+  npm ci --loglevel=error --no-audit --no-fund --prefix end2end
   cp end2end/package-lock.json end2end/node_modules/.installed
 }
 
 for_browser() {
   install_end2end_packages
-  find_chromium >/dev/null && return
-  [ -z "${CHROMIUM:-}" ] || die "CHROMIUM=$CHROMIUM is not a program: correct the variable, or unset it"
-  apt_install chromium-headless-shell
+  find_chromium >/dev/null || apt_install chromium-headless-shell
 }
 
 for_lint_js() {
   install_end2end_packages
   cached "oxlint-$OXLINT" install_npm_package "oxlint@$OXLINT"
 }
-
-for_python() { require python3 "install Python 3.11 or newer"; }
 
 for_lint_python() { from_pypi scripts/lint-requirements.txt; }
 
@@ -196,23 +147,19 @@ for_actionlint() { program_from_conda actionlint "$ACTIONLINT"; }
 
 for_helm() { program_from_conda helm "$HELM" kubernetes-helm; }
 
-for_gitea() {
-  require git "install it, on Debian: apt-get install git"
-  program_from_conda gitea "$GITEA"
-}
+for_trunk() { program_from_conda trunk "$TRUNK"; }
 
 for_cluster() {
   from_conda "cluster-$KUBERNETES" kubernetes-{client,node,server}"=$KUBERNETES" "etcd=$ETCD" "coredns=$COREDNS"
   for_helm
   from_conda "helm-$HELM_4" "kubernetes-helm=$HELM_4"
   from_conda "kustomize-$KUSTOMIZE" "kustomize=$KUSTOMIZE"
-  for_gitea
+  program_from_conda gitea "$GITEA"
   program_from_conda grpcurl "$GRPCURL"
 }
 
 # install_argo_cd ROOT. The package of the command also has the controllers.
 install_argo_cd() {
-  [ -n "$CONDA_CLIENT" ] || unavailable "micromamba is missing: install it, or conda, to download Argo CD"
   "$CONDA_CLIENT" create --quiet --yes --override-channels --channel conda-forge --prefix "$1/environment" \
     "argocd-cli=$ARGO_CD" "valkey-server=$VALKEY"
   # Argo CD's image has this script. It prints nothing for an unsigned commit.
@@ -223,8 +170,6 @@ install_argo_cd() {
 for_argo_cd() { cached "argo-cd-$ARGO_CD" install_argo_cd; }
 
 for_alerting() {
-  require_nodejs
-  require dpkg-deb "Alertmanager comes from apt, so use Debian or Ubuntu"
   from_conda "mailpit-$MAILPIT" "mailpit=$MAILPIT"
   from_conda "prometheus-$PROMETHEUS" "prometheus=$PROMETHEUS"
   cached "standardwebhooks-$STANDARD_WEBHOOKS" install_npm_package "standardwebhooks@$STANDARD_WEBHOOKS"
@@ -234,7 +179,7 @@ for_alerting() {
   # This build of Alertmanager reads its templates only from their installed place.
   local templates=/usr/share/prometheus/alertmanager
   [ -f $templates/default.tmpl ] ||
-    as_root install -D --mode 644 --target-directory $templates "$TOOLS/alertmanager-$ALERTMANAGER$templates"/*.tmpl
+    install -D --mode 644 --target-directory $templates "$TOOLS/alertmanager-$ALERTMANAGER$templates"/*.tmpl
 }
 
 # install_llama ROOT. The server needs the libraries of its conda environment.
@@ -247,12 +192,10 @@ install_test_model() {
   from_pypi scripts/model-requirements.txt
   PYTHONPATH=$(python_packages scripts/model-requirements.txt) HF_HUB_DISABLE_PROGRESS_BARS=1 \
     python3 scripts/test-model.py "HuggingFaceTB/$SMOLLM" "$1" ||
-    unavailable "cannot download $SMOLLM: check the access to huggingface.co"
+    die "cannot download $SMOLLM: check the access to huggingface.co"
 }
 
 for_model() {
-  [ -d "$TOOLS/llama-$LLAMA_CPP" ] || [ -n "$CONDA_CLIENT" ] ||
-    unavailable "micromamba is missing: install it, or conda, to download llama.cpp"
   cached "llama-$LLAMA_CPP" install_llama
   cached "model-$SMOLLM" install_test_model
 }
@@ -260,7 +203,7 @@ for_model() {
 # unpack_system ROOT PACKAGE…: unpacks a small Debian system with Python for an image.
 unpack_system() {
   local packages=(base-files coreutils dash "${@:2}")
-  apt_update "${packages[@]}"
+  apt-get update -qq
   mkdir -p "$1/apt/archives/partial"
   # With an empty list of installed packages, apt also downloads all dependencies.
   apt-get install -qq --yes --download-only --no-install-recommends -o Dir::State::status=/dev/null \
@@ -273,7 +216,7 @@ unpack_system() {
   printf '%s\n' root:x:0:0::/:/bin/sh nobody:x:65534:65534::/:/bin/sh postgres:x:999:999::/:/bin/sh >"$1/etc/passwd"
   printf '%s\n' root:x:0: nogroup:x:65534: postgres:x:999: >"$1/etc/group"
   # Otherwise, each pod compiles the libraries when it starts.
-  as_root chroot "$1" /usr/bin/python3 -m compileall -qq /usr/lib
+  chroot "$1" /usr/bin/python3 -m compileall -qq /usr/lib
 }
 
 install_shop_programs() {
@@ -296,8 +239,6 @@ for_node() {
 
 # build_previous_release ROOT. Without the dashboard, because the upgrade test uses only the API.
 build_previous_release() {
-  git cat-file -e "$PREVIOUS_RELEASE" 2>/dev/null ||
-    unavailable "Git lacks $PREVIOUS_RELEASE: run git fetch --unshallow --tags"
   git archive --prefix source/ "$PREVIOUS_RELEASE" | tar --extract --directory "$1"
   (cd "$1/source" && OPSDECK_EMBED_BUNDLE=false CARGO_INCREMENTAL=0 \
     "${CARGO:-cargo}" build --locked --package opsdeck --target-dir target)
@@ -306,6 +247,7 @@ build_previous_release() {
 }
 
 for_previous_release() {
+  [ -z "${OPSDECK_PREVIOUS_BIN:-}" ] || return 0
   for_rust
   cached "opsdeck-$PREVIOUS_RELEASE" build_previous_release
 }
@@ -324,7 +266,6 @@ install_libfuzzer() {
 
 for_fuzz() {
   for_rust
-  require c++ "install a C++ compiler, on Debian: apt-get install build-essential"
   cached "libfuzzer-$LIBFUZZER_SYS-$RUST" install_libfuzzer
 }
 
@@ -333,5 +274,9 @@ for_deny() {
   cached "cargo-deny-$CARGO_DENY" install_crate cargo-deny --version "$CARGO_DENY" --locked
 }
 
-declare -F "for_${1:-}" >/dev/null || die "usage: tools.sh $(compgen -A function for_ | cut -c 5- | paste -s -d '|' -)"
-"for_$1"
+[ $# -gt 0 ] || die "usage: tools.sh $(compgen -A function for_ | cut -c 5- | paste -s -d '|' -)…"
+scripts/prerequisites.sh "$@"
+for group in "$@"; do
+  # Some groups have only prerequisites.
+  if declare -F "for_$group" >/dev/null; then "for_$group"; fi
+done

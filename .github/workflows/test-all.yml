@@ -19,9 +19,22 @@ jobs:
           # The upgrade test builds the previous release.
           fetch-depth: 0
       - uses: ./.github/actions/setup
+      # "Re-run failed jobs" continues with the open stages. Each new run starts with none passed.
+      - uses: actions/cache/restore@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        with:
+          path: .passed-stages
+          key: passed-${{ github.run_id }}-${{ github.run_attempt }}
+          restore-keys: passed-${{ github.run_id }}-
       - run: sudo modprobe --all br_netfilter overlay
       # With the home folder of the runner, root uses the same toolchain and caches.
       - run: sudo --preserve-env env "PATH=$PATH" "HOME=$HOME" make test-all
+        # Less than the limit of the job, so that the passed stages are saved.
+        timeout-minutes: 285
       - name: Let the runner save the caches
         if: always()
         run: sudo chown --recursive "$USER" . ~/.cache ~/.cargo ~/.rustup
+      - uses: actions/cache/save@27d5ce7f107fe9357f9df03efb73ab90386fccae # v5.0.5
+        if: failure() || cancelled()
+        with:
+          path: .passed-stages
+          key: passed-${{ github.run_id }}-${{ github.run_attempt }}

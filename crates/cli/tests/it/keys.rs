@@ -195,6 +195,7 @@ fn key_shares_seat_of_renamed_creator() {
 }
 
 #[tokio::test]
+#[cfg_attr(not(target_os = "linux"), ignore = "needs prlimit")]
 async fn failed_write_leaves_list_intact() {
     let site = Site::start(KEYS, 0o640).await;
     // The limit lies within the name of the new entry.

@@ -1,0 +1,100 @@
+import re
+
+import pytest
+from conftest import ROOT
+
+
+def problems(result):
+    """Returns the entries of the message that have a remedy."""
+    return re.findall(r"^- (.*)\n    \S", result.stdout, re.MULTILINE)
+
+
+@pytest.mark.parametrize(
+    ("command", "names"),
+    [
+        ("make run", ["C compiler", "Rust", "Node.js"]),
+        ("make test", ["C compiler", "Rust", "python3", "curl", "Node.js", "Chromium", "openssl", "prlimit"]),
+    ],
+)
+def test_one_message_lists_everything(bare, command, names):
+    result = bare.run(command)
+    assert result.returncode != 0
+    for name, problem in zip(names, problems(result), strict=True):
+        assert name in problem
+    assert not (bare.checkout / "target").exists()
+
+
+def test_make_test_needs_no_conda_or_root(machine):
+    assert machine.run("make test").returncode == 0
+    assert {"e2e", "rust"} < set(machine.stages_run())
+
+
+def test_missing_browser_stops_all_without_sudo(machine):
+    machine.remove("chromium")
+    for name in ["sudo", "apt-get"]:
+        machine.install(name, f"echo {name} >>~/started")
+    result = machine.run("make test")
+    assert result.returncode != 0
+    assert problems(result) == ["Neither Chromium nor Chrome is installed."]
+    assert machine.stages_run() == []
+
+
+def test_check_starts_no_download_of_rust(machine):
+    machine.install("rustup", '[ "$*" = "toolchain list" ] && echo stable || echo download >>~/started')
+    for name in ["cargo", "rustc"]:
+        machine.remove(name)
+        (machine.bin / name).symlink_to("rustup")
+    assert machine.run("scripts/prerequisites.sh lint_rust").returncode == 0
+    assert machine.stages_run() == []
+
+
+def test_browser_of_playwright_is_found(machine):
+    folder = machine.home / ".cache/ms-playwright/chromium_headless_shell-1/chrome-headless-shell-linux64"
+    folder.mkdir(parents=True)
+    (machine.bin / "chromium").rename(folder / "chrome-headless-shell")
+    assert machine.run("scripts/prerequisites.sh browser").returncode == 0
+
+
+@pytest.mark.parametrize(
+    ("program", "script", "problem"),
+    [
+        ("node", "echo v20.0.0", "Found: v20.0.0"),
+        ("node", "echo v21.7.3", "Found: v21.7.3"),
+        ("node", "echo v22.9.0", "Found: v22.9.0"),
+        ("python3", "echo Python 3.9.18", "Found: Python 3.9.18"),
+        ("python3", '[ "$1" = --version ] && echo Python 3.12.1', "has no pip"),
+        ("rustc", "echo rustc 1.63.0", "Found: 1.63.0"),
+        ("cc", "exit 1", "No C compiler"),
+        ("chromium", "exit 127", "does not start"),
+    ],
+)
+def test_unusable_program_is_named(machine, program, script, problem):
+    machine.install(program, script)
+    [found] = problems(machine.run("make test"))
+    assert problem in found
+
+
+@pytest.mark.parametrize(("version", "group"), [("18.0", "dev_bundle"), ("20.19", "lint_js"), ("22.12", "lint_js")])
+def test_oldest_nodejs_is_accepted(machine, version, group):
+    machine.install("node", f"echo v{version}.0")
+    assert machine.run(f"scripts/prerequisites.sh {group}").returncode == 0
+
+
+@pytest.mark.parametrize("command", ["make run", "make test"])
+def test_unwritable_home_names_the_variables(machine, command):
+    result = machine.run(command, HOME="/dev/null")
+    for variable in ["XDG_CACHE_HOME", "CARGO_HOME", "npm_config_cache"]:
+        assert f"export {variable}=" in result.stdout
+
+
+def test_existing_build_needs_less_disk(machine):
+    machine.set_free_gb(2)
+    [problem] = problems(machine.run("make test"))
+    assert "of free disk space, and has 2048 MB" in problem
+    machine.install("du", f"echo {50 * 1024 * 1024}")
+    assert machine.run("make test").returncode == 0
+
+
+def test_each_group_of_tools_has_checks(machine):
+    groups = re.findall(r"^for_(\w+)\(\)", (ROOT / "scripts/tools.sh").read_text(), re.MULTILINE)
+    assert "Some stages need root." in problems(machine.run(f"scripts/prerequisites.sh {' '.join(groups)}"))
