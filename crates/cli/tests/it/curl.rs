@@ -1,32 +1,11 @@
 //! The API as people use it with curl.
 
-use crate::{
-    preview::{get, preview},
-    test_app::{OPERATOR, TestApp, VIEWER},
-};
-use opsdeck_testkit::process::ServerProcess;
-use serde_json::Value;
-use std::process::Command;
+use crate::test_app::{OPERATOR, TestApp, VIEWER};
 
 #[tokio::test]
-async fn curl_lines_of_readme_list_objects() {
-    let server = ServerProcess::start(&mut preview()).await;
-    let readme = include_str!("../../../../README.md").replace("127.0.0.1:8085", &server.address.to_string());
-    let kinds = readme.lines().filter(|line| line.starts_with("curl ")).map(|line| {
-        let output = Command::new("sh")
-            .args(["-c", line])
-            .env("no_proxy", "*")
-            .output()
-            .unwrap();
-        let list: Value = serde_json::from_slice(&output.stdout).expect(line);
-        assert!(list["items"][0].is_object(), "{line}: {list}");
-        list["kind"].clone()
-    });
-    assert_eq!(
-        Vec::from_iter(kinds),
-        ["IncidentList", "InstanceList", "ApprovalRequestList"]
-    );
-    assert!(get(server.address, "/api/v1").text.contains("/docs/api"));
+async fn api_root_names_the_reference() {
+    let app = TestApp::with_sample_data().await;
+    assert!(app.get("/api/v1").key(VIEWER).send().await.text.contains("/docs/api"));
 }
 
 #[tokio::test]

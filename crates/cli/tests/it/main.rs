@@ -72,6 +72,7 @@ mod postmortem_writes;
 mod postmortem_writing;
 mod preview;
 mod races;
+mod readme;
 mod released_commands;
 mod reliability;
 mod remote_commands;
