@@ -73,6 +73,12 @@ is_root() { [ "$(id -u)" = 0 ]; }
 # Of the systems with apt, only Debian has Chromium as a package. Ubuntu has a snap.
 is_debian() { has apt-get && grep -qsx ID=debian /etc/os-release; }
 
+# Succeeds if a call of rustc would make rustup download the toolchain, which takes minutes.
+lacks_toolchain() {
+  [ -z "${RUSTUP_TOOLCHAIN:-}" ] && [ "$(command -v "${RUSTC:-rustc}")" -ef "$(command -v rustup)" ] &&
+    [[ $(cd / && rustup toolchain list 2>/dev/null) != *"$RUST"* ]]
+}
+
 has_wasm_target() { [ -d "$("${RUSTC:-rustc}" --print sysroot)/lib/rustlib/wasm32-unknown-unknown" ]; }
 
 has_rust_linters() { cargo fmt --version >/dev/null 2>&1 && cargo clippy --version >/dev/null 2>&1; }

@@ -178,12 +178,6 @@ check_rust() {
   fi
 }
 
-# Succeeds if a call of rustc would make rustup download the toolchain, which takes minutes.
-lacks_toolchain() {
-  [ -z "${RUSTUP_TOOLCHAIN:-}" ] && [ "$(command -v "${RUSTC:-rustc}")" -ef "$(command -v rustup)" ] &&
-    [[ $(cd / && rustup toolchain list 2>/dev/null) != *"$RUST"* ]]
-}
-
 # from_rustup PART: checks that tools.sh can add a missing part to the toolchain.
 from_rustup() {
   if has rustup; then

@@ -90,7 +90,7 @@ from_pypi() {
 }
 
 for_rust() {
-  if ! "${RUSTC:-rustc}" --version >/dev/null 2>&1; then
+  if lacks_toolchain; then
     say "Installing Rust $RUST"
     rustup toolchain install "$RUST" --no-self-update --profile minimal --component rustfmt,clippy \
       --target wasm32-unknown-unknown
