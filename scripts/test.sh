@@ -1,7 +1,7 @@
 #!/usr/bin/env bash
 # test.sh [--resume|--status] STAGE…: checks the prerequisites of all stages, runs the stages in
-# order, and stops at the first failure. Prints the duration of each stage, its share of the run, and
-# its number of tests. Stages that start a server use the binary of `build` or `embed`.
+# order, and stops at the first failure. Prints the duration of each stage, its share of the run,
+# and its number of tests. Stages that start a server use the binary of `build` or `embed`.
 #
 # +STAGE,STAGE… runs these stages in the background, beside the following ones, because many tests
 # mostly wait for timers. Their output and their failure follow when the current stage has ended.

@@ -1,6 +1,7 @@
 #!/usr/bin/env bash
-# tools.sh GROUP…: checks the groups with prerequisites.sh, and installs their missing tools. It never
-# calls sudo, because a stage in the background cannot ask for a password. Only root uses apt.
+# tools.sh GROUP…: checks the groups with prerequisites.sh, and installs their missing tools. It
+# never calls sudo, because a stage in the background cannot ask for a password.
+# Only root uses apt.
 #
 # The groups `rust`, `dev_bundle` and `build` also run on macOS: use only Bash 3.2 and POSIX tools.
 # shellcheck source=scripts/env.sh

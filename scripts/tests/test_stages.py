@@ -141,7 +141,7 @@ def test_make_test_all_has_every_stage(clone):
     ],
 )
 def test_stage_lists_the_pages_that_it_reads(bare, stage, sources):
-    search = ["git", "-c", "safe.directory=*", "grep", "-hoE", r'(docs|developers)/[a-z/-]+\.md"', "--"]
+    search = ["git", "grep", "--no-index", "-IhoE", r'(docs|developers)/[a-z/-]+\.md"', "--"]
     found = subprocess.run([*search, *sources.split()], cwd=ROOT, capture_output=True, text=True)
     assert not found.stderr
     listed = bare.run(f"source scripts/stages.sh; docs_of {stage}").stdout.split()

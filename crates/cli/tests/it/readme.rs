@@ -31,8 +31,8 @@ fn shell(script: &str, folder: &TempDir) -> Output {
     command.output().unwrap()
 }
 
-/// Runs the `console` blocks of a text, and returns the number of compared outputs. `…` in an output
-/// stands for any text.
+/// Runs the `console` blocks of a text, and returns the number of compared outputs. `…` in an
+/// output stands for any text.
 fn run_examples(text: &str, server: &ServerProcess, folder: &TempDir) -> usize {
     let text = text.replace("127.0.0.1:8085", &server.address.to_string());
     let mut variables = String::new();
