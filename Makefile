@@ -5,6 +5,8 @@ SHELL := bash
 	measure-busy bench lint fmt deny bundle shots
 
 TARGET_DIR := $(or $(CARGO_TARGET_DIR),$(CURDIR)/target)
+# Overrides `build.target-dir` of the user's Cargo configuration, as scripts/env.sh does.
+export CARGO_BUILD_TARGET_DIR := $(TARGET_DIR)
 # A selection of packages would change the features of dependencies, and compile them again.
 CARGO_TEST := cargo test --workspace --locked
 # Incremental compilation slows down a first build, and fills gigabytes. While you edit, set it to 1.

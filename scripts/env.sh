@@ -2,7 +2,8 @@
 # Sourced by the other scripts: versions and locations of the tools, and output helpers.
 set -euo pipefail
 
-ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd)
+# Without symbolic links, as in the paths that Cargo and Ruff print.
+ROOT=$(cd "$(dirname "${BASH_SOURCE[0]}")/.." && pwd -P)
 cd "$ROOT"
 # Without HOME, the tilde stands for the home folder of the account.
 export HOME=${HOME:-~}
@@ -48,7 +49,10 @@ WASM_BINDGEN=$(awk -F'"' '/^name = / { name = $2 } /^version = / && name == "was
 
 # Tools are shared by all checkouts of a user and keyed by version.
 TOOLS=${XDG_CACHE_HOME:-$HOME/.cache}/opsdeck/tools
-TARGET=${CARGO_TARGET_DIR:-$ROOT/target}
+TARGET=${CARGO_TARGET_DIR:-target}
+[[ $TARGET = /* ]] || TARGET=$ROOT/$TARGET
+# Overrides `build.target-dir` of the user's Cargo configuration, or the tests would run an old binary.
+export CARGO_BUILD_TARGET_DIR=$TARGET
 SITE=${OPSDECK_SITE:-$ROOT/target/site}
 
 # The exit status for a prerequisite that the scripts cannot install (EX_UNAVAILABLE of sysexits.h).
@@ -91,6 +95,7 @@ python_packages() {
 
 needs_libraries() { [[ $(ldd "$1" 2>/dev/null) = *'=>'* ]]; }
 
+# Prints the first browser that starts.
 find_chromium() {
   local name playwright=${XDG_CACHE_HOME:-$HOME/.cache}/ms-playwright
   [ "$(uname)" != Darwin ] || playwright=$HOME/Library/Caches/ms-playwright
@@ -98,7 +103,7 @@ find_chromium() {
   for name in "${CHROMIUM:-chromium-headless-shell}" chromium google-chrome \
     "${PLAYWRIGHT_BROWSERS_PATH:-$playwright}"/chromium_headless_shell-*/*/*headless?shell \
     chromium-browser '/Applications/Google Chrome.app/Contents/MacOS/Google Chrome'; do
-    command -v "$name" && return
+    "$name" --version >/dev/null 2>&1 && command -v "$name" && return
     [ -z "${CHROMIUM:-}" ] || break
   done
   return 1

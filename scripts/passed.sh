@@ -1,4 +1,4 @@
-# shellcheck shell=bash
+# shellcheck shell=bash disable=SC2154 # test.sh sets $lock.
 # Sourced by test.sh: records each passed stage with the tree that it ran on.
 
 # One line for each pass: the stage, the hash of its inputs, and for people the commit and the time.
@@ -39,10 +39,18 @@ inputs_of() {
 # has_passed STAGE TREE
 has_passed() { grep -qs "^$1 $(inputs_of "$1" "$2") " "$PASSED"; }
 
+# Prints the tree without the files that were written during the run, because an edit can have been
+# undone, as by `git stash pop`.
+list_unwritten() {
+  list_tree | while IFS=$'\t' read -r entry path; do
+    [ "$path" -nt "$lock" ] || printf '%s\t%s\n' "$entry" "$path"
+  done
+}
+
 # Records nothing after an edit during the run: the stage may have seen parts of both trees.
 record_pass() {
   local inputs tree
-  tree=$(list_tree)
+  tree=$(list_unwritten)
   # A build reads no docs. No later stage could count, so the run stops.
   [ "$(inputs_of build "$tree")" = "$(inputs_of build "$start_tree")" ] ||
     die "the code has changed during the stage $1: see git status, and start again"

@@ -7,8 +7,8 @@
 source "$(dirname "$0")/env.sh"
 
 # The size of the target folder after each command, with room for the tools and the linker.
-RUN_DISK_GB=5
-TEST_DISK_GB=8
+RUN_DISK_GB=4
+TEST_DISK_GB=7
 
 INSTALL_CONDA='bash <(curl -fsSL https://micro.mamba.pm/install.sh)'
 INSTALL_NODEJS='curl -fsSL https://raw.githubusercontent.com/nvm-sh/nvm/v0.40.3/install.sh | bash && . ~/.nvm/nvm.sh && nvm install 24'
@@ -16,12 +16,15 @@ INSTALL_NODEJS='curl -fsSL https://raw.githubusercontent.com/nvm-sh/nvm/v0.40.3/
 INSTALL_PYTHON='curl -fsSL https://astral.sh/uv/install.sh | sh && export PATH="$HOME/.local/bin:$PATH" && uv python install --default 3.13'
 INSTALL_RUST='curl -fsSL https://sh.rustup.rs | sh -s -- -y && . ~/.cargo/env'
 
+NPM_CACHE=${npm_config_cache:-${NPM_CONFIG_CACHE:-$HOME/.npm}}
+
 groups=" $* " checked=' ' report=''
 
 # --- Helpers
 
 # missing PROBLEM REMEDY…: adds an entry to the report, once.
 missing() {
+  [[ $2 != *'curl -'* ]] || check curl
   [[ $report = *"- $1"$'\n'* ]] || report+="- $1"$'\n'$(printf '    %s\n' "${@:2}")$'\n'
 }
 
@@ -84,9 +87,9 @@ free_disk() {
   free=$(df -Pk "$(existing_part "$1")" 2>/dev/null | awk 'NR == 2 { print $4 }') || return 0
   [ "$free" -lt $(($2 * gb)) ] || return 0
   used=$(du -sk "$1/" 2>/dev/null | cut -f1) || true
-  wanted=$(($2 - ${used:-0} / gb))
-  [ $wanted -ge 1 ] || wanted=1
-  [ "$free" -ge $((wanted * gb)) ] || missing "$1 needs $wanted GB of free disk space, and has $((free / 1024)) MB." \
+  wanted=$(($2 * gb - ${used:-0}))
+  [ $wanted -ge $gb ] || wanted=$gb
+  [ "$free" -ge $wanted ] || missing "$1 needs $((wanted / 1024)) MB of free disk space, and has $((free / 1024)) MB." \
     "Free some space, or choose another disk: export $3=FOLDER"
 }
 
@@ -98,15 +101,19 @@ check_test_disk() { free_disk "$TARGET" $TEST_DISK_GB CARGO_TARGET_DIR; }
 
 # Not part of `rust`, because `cargo install` can build from sources that are read-only.
 check_checkout() {
-  local path
+  local path crates=${CARGO_HOME:-$HOME/.cargo}/registry
   writable "$ROOT/target"
   # A run as root leaves such files.
-  for path in .passed-stages end2end/{node_modules,test-results} target/{site,test} "$TARGET/debug"; do
+  for path in "$ROOT"/{.passed-stages,end2end/{node_modules,test-results},target/{ruff,site,test}} \
+    "$TARGET"/{debug,wasm32-unknown-unknown} "$crates"/{cache,index,src} "$NPM_CACHE/_cacache"; do
     [ ! -e "$path" ] || [ -w "$path" ] ||
-      missing "An earlier run has left files of another user." "sudo chown -R $(id -u) '$ROOT' '$TARGET'"
+      missing "An earlier run has left files of another user in ${path%/*}." "sudo chown -R $(id -u) '${path%/*}'"
   done
   writable "$TARGET" CARGO_TARGET_DIR
-  writable "${CARGO_HOME:-$HOME/.cargo}/registry" CARGO_HOME
+  writable "$crates" CARGO_HOME
+  [ -d "${TMPDIR:-/tmp}" ] || missing "The temporary folder ${TMPDIR:-/tmp} does not exist." "Create it, or: export TMPDIR=FOLDER"
+  writable "${TMPDIR:-/tmp}" TMPDIR
+  free_disk "$crates" 1 CARGO_HOME
   free_disk "$TOOLS" 1 XDG_CACHE_HOME
 }
 
@@ -132,7 +139,7 @@ check_conda() {
 check_nodejs() {
   local version wanted='18 or newer' oldest=18.0
   check cache
-  writable "${npm_config_cache:-${NPM_CONFIG_CACHE:-$HOME/.npm}}" npm_config_cache
+  writable "$NPM_CACHE" npm_config_cache
   version=$(node --version 2>/dev/null) || version=''
   if [[ $groups = *' lint_js '* || $groups = *' browser '* ]]; then
     wanted='20.19, or 22.12 or newer' oldest=22.12
@@ -160,7 +167,7 @@ check_pip() {
 # --- The groups of tools.sh
 
 check_rust() {
-  local version install_cc
+  local version install_cc install_rust=$INSTALL_RUST
   install_cc=$(package_command gcc build-essential)
   [ "$(uname)" != Darwin ] || install_cc='xcode-select --install'
   # The command can exist without the headers, and macOS has it even without a compiler.
@@ -172,7 +179,8 @@ check_rust() {
   fi
   version=$("${RUSTC:-rustc}" --version 2>/dev/null | cut -d' ' -f2) || version=''
   if ! has "${CARGO:-cargo}" || ! at_least "$version" "$RUST"; then
-    missing "Rust must be $RUST or newer, with Cargo. Found: ${version:-none}." "$INSTALL_RUST"
+    [ -z "${RUSTUP_TOOLCHAIN:-}" ] || install_rust="rustup toolchain install $RUST && export RUSTUP_TOOLCHAIN=$RUST"
+    missing "Rust must be $RUST or newer, with Cargo. Found: ${version:-none}." "$install_rust"
   elif ! has_wasm_target; then
     from_rustup "the target wasm32-unknown-unknown"
   fi
@@ -194,25 +202,23 @@ check_lint_rust() {
 
 # The programs that the Rust tests start.
 check_rust_tests() {
-  check rust test_disk curl python
+  check rust curl python
   program openssl
   [ "$(uname)" != Linux ] || program prlimit util-linux
 }
 
 check_browser() {
-  local browser playwright remedies=()
+  local playwright remedies=()
   check nodejs
+  ! find_chromium >/dev/null || return 0
   playwright="npx --yes playwright@$(awk -F'"' '$2 == "@playwright/test" { print $4 }' end2end/package.json)"
-  if browser=$(find_chromium); then
-    "$browser" --version >/dev/null 2>&1 ||
-      missing "The browser $browser does not start." "If it lacks libraries: $playwright install-deps chromium" \
-        "Or name another one: export CHROMIUM=PATH"
-  elif [ -n "${CHROMIUM:-}" ]; then
-    missing "CHROMIUM=$CHROMIUM is not a program." "Correct the variable, or unset it."
+  if [ -n "${CHROMIUM:-}" ]; then
+    missing "CHROMIUM=$CHROMIUM does not start." "Correct the variable, or unset it."
   elif ! is_root || ! is_debian; then
-    ! is_debian || remedies+=("$(package_command chromium-headless-shell)")
-    remedies+=("Without root: $playwright install --only-shell chromium")
-    missing "Neither Chromium nor Chrome is installed." "${remedies[@]}" "If you have one elsewhere: export CHROMIUM=PATH"
+    ! is_debian || remedies+=("$(package_command chromium '--no-install-recommends chromium-headless-shell')")
+    missing "Chromium or Chrome is not installed, or does not start." ${remedies[@]+"${remedies[@]}"} \
+      "Without root: $playwright install --only-shell chromium" \
+      "If that one lacks libraries: $playwright install-deps chromium" "If you have one elsewhere: export CHROMIUM=PATH"
   fi
 }
 

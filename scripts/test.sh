@@ -15,12 +15,15 @@ source "$(dirname "$0")/env.sh"
 source scripts/stages.sh
 
 export INSTA_UPDATE=no PYTHONDONTWRITEBYTECODE=1
+unset INSTA_FORCE_PASS
+# Read once, because the stage `embed` sets the variable.
+chosen_binary=${OPSDECK_BIN:-}
 log=$ROOT/target/test lock=$ROOT/target/test.pid
 read -r -a arguments <<<"${ARGS:-}"
 
 # --- Choosing the stages
 
-names_in() { tr '+,' '  ' <<<"$*"; }
+names_in() { tr '+,\t' '   ' <<<"$*"; }
 
 # contains LIST NAME
 contains() { [[ " $1 " = *" $2 "* ]]; }
@@ -54,6 +57,12 @@ check_prerequisites() {
     groups+=" $(tools_of "$name")"
     is_build "$name" || optional+=" $name"
   done
+  # Only here: the stages check their groups again, when the run has used some of the space.
+  if contains "$groups" rust_tests || contains "$groups" cluster; then
+    groups+=" test_disk"
+  elif contains "$groups" rust || contains "$groups" build; then
+    groups+=" run_disk"
+  fi
   # shellcheck disable=SC2086 # One argument for each group.
   scripts/prerequisites.sh $groups && return
   echo "No stage has run. To leave some out, name them: SKIP_STAGES=NAME,NAME" >&2
@@ -92,9 +101,20 @@ print_stages() {
   done <"$log/report"
 }
 
+# Stops the stages that still run, and prints the output of a failure in the background.
+stop_stages() {
+  if [ -n "$background" ] && ! kill -0 "$background" 2>/dev/null && ! wait "$background"; then
+    cat "$log/background.out"
+    say "$(cat "$log/background.stage") FAILED in the background"
+  fi
+  [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
+  # SIGTERM reaches only this script.
+  pkill -P $$ 2>/dev/null || true
+}
+
 summary() {
   local status=$? totals open
-  [ -z "$background" ] || kill -- "-$background" 2>/dev/null || true
+  stop_stages
   open=$(open_stages)
   echo
   print_stages
@@ -110,10 +130,14 @@ summary() {
   elif [ -n "$open" ]; then
     [ -z "$mode" ] || say "Files have changed during the run."
     status=1
+  elif grep -q ' 0 tests' "$log/report" && [ "$(count passed "$log"/*.log)" = 0 ]; then
+    say "ARGS has selected no test."
+    status=1
   fi
   [ -z "$passed_before" ] || say "Passed earlier:$passed_before"
   totals="$(count passed "$log"/*.log) passed, $(count failed "$log"/*.log) failed"
   [ -z "${ARGS:-}" ] || totals+=", with ARGS='$ARGS'"
+  [ -z "$chosen_binary" ] || totals+=", with OPSDECK_BIN=$chosen_binary"
   [ -z "$skipped" ] || totals+=", SKIPPED:$skipped"
   [ -z "$open" ] || totals+=", STILL OPEN:$open"
   printf '== %-14s %4d s\n%s\n' total $SECONDS "$totals"

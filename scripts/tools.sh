@@ -58,10 +58,11 @@ install_npm_package() {
   npm install --loglevel=error --no-save --no-audit --no-fund --prefix "$2" "$1"
 }
 
-# The tests import few of the modules, so compiling all would take longer than it saves.
+# The tests import few of the modules, so compiling all would take longer than it saves. Two common
+# settings of pip would refuse --target.
 install_python_packages() {
-  PIP_ROOT_USER_ACTION=ignore python3 -m pip install --quiet --disable-pip-version-check --no-deps \
-    --no-compile --requirement "$1" --target "$2"
+  PIP_ROOT_USER_ACTION=ignore PIP_USER=0 PIP_REQUIRE_VIRTUALENV=0 python3 -m pip install --quiet --no-input \
+    --disable-pip-version-check --no-deps --no-compile --requirement "$1" --target "$2"
 }
 
 # install_conda_programs PACKAGE=VERSION… ROOT. Keeps only the programs: they need no libraries

@@ -7,7 +7,9 @@ from pathlib import Path
 import pytest
 
 ROOT = Path(__file__).parents[2]
-BASIC_PROGRAMS = "awk bash cat cut date dirname du env git grep make mkdir mktemp mv rm sleep sort tee touch tr uname"
+BASIC_PROGRAMS = (
+    "awk bash cat cut date dirname du env git grep ln make mkdir mktemp mv pkill rm sleep sort tee touch tr uname"
+)
 
 
 class Machine:

@@ -12,8 +12,8 @@ def problems(result):
 @pytest.mark.parametrize(
     ("command", "names"),
     [
-        ("make run", ["C compiler", "Rust", "Node.js"]),
-        ("make test", ["C compiler", "Rust", "python3", "curl", "Node.js", "Chromium", "openssl", "prlimit"]),
+        ("make run", ["C compiler", "curl", "Rust", "Node.js"]),
+        ("make test", ["C compiler", "curl", "Rust", "python3", "Node.js", "Chromium", "openssl", "prlimit"]),
     ],
 )
 def test_one_message_lists_everything(bare, command, names):
@@ -35,7 +35,7 @@ def test_missing_browser_stops_all_without_sudo(machine):
         machine.install(name, f"echo {name} >>~/started")
     result = machine.run("make test")
     assert result.returncode != 0
-    assert problems(result) == ["Neither Chromium nor Chrome is installed."]
+    assert problems(result) == ["Chromium or Chrome is not installed, or does not start."]
     assert machine.stages_run() == []
 
 
@@ -53,6 +53,21 @@ def test_browser_of_playwright_is_found(machine):
     folder.mkdir(parents=True)
     (machine.bin / "chromium").rename(folder / "chrome-headless-shell")
     assert machine.run("scripts/prerequisites.sh browser").returncode == 0
+
+
+def test_broken_browser_hides_no_working_one(machine):
+    machine.install("chromium", "exit 1")
+    machine.install("google-chrome")
+    assert machine.run("source scripts/env.sh; find_chromium").stdout == f"{machine.bin}/google-chrome\n"
+
+
+def test_old_selected_toolchain_names_its_variable(machine):
+    machine.install("rustc", "echo rustc 1.80.0")
+    assert "export RUSTUP_TOOLCHAIN=" in machine.run("make run", RUSTUP_TOOLCHAIN="1.80.0").stdout
+
+
+def test_missing_temporary_folder_is_named(machine):
+    assert problems(machine.run("make test", TMPDIR="/dev/null/x"))[0].startswith("The temporary folder /dev/null/x")
 
 
 @pytest.mark.parametrize(
@@ -93,6 +108,18 @@ def test_existing_build_needs_less_disk(machine):
     assert "of free disk space, and has 2048 MB" in problem
     machine.install("du", f"echo {50 * 1024 * 1024}")
     assert machine.run("make test").returncode == 0
+
+
+@pytest.mark.parametrize("command", ["make test SKIP_STAGES=rust", "make test-e2e"])
+def test_build_alone_needs_disk(machine, command):
+    machine.set_free_gb(2)
+    [problem] = problems(machine.run(command))
+    assert "of free disk space" in problem
+
+
+def test_stage_does_not_check_disk_again(machine):
+    machine.set_free_gb(2)
+    assert machine.run("source scripts/stages.sh; scripts/prerequisites.sh $(tools_of rust)").returncode == 0
 
 
 def test_each_group_of_tools_has_checks(machine):

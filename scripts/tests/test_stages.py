@@ -53,6 +53,46 @@ def test_filter_without_browser_test_fails(machine):
     assert "e2e has run no test" in result.stdout
 
 
+@pytest.mark.parametrize(("second", "passes"), [(0, False), (1, True)])
+def test_filter_must_select_some_rust_test(machine, second, passes):
+    report = 'echo "test result: ok. {} passed; 0 failed" >"$log/$stage.log"'
+    machine.install("conda")
+    result = machine.run(
+        "scripts/test.sh cluster slow_cluster",
+        ARGS="watches",
+        DO_cluster=report.format(0),
+        DO_slow_cluster=report.format(second),
+    )
+    assert (result.returncode == 0) == passes, result.stdout
+
+
+def test_summary_names_chosen_binary(machine):
+    assert machine.run("make test-e2e", OPSDECK_BIN="/old").stdout.endswith("with OPSDECK_BIN=/old\n")
+
+
+def test_failures_of_both_lanes_are_shown(machine):
+    fail_later = 'while kill -0 "$background" 2>/dev/null; do sleep 0.1; done; false'
+    result = machine.run("scripts/test.sh +e2e rust", DO_e2e="echo the reason; false", DO_rust=fail_later)
+    for text in ["the reason", "e2e FAILED", "rust FAILED"]:
+        assert text in result.stdout
+
+
+def test_sigterm_stops_the_running_stage(machine):
+    # The run ends only when no process holds its output.
+    result = machine.run("scripts/test.sh rust", DO_rust="bash -c 'kill $PPID; exec sleep 1000'")
+    assert "INTERRUPTED" in result.stdout
+
+
+def test_stages_get_physical_absolute_paths(machine):
+    result = machine.run(
+        "ln -s checkout ../link && cd ../link && scripts/test.sh rust",
+        CARGO_TARGET_DIR="out",
+        DO_rust='echo "$ROOT $TARGET $CARGO_BUILD_TARGET_DIR"',
+    )
+    root = machine.checkout.resolve()
+    assert f"{root} {root}/out {root}/out\n" in result.stdout
+
+
 def test_concurrent_run_is_refused(machine):
     result = machine.run("scripts/test.sh format rust", DO_rust="scripts/test.sh e2e || true")
     assert result.returncode == 0
@@ -115,6 +155,13 @@ def test_edit_during_run_counts_for_no_tree(clone, file):
     assert result.returncode != 0
     assert result.stdout.endswith("STILL OPEN: rust\n")
     assert "Still open: rust" in clone.run("git checkout . && scripts/test.sh --status rust").stdout
+
+
+@pytest.mark.parametrize("file", ["src/lib.rs", "docs/how-to/verify.md"])
+def test_undone_edit_counts_as_no_pass(clone, file):
+    undo = f'until [ {file} -nt "$lock" ]; do echo new >{file}; done; git checkout -q .'
+    assert clone.run("scripts/test.sh --resume rust", DO_rust=undo).returncode != 0
+    assert "Still open: rust" in clone.run("scripts/test.sh --status rust").stdout
 
 
 def test_edit_during_build_stops_the_run(clone):
