@@ -51,7 +51,7 @@ WASM_BINDGEN=$(awk -F'"' '/^name = / { name = $2 } /^version = / && name == "was
 TOOLS=${XDG_CACHE_HOME:-$HOME/.cache}/opsdeck/tools
 TARGET=${CARGO_TARGET_DIR:-target}
 [[ $TARGET = /* ]] || TARGET=$ROOT/$TARGET
-# Overrides `build.target-dir` of the user's Cargo configuration, or the tests would run an old binary.
+# Overrides `build.target-dir` of Cargo's configuration, so that the tests run the new binary.
 export CARGO_BUILD_TARGET_DIR=$TARGET
 SITE=${OPSDECK_SITE:-$ROOT/target/site}
 

@@ -24,6 +24,7 @@ groups=" $* " checked=' ' report=''
 
 # missing PROBLEM REMEDY…: adds an entry to the report, once.
 missing() {
+  # A remedy that downloads an installer needs curl.
   [[ $2 != *'curl -'* ]] || check curl
   [[ $report = *"- $1"$'\n'* ]] || report+="- $1"$'\n'$(printf '    %s\n' "${@:2}")$'\n'
 }

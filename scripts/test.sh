@@ -57,7 +57,8 @@ check_prerequisites() {
     groups+=" $(tools_of "$name")"
     is_build "$name" || optional+=" $name"
   done
-  # Only here: the stages check their groups again, when the run has used some of the space.
+  # Disk space is in no stage's groups, because each stage checks its groups again when it starts.
+  # By then, the run has used some of the space.
   if contains "$groups" rust_tests || contains "$groups" cluster; then
     groups+=" test_disk"
   elif contains "$groups" rust || contains "$groups" build; then
