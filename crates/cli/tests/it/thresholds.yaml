@@ -77,6 +77,7 @@ pages:
       | State | Becomes an incident |
       |---|---|
       | A Service or route that has served has no ready pod | after {time::MAX_LOSS_TIME} at the latest, or {moves::MOVE_TIME} if a drain or a spot node has taken its last replica |
+      | Its pods fail again, with pauses of less than {time::RECOVERY_TIME} | once the times without a ready pod add up to {time::FLAPPING_DOWNTIME} |
       | A standby takes over a Service, and its clients fail | after {bounds::SWITCHOVER_TIME} |
       | A cordoned node is not ready, or pods wait for it while other replicas serve | after {time::MAINTENANCE_TIME} |
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |

@@ -40,7 +40,7 @@ pub(super) fn limit(index: &Index<'_>, symptom: &mut Symptom, reason: Option<Exp
     let is_waiting = reason.is_some_and(|it| it.reason == Reason::DependencyStarting);
     let mut deadline = losses::deadline(loss);
     if is_waiting && let Some(end) = after_move(index, symptom, loss) {
-        deadline = deadline.max(end.min(after(loss.period.since, MOVE_TIME)));
+        deadline = deadline.max(end.min(after(loss.period.failed_at, MOVE_TIME)));
     }
     if index.now < deadline {
         return reason.map(|it| it.reason.until(it.until.map_or(deadline, |until| until.min(deadline))));
@@ -58,7 +58,7 @@ fn after_move(index: &Index<'_>, symptom: &Symptom, own: &Loss) -> Option<Timest
         all.filter(move |it| it.period.is_move && it.workloads.contains(&server.resource))
     });
     let ends = moves
-        .filter(|it| includes(it, own.period.since))
+        .filter(|it| includes(it, own.period.failed_at))
         .map(|it| match it.period.until {
             // The back-off of a crashed container doubles, so it is as long as the outage.
             Some(ready) => after(ready, ready.duration_since(it.period.since) + MARGIN),

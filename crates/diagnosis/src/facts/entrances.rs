@@ -22,7 +22,10 @@ use super::{
     selection::selector,
     service::is_for_monitoring,
 };
-use crate::model::{ResourceRef, time::after};
+use crate::model::{
+    ResourceRef,
+    time::{FLAPPING_DOWNTIME, RECOVERY_TIME, after},
+};
 
 /// The times of a ready pod and of its first requests can differ by this much.
 pub(crate) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
@@ -30,8 +33,6 @@ pub(crate) const ENDPOINT_DELAY: SignedDuration = SignedDuration::from_secs(15);
 const IDLE_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The errors of clients can outlast a loss by this time.
 const LOSS_RETENTION: SignedDuration = SignedDuration::from_mins(10);
-/// Three probes with the default period and a long timeout fail within this time.
-const RELAPSE_TIME: SignedDuration = SignedDuration::from_secs(45);
 /// A switch is seen within this time, unless the cluster could not be read.
 const MAX_SWITCH_DELAY: SignedDuration = SignedDuration::from_secs(10);
 /// With the strategy `Recreate`, the next revision is created when the old pods have stopped.
@@ -67,10 +68,16 @@ pub(crate) struct Record {
     period: Option<Period>,
 }
 
-/// A time without a ready pod.
+/// A time without a ready pod. Failures of the same pods less than [`RECOVERY_TIME`] apart are one.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Period {
     pub since: Timestamp,
+    /// The start of the latest failure. Pods that are ready for moments do not end a failure.
+    pub failed_at: Timestamp,
+    /// The sum of the failures before the latest one. None during the first failure.
+    earlier_downtime: Option<SignedDuration>,
+    /// The end of the latest failure according to its pods. A diagnosis sees it later, at `until`.
+    ready_at: Option<Timestamp>,
     /// None while no pod is ready.
     pub until: Option<Timestamp>,
     /// A drain or the end of a spot node has taken the last replica.
@@ -143,14 +150,7 @@ pub(crate) fn history(index: &Index<'_>) -> History {
         } else if cluster.past.time == Timestamp::default()
             && let Some(since) = entrance.lost_by_release(index)
         {
-            let period = Period {
-                since,
-                until: None,
-                is_move: false,
-                has_standby: false,
-                reported_at: None,
-            };
-            let record = entrance.record(Some(period), now);
+            let record = entrance.record(Some(Period::new(since)), now);
             history.insert(entrance.key, record);
         }
     }
@@ -158,7 +158,7 @@ pub(crate) fn history(index: &Index<'_>) -> History {
         // Nothing has changed outside a part.
         if !cluster.covers(key.namespace()) && record.wanted_at == cluster.past.time {
             record.wanted_at = now;
-            if record.lost_since().is_none() {
+            if record.present_loss().is_none() {
                 record.served_at = now;
             }
         }
@@ -178,19 +178,38 @@ impl Key {
 }
 
 impl Period {
-    /// Returns whether a failure of these pods would continue the loss. An overloaded pod recovers
-    /// while it gets no requests, and then needs several probes to fail again.
+    fn new(since: Timestamp) -> Self {
+        Self {
+            since,
+            failed_at: since,
+            earlier_downtime: None,
+            ready_at: None,
+            until: None,
+            is_move: false,
+            has_standby: false,
+            reported_at: None,
+        }
+    }
+
+    /// Returns when the failures add up to [`FLAPPING_DOWNTIME`], or None during the first one.
+    pub(crate) fn flapping_deadline(&self) -> Option<Timestamp> {
+        let rest = FLAPPING_DOWNTIME - self.earlier_downtime?;
+        Some(after(self.failed_at, rest.max(SignedDuration::ZERO)))
+    }
+
+    /// Returns whether a failure of these pods would continue the loss. New pods and a standby are
+    /// routine work, which must not add up.
     pub(crate) fn can_relapse<'a>(&self, pods: impl Iterator<Item = &'a Pod>, now: Timestamp) -> bool {
-        let is_recent = self.until.is_none_or(|until| now.duration_since(until) < RELAPSE_TIME);
+        let is_recent = self.until.is_none_or(|until| now.duration_since(until) < RECOVERY_TIME);
         let newest = pods.filter_map(|pod| created(&pod.metadata)).max();
         is_recent && !self.is_move && !self.has_standby && newest.is_some_and(|time| time < self.since)
     }
 }
 
 impl Record {
-    /// Returns the start of a loss that still lasts.
-    pub(crate) fn lost_since(&self) -> Option<Timestamp> {
-        Some(self.period.filter(|period| period.until.is_none())?.since)
+    /// Returns the period of a loss that still lasts.
+    pub(crate) fn present_loss(&self) -> Option<Period> {
+        self.period.filter(|period| period.until.is_none())
     }
 }
 
@@ -233,6 +252,7 @@ impl<'i, 'a> Entrance<'i, 'a> {
             let until = *period.until.get_or_insert(index.now);
             // A standby in another workload shows only when it takes over.
             let mut times = self.ready.iter().filter_map(|pod| ready_since(pod));
+            period.ready_at = period.ready_at.or(times.clone().min());
             let has_taken_over = times.any(|time| time < period.since);
             period.has_standby |= has_taken_over;
             return (index.age(until) < LOSS_RETENTION).then_some(period);
@@ -242,26 +262,44 @@ impl<'i, 'a> Entrance<'i, 'a> {
         if !all.iter().any(|it| it.is_running() && !index.is_being_deleted(it)) {
             return None;
         }
-        // Pods that are ready for moments do not end a loss.
-        let goes_on = |it: &Period| {
-            it.until.is_none_or(|until| until > record.served_at) || it.can_relapse(self.pods(), index.now)
-        };
-        let earlier = record.period.filter(goes_on);
-        let since = earlier.map_or_else(|| self.lost_at(index, record), |it| it.since);
-        let has_left = earlier.is_some_and(|it| it.is_move) || has_lost_its_node(index, record);
+        let period = self.continued(index, record);
+        let period = period.unwrap_or_else(|| Period::new(self.lost_at(index, record)));
+        let has_left = period.is_move || has_lost_its_node(index, record);
         let past = &index.cluster.past;
         let is_reported = || {
             self.workloads
                 .iter()
-                .any(|it| past.faults.was_critical(&it.resource, since))
+                .any(|it| past.faults.was_critical(&it.resource, period.since))
         };
-        let reported_at = earlier.and_then(|it| it.reported_at);
         Some(Period {
-            reported_at: reported_at.or_else(|| is_reported().then_some(past.time)),
-            since,
+            reported_at: period.reported_at.or_else(|| is_reported().then_some(past.time)),
+            ready_at: None,
             until: None,
-            is_move: has_left && self.awaits_equal_pod(record, since),
+            is_move: has_left && self.awaits_equal_pod(record, period.since),
             has_standby: all.iter().any(|it| ready_pods(it).next().is_some()),
+            ..period
+        })
+    }
+
+    /// Returns the earlier loss to which the present failure belongs.
+    fn continued(&self, index: &Index<'_>, record: &Record) -> Option<Period> {
+        let period = record.period?;
+        // Pods that are ready for moments do not end a failure.
+        let Some(until) = period.until.filter(|until| *until <= record.served_at) else {
+            return Some(period);
+        };
+        let failed_at = self.lost_at(index, record);
+        // A move or a switch gets its whole time, also after a short failure.
+        let is_routine = has_lost_its_node(index, record) || self.selectors() != record.selectors;
+        if is_routine || !period.can_relapse(self.pods(), failed_at) {
+            return None;
+        }
+        let end = period.ready_at.unwrap_or(until).min(until).max(period.failed_at);
+        let downtime = period.earlier_downtime.unwrap_or_default() + end.duration_since(period.failed_at);
+        Some(Period {
+            failed_at,
+            earlier_downtime: Some(downtime),
+            ..period
         })
     }
 
@@ -270,8 +308,8 @@ impl<'i, 'a> Entrance<'i, 'a> {
         pods.filter(|pod| is_active(pod))
     }
 
-    /// Returns the start of a new loss. It lies between two diagnoses, and a later time would delay
-    /// the page.
+    /// Returns the start of a new failure. It lies between two diagnoses, and a later time would
+    /// delay the page.
     fn lost_at(&self, index: &Index<'_>, record: &Record) -> Timestamp {
         let unready = self.pods().filter(|pod| !is_ready(pod)).filter_map(not_ready_since);
         let deleted = self

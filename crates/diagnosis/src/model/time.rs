@@ -35,6 +35,9 @@ named_times! {
     MARGIN = SignedDuration::from_secs(30);
     /// A doubtful conclusion waits this long for more evidence, such as a restart as the last fix.
     EVIDENCE_WAIT = SignedDuration::from_secs(45);
+    /// A Service whose pods fail again within `RECOVERY_TIME` is reported once its times without a
+    /// ready pod add up to this.
+    FLAPPING_DOWNTIME = SignedDuration::from_secs(45);
     /// Writes and log lines within this time belong to one step of a person or a pipeline.
     SAME_STEP = SignedDuration::from_mins(1);
     /// A container that has run for this long has started, so its crash is no failed first start.

@@ -91,8 +91,11 @@ impl Past {
 
     /// Returns the next time at which a loss of service can become an incident without a change.
     pub fn next_deadline(&self) -> Option<Timestamp> {
-        let starts = self.entrances.values().filter_map(entrances::Record::lost_since);
-        let deadlines = starts.flat_map(|since| [MAX_LOSS_TIME, MOVE_TIME].map(|time| after(since, time)));
+        let losses = self.entrances.values().filter_map(entrances::Record::present_loss);
+        let deadlines = losses.flat_map(|loss| {
+            let fixed = [MAX_LOSS_TIME, MOVE_TIME].map(|time| after(loss.since, time));
+            fixed.into_iter().chain(loss.flapping_deadline())
+        });
         deadlines.filter(|time| *time > self.time).min()
     }
 }

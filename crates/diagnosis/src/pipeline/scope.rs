@@ -48,7 +48,8 @@ impl Scope {
         let counts = &whole.log_counts;
         let with_errors = counts.workloads().filter(|it| counts.has_errors(it));
         self.eventful = with_errors.map(|it| it.namespace.clone()).collect();
-        let lost = whole.past.entrances.iter().filter(|(_, it)| it.lost_since().is_some());
+        let entrances = whole.past.entrances.iter();
+        let lost = entrances.filter(|(_, it)| it.present_loss().is_some());
         self.eventful.extend(lost.map(|(key, _)| key.namespace().to_owned()));
         let part = part.filter(|part| self.eventful.iter().all(|name| part.covers(name)));
         let (diagnosis, is_partial) = match part.map(|part| (part, diagnose(part, now))) {

@@ -18,8 +18,11 @@ use crate::{
 const TRIAL_WORDS: &[&str] = &["canary", "preview"];
 
 pub(crate) fn deadline(loss: &Loss) -> Timestamp {
-    let time = if loss.period.is_move { MOVE_TIME } else { MAX_LOSS_TIME };
-    after(loss.period.since, time)
+    let period = loss.period;
+    if period.is_move {
+        return after(period.since, MOVE_TIME);
+    }
+    period.flapping_deadline().unwrap_or(after(period.since, MAX_LOSS_TIME))
 }
 
 /// Returns the present loss with the first deadline among those that a workload's pods would end.

@@ -200,7 +200,8 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
         Some(failure) => failure.symptom(impact),
         None => not_ready(pod, &container, age, impact),
     };
-    let since = flapping_since(pod, started).or(not_ready_since(pod.pod));
+    let flapping = flapping_since(pod, started);
+    let since = flapping.or(not_ready_since(pod.pod));
     let symptom = describe(&pod.workload.replicas()).since(since);
     let is_uncertain = symptom.confidence <= UNCERTAIN;
     let unready_time = since.map_or(age, |time| pod.index.age(time).min(age));
@@ -209,11 +210,12 @@ fn check_container(pod: &PodContext<'_, '_>, container: ContainerView<'_>) -> Op
     } else {
         MIN_UNREADY_TIME
     };
-    if unready_time < min_time {
+    let is_overdue = losses::is_overdue(pod.index, &pod.workload.resource);
+    if unready_time < min_time && !(flapping.is_some() && is_overdue) {
         return None;
     }
     let was_ready = since.zip(started).is_some_and(|(since, started)| since > started);
-    let has_time = age < START_TIME && !losses::is_overdue(pod.index, &pod.workload.resource);
+    let has_time = age < START_TIME && !is_overdue;
     let may_start = !was_ready && has_time && symptom.confidence < CERTAIN;
     // During a rollout, the old pods serve until the new ones are ready.
     if may_start && is_uncertain && pod.workload.ready >= pod.workload.desired {

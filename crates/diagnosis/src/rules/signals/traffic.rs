@@ -11,6 +11,7 @@ use crate::{
     facts::{
         Index, Workload,
         config::last_config_change,
+        entrances::Period,
         metadata::controller,
         pod::{is_active, node_name},
         revisions,
@@ -28,6 +29,9 @@ use crate::{
     rules::{CERTAIN, is_store},
     signals::{Point, Series},
 };
+
+/// Three probes with the default period and a long timeout fail within this time.
+const RELAPSE_TIME: SignedDuration = SignedDuration::from_secs(45);
 
 /// The rate of requests must grow by this factor, and by this many per second. That is more
 /// than the clue about traffic needs, because this rule replaces a cause and proposes a repair.
@@ -94,7 +98,10 @@ fn between_failures(index: &Index<'_>, symptoms: &[Symptom]) -> Vec<Symptom> {
         };
         let mut losses = index.losses(&resource.namespace).iter();
         let pods = || workload.pods.iter().copied().filter(|pod| is_active(pod));
-        if losses.any(|loss| loss.workloads.contains(resource) && loss.period.can_relapse(pods(), index.now)) {
+        let may_fail_again = |period: Period| {
+            period.until.is_none_or(|until| index.age(until) < RELAPSE_TIME) && period.can_relapse(pods(), index.now)
+        };
+        if losses.any(|loss| loss.workloads.contains(resource) && may_fail_again(loss.period)) {
             let detail = phrase!("The pods have been unready within the last minute, after a rise of their requests.");
             continued.push(Symptom::new(*cause, resource.clone(), Severity::High, detail).since(*since));
         }
