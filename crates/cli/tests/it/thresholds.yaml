@@ -87,6 +87,7 @@ pages:
       | The requests of a client fail, because its server has just lost its last ready pod | after {time::PROBE_REPORT_TIME} at the latest |
       | A node joins | after {node::START_TIME} |
       | The agents of a node start after a reboot | after {time::RECOVERY_TIME} |
+      | Pods have waited for a node, zone or pool that has returned, and are still not scheduled | after {time::SCHEDULING_TIME} |
       | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
       | There is no node for that pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
       | That pod is ready, and its clients reconnect | after {time::RETURN_TIME} to {time::RECOVERY_TIME}, plus the back-off of a crashed container. A client whose log cannot be read gets {moves::MOVE_TIME}. |

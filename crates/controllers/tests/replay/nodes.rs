@@ -9,6 +9,10 @@ use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};
 
 pub(super) const NODES: &str = "/api/v1/nodes";
+/// Annotation of a node with the reason for which it takes no new pod, such as "Insufficient cpu".
+const REFUSAL: &str = "replay/refusal";
+/// While any node has this annotation, refused pods get no further attempt, and keep their message.
+const NO_RETRIES: &str = "replay/no-retries";
 
 /// The state of the Node objects by name.
 #[derive(Default)]
@@ -23,6 +27,7 @@ struct Node {
     down_since: Option<Timestamp>,
     is_cordoned: bool,
     labels: Value,
+    annotations: Value,
 }
 
 impl Nodes {
@@ -34,6 +39,7 @@ impl Nodes {
                 down_since: failure.and_then(|it| time(&it["lastTransitionTime"])),
                 is_cordoned: node["spec"]["unschedulable"] == true,
                 labels: node["metadata"]["labels"].clone(),
+                annotations: node["metadata"]["annotations"].clone(),
             };
             (text(&node["metadata"]["name"]).to_owned(), state)
         });
@@ -52,17 +58,23 @@ impl Nodes {
         self.down_since(name).is_some()
     }
 
+    pub(super) fn retries_pods(&self) -> bool {
+        self.nodes.values().all(|node| node.annotations[NO_RETRIES].is_null())
+    }
+
     /// Returns the fitting node that has got the fewest pods, or the message of the scheduler.
     pub(super) fn schedule(&mut self, spec: &Value, preferred: &[String]) -> Result<String, String> {
         let (mut fitting, mut reasons) = (Vec::new(), BTreeMap::<_, usize>::new());
         for (name, node) in &self.nodes {
             let mut selector = spec["nodeSelector"].as_object().into_iter().flatten();
             let reason = if node.is_cordoned {
-                "were unschedulable"
+                "node(s) were unschedulable"
             } else if node.down_since.is_some() {
-                "had untolerated taint {node.kubernetes.io/unreachable: }"
+                "node(s) had untolerated taint {node.kubernetes.io/unreachable: }"
             } else if selector.any(|(label, value)| node.labels[label] != *value) {
-                "didn't match Pod's node affinity/selector"
+                "node(s) didn't match Pod's node affinity/selector"
+            } else if let Some(reason) = node.annotations[REFUSAL].as_str() {
+                reason
             } else {
                 fitting.push(name);
                 continue;
@@ -71,11 +83,7 @@ impl Nodes {
         }
         let rank = |name: &&String| (!preferred.contains(name), self.scheduled.get(*name).copied());
         let Some(name) = fitting.into_iter().min_by_key(rank) else {
-            let reasons = Vec::from_iter(
-                reasons
-                    .iter()
-                    .map(|(reason, count)| format!("{count} node(s) {reason}")),
-            );
+            let reasons = Vec::from_iter(reasons.iter().map(|(reason, count)| format!("{count} {reason}")));
             return Err(format!(
                 "0/{} nodes are available: {}.",
                 self.nodes.len(),

@@ -134,6 +134,7 @@ impl Pod {
         let (age, container) = (around.now.duration_since(self.since), &around.spec["containers"][0]);
         let image = text(&container["image"]);
         match self.state.clone() {
+            State::Unscheduled(earlier) if !earlier.is_empty() && !nodes.retries_pods() => None,
             State::Unscheduled(earlier) => match nodes.schedule(around.spec, around.preferred_nodes) {
                 Ok(node) => {
                     (self.node, self.scheduled_at) = (node, around.now);

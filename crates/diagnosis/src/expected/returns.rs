@@ -15,7 +15,7 @@ use crate::{
         node,
         pod::{condition, node_name, started_at},
     },
-    model::time::{MARGIN, after},
+    model::time::{SCHEDULING_TIME, after},
     rules::{
         moves::unready,
         usable_nodes,
@@ -32,10 +32,11 @@ pub(crate) fn start_period<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Op
 fn of_pod(context: &PodContext<'_, '_>) -> Option<Range<Timestamp>> {
     let PodContext { index, workload, pod } = *context;
     if node_name(pod).is_none() {
-        // The taint of a node outlasts its failure, and the scheduler has a back-off.
+        // The taint of a node outlasts its failure, and the scheduler has a back-off. Until its
+        // next attempt, the pod keeps the message from the outage.
         let ready = usable_nodes(context).into_iter().filter(|it| node::is_ready(it));
         let returned_at = ready.filter_map(changed_at).max()?;
-        return Some(returned_at..after(returned_at, MARGIN));
+        return Some(returned_at..after(returned_at, SCHEDULING_TIME));
     }
     if context.containers().any(|it| waits_with_error(&it)) {
         return None;

@@ -51,6 +51,8 @@ named_times! {
     MAX_LOSS_TIME = SignedDuration::from_secs(110);
     /// Clients get this long to recover once their server is ready, and agents once their node is.
     RECOVERY_TIME = SignedDuration::from_mins(2);
+    /// Pods that have waited for a node get this long to be scheduled once it is ready again.
+    SCHEDULING_TIME = SignedDuration::from_secs(150);
     /// Failures within this time have begun together, and can share a cause.
     SAME_START = SignedDuration::from_mins(5);
     /// Hooks, migrations, Jobs and notes within this time belong to a release, and can hold its

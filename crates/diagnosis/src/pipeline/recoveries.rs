@@ -11,7 +11,7 @@ use crate::{
     graph::errors::may_be_of_callee,
     model::{
         Cause, Decision, Infrastructure, Outcome, Reason, ResourceRef, Sight, WithholdReason,
-        time::{MARGIN, RECOVERY_TIME},
+        time::{MARGIN, RECOVERY_TIME, SCHEDULING_TIME},
     },
     report::{Diagnosis, Finding},
     rules::MAX_BACK_OFF,
@@ -36,6 +36,11 @@ struct Repair {
     at: Option<Timestamp>,
     /// The workload has served since, so a further start of its pods is no part of the outage.
     has_served: bool,
+    /// The cause is that of a stored incident, so its repair can be older than `at`.
+    is_restored: bool,
+    /// The nodes of a pool were not ready. A later lack of room has the same object, but is another
+    /// problem.
+    is_of_stopped_nodes: bool,
 }
 
 impl Repair {
@@ -55,15 +60,23 @@ impl Repair {
         let (Some(at), Some(Some(period))) = (self.at, finding.start_periods.get(workload)) else {
             return false;
         };
-        !self.has_served && now < period.end && (-MARGIN..MAX_BACK_OFF).contains(&period.start.duration_since(at))
+        let delay = period.start.duration_since(at);
+        !self.has_served && now < period.end && delay < MAX_BACK_OFF && (self.is_restored || delay >= -MARGIN)
     }
 }
 
 impl Recoveries {
-    /// Notes that the problem of the object `cause` affects a workload.
+    /// Notes that the stored incident of the object `cause` affects a workload.
     pub fn add(&mut self, workload: &ResourceRef, cause: &ResourceRef) {
-        let causes = self.0.entry(without_group(workload)).or_default();
-        causes.insert(without_group(cause), Repair::default());
+        let repair = Repair {
+            is_restored: true,
+            ..Repair::default()
+        };
+        self.causes_mut(workload).insert(without_group(cause), repair);
+    }
+
+    fn causes_mut(&mut self, workload: &ResourceRef) -> &mut BTreeMap<ResourceRef, Repair> {
+        self.0.entry(without_group(workload)).or_default()
     }
 
     /// Moves the workloads that recover from the findings to [`Diagnosis::starting`], and notes the
@@ -72,8 +85,9 @@ impl Recoveries {
         // Comes first, because a cause that is found again loses its repair.
         withhold(diagnosis, |finding| self.awaits_clients(finding, now));
         self.update(diagnosis, now);
+        self.add_unlisted(diagnosis, now);
         self.add_former_nodes(diagnosis);
-        withhold(diagnosis, |finding| self.explains(finding, now));
+        let withheld = withhold(diagnosis, |finding| self.explains(finding, now));
         let waiting = diagnosis.unsettled.iter().filter(|finding| {
             finding
                 .expected
@@ -92,12 +106,60 @@ impl Recoveries {
                     .extend((is_starting && !repair.has_served).then(|| cause.clone()));
             }
         }
-        effects(diagnosis).for_each(|(workload, cause)| self.add(workload, cause));
+        self.add_clients(&withheld, now);
+        for (workload, finding) in effects(diagnosis) {
+            let repair = Repair {
+                is_of_stopped_nodes: finding.cause == Cause::NodeGroupUnavailable,
+                ..Repair::default()
+            };
+            self.causes_mut(workload)
+                .insert(without_group(&finding.resource), repair);
+        }
+    }
+
+    /// Notes the clients of the workloads that still start. Their time begins when those are ready.
+    fn add_clients(&mut self, withheld: &[Finding], now: Timestamp) {
+        let repair = Repair {
+            gone_since: Some(now),
+            ..Repair::default()
+        };
+        for server in withheld.iter().filter(|it| it.start_periods.contains_key(&it.resource)) {
+            for (client, _) in &server.failures {
+                if *client != server.resource {
+                    self.causes_mut(client).insert(without_group(&server.resource), repair);
+                }
+            }
+        }
+    }
+
+    /// Counts each starting workload among those of the nodes whose repair a new process has found.
+    /// A stored incident lists only the first of its workloads.
+    fn add_unlisted(&mut self, diagnosis: &Diagnosis, now: Timestamp) {
+        let is_found = |cause: &ResourceRef| diagnosis.findings.iter().any(|it| it.resource.key() == cause.key());
+        let restored = self.0.values().flatten().find(|(cause, repair)| {
+            let is_recent = repair.is_pending_within(SCHEDULING_TIME, now);
+            repair.is_restored && is_recent && is_of_nodes(cause) && !is_found(cause)
+        });
+        let Some((cause, repair)) = restored.map(|(cause, repair)| (cause.clone(), *repair)) else {
+            return;
+        };
+        for finding in diagnosis.findings.iter().chain(&diagnosis.unsettled) {
+            for workload in finding.start_periods.keys() {
+                if repair.awaits_start(finding, workload, now) {
+                    self.causes_mut(workload).entry(cause.clone()).or_insert(repair);
+                }
+            }
+        }
     }
 
     /// Keeps only the causes that have ended recently.
     fn update(&mut self, diagnosis: &Diagnosis, now: Timestamp) {
-        let present: BTreeSet<_> = effects(diagnosis).map(|(a, b)| (a.key(), b.key())).collect();
+        let present: BTreeSet<_> = effects(diagnosis).map(|(a, b)| (a.key(), b.resource.key())).collect();
+        let groups = diagnosis
+            .findings
+            .iter()
+            .filter(|it| it.cause == Cause::NodeGroupUnavailable);
+        let stopped: BTreeSet<_> = groups.map(|it| it.resource.key()).collect();
         let starting: BTreeSet<_> = diagnosis.starting.iter().map(ResourceRef::key).collect();
         let over = diagnosis.findings.iter().filter(|finding| is_over(finding));
         let over: BTreeSet<_> = over.map(|finding| finding.resource.key()).collect();
@@ -112,7 +174,8 @@ impl Recoveries {
                 let may_start = now.duration_since(*repair.gone_since.get_or_insert(now)) < MAX_START_TIME;
                 let is_starting = may_start && (starting.contains(&cause.key()) || blocked.contains(&workload.key()));
                 repair.at = repair.at.or((!is_starting).then_some(now));
-                !present.contains(&(workload.key(), cause.key()))
+                let has_returned = repair.is_of_stopped_nodes && !stopped.contains(&cause.key());
+                (has_returned || !present.contains(&(workload.key(), cause.key())))
                     && (over.contains(&workload.key())
                         || repair
                             .at
@@ -153,6 +216,9 @@ impl Recoveries {
         if finding.resource.is_shared_error() {
             return self.explains_all(finding, now);
         }
+        if Infrastructure::of(&finding.resource).is_some() && is_of_nodes(&finding.resource) {
+            return self.explains_group(finding, now);
+        }
         let limit = recovery_time(finding);
         // A series can end with the errors that it has counted. Its last points prove nothing new.
         let is_outdated = finding
@@ -191,6 +257,25 @@ impl Recoveries {
             && repairs.any(|(cause, repair)| {
                 (can_follow(cause) && repair.at.is_none_or(is_recent)) || is_returning(cause, repair)
             })
+    }
+
+    /// Returns whether the finding of a zone or a pool rests on members that follow the return of
+    /// nodes. Only the members have a repair.
+    fn explains_group(&self, group: &Finding, now: Timestamp) -> bool {
+        let repairs = |member: &ResourceRef| {
+            let all = self.0.get(&without_group(member)).into_iter().flatten();
+            all.filter(|(cause, _)| is_of_nodes(cause)).map(|(_, repair)| repair)
+        };
+        if group.cause == Cause::NodeGroupUnavailable {
+            // The last nodes of a pool can all be in one zone.
+            let is_recent = |at: Timestamp| group.since <= Some(at) && now.duration_since(at) < RECOVERY_TIME;
+            let mut nodes = group.affected.iter().filter(|it| it.kind == "Node");
+            return nodes.all(|node| repairs(node).any(|repair| repair.at.is_some_and(is_recent)));
+        }
+        let starts = |workload: &ResourceRef| repairs(workload).any(|it| it.awaits_start(group, workload, now));
+        // A pod that has only begun to wait would open no incident by itself.
+        let may_wait = |(workload, settles_at): &(ResourceRef, Timestamp)| starts(workload) || now < *settles_at;
+        group.unscheduled.iter().any(|(workload, _)| starts(workload)) && group.unscheduled.iter().all(may_wait)
     }
 
     /// Returns whether a finding rests on clients that start after a repair, whose logs still end
@@ -246,8 +331,9 @@ impl Recoveries {
     }
 }
 
-/// Moves the objects of findings to [`Diagnosis::starting`].
-fn withhold(diagnosis: &mut Diagnosis, is_recovering: impl Fn(&Finding) -> bool) {
+/// Moves the objects of findings to [`Diagnosis::starting`], and returns those findings.
+fn withhold(diagnosis: &mut Diagnosis, is_recovering: impl Fn(&Finding) -> bool) -> Vec<Finding> {
+    let mut withheld = Vec::new();
     for findings in [&mut diagnosis.findings, &mut diagnosis.unsettled] {
         let recovering = findings.extract_if(.., |finding| is_recovering(finding));
         for finding in recovering {
@@ -259,11 +345,13 @@ fn withhold(diagnosis: &mut Diagnosis, is_recovering: impl Fn(&Finding) -> bool)
                 .decisions
                 .push(Decision::new(&finding.resource, finding.cause, outcome));
             if !is_over(&finding) {
-                diagnosis.starting.extend(finding.affected);
-                diagnosis.starting.push(finding.resource);
+                diagnosis.starting.extend(finding.affected.iter().cloned());
+                diagnosis.starting.push(finding.resource.clone());
+                withheld.push(finding);
             }
         }
     }
+    withheld
 }
 
 /// Returns the time after a repair in which the pods of a finding try again.
@@ -287,10 +375,10 @@ fn is_over(finding: &Finding) -> bool {
     finding.serving_since.is_some() || (!finding.cause.is_root() && finding.resource.kind == "CronJob")
 }
 
-/// Returns each affected workload with the object of its cause.
-fn effects(diagnosis: &Diagnosis) -> impl Iterator<Item = (&ResourceRef, &ResourceRef)> {
+/// Returns each affected workload with the finding of its cause.
+fn effects(diagnosis: &Diagnosis) -> impl Iterator<Item = (&ResourceRef, &Finding)> {
     let relevant = diagnosis.findings.iter().filter(|finding| finding.is_relevant());
-    relevant.flat_map(|finding| finding.affected.iter().map(|workload| (workload, &finding.resource)))
+    relevant.flat_map(|finding| finding.affected.iter().map(move |workload| (workload, finding)))
 }
 
 /// Stored incidents name their objects without the API group.

@@ -20,12 +20,13 @@ use crate::{
     graph::errors::{has_own_error, logged_line},
     logs::servers::tells_of_absence,
     model::{
-        Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Signal, Symptom,
+        Cause, Change, Evidence, Expectation, Fix, NoRemedyReason, Remedy, ResourceRef, Severity, Sight, Signal,
+        Symptom,
         clue::{CheckResult, Clue},
         symptom,
     },
     remedies::{Remedies, holds::Hold},
-    roots::Root,
+    roots::{Effect, Root},
     rules::routers::is_router,
     suspects::{Suspects, certainty},
 };
@@ -116,6 +117,9 @@ pub struct Finding {
     /// The affected objects that still fail, each with the start of its failure.
     #[serde(skip)]
     pub(crate) failures: Vec<(ResourceRef, Timestamp)>,
+    /// The affected workloads whose pods get no node, each with the end of its settle time.
+    #[serde(skip)]
+    pub(crate) unscheduled: Vec<(ResourceRef, Timestamp)>,
     /// The time of the last point of the deciding signal, if the finding rests on nothing else.
     #[serde(skip)]
     pub(crate) measured_at: Option<Timestamp>,
@@ -198,6 +202,7 @@ impl Finding {
                 .filter(|it| !it.has_all_replicas())
                 .map(|it| (it.resource.clone(), start_period(index, it)))
                 .collect(),
+            unscheduled: effects.iter().filter_map(unscheduled).collect(),
             failures: effects
                 .into_iter()
                 .filter_map(|it| Some((it.resource, it.failing_since?)))
@@ -259,6 +264,7 @@ impl Finding {
             has_own_cause: false,
             start_periods: BTreeMap::new(),
             failures: Vec::new(),
+            unscheduled: Vec::new(),
             clues: Vec::new(),
             ruled_out: Vec::new(),
             inconclusive: Vec::new(),
@@ -296,6 +302,14 @@ impl Finding {
     pub fn is_relevant(&self) -> bool {
         symptom::is_relevant(self.severity, self.confidence)
     }
+}
+
+fn unscheduled(effect: &Effect) -> Option<(ResourceRef, Timestamp)> {
+    if !effect.cause.info().seen.contains(&Sight::Pending) {
+        return None;
+    }
+    let settles_at = effect.failing_since?.checked_add(effect.cause.settle_time()).ok()?;
+    Some((effect.resource.clone(), settles_at))
 }
 
 /// The title of a shared change or error has its own subject.
