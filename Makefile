@@ -1,6 +1,6 @@
 SHELL := bash
 .DEFAULT_GOAL := help
-.PHONY: help run dev build build-static dist test test-system test-slow test-all test-status test-rust test-cluster test-e2e test-node test-shops \
+.PHONY: help run dev build build-static dist test test-system test-slow test-seeds test-all test-status test-rust test-cluster test-e2e test-node test-shops \
 	conformance contract generate cluster soak fuzz measure measure-diagnosis measure-repairs measure-requests \
 	measure-busy bench lint fmt deny bundle shots
 
@@ -66,6 +66,13 @@ test-system: ## Run the other lints, the tests with a real API server, and the t
 
 test-slow: ## Run the slow tests that make test and make test-system leave out
 	@scripts/test.sh bundle build +slow_e2e slow_rust slow_cluster
+
+test-seeds: export OPSDECK_SEED := $(or $(OPSDECK_SEED),$(shell echo $$((RANDOM * 32768 + RANDOM))))
+test-seeds: export OPSDECK_TIMELINES ?= 1000
+test-seeds: ## Check the promise of paging on 1 000 new random timelines, or on OPSDECK_TIMELINES=n from OPSDECK_SEED=n
+	@echo "== To repeat this run: make test-seeds OPSDECK_SEED=$$OPSDECK_SEED OPSDECK_TIMELINES=$$OPSDECK_TIMELINES"
+	@scripts/tools.sh rust
+	@cargo test --locked --profile seeds --package opsdeck-controllers --lib random_seeds -- --ignored --nocapture
 
 test-all test-status: export OPSDECK_EMBED_BUNDLE := true
 test-all: ## Run all stages that have not passed on this tree, with the release bundle; select some with STAGES=upgrade; needs root

@@ -38,3 +38,14 @@ jobs:
         with:
           path: .passed-stages
           key: passed-${{ github.run_id }}-${{ github.run_attempt }}
+  seeds:
+    runs-on: ubuntu-24.04
+    timeout-minutes: 120
+    permissions:
+      contents: read
+    steps:
+      - uses: actions/checkout@08c6903cd8c0fde910a37f88322edcfb5dd907a8 # v5.0.0
+        with:
+          persist-credentials: false
+      - uses: ./.github/actions/setup
+      - run: make test-seeds

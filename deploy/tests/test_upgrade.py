@@ -1,14 +1,16 @@
 """Upgrades the previous release, with its own chart and binary: `scripts/test.sh build upgrade`."""
 
+import json
 import os
 
 import pytest
-from helpers import IMAGE, Release, load, objects, reset_cluster, run, wait_for
+from helpers import IMAGE, Receiver, Release, load, node_address, objects, reset_cluster, run, wait_for
 from test_tutorial import code_blocks, run_block, web_server
 
 VALUES = (
     f"--set image.repository={IMAGE},env.OPSDECK_RATE_LIMIT_KEY=100000,drainSeconds=5"
     ",permissions.remediation=workloads,remediation.soakTime=5s"
+    f",notifications.allowedNetworks[0]={node_address()}"
 )
 UPGRADE = f"helm upgrade opsdeck deploy/chart {VALUES}"
 
@@ -23,6 +25,39 @@ def release(tmp_path_factory):
     return Release("opsdeck", f"{install} {VALUES},image.tag=previous")
 
 
+@pytest.fixture(scope="module")
+def pager():
+    with Receiver() as receiver:
+        yield receiver
+        receiver.shutdown()
+
+
+@pytest.fixture(scope="module")
+def grouped_alert(release, pager):
+    """Lets the previous release add the incident `second` to the alert of `first`."""
+
+    def apply(kind, namespace, name, spec):
+        metadata = {"name": name, "namespace": namespace}
+        manifest = {"apiVersion": "platform.chatcli.io/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}
+        run(f"echo '{json.dumps(manifest)}' | kubectl apply --filename -")
+
+    channel = {"name": "pager", "type": "pagerduty", "config": {"routing_key": "key", "base_url": pager.url}}
+    rule = {"name": "bank", "channels": ["pager"], "namespaces": ["bank"]}
+    run("kubectl create namespace bank")
+    apply("NotificationPolicy", "opsdeck", "on-call", {"enabled": True, "channels": [channel], "rules": [rule]})
+    for count, name in enumerate(["first", "second"], 1):
+        resource = {"kind": "Deployment", "namespace": "bank", "name": name}
+        spec = {"severity": "critical", "source": "webhook", "resource": resource, "description": "Down"}
+        apply("Issue", "bank", name, spec)
+        wait_for(lambda: requests_to(pager), [("trigger", "chatcli-bank-first")] * count)
+    return requests_to(pager)
+
+
+def requests_to(pager):
+    return [(event["event_action"], event["dedup_key"]) for event in map(json.loads, pager.messages)]
+
+
+@pytest.mark.usefixtures("grouped_alert")
 def test_upgrade_keeps_incident_fix_and_journal(release):
     browser = release.sign_in()
 
@@ -66,6 +101,20 @@ def test_upgrade_keeps_incident_fix_and_journal(release):
     wait_for(incidents, [(incident, True)])
     assert web_server() == ("8080", 1)
     print(run(f'OPSDECK_API_KEY={release.key.strip()} "$OPSDECK_BIN" doctor --server {release.url}'))
+
+
+def test_upgrade_keeps_the_key_of_a_grouped_alert(release, pager, grouped_alert):
+    browser = release.sign_in()
+
+    def last_delivery(name):
+        delivery = browser.request("GET", f"/api/v1/incidents/{name}/notifications?namespace=bank").json()
+        return [(item["event"], item["state"]) for item in delivery["spec"]["deliveries"]][-1]
+
+    browser.request("POST", "/api/v1/incidents/first/resolve?namespace=bank", json={})
+    wait_for(lambda: last_delivery("first"), ("resolved", "skipped"))
+    assert requests_to(pager) == grouped_alert
+    browser.request("POST", "/api/v1/incidents/second/resolve?namespace=bank", json={})
+    wait_for(lambda: requests_to(pager), [*grouped_alert, ("resolve", "chatcli-bank-first")])
 
 
 def test_rollback_and_upgrade_lose_no_requests(release):

@@ -11,7 +11,7 @@ use crate::{
 use axum::{Router, body::Body};
 use http::{Request, header};
 use jiff::Timestamp;
-use opsdeck_domain::notifications::replies::why_not_acknowledged;
+use opsdeck_domain::notifications::texts::replies::why_not_acknowledged;
 use opsdeck_resources::{AuditEvent, Issue, Kind, Typed as _};
 use opsdeck_store::{fixes::of_incident, source::SyncState};
 use serde_json::{Value, json};

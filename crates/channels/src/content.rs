@@ -2,7 +2,7 @@
 
 use crate::text::{cut, json_width, one_line, printable};
 use opsdeck_api::{diagnosis::Certainty, incident::Stage, notification::EventKind};
-use opsdeck_domain::notifications::{
+use opsdeck_domain::notifications::texts::{
     briefing::Briefing,
     message::{IncidentFacts, Message, Subject, SummaryLine},
     replies::Buttons,
@@ -96,9 +96,6 @@ impl Content {
             }
             Subject::Summary(summary) => {
                 content.mentions = mentions(&summary.facts);
-                if summary.is_update {
-                    content.details.extend(details(&summary.facts, message));
-                }
                 let lines = summary.lines.iter().map(|given| SummaryLine {
                     severity: given.severity.clone(),
                     text: line(&format!("[{}] {}", given.severity, given.text), MAX_SUMMARY_LINE_BYTES),

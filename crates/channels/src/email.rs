@@ -13,7 +13,7 @@ use crate::{
 use jiff::Timestamp;
 use lettre::message::{Mailbox, Mailboxes};
 use oauth::OAuth;
-use opsdeck_domain::{formats::duration, notifications::message::Message};
+use opsdeck_domain::{formats::duration, notifications::texts::message::Message};
 use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
 use smtp::{Login, Server, Tls};

@@ -33,9 +33,11 @@ use crate::{
     webhook::Webhook,
 };
 use jiff::Timestamp;
-use opsdeck_domain::notifications::{grouping, message::Message};
+use opsdeck_domain::notifications::{routing::route::GROUP_PAGES, texts::message::Message};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, StringMap};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
 use std::{fmt, sync::Arc, time::Duration};
 
 const KEYS: [(ChannelType, &[&str]); 6] = [
@@ -52,6 +54,7 @@ const KEYS: [(ChannelType, &[&str]); 6] = [
 pub struct Channel {
     vendor: Arc<Vendor>,
     groups_pages: bool,
+    hash: String,
 }
 
 enum Vendor {
@@ -110,14 +113,20 @@ impl Channel {
         let vendor = Vendor::new(kind, settings);
         let resembles = if vendor.is_ok() { is_typo } else { is_similar };
         settings.reject_misspelled(own, is_known, resembles)?;
-        let groups_pages = settings.optional(grouping::SETTING).map_or(Ok(true), str::parse);
+        let groups_pages = settings.optional(GROUP_PAGES).map_or(Ok(true), str::parse);
         Ok(Self {
             vendor: Arc::new(vendor?),
-            groups_pages: groups_pages.map_err(|_| invalid(grouping::SETTING, "must be true or false"))?,
+            groups_pages: groups_pages.map_err(|_| invalid(GROUP_PAGES, "must be true or false"))?,
+            hash: hex::encode(&Sha256::digest(json!([kind, settings.0]).to_string())[..8]),
         })
     }
 
-    /// Returns whether further incidents may join a recent alert, if the channel pages.
+    /// Returns a text that changes with the settings.
+    pub fn hash(&self) -> &str {
+        &self.hash
+    }
+
+    /// Returns whether the pages that can belong to one outage wait for a summary.
     pub fn groups_pages(&self) -> bool {
         self.groups_pages
     }

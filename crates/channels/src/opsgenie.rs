@@ -14,7 +14,7 @@ use bytes::Bytes;
 use http::{Method, Request};
 use jiff::Timestamp;
 use opsdeck_api::{ResourceRef, notification::EventKind};
-use opsdeck_domain::notifications::message::Subject;
+use opsdeck_domain::notifications::texts::message::Subject;
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{Severity, StringMap};
 use serde_json::{Map, Value, json};
@@ -129,24 +129,15 @@ impl Pager for Opsgenie {
 
     async fn page(&self, client: &Client, page: &Page<'_>, now: Timestamp) -> Outcome {
         let judge = |response: &_| response::judge(response, &self.endpoint, "api_key and base_url", now);
-        if matches!(page.message.subject, Subject::Incident(EventKind::CauseFound, _)) {
-            return self.rewrite(client, page, now).await;
-        }
-        // An update also opens the alert, because somebody can have closed it in Opsgenie.
         let outcome = self.endpoint.call(client, self.request(page), judge).await;
-        if outcome.is_accepted() && matches!(&page.message.subject, Subject::Summary(summary) if summary.is_update) {
-            return self.rewrite(client, page, now).await;
-        }
-        if !outcome.is_accepted() || !matches!(page.message.subject, Subject::Incident(EventKind::MoreSevere, _)) {
+        if !outcome.is_accepted() || !matches!(page.message.subject, Subject::Incident(EventKind::CauseFound, _)) {
             return outcome;
         }
-        // A repeated alert only increases the count of the open one.
-        let body = json!({"priority": priority(page.severity())});
-        let request = self.endpoint.request(Method::PUT, &path(page, "priority"), &body);
-        let raised = self.endpoint.call(client, request, judge).await;
-        match raised.verdict {
-            Verdict::Refused => outcome.with_hint("The receiver has refused to raise the priority"),
-            _ => raised,
+        let rewritten = self.rewrite(client, page, now).await;
+        match rewritten.verdict {
+            // Jira Service Management does not document these requests.
+            Verdict::Refused | Verdict::NotFound => outcome.with_hint("The receiver has refused to change the title"),
+            _ => rewritten,
         }
     }
 }

@@ -6,9 +6,13 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
-use opsdeck_domain::incidents::status::CLOSED_STATES;
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
-use opsdeck_domain::notifications::page_key::PageKey;
+use opsdeck_domain::{
+    incidents::status::CLOSED_STATES,
+    notifications::{
+        record::page_key::PageKey,
+        texts::message::{IncidentFacts, Message, Subject},
+    },
+};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{IssueState, Severity};
 use sha2::{Digest as _, Sha256};
@@ -44,11 +48,10 @@ pub(crate) enum Action {
 }
 
 impl Page<'_> {
-    /// Returns None for a test, and for a summary that opens an alert.
+    /// Returns None for a test, and for a summary.
     pub(crate) fn incident(&self) -> Option<&IncidentFacts> {
         match &self.message.subject {
             Subject::Incident(_, incident) => Some(incident),
-            Subject::Summary(summary) if summary.is_update => Some(&summary.facts),
             _ => None,
         }
     }

@@ -16,7 +16,7 @@ use bytes::Bytes;
 use http::{HeaderValue, Method, Response, header};
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
-use opsdeck_domain::notifications::message::{Message, Subject};
+use opsdeck_domain::notifications::texts::message::{Message, Subject};
 use opsdeck_outgoing::Client;
 use serde::Deserialize;
 use serde_json::{Value, json};

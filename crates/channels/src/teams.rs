@@ -7,7 +7,7 @@ use crate::{
 };
 use http::Method;
 use jiff::Timestamp;
-use opsdeck_domain::notifications::message::{Message, Subject};
+use opsdeck_domain::notifications::texts::message::{Message, Subject};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{IssueState, Severity};
 use serde_json::{Value, json};

@@ -21,7 +21,7 @@ use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::{HeaderName, HeaderValue, Method, Request, Response};
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::StringMap;
 use serde_json::{Value, json};

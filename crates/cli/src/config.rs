@@ -22,8 +22,11 @@ use opsdeck_controllers::{
     prometheus::{Prometheus, SignalSettings},
     retention,
 };
-use opsdeck_domain::notifications::{channels::SlackRule, weekly::Schedule};
-use opsdeck_domain::{drills, fixes::Settings};
+use opsdeck_domain::{
+    drills,
+    fixes::Settings,
+    notifications::{channels::SlackRule, texts::weekly::Schedule},
+};
 use opsdeck_instances::InstanceName;
 use opsdeck_remediation::proof::ProofTimes;
 use opsdeck_server::{

@@ -8,7 +8,7 @@ use opsdeck_diagnosis::{Cause, Diagnosis, ResourceRef};
 use opsdeck_domain::{
     fixes::NoFix,
     incidents::{lifecycle::SkippedFinding, origin},
-    notifications::{record::Entry, unsent::Unsent},
+    notifications::record::{Entry, unsent::Unsent},
 };
 use opsdeck_resources::{Address, Issue};
 use std::{

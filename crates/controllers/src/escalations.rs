@@ -12,7 +12,7 @@ use crate::{
 };
 use opsdeck_domain::{
     access::audit::Author,
-    incidents::{impact::with_found_severity, status::closed_at},
+    incidents::{impact::with_found_severity, responses, status::closed_at},
     notifications::reminder::{self, Inputs, Policies, RECORD, ReminderRecord, Scoped, Step},
     storage::object::conditional,
 };
@@ -96,6 +96,7 @@ impl Reconciler for Escalations {
             policies: &self.policies(snapshot),
             requests: &of_incident(snapshot, namespace, name),
             plans: &of_incident(snapshot, namespace, name),
+            joined: &responses::joined(issue, &responses::merged_into(issue, snapshot.believed_issues())),
             responsible_since: context.responsible_since(),
             silenced_until: snapshot.silences().until(issue, now),
             now,

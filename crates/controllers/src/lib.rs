@@ -176,7 +176,7 @@ impl Setup {
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
                 git_secrets: git_secrets.to_vec(),
-                sends_reviews: true,
+                has_all_incidents: true,
                 escalates: self.selected.contains(&Name::Escalations),
             }),
             Name::Alerts => Box::new(alerts::Alerts {

@@ -14,6 +14,7 @@ pub use directory::{Activity, Destination, Directory, TestError};
 
 use crate::runtime::{Context, Controller, IncidentKey, Run, ticks};
 use lane::{Lane, Lanes};
+use opsdeck_domain::notifications::pagers::Pagers;
 use opsdeck_resources::{Issue, Typed as _};
 use std::{future::poll_fn, pin::pin, sync::Arc, task::Poll};
 use term::Term;
@@ -24,8 +25,8 @@ pub(crate) struct Notifications {
     pub directory: Arc<Directory>,
     /// With access to Git, the first message waits for the commits of its incident.
     pub git_secrets: Vec<String>,
-    /// False for the copy in memory, which lacks most incidents of the week.
-    pub sends_reviews: bool,
+    /// False for the copy in memory, which must neither send reviews nor end abandoned alerts.
+    pub has_all_incidents: bool,
     /// True if the policies of affected teams escalate their notices.
     pub escalates: bool,
 }
@@ -33,12 +34,13 @@ pub(crate) struct Notifications {
 impl Controller for Notifications {
     fn run<'a>(&'a mut self, context: &'a mut Context) -> Run<'a> {
         Box::pin(async move {
-            let (mut checks, mut lanes) = (ticks(), Lanes::new());
+            let (mut checks, mut lanes, mut pagers) = (ticks(), Lanes::new(), Pagers::default());
             loop {
                 if context.is_paused() {
                     self.directory.pause().await;
                 }
-                self.lead(context, &mut lanes).await;
+                self.lead(context, &mut lanes, &mut pagers).await;
+                pagers.end_term();
                 lanes.values_mut().for_each(Lane::end_term);
                 context.report(None);
                 if context.has_synced() && !context.is_paused() {
@@ -59,15 +61,15 @@ impl Controller for Notifications {
 impl Notifications {
     /// Works while this replica may write. The permission is checked before every step of a
     /// request, so that no trigger of a former leader can follow the resolve of the next one.
-    async fn lead(&self, context: &Context, lanes: &mut Lanes) {
-        let mut term = pin!(Term::new(context, &self.directory, &self.git_secrets, self.escalates, lanes).run());
+    async fn lead(&self, context: &Context, lanes: &mut Lanes, pagers: &mut Pagers) {
+        let mut term = pin!(Term::new(context, self, lanes, pagers).run());
         let mut reviews = pin!(weekly::run(context, &self.directory));
         let mut checks = ticks();
         poll_fn(|task| {
             while checks.poll_tick(task).is_ready() {}
             match context.may_write() && context.fallback.outage().is_none() {
                 true => {
-                    if self.sends_reviews {
+                    if self.has_all_incidents {
                         let Poll::Pending = reviews.as_mut().poll(task);
                     }
                     term.as_mut().poll(task).map(|never| match never {})

@@ -17,7 +17,7 @@ use jiff::{Timestamp, Zoned, tz::TimeZone};
 use opsdeck_api::{access::Scope, on_call};
 use opsdeck_domain::{
     incidents::owners,
-    notifications::message::{Message, Subject},
+    notifications::texts::message::{Message, Subject},
 };
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_outgoing::{Client, Limits, pacing::Pacing};

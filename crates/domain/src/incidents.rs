@@ -34,6 +34,7 @@ pub mod recovery;
 pub mod redaction;
 pub mod related;
 pub mod report;
+pub mod responses;
 pub mod signals;
 pub mod status;
 pub mod triage;

@@ -1,34 +1,29 @@
 //! Decides who is told about an incident, with which message, and when.
+//!
+//! The modules follow the way of a message, and each imports only those above it.
+//!
+//! | Module | Job |
+//! |---|---|
+//! | [`silences`] | Which problems are kept quiet |
+//! | [`routing`] | Which incidents a channel selects |
+//! | [`reminder`] | The escalations and SLAs that time advances |
+//! | [`record`] | What an Issue stores about its messages and alerts |
+//! | [`pacing`] | When a channel gets its next request |
+//! | [`events`] | What is new about an incident |
+//! | [`texts`] | What a message says |
+//! | [`pagers`] | Whether an alert must ring, and what is sent for that |
+//! | [`outbox`] | Turns the events into stored deliveries |
+//! | [`channels`] | Which channels are on, and the state that replicas share |
+//! | [`view`] | Who was told, or why nobody was |
 
-pub mod batches;
-pub mod briefing;
 pub mod channels;
 pub mod events;
-mod figures;
-mod filters;
-pub mod findings;
-pub mod grouping;
-mod merging;
-pub mod message;
-mod notes;
-pub mod notice_escalation;
-mod notices;
 pub mod outbox;
-pub mod page_key;
-pub mod paging;
+pub mod pacing;
+pub mod pagers;
 pub mod record;
 pub mod reminder;
-pub mod render;
-pub mod replies;
-pub mod route;
-pub(crate) mod routing;
+pub mod routing;
 pub mod silences;
-pub mod status;
-pub mod summary;
-mod template;
-pub mod timing;
-mod topic;
-pub mod unsent;
+pub mod texts;
 pub mod view;
-pub mod weekly;
-pub mod why;

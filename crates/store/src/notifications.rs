@@ -10,8 +10,12 @@ use crate::{
     lock,
     source::BoxError,
 };
+use jiff::Timestamp;
 use opsdeck_api::notification::Attempt;
-use opsdeck_domain::notifications::channels::SharedState;
+use opsdeck_domain::notifications::{
+    channels::SharedState,
+    record::{alert::AlertKey, open_keys::OpenKeys},
+};
 use std::{collections::BTreeMap, sync::Mutex, time::Duration};
 use tokio::time::{Instant, timeout};
 
@@ -35,6 +39,7 @@ pub struct ChannelStore {
 struct Memory {
     state: SharedState,
     unsaved_attempts: BTreeMap<String, Attempt>,
+    unsaved_keys: OpenKeys,
     last_update: Option<Instant>,
     /// The error of the last update.
     failure: Option<String>,
@@ -72,11 +77,13 @@ impl ChannelStore {
         (state, failure)
     }
 
-    /// Stores a change, together with the unsaved attempts.
+    /// Stores a change, together with the unsaved attempts and keys.
     pub async fn update(&self, change: impl Fn(&mut SharedState) + Sync) -> Result<(), BoxError> {
         let _updating = self.updating.lock().await;
         let attempts = lock(&self.memory).unsaved_attempts.clone();
+        let keys = lock(&self.memory).unsaved_keys.clone();
         let with_attempts = |state: &mut SharedState| {
+            state.open_keys.extend(&keys);
             add_attempts(state, &attempts);
             change(state);
         };
@@ -85,6 +92,7 @@ impl ChannelStore {
         memory.last_update = Some(Instant::now());
         memory.failure = stored.as_ref().err().map(describe);
         memory.state = stored?;
+        memory.unsaved_keys.remove(&keys);
         memory
             .unsaved_attempts
             .retain(|id, attempt| attempts.get(id) != Some(&*attempt));
@@ -109,6 +117,20 @@ impl ChannelStore {
         lock(&self.memory).unsaved_attempts.insert(channel.to_owned(), attempt);
     }
 
+    /// Notes a trigger or a resolve, which the next update stores.
+    pub fn add_key(&self, channel: &str, key: &AlertKey, is_resolved: bool, now: Timestamp) {
+        let keys = &mut lock(&self.memory).unsaved_keys;
+        keys.add(channel, key, is_resolved, now);
+    }
+
+    /// Returns the keys as of the last update, with the unsaved changes.
+    pub fn open_keys(&self) -> OpenKeys {
+        let memory = lock(&self.memory);
+        let mut keys = memory.state.open_keys.clone();
+        keys.extend(&memory.unsaved_keys);
+        keys
+    }
+
     pub fn has_unsaved_attempts(&self) -> bool {
         !lock(&self.memory).unsaved_attempts.is_empty()
     }
@@ -124,7 +146,7 @@ impl Memory {
             (true, true) => REFRESH_INTERVAL,
             (true, false) => IDLE_RETRY_INTERVAL,
             _ if next != self.state => Duration::ZERO,
-            _ if !self.unsaved_attempts.is_empty() => ATTEMPT_INTERVAL,
+            _ if !self.unsaved_attempts.is_empty() || !self.unsaved_keys.is_empty() => ATTEMPT_INTERVAL,
             (false, true) => REFRESH_INTERVAL,
             (false, false) => Duration::MAX,
         };

@@ -11,7 +11,7 @@ use opsdeck_api::{Reason, Role};
 use opsdeck_channels::{Button, Click, SlackApp};
 use opsdeck_domain::{
     access::principal::Principal,
-    notifications::replies::{ButtonTarget, ShownFix, progress},
+    notifications::texts::replies::{ButtonTarget, ShownFix, progress},
     storage::object::uid,
 };
 use opsdeck_outgoing::Client;

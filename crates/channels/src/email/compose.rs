@@ -6,7 +6,7 @@ use lettre::message::{
     Mailbox, Mailboxes, MultiPart,
     header::{self, HeaderName, HeaderValue},
 };
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject};
 use sha2::{Digest as _, Sha256};
 
 /// Keeps the subject below the 998 bytes of a line (RFC 5322), even if it is one word.

@@ -8,7 +8,7 @@ use crate::{
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::HeaderMap;
 use jiff::Timestamp;
-use opsdeck_domain::notifications::page_key::PageKey;
+use opsdeck_domain::notifications::record::alert::AlertKey;
 use serde_json::Value;
 use sha2::Sha256;
 
@@ -86,12 +86,13 @@ impl Channel {
             })
     }
 
-    /// Returns whether an event names the alert of this channel about an incident.
-    pub fn is_alert_of(&self, event: &Acknowledgement, namespace: &str, name: &str, page_key: &PageKey) -> bool {
+    /// Returns whether an event names an alert of this channel.
+    pub fn is_alert_of(&self, event: &Acknowledgement, key: &AlertKey) -> bool {
         let Vendor::PagerDuty(pagerduty) = &*self.vendor else {
             return false;
         };
-        let key = pager::incident_key(&pagerduty.prefix, namespace, name, page_key);
+        let name = key.name();
+        let key = pager::incident_key(&pagerduty.prefix, &name.namespace, &name.name, &name.page_key);
         event.key == key || pagerduty.title_tag(&key).is_some_and(|tag| event.title.ends_with(&tag))
     }
 }

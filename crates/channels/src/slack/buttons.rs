@@ -3,7 +3,7 @@
 
 use super::blocks::section;
 use jiff::Timestamp;
-use opsdeck_domain::notifications::{
+use opsdeck_domain::notifications::texts::{
     briefing::Briefing,
     replies::{ButtonTarget, Buttons},
 };

@@ -1,5 +1,5 @@
 use super::*;
-use opsdeck_domain::notifications::replies::ShownFix;
+use opsdeck_domain::notifications::texts::replies::ShownFix;
 use opsdeck_testkit::receivers::Mode;
 use serde_json::{Value, json};
 use std::time::Duration;

@@ -1,5 +1,5 @@
 use super::*;
-use opsdeck_domain::notifications::{briefing::Briefing, page_key::PageKey};
+use opsdeck_domain::notifications::{record::page_key::PageKey, texts::briefing::Briefing};
 use proptest::{collection::vec, prelude::*, sample::select, test_runner::TestRunner};
 
 /// These grow when they are escaped or encoded, or vanish when they are cleaned.
@@ -81,7 +81,6 @@ pub(super) fn messages(text: &str, link_length: usize, count: usize) -> [Message
         Subject::Incident(EventKind::Reopened, facts.clone().into()),
         Subject::Incident(EventKind::Resolved, facts.clone().into()),
         Subject::Summary(Summary {
-            is_update: false,
             lines: vec![line; count],
             omitted: 1,
             facts: facts.into(),

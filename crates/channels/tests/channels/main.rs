@@ -14,7 +14,7 @@ mod webhook;
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_channels::{Channel, Outcome, Verdict};
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject, Summary, SummaryLine};
+use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject, Summary, SummaryLine};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
 use opsdeck_testkit::receivers::{Received, Receiver, Vendor};
@@ -128,15 +128,7 @@ fn summary(text: &str, count: usize, omitted: usize) -> Message {
         severity: Severity::Critical,
         ..IncidentFacts::default()
     });
-    message(
-        "Many incidents",
-        Subject::Summary(Summary {
-            is_update: false,
-            lines,
-            omitted,
-            facts,
-        }),
-    )
+    message("Many incidents", Subject::Summary(Summary { lines, omitted, facts }))
 }
 
 #[tokio::test]

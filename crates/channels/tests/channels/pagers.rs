@@ -64,16 +64,6 @@ async fn severity_selects_the_priority() {
 }
 
 #[tokio::test]
-async fn more_severe_raises_the_opsgenie_priority() {
-    let fixture = Fixture::new(Vendor::Opsgenie);
-    fixture.deliver(&incident(EventKind::Opened), None).await;
-    let worse = incident_with(EventKind::MoreSevere, |facts| facts.severity = Severity::Critical);
-    fixture.deliver(&worse, None).await;
-    let alerts = fixture.receiver.alerts();
-    assert_eq!((alerts.len(), alerts[0].priority.as_str()), (1, "P1"));
-}
-
-#[tokio::test]
 async fn merge_rewrites_the_open_opsgenie_alert() {
     let fixture = Fixture::new(Vendor::Opsgenie);
     fixture.deliver(&incident(EventKind::Opened), None).await;
@@ -85,10 +75,10 @@ async fn merge_rewrites_the_open_opsgenie_alert() {
     assert!(alert.message.contains(&merged.title), "{alert:?}");
     assert!(alert.description.contains("The broker is down"), "{alert:?}");
 
-    // An alert that somebody has closed must not page again.
+    // The outage lasts, so an alert that somebody has closed opens again.
     fixture.deliver(&incident(EventKind::Resolved), None).await;
     fixture.deliver(&merged, None).await;
-    assert_eq!(states(&fixture), [AlertState::Resolved]);
+    assert_eq!(states(&fixture), [AlertState::Resolved, AlertState::Open]);
 }
 
 #[tokio::test]

@@ -4,7 +4,7 @@
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use jiff::Timestamp;
 use opsdeck_channels::{Channel, InvalidSettings, Outcome, Verdict};
-use opsdeck_domain::notifications::message::{Message, Subject};
+use opsdeck_domain::notifications::texts::message::{Message, Subject};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::ChannelType;
 use percent_encoding::percent_decode_str;

@@ -14,7 +14,7 @@ use opsdeck_controllers::{heartbeat::Heartbeat, on_call::Calendars};
 use opsdeck_domain::notifications::{
     channels::{FLAG_CHANNEL, SlackRule},
     silences::request::configured,
-    weekly::Schedule,
+    texts::weekly::Schedule,
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, is_dns_label};

@@ -101,7 +101,9 @@ impl Test {
     /// Changes the incident as a person does.
     async fn triage(&self, action: Triage) {
         let issue = self.incidents().remove(0);
-        let planned = action.decide(&issue, "mira", self.now).unwrap();
+        let planned = action
+            .decide(&issue, "mira", &opsdeck_api::access::Scope::Cluster, self.now)
+            .unwrap();
         for verb in [Some(planned.verb), planned.follow_up].into_iter().flatten() {
             let change = Change {
                 address: issue.address(),

@@ -48,14 +48,14 @@ pages:
       | Incidents from alerts that get evidence and proposals | {crates/domain/src/incidents/from_alerts/evidence.rs::MAX_WORKLOADS} |
       | Burn-rate alerts of an SLO | {crates/domain/src/monitoring/slo/plan.rs::MAX_ALERTS} |
       | Channels of a team's namespace | {crates/domain/src/notifications/channels.rs::MAX_CHANNELS_PER_NAMESPACE} |
-      | Pages to a pager in a minute | {crates/domain/src/notifications/batches.rs::MAX_PAGES} to {crates/domain/src/notifications/batches.rs::MAX_UNRELATED_PAGES}. The rest become one summary. |
-      | Pagers on which one incident joins an open alert | {crates/domain/src/notifications/grouping.rs::MAX_GROUPS}. On further ones, it pages by itself. |
-      | Messages to a chat or mailbox in a minute | {crates/domain/src/notifications/timing.rs::MAX_MESSAGES}, and {crates/domain/src/notifications/timing.rs::MAX_CRITICAL} more for new critical incidents. The rest become summaries. |
-      | The same, if they are about one or two incidents | {crates/domain/src/notifications/timing.rs::MAX_MESSAGES_OF_FEW} |
-      | Comments of an incident that are sent in an hour | {crates/domain/src/notifications/notes.rs::MAX_MESSAGES} |
-      | Retries of a message | {crates/domain/src/notifications/timing.rs::MAX_AGE}, or {crates/domain/src/notifications/timing.rs::MAX_NOT_FOUND_TIME} after 404 from a webhook that is no pager |
-      | Diff that can be approved in Slack | {crates/domain/src/notifications/replies.rs::MAX_DIFF_LINES} lines and {crates/domain/src/notifications/replies.rs::MAX_DIFF_BYTES} |
-      | Age of an acknowledgement from PagerDuty | {crates/domain/src/notifications/replies.rs::MAX_REPLY_AGE} |
+      | Pages to a pager in a minute | {crates/domain/src/notifications/pagers/limit.rs::MAX_PAGES} to {crates/domain/src/notifications/pagers/limit.rs::MAX_UNRELATED_PAGES} with causes of their own, or else 1. The rest become one summary. |
+      | Open alerts that are ended after the deletion of their incident | {crates/domain/src/notifications/record/open_keys.rs::MAX_KEYS} |
+      | Messages to a chat or mailbox in a minute | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES}, and {crates/domain/src/notifications/pacing.rs::MAX_CRITICAL} more for new critical incidents. The rest become summaries. |
+      | The same, if they are about one or two incidents | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES_OF_FEW} |
+      | Comments of an incident that are sent in an hour | {crates/domain/src/notifications/record/notes.rs::MAX_MESSAGES} |
+      | Retries of a message | {crates/domain/src/notifications/record.rs::MAX_AGE}, or {crates/domain/src/notifications/pacing.rs::MAX_NOT_FOUND_TIME} after 404 from a webhook that is no pager |
+      | Diff that can be approved in Slack | {crates/domain/src/notifications/texts/replies.rs::MAX_DIFF_LINES} lines and {crates/domain/src/notifications/texts/replies.rs::MAX_DIFF_BYTES} |
+      | Age of an acknowledgement from PagerDuty | {crates/domain/src/notifications/texts/replies.rs::MAX_REPLY_AGE} |
       | Template of a webhook | {crates/channels/src/webhook/template.rs::MAX_TEMPLATE_BYTES}, with {crates/channels/src/webhook/template.rs::MAX_PLACEHOLDERS} placeholders |
       | Silences of a namespace | {crates/domain/src/notifications/silences/stored.rs::MAX_PER_NAMESPACE} |
       | Shifts of an on-call calendar | {crates/controllers/src/on_call/calendar.rs::MAX_SHIFTS} in {crates/controllers/src/on_call/calendar.rs::DAYS_AHEAD} days, from a file of 4 MiB |

@@ -95,7 +95,9 @@ async fn incident_reaches_every_kind_of_channel() {
     let [hook, pager, bot] = [Vendor::Webhook, Vendor::PagerDuty, Vendor::SlackApi].map(Receiver::start);
     let app = start(&[&hook, &pager, &bot]).await;
     open(&app, "web").await;
+    wait_for_states(&app, "web", &["sent"; 3]).await;
     act(&app, "web", "acknowledge").await;
+    wait_for_states(&app, "web", &["sent"; 6]).await;
     act(&app, "web", "resolve").await;
     wait_for_states(&app, "web", &["sent"; 9]).await;
 

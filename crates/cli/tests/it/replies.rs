@@ -9,7 +9,7 @@ use opsdeck_controllers::{Name, notifications::Directory};
 use opsdeck_resources::{API_VERSION, Change, Verb, manifest};
 use opsdeck_server::{auth::slack_users::SlackUsers, http::rate_limits::RateLimits, replies, state::App};
 use opsdeck_testkit::{
-    receivers::{AlertState, Mode, Receiver, Vendor},
+    receivers::{Mode, Receiver, Vendor},
     wait::wait_until,
 };
 use serde_json::{Value, json};
@@ -333,33 +333,4 @@ async fn acknowledged_summary_acknowledges_its_incidents() {
     event["occurred_at"] = json!(Timestamp::now());
     assert_eq!(webhook(&app, PAGER, &["secret"], &event).await, 202);
     assert_eq!(acknowledgements(&app).len(), 2);
-}
-
-#[tokio::test]
-async fn acknowledged_group_pages_nobody_else() {
-    for is_in_pager in [true, false] {
-        let pager = Receiver::start(Vendor::PagerDuty);
-        let app = start(vec![policy("default", &pager, "webhook_secret", "secret")], None).await;
-        let mut event = pager.acknowledged_event().await;
-        open(&app, "bank", "ledger").await;
-        pager.wait_for(2).await;
-        if is_in_pager {
-            event["occurred_at"] = json!(Timestamp::now());
-            assert_eq!(webhook(&app, PAGER, &["secret"], &event).await, 202);
-            assert_eq!(acknowledgements(&app).len(), 2);
-        } else {
-            post(&app, "/incidents/web/acknowledge").await;
-        }
-        wait_until("the alert is acknowledged", async || {
-            pager.alerts()[0].state == AlertState::Acknowledged
-        })
-        .await;
-        post(&app, "/incidents/web/resolve").await;
-        post(&app, "/incidents/ledger/resolve").await;
-        wait_until("the alert has ended", async || {
-            pager.alerts()[0].state == AlertState::Resolved
-        })
-        .await;
-        assert_eq!(pager.alerts().len(), 1);
-    }
 }

@@ -13,7 +13,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     formats::duration,
     monitoring::slo::{downtime, plan::Plan},
-    notifications::message::Subject,
+    notifications::texts::message::Subject,
 };
 use opsdeck_resources::{PostMortem, ServiceLevelObjectiveSpec};
 use proptest::prelude::*;

@@ -230,10 +230,15 @@ impl TestApp {
         self.audit_events().iter().map(|event| map(&event.spec)).collect()
     }
 
-    /// Returns the annotations of an object, or null.
+    /// Returns the annotations of an object, or null. Leaves out the record of an Issue that has the
+    /// values of its acknowledgement.
     pub(crate) fn annotations<K: Indexed>(&self, namespace: &str, name: &str) -> Value {
         let object = self.object::<K>(namespace, name).expect("an object of that name");
-        json!(object.meta().annotations)
+        let mut annotations = object.meta().annotations.clone();
+        if let Some(annotations) = &mut annotations {
+            annotations.remove(opsdeck_domain::storage::stored::keys::IMPACT);
+        }
+        json!(annotations)
     }
 
     /// Sends a POST request to a path below `/api/v1`.

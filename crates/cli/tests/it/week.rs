@@ -3,7 +3,7 @@
 use crate::test_app::{OPERATOR, TestApp, VIEWER, directory};
 use jiff::{Timestamp, ToSpan as _};
 use opsdeck_controllers::Name;
-use opsdeck_domain::{notifications::weekly::Schedule, views::analytics};
+use opsdeck_domain::{notifications::texts::weekly::Schedule, views::analytics};
 use opsdeck_resources::{Issue, Kind};
 use opsdeck_store::source::{Batch, CommitFuture, Source, SyncState, embedded::Embedded};
 use opsdeck_testkit::{

@@ -10,7 +10,7 @@ use opsdeck_domain::{
             counts::{Totals, Tracked},
             escalation, sla,
         },
-        route::Route,
+        routing::route::Route,
     },
     storage::{imported, object},
 };

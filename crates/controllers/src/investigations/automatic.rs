@@ -15,7 +15,7 @@ use opsdeck_domain::{
     },
     fixes::Plan,
     investigations::{is_confined, record},
-    notifications::paging::calls_for_person,
+    notifications::view::calls_for_person,
     storage::{cipher::Cipher, imported, object::MANAGER},
 };
 use opsdeck_resources::{AIInsight, Address, Issue, Typed as _};

@@ -16,10 +16,12 @@ use opsdeck_channels::{Channel, InvalidSettings, Outcome, SlackApp, Verdict};
 use opsdeck_domain::{
     notifications::{
         channels::{self, Definition, Installation, SharedState, SlackRule},
-        message::{Message, Subject},
-        render::Sender,
-        route::Route,
-        weekly::Schedule,
+        routing::route::Route,
+        texts::{
+            message::{Message, Subject},
+            render::Sender,
+            weekly::Schedule,
+        },
     },
     storage::object::whole_second,
 };
@@ -138,6 +140,9 @@ impl Directory {
                 destinations.push(async move {
                     let channel = self.channel(*definition, FOR_CONTROLLER).await;
                     route.has_buttons = self.has_buttons(&route, channel.as_ref().ok());
+                    if let Ok(channel) = &channel {
+                        (route.groups_pages, route.settings) = (channel.groups_pages(), channel.hash().to_owned());
+                    }
                     Destination { route, channel }
                 });
             }

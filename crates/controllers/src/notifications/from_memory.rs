@@ -99,7 +99,7 @@ impl<'a> Copies<'a> {
         let notifications: Box<dyn Controller> = Box::new(Notifications {
             directory: directory.clone(),
             git_secrets: Vec::new(),
-            sends_reviews: false,
+            has_all_incidents: false,
             escalates: false,
         });
         let controllers = vec![

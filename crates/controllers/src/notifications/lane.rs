@@ -10,12 +10,11 @@ use opsdeck_channels::{Channel, Verdict};
 use opsdeck_domain::{
     formats::duration::later,
     notifications::{
-        batches::PageLimit,
-        record::{Batch, DeliveryRecord, Entry},
-        timing::{
+        pacing::{
             MAX_NOT_FOUND_TIME, Next, StormLimit, ends_pause, is_read_by_people, max_delay, not_found_delay,
             retry_delay, summary_interval,
         },
+        record::{DeliveryRecord, Entry, alert::Batch},
     },
 };
 use opsdeck_resources::Severity;
@@ -35,7 +34,6 @@ pub(super) type Lanes = BTreeMap<String, Lane>;
 #[derive(Debug)]
 pub(super) struct Lane {
     pub destination: Destination,
-    pub pages: PageLimit,
     /// The jobs whose first entry waits for its summary.
     batched: BTreeMap<IncidentKey, (Batch, Job)>,
     waiting: BTreeMap<IncidentKey, (Position, Job)>,
@@ -43,8 +41,6 @@ pub(super) struct Lane {
     /// The incidents with a request in progress, or with a result that is not stored. They get no
     /// further request, because a new leader would repeat the earlier message after the later one.
     busy: BTreeSet<IncidentKey>,
-    /// The groups of the requests in progress.
-    busy_groups: Vec<String>,
     added: u64,
     requests: usize,
     paused_until: Option<Timestamp>,
@@ -108,10 +104,6 @@ impl Load {
         }
     }
 
-    fn group(&self) -> Option<&String> {
-        self.jobs().first()?.group()
-    }
-
     pub(super) fn entries_per_job(&self) -> usize {
         if matches!(self, Self::Summary(_)) {
             usize::MAX
@@ -122,10 +114,6 @@ impl Load {
 }
 
 impl Job {
-    fn group(&self) -> Option<&String> {
-        self.entries.first()?.group.as_ref()
-    }
-
     fn is_critical_news(&self) -> bool {
         self.severity == Severity::Critical && self.entries.first().is_some_and(Entry::is_worsening)
     }
@@ -139,12 +127,10 @@ impl Lane {
     pub(super) fn new(destination: Destination) -> Self {
         Self {
             destination,
-            pages: PageLimit::default(),
             batched: BTreeMap::new(),
             waiting: BTreeMap::new(),
             order: BTreeMap::new(),
             busy: BTreeSet::new(),
-            busy_groups: Vec::new(),
             added: 0,
             requests: 0,
             paused_until: None,
@@ -165,7 +151,6 @@ impl Lane {
         *self = Self {
             paused_until: self.paused_until,
             seen_at: self.seen_at,
-            pages: std::mem::take(&mut self.pages),
             storm: std::mem::take(&mut self.storm).without_due_summary(),
             ..Self::new(self.destination.clone())
         };
@@ -175,6 +160,10 @@ impl Lane {
         let job = self.waiting.get(key).map(|(_, job)| job);
         let job = job.or(self.batched.get(key).map(|(_, job)| job));
         self.busy.contains(key) || job.is_some_and(|job| job.entries.iter().any(|entry| entry.id == id))
+    }
+
+    pub(super) fn is_idle(&self) -> bool {
+        self.waiting.is_empty() && self.busy.is_empty()
     }
 
     /// Takes over the pending entries of a record that has just been stored.
@@ -232,20 +221,20 @@ impl Lane {
         if self.paused_until > Some(now) {
             return Err(self.paused_until);
         }
-        let (batch, group) = self.next_batch().unzip();
-        let group = group.flatten();
+        let batch = self
+            .batched
+            .values()
+            .map(|(batch, _)| *batch)
+            .min_by_key(|batch| batch.due());
         // While the channel fails, summaries and messages take turns, so that neither blocks.
         let has_turn = self.failed_rounds.is_multiple_of(2) || self.waiting.is_empty();
         let due = batch.map(Batch::due);
         let load = match batch.filter(|batch| batch.due() <= now || batch.due() > later(now, MAX_BATCH_WAIT)) {
-            Some(batch) if has_turn => self.take_batch(batch, group.as_ref()),
-            Some(batch) => self
-                .take_waiting(now)
-                .unwrap_or_else(|_| self.take_batch(batch, group.as_ref())),
+            Some(batch) if has_turn => self.take_batch(batch),
+            Some(batch) => self.take_waiting(now).unwrap_or_else(|_| self.take_batch(batch)),
             None => self.take_waiting(now).map_err(|at| at.into_iter().chain(due).min())?,
         };
         self.requests += 1;
-        self.busy_groups.extend(load.group().cloned());
         Ok(load)
     }
 
@@ -256,32 +245,12 @@ impl Lane {
             self.paused_until = None;
             self.failing_since = self.failing_since.and(Some(now));
             self.missing = None;
-            (self.retries, self.storm, self.pages) = Default::default();
+            (self.retries, self.storm) = Default::default();
         }
     }
 
-    /// Returns the earliest batch with its group. An update overtakes no message of its alert.
-    fn next_batch(&self) -> Option<(Batch, Option<String>)> {
-        if self.batched.is_empty() {
-            return None;
-        }
-        let waiting = self.waiting.values().filter_map(|(_, job)| job.entries.first());
-        let untried = waiting
-            .filter(|entry| entry.attempts == 0)
-            .filter_map(|entry| entry.group.as_ref());
-        let blocked: BTreeSet<_> = untried.chain(&self.busy_groups).collect();
-        let ready = self
-            .batched
-            .values()
-            .filter(|(_, job)| job.group().is_none_or(|id| !blocked.contains(id)));
-        let (batch, job) = ready.min_by_key(|(batch, _)| batch.due())?;
-        Some((*batch, job.group().cloned()))
-    }
-
-    fn take_batch(&mut self, batch: Batch, group: Option<&String>) -> Load {
-        let members = self
-            .batched
-            .extract_if(.., |_, (other, job)| *other == batch && job.group() == group);
+    fn take_batch(&mut self, batch: Batch) -> Load {
+        let members = self.batched.extract_if(.., |_, (other, _)| *other == batch);
         let jobs = Vec::from_iter(members.map(|(_, (_, job))| job));
         self.busy.extend(jobs.iter().map(|job| job.key.clone()));
         Load::Batch(jobs)
@@ -346,9 +315,6 @@ impl Lane {
     pub(super) fn finish(&mut self, load: &Load, verdict: &Verdict, now: Timestamp) -> Option<Timestamp> {
         self.follow_clock(now);
         self.requests = self.requests.saturating_sub(1);
-        if let Some(position) = self.busy_groups.iter().position(|id| Some(id) == load.group()) {
-            self.busy_groups.swap_remove(position);
-        }
         let interval = self.destination.channel.as_ref().map(Channel::min_interval);
         let interval = SignedDuration::try_from(interval.unwrap_or_default()).unwrap_or_default();
         self.paused_until = self.paused_until.max(Some(later(now, interval)));

@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::PolicyRef;
-use opsdeck_domain::{formats::duration::later, notifications::status::Tally};
+use opsdeck_domain::{formats::duration::later, notifications::channels::status::Tally};
 use opsdeck_resources::{Change, NotificationPolicy};
 use opsdeck_store::catalog::Snapshot;
 use std::collections::BTreeMap;

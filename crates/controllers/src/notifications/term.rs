@@ -3,12 +3,13 @@
 //! A lane gets its entries only from a conditional write that has succeeded. So a delivery is
 //! stored before it is sent, and a catalog that lags behind the former leader repeats nothing.
 
+mod abandoned;
 mod findings;
 mod records;
 mod requests;
 
 use super::{
-    Destination, Directory, key_of,
+    Destination, Directory, Notifications, key_of,
     lane::{Lane, Lanes, Load},
     policy_status::PolicyStatuses,
 };
@@ -21,7 +22,13 @@ use jiff::Timestamp;
 use opsdeck_api::notification::PolicyRef;
 use opsdeck_channels::Outcome;
 use opsdeck_domain::{
-    notifications::{grouping::Groups, outbox::can_have_news, route::Route, status::Tally, timing::MAX_AGE},
+    notifications::{
+        channels::status::Tally,
+        outbox::can_have_news,
+        pagers::Pagers,
+        record::{MAX_AGE, alert::AlertKey},
+        routing::route::Route,
+    },
     storage::stored::keys::DELIVERIES,
 };
 use opsdeck_resources::{Address, Issue, Kind, RemediationPlan, Typed as _};
@@ -47,8 +54,7 @@ const NOT_STORED: &str = "Some notifications cannot be stored in their incident,
 pub(super) struct Term<'a> {
     context: &'a Context,
     directory: &'a Directory,
-    git_secrets: &'a [String],
-    escalates: bool,
+    settings: &'a Notifications,
     routes: Vec<Route>,
     lanes: &'a mut Lanes,
     queue: Queue<IncidentKey>,
@@ -57,7 +63,8 @@ pub(super) struct Term<'a> {
     /// `previous` is from the last round.
     is_previous_current: bool,
     memories: BTreeMap<IncidentKey, Memory>,
-    groups: Groups,
+    pagers: &'a mut Pagers,
+    abandoned: abandoned::Search,
     /// The deleted Issues whose messages do not count for their successors yet.
     uncounted: Vec<Arc<Issue>>,
     statuses: PolicyStatuses,
@@ -72,6 +79,8 @@ enum Done {
     Request {
         channel: String,
         load: Load,
+        /// The key of a trigger, or with `true` that of a resolve.
+        change: Option<(AlertKey, bool)>,
         outcome: Outcome,
     },
     Status(PolicyRef, Tally, Result<(), WriteError>),
@@ -80,23 +89,22 @@ enum Done {
 impl<'a> Term<'a> {
     pub(super) fn new(
         context: &'a Context,
-        directory: &'a Directory,
-        git_secrets: &'a [String],
-        escalates: bool,
+        settings: &'a Notifications,
         lanes: &'a mut Lanes,
+        pagers: &'a mut Pagers,
     ) -> Self {
         Self {
             context,
-            directory,
-            git_secrets,
-            escalates,
+            directory: &settings.directory,
+            settings,
             routes: Vec::new(),
             lanes,
             queue: Queue::new(context.clock.clone(), MAX_PARALLEL_WRITES),
             previous: None,
             is_previous_current: false,
             memories: BTreeMap::new(),
-            groups: Groups::default(),
+            pagers,
+            abandoned: abandoned::Search::default(),
             uncounted: Vec::new(),
             statuses: PolicyStatuses::default(),
             channel_log: DecisionLog::default(),
@@ -127,6 +135,7 @@ impl<'a> Term<'a> {
                     self.recheck_all(&snapshot, context.now());
                 }
             }
+            self.end_abandoned_alerts(&snapshot, context.now());
             let next_at = self.start_work(&snapshot, due.take());
             let pause = next_at.map(|at| at.duration_since(context.now()).try_into().unwrap_or_default());
             yield_now().await;
@@ -148,7 +157,7 @@ impl<'a> Term<'a> {
         }
     }
 
-    /// Returns whether a channel was turned on or off.
+    /// Returns whether a channel was turned on or off, or has new settings.
     async fn refresh_channels(&mut self, snapshot: &Snapshot) -> bool {
         let (directory, now) = (self.directory, self.context.now());
         let destinations = self.meanwhile(directory.destinations(snapshot, now)).await;
@@ -200,8 +209,12 @@ impl<'a> Term<'a> {
     /// Queues the incidents that can have news, for a new leader or a new channel.
     fn recheck_all(&mut self, snapshot: &Snapshot, now: Timestamp) {
         for issue in snapshot.objects::<Issue>().filter(|issue| can_have_news(issue, now)) {
-            self.load_groups(&key_of(issue), snapshot, now);
+            self.load_alerts(&key_of(issue), snapshot, now);
             self.queue.recheck(key_of(issue));
+        }
+        // An Issue can have been deleted while there was no channel.
+        for key in self.pagers.holders.incidents() {
+            self.queue.recheck(key.clone());
         }
         // A fix can be undone after the end of its incident.
         let plans = snapshot.objects::<RemediationPlan>();
@@ -229,13 +242,14 @@ impl<'a> Term<'a> {
         self.start_requests(snapshot, now)
     }
 
-    /// Returns whether a channel was turned on or off.
+    /// Returns whether a channel was turned on or off, or has new settings.
     fn set_channels(&mut self, destinations: Vec<Destination>) -> bool {
         let routes: Vec<_> = destinations
             .iter()
             .map(|destination| destination.route.clone())
             .collect();
-        let is_same = |(old, new): (&Route, &Route)| old.id == new.id && old.since == new.since;
+        let is_same =
+            |(old, new): (&Route, &Route)| old.id == new.id && old.since == new.since && old.settings == new.settings;
         let is_unchanged = self.routes.len() == routes.len() && self.routes.iter().zip(&routes).all(is_same);
         let mut former = std::mem::take(self.lanes);
         for destination in destinations {
@@ -249,6 +263,8 @@ impl<'a> Term<'a> {
             };
             self.lanes.insert(id, lane);
         }
+        self.pagers.retain_channels(&routes);
+        self.abandoned.refused_at.retain(|_, _| is_unchanged);
         self.routes = routes;
         !is_unchanged
     }
@@ -256,7 +272,17 @@ impl<'a> Term<'a> {
     fn finish(&mut self, done: Done) {
         match done {
             Done::Record(write, result) => self.finish_write(*write, result),
-            Done::Request { channel, load, outcome } => self.finish_request(&channel, load, outcome),
+            Done::Request {
+                channel,
+                load,
+                change,
+                outcome,
+            } => {
+                if let Some((key, is_resolved)) = change {
+                    self.note_answer(&channel, &key, is_resolved, &outcome.verdict);
+                }
+                self.finish_request(&channel, load, outcome);
+            }
             Done::Status(_, _, Ok(())) => {}
             Done::Status(policy, tally, Err(WriteError::Conflict(..) | WriteError::Unavailable(_))) => {
                 self.statuses.tally(&policy).merge(tally);

@@ -1,4 +1,4 @@
-mod grouping;
+mod paging;
 
 use super::{Activity, Directory, Notifications};
 use crate::{
@@ -50,7 +50,7 @@ async fn lead(harness: &mut Harness) {
     harness.start(Notifications {
         directory: Arc::new(directory()),
         git_secrets: Vec::new(),
-        sends_reviews: true,
+        has_all_incidents: true,
         escalates: true,
     });
     harness.run_for(1).await;
@@ -201,7 +201,7 @@ async fn heartbeat_needs_diagnosis_and_delivery() {
         harness.start(Notifications {
             directory: directory.clone(),
             git_secrets: Vec::new(),
-            sends_reviews: true,
+            has_all_incidents: true,
             escalates: true,
         });
         let fallback = harness.runtime().statuses().fallback;

@@ -7,10 +7,12 @@ use opsdeck_channels::Verdict;
 use opsdeck_domain::{
     notifications::{
         channels::{FLAG_CHANNEL, SharedState},
-        message::Message,
-        route::Route,
-        timing::MAX_NOT_FOUND_TIME,
-        weekly::{self, Schedule},
+        pacing::MAX_NOT_FOUND_TIME,
+        routing::route::Route,
+        texts::{
+            message::Message,
+            weekly::{self, Schedule},
+        },
     },
     views::analytics::{self, Scope},
 };

@@ -28,8 +28,7 @@ use opsdeck_domain::{
         remarks::{Opinion, QuoteRights},
         standalone, view,
     },
-    incidents::{explanations, redaction},
-    notifications::paging,
+    incidents::{explanations, redaction, responses},
 };
 use opsdeck_resources::{ApprovalRequest, Invalid, Issue, RemediationPlan, Runbook, Typed as _};
 use opsdeck_store::{
@@ -99,7 +98,7 @@ impl Workflow<'_> {
         let runbooks = &Vec::from_iter(unrestricted.objects::<Runbook>());
         let incident = Incident { runbooks, ..incident };
         let mut ordered: Vec<_> = incident.plans().rev().collect();
-        let merged = paging::merged_into(issue, snapshot.believed_issues());
+        let merged = responses::merged_into(issue, snapshot.believed_issues());
         let is_of_part = |plan: &&Plan| parts::is_listed_by(&plan.record, issue, &merged);
         ordered.extend(plans.iter().rev().filter(is_of_part));
         ordered.sort_by_key(|Plan { record, .. }| {

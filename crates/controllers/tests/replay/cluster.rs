@@ -76,6 +76,15 @@ impl Cluster {
         stopped.map(|(name, _)| name)
     }
 
+    /// Returns the name, the ready pods and the wanted replicas of each Deployment.
+    pub(super) fn pods(&self) -> Vec<(String, usize, usize)> {
+        let count = |(name, deployment): (&String, &Deployment)| {
+            let replicas = self.objects.get(&deployment.key)?["spec"]["replicas"].as_u64()?;
+            Some((name.clone(), deployment.ready(), replicas as usize))
+        };
+        self.deployments.iter().filter_map(count).collect()
+    }
+
     pub(super) fn periods(&self, target: &str) -> &[Period] {
         self.periods.get(target).map(Vec::as_slice).unwrap_or_default()
     }
@@ -167,9 +176,12 @@ impl Cluster {
             Action::Prometheus {} => return Err("use up or down".into()),
             Action::Behave(behavior, limits) => self.behave(target, behavior, *limits, is_setup, now)?,
             Action::Rule { .. } => return Err("save a rule after the start".into()),
-            Action::Restart {} => return Err("restart Opsdeck after the start".into()),
+            Action::Restart {} | Action::Stop {} => return Err("restart Opsdeck after the start".into()),
+            Action::Pagers {} | Action::Writes {} => return Err("nothing can fail before the start".into()),
             Action::Silence { .. } => return Err("create a silence after the start".into()),
-            Action::Acknowledge {} => return Err("there is no incident before the start".into()),
+            Action::Acknowledge {} | Action::Person { .. } | Action::InPager { .. } => {
+                return Err("there is no incident before the start".into());
+            }
             Action::Approve {} => return Err("nothing waits for an approval before the start".into()),
         }
         Ok(())

@@ -2,6 +2,7 @@
 
 use super::{
     outcome::Outcome,
+    pager::Alert,
     timeline::{Texts, duration, expand},
 };
 use serde::Deserialize;
@@ -29,7 +30,8 @@ impl Expected {
     /// Returns a line for each difference.
     pub(super) fn mismatches(&self, outcome: &Outcome) -> Result<Vec<String>, String> {
         let mut lines = compare("incident", &self.incidents, outcome.incidents.values().collect())?;
-        lines.extend(compare("page", &self.pages, outcome.pages.iter().collect())?);
+        let pages = Vec::from_iter(outcome.pagers.alerts.iter().map(Alert::fields));
+        lines.extend(compare("page", &self.pages, pages.iter().collect())?);
         lines.extend(compare(
             "proposal",
             &self.proposals,

@@ -7,13 +7,17 @@ mod cluster;
 mod decisions;
 mod deployments;
 mod expect;
+mod judge;
 mod logs;
 mod metrics;
 mod nodes;
 mod objects;
 mod outcome;
+mod pager;
+mod people;
 mod player;
 mod pods;
+mod seeds;
 mod server;
 mod services;
 mod tenants;
@@ -46,6 +50,8 @@ macro_rules! replays {
 }
 
 replays! {
+    acknowledged_outage_rings_after_next_deploy,
+    acknowledged_outage_rings_when_it_is_critical,
     affected_teams_get_one_message,
     agent_release_before_lost_routes_pages_once,
     agent_release_before_silent_services_pages_once,
@@ -115,9 +121,9 @@ replays! {
     host_failing_unchanged_clients_is_blamed,
     host_of_same_error_is_named_at_once,
     ignored_workload_announces_no_recovery,
-    ingress_controller_during_switchover_is_quiet,
     ingress_controller_beside_silence_pages,
-    ingress_controller_with_lost_route_pages_once,
+    ingress_controller_during_switchover_is_quiet,
+    ingress_controller_with_lost_route_stays_apart,
     ingress_controller_without_failing_backend_pages,
     ingress_taken_over_without_pods_pages,
     innocent_release_before_expired_certificate_stays,
@@ -125,8 +131,9 @@ replays! {
     joining_keeps_changes_and_fixes,
     known_repair_ends_the_alert,
     later_release_of_callee_is_no_suspect,
+    later_victim_acknowledges_no_root,
     leak_with_recreate_strategy_gets_no_restart,
-    missing_dns_zone_pages_once,
+    missing_dns_zone_is_one_incident,
     mistyped_pool_is_set_back,
     moved_only_replica_never_ready_pages,
     moved_server_beside_its_client_is_quiet,
@@ -137,17 +144,19 @@ replays! {
     new_path_of_ingress_is_quiet,
     node_pool_dying_across_zones_pages_once,
     nodes_of_pool_failing_in_turn_page_once,
-    note_reaches_chat_without_page,
     note_of_closure_is_remark,
+    note_reaches_chat_without_page,
     one_tenants_dns_errors_never_blame_coredns,
     only_client_of_full_database_restarts,
     only_replica_awaiting_joining_node_is_quiet,
     other_exit_code_withdraws_more_memory,
+    outage_beyond_acknowledged_namespace_rings,
     outage_during_restart_pages,
     outage_without_metrics_names_source,
+    own_change_pages_beside_ringing_alert,
     own_crash_during_outage_of_server_pages,
     owners_get_their_messages,
-    plain_refusal_beside_lost_store_pages_once,
+    plain_refusal_beside_lost_store_stays_apart,
     preempted_pool_without_successors_pages_once,
     preview_that_never_starts_does_not_page,
     probes_ending_pod_after_pod_name_maximum,
@@ -181,8 +190,9 @@ replays! {
     returning_node_pages_nobody,
     review_is_sent_once,
     rolling_rollback_under_shared_change_pages_nobody,
+    root_keeps_acknowledgement_of_joined_incident,
+    root_keeps_alert_of_deleted_incident,
     root_of_unpaged_incident_pages,
-    root_pages_without_merged_alert,
     rotation_with_quick_reconnect_is_quiet,
     route_claims_no_host_that_takes_no_connection,
     route_weight_to_unready_green_pages,
@@ -190,19 +200,17 @@ replays! {
     same_words_about_other_users_stay_apart,
     saved_rule_names_the_next_incident,
     second_fault_during_storm_pages_at_once,
-    silenced_alert_pages_its_other_incident,
-    own_change_pages_beside_ringing_alert,
     selector_of_other_store_is_set_back,
     selector_without_pods_pages,
     served_application_ignores_slow_neighbor,
     server_below_the_exception_is_named,
-    slow_start_hides_no_new_outage,
     server_ending_without_error_fails_release,
     server_on_living_node_refusing_is_reported_early,
     server_silent_for_old_nodes_too_is_blamed,
     shared_causes_keep_their_stored_names,
     shutdown_of_environment_pages_nobody,
     sidecar_reaching_pods_through_drain_pages_once,
+    silence_hides_no_second_outage,
     silenced_backend_hides_no_ingress_outage,
     silenced_label_stops_automatic_fix,
     silenced_node_pages_only_for_outage,
@@ -213,6 +221,7 @@ replays! {
     silent_outside_hosts_page_once,
     slow_noisy_release_is_healthy,
     slow_start_from_zero_is_quiet,
+    slow_start_hides_no_new_outage,
     slow_starts_earn_no_longer_outage,
     spot_node_dead_but_never_deleted_pages,
     spot_nodes_in_turn_are_quiet,
@@ -234,7 +243,8 @@ replays! {
     two_short_probe_failures_are_quiet,
     unacknowledged_incident_escalates,
     unfinished_switchover_by_selector_pages,
-    unknown_server_lost_during_outage_pages_once,
+    unknown_server_lost_during_outage_stays_apart,
+    victim_of_shared_store_is_not_restarted,
     worker_continuing_after_exception_stays,
     worker_with_dead_thread_restarts,
     working_caller_is_not_failed_by_later_release,
@@ -243,10 +253,8 @@ replays! {
     zone_takes_no_client_of_another_protocol,
     zone_with_healthy_nodes_is_not_blamed,
     zone_with_only_broker_takes_its_clients,
-
-    // Large clusters and long timelines, which take more than about three seconds each.
-    victim_of_shared_store_is_not_restarted,
     #[slow]
+    // Large clusters and long timelines, which take more than about three seconds each.
     bad_chart_is_one_incident,
     base_image_without_certificates_is_one_incident,
     breaking_security_context_is_set_back,
@@ -282,8 +290,9 @@ replays! {
     installation_sends_one_summary,
     large_cluster_reports_its_one_fault,
     last_client_keeps_no_host_incident,
-    last_team_of_change_holds_back_no_page,
     last_team_keeps_no_dns_incident,
+    last_team_of_change_holds_back_no_page,
+    lasting_relapse_rings_after_five_minutes,
     late_callers_and_repair_open_nothing_new,
     late_rollback_under_shared_change_pages_nobody,
     late_root_merges_without_page,
@@ -362,8 +371,10 @@ fn replay(name: &str) {
     let path = Path::new(FOLDER).join(format!("{name}.yaml"));
     let timeline = Timeline::read(&path);
     assert!(
-        timeline.iter().all(|it| it.expected.is_some()),
-        "{} has no `expect`",
+        timeline
+            .iter()
+            .all(|it| it.expected.is_some() || it.judged_pagers.is_some()),
+        "{} has neither `expect` nor `invariants`",
         path.display()
     );
     report(&path, timeline.and_then(check));

@@ -2,6 +2,7 @@
 
 use super::{
     objects::text,
+    pager::Pagers,
     services::Notification,
     timeline::{Texts, show},
 };
@@ -30,10 +31,7 @@ const MAX_LINE_CHARS: usize = 200;
 pub(super) struct Outcome {
     pub incidents: BTreeMap<String, Texts>,
     pub proposals: BTreeMap<String, Texts>,
-    /// The triggers that pagers have got, without the updates of open alerts.
-    pub pages: Vec<Texts>,
-    /// The objects that updates have added to open alerts.
-    pub additions: Vec<Texts>,
+    pub pagers: Pagers,
     /// The messages that webhooks have got.
     pub messages: Vec<Texts>,
     /// The verdicts on the writes, by time and object.
@@ -50,8 +48,10 @@ impl Outcome {
         Self {
             incidents: BTreeMap::new(),
             proposals: BTreeMap::new(),
-            pages: Vec::new(),
-            additions: Vec::new(),
+            pagers: Pagers {
+                start,
+                ..Pagers::default()
+            },
             messages: Vec::new(),
             verdicts: BTreeMap::new(),
             start,
@@ -108,7 +108,11 @@ impl Outcome {
             for (kind, lines) in groups {
                 // Requests about several objects arrive in any order.
                 let mut lines = Vec::from_iter(lines);
-                lines.sort_by_key(|line| line.split(':').next().filter(|_| ![STEP, "pods"].contains(kind)));
+                lines.sort_by_key(|line| {
+                    line.split(':')
+                        .next()
+                        .filter(|_| ![STEP, "pods", "page"].contains(kind))
+                });
                 let shown = if *kind == STEP { lines.len() } else { MAX_SIMILAR_LINES };
                 for line in lines.iter().take(shown) {
                     writeln!(story, "{time:>7}  {kind:<8}  {line:.MAX_LINE_CHARS$}").unwrap();
@@ -160,127 +164,29 @@ impl Outcome {
     }
 
     pub(super) fn receive(&mut self, Notification { time, channel, body }: Notification) {
-        let (at, key, payload) = (self.time(Some(time)), text(&body["dedup_key"]), &body["payload"]);
-        let object =
-            |namespace, resource| object_name(text(namespace), shown_name(text(resource)).rsplit('/').next().unwrap());
-        match body["event_action"].as_str() {
-            Some("trigger") if text(&payload["summary"]).starts_with("Cause found") => {
-                let root = object(&payload["group"], &payload["component"]);
-                let mut open = self
-                    .pages
-                    .iter_mut()
-                    .filter(|it| it["key"] == key && it["resolved"] == "never");
-                let page = open.next().expect("an update must not open an alert");
-                page.insert("root".into(), root.clone());
-                page.insert("root_at".into(), at);
-                let line = format!("{} to {channel}: caused by {root}", page["object"]);
-                self.note(time, "page", line);
-            }
-            Some("trigger")
-                if payload["custom_details"]["incidents"].is_array() && self.open_page(&channel, key).is_some() =>
-            {
-                self.add_to_page(time, &channel, key, &payload["custom_details"]);
-            }
-            Some("trigger") => {
-                let object = object(&payload["group"], &payload["component"]);
-                self.note(
-                    time,
-                    "page",
-                    format!("{object} to {channel}: {}", text(&payload["summary"])),
-                );
-                self.pages.push(fields([
-                    ("at", at),
-                    ("channel", channel),
-                    ("key", key.into()),
-                    ("root", String::new()),
-                    ("root_at", self.time(None)),
-                    ("grouped", "0".into()),
-                    ("acknowledged", self.time(None)),
-                    ("object", object),
-                    ("severity", text(&payload["class"]).into()),
-                    ("resolved", self.time(None)),
-                    (
-                        "text",
-                        format!("{} {}", text(&payload["summary"]), payload["custom_details"]),
-                    ),
-                ]));
-            }
-            Some(action) => {
-                let object = self
-                    .pages
-                    .iter()
-                    .find(|page| page["key"] == key)
-                    .map_or(key, |page| &page["object"]);
-                self.note(time, "page", format!("{object} to {channel}: {action}"));
-                let is_open =
-                    |page: &&mut Texts| page["key"] == key && page["channel"] == channel && page["resolved"] == "never";
-                for page in self.pages.iter_mut().filter(is_open) {
-                    let field = if action == "resolve" {
-                        "resolved"
-                    } else {
-                        "acknowledged"
-                    };
-                    page.insert(field.into(), at.clone());
-                }
-            }
-            None => {
-                let object = object(&body["namespace"], &body["resource"]);
-                self.note(
-                    time,
-                    "message",
-                    format!("{object} to {channel}: {}", text(&body["event"])),
-                );
-                self.messages.push(fields([
-                    ("at", at),
-                    ("channel", channel),
-                    ("without", body.to_string()),
-                    ("event", text(&body["event"]).into()),
-                    ("object", object),
-                    (
-                        "text",
-                        ["title", "body", "cause", "evidence", "fix", "impact", "correction"]
-                            .map(|it| text(&body[it]))
-                            .join(" ")
-                            + &format!(" changes: {} others: {}", body["changes"], body["otherChanges"]),
-                    ),
-                ]));
-            }
+        if body["event_action"].is_string() {
+            let line = self
+                .pagers
+                .receive(time.duration_since(self.start).as_secs(), &channel, &body);
+            return self.note(time, "page", line);
         }
-    }
-
-    fn open_page(&mut self, channel: &str, key: &str) -> Option<&mut Texts> {
-        let mut pages = self.pages.iter_mut();
-        pages.find(|page| page["channel"] == channel && page["key"] == key && page["resolved"] == "never")
-    }
-
-    fn add_to_page(&mut self, time: Timestamp, channel: &str, key: &str, details: &serde_json::Value) {
-        let names = text(&details["message"]).trim_start_matches("This alert stands for ");
-        for object in names.trim_end_matches('.').split("; ") {
-            let earlier = self
-                .additions
-                .iter()
-                .filter(|it| it["channel"] == channel && it["key"] == key);
-            let earlier: Vec<_> = earlier.map(|it| it["object"].clone()).collect();
-            let page = self.open_page(channel, key).unwrap();
-            let is_known = earlier
-                .iter()
-                .chain([&page["object"], &page["root"]])
-                .any(|it| it == object);
-            // A shared cause has its title in place of a name.
-            if is_known || (object.contains(' ') && page["text"].contains(object)) {
-                continue;
-            }
-            page.insert("grouped".into(), (earlier.len() + 1).to_string());
-            let line = format!("{object} to {channel}: added to the alert of {}", page["object"]);
-            self.note(time, "page", line);
-            self.additions.push(fields([
-                ("at", self.time(Some(time))),
-                ("channel", channel.into()),
-                ("key", key.into()),
-                ("object", object.into()),
-                ("text", details.to_string()),
-            ]));
-        }
+        let name = shown_name(text(&body["resource"])).rsplit('/').next().unwrap();
+        let object = object_name(text(&body["namespace"]), name);
+        self.note(
+            time,
+            "message",
+            format!("{object} to {channel}: {}", text(&body["event"])),
+        );
+        let texts = ["title", "body", "cause", "evidence", "fix", "impact", "correction"].map(|it| text(&body[it]));
+        let changes = format!("changes: {} others: {}", body["changes"], body["otherChanges"]);
+        self.messages.push(fields([
+            ("at", self.time(Some(time))),
+            ("channel", channel),
+            ("without", body.to_string()),
+            ("event", text(&body["event"]).into()),
+            ("object", object),
+            ("text", format!("{} {changes}", texts.join(" "))),
+        ]));
     }
 
     fn incident(&self, issue: &Issue, snapshot: &Snapshot, plans: &[Plan]) -> Texts {

@@ -3,27 +3,27 @@
 use super::{
     api,
     cluster::Shared,
+    judge::{Judge, Moment},
     objects::text,
-    outcome::{Outcome, STEP, object_name},
+    outcome::{Outcome, STEP},
+    pager::Actor,
+    people::{Does, object_of},
     server::{self, OWN_NAMESPACE},
     services::Services,
     timeline::{Action, Step, Timeline, show},
-    truth::{Truth, check_verdicts},
+    truth::{Truth, check_verdicts, check_why},
 };
-use crate::testing::Harness;
+use crate::{notifications::Directory, testing::Harness};
+use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::controller::ControllerState;
+use opsdeck_api::{access::Scope, controller::ControllerState};
 use opsdeck_cluster::journal::Journal;
-use opsdeck_domain::{
-    access::principal::Principal,
-    approvals::vote::NewVote,
-    fixes::{FixState, Plan, approval},
-    notifications::silences::request::requested,
-};
-use opsdeck_resources::{GROUP, vocabulary::VoteChoice};
-use opsdeck_store::{fixes::FixStore, lock, writer::Writer};
+use opsdeck_domain::{incidents::status::is_open, notifications::silences::request::requested};
+use opsdeck_resources::{GROUP, Issue, moment, vocabulary::VoteChoice};
+use opsdeck_store::{fixes::FixStore, lock};
 use serde_json::Value;
 use std::{collections::VecDeque, mem, sync::Arc, time::Duration};
+use tempfile::TempDir;
 use tokio::{
     runtime,
     time::{Instant, interval_at, sleep},
@@ -37,15 +37,22 @@ const OFFSET: Duration = Duration::from_millis(10);
 const AGE: SignedDuration = SignedDuration::from_hours(24);
 /// The cluster runs for this time after its creation, and again before the start.
 const WARM_UP_SECONDS: i64 = 20 * 60;
+/// A controller that has failed to write reports that until its next attempt.
+const RETRY_TIME: SignedDuration = SignedDuration::from_mins(1);
 
-struct Player {
+pub(super) struct Player {
     timeline: Timeline,
-    harness: Harness,
+    pub harness: Harness,
     cluster: Shared,
     services: Services,
-    fixes: Arc<FixStore>,
+    pub fixes: Arc<FixStore>,
+    pub directory: Arc<Directory>,
+    state: TempDir,
     journal: Journal,
     outcome: Outcome,
+    judge: Judge,
+    /// The last time at which the server was stopped, or could not write.
+    hindered_at: Option<Timestamp>,
 }
 
 /// Fails for a step that cannot be applied, a controller that fails, and an untrue message.
@@ -62,7 +69,11 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 services: Services::start(cluster.clone(), harness.clock.clone()).await,
                 outcome: Outcome::new(timeline.start),
                 fixes: Arc::default(),
+                directory: Arc::default(),
+                state: TempDir::new().unwrap(),
                 journal: Journal::default(),
+                judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
+                hindered_at: None,
                 timeline,
                 harness,
                 cluster,
@@ -97,7 +108,8 @@ impl Player {
     /// Replaces the running controllers, so only the stored objects remain.
     fn start_server(&mut self) {
         let api = api::client(self.cluster.clone(), self.harness.clock.clone());
-        (self.fixes, self.journal) = server::start(&mut self.harness, &self.timeline, api, &self.services.url);
+        let (url, state) = (&self.services.url, self.state.path());
+        (self.fixes, self.journal, self.directory) = server::start(&mut self.harness, &self.timeline, api, url, state);
     }
 
     async fn run(&mut self) -> Result<(), String> {
@@ -109,7 +121,7 @@ impl Player {
             let now = self.timeline.start + elapsed;
             let mut approvals = Vec::new();
             while let Some(step) = steps.pop_front_if(|step| step.at <= elapsed) {
-                if matches!(step.action, Action::Approve {}) {
+                if matches!(step.action, Action::Approve {} | Action::Person { .. }) {
                     approvals.push(step);
                 } else {
                     self.take(step, now).await?;
@@ -137,10 +149,44 @@ impl Player {
                 self.outcome.receive(notification);
                 checked.map_err(|error| format!("at {}: untrue message: {error}", show(elapsed)))?;
             }
-            self.check_controllers(elapsed)?;
+            self.check_controllers(now)?;
+            if self.timeline.judged_pagers.is_some() {
+                let judged = self.check_invariants(now);
+                judged.map_err(|error| format!("at {}: {error}", show(elapsed)))?;
+                if steps.is_empty() && self.timeline.must_end && self.judge.is_over(elapsed.as_secs()) {
+                    break;
+                }
+            }
             ticks.tick().await;
         }
-        check_verdicts(&self.journal, &self.harness.catalog.snapshot())
+        let (snapshot, now) = (self.harness.catalog.snapshot(), self.harness.clock.now());
+        if self.timeline.judged_pagers.is_some() {
+            if self.timeline.must_end && !self.judge.is_over(self.second(now)) {
+                return Err("at the end: invariant 4: an incident or an alert is still open".into());
+            }
+            let routes = self.directory.routes(&snapshot, now).await;
+            check_why(&snapshot, &routes, &self.outcome.pagers, now).map_err(|error| format!("at the end: {error}"))?;
+        }
+        check_verdicts(&self.journal, &snapshot)
+    }
+
+    fn check_invariants(&mut self, now: Timestamp) -> Result<(), String> {
+        let snapshot = self.harness.catalog.snapshot();
+        self.judge.check(&Moment {
+            now: self.second(now),
+            pods: lock(&self.cluster).pods(),
+            pagers: &self.outcome.pagers,
+            incidents: snapshot
+                .objects::<Issue>()
+                .filter(|it| is_open(it))
+                .map(object_of)
+                .collect(),
+            is_disturbed: self.hindered_at == Some(now) || !lock(&self.services.pager_status).is_success(),
+        })
+    }
+
+    fn second(&self, now: Timestamp) -> i64 {
+        now.duration_since(self.timeline.start).as_secs()
     }
 
     async fn take(&mut self, step: Step, now: Timestamp) -> Result<(), String> {
@@ -151,7 +197,14 @@ impl Player {
     }
 
     /// Without this check, a controller that does not work would pass as one that is quiet.
-    fn check_controllers(&self, elapsed: SignedDuration) -> Result<(), String> {
+    fn check_controllers(&mut self, now: Timestamp) -> Result<(), String> {
+        if self.harness.is_hindered() {
+            self.hindered_at = Some(now);
+        }
+        if self.hindered_at >= Some(now - RETRY_TIME) {
+            return Ok(());
+        }
+        let elapsed = now.duration_since(self.timeline.start);
         let controllers = self.harness.runtime().statuses().report().controllers;
         match controllers.iter().find(|it| it.state == ControllerState::Failing) {
             Some(it) => Err(format!(
@@ -173,7 +226,7 @@ impl Player {
     }
 
     async fn apply(&mut self, step: &Step, now: Timestamp) -> Result<(), String> {
-        let is_setup = now < self.timeline.start;
+        let (is_setup, second) = (now < self.timeline.start, self.second(now));
         for target in &step.targets {
             match &step.action {
                 Action::Apply(object) if text(&object["apiVersion"]).starts_with(GROUP) => {
@@ -193,6 +246,9 @@ impl Player {
                     body["reason"] = target.as_str().into();
                     let body = serde_json::from_value(body).map_err(|error| error.to_string())?;
                     let silence = requested(&body, "on-call", now + delay).map_err(|error| error.message)?;
+                    if let Some((namespace, end)) = silence.namespace.as_ref().zip(silence.ends_at.as_deref()) {
+                        self.judge.silence(namespace, self.second(moment::parse(end).unwrap()));
+                    }
                     self.harness.catalog.edit_silences(now, |it| it.all.push(silence));
                 }
                 Action::Rule { title, text } if !is_setup => {
@@ -210,11 +266,79 @@ impl Player {
                         .catalog
                         .set_log_rules(opsdeck_domain::incidents::log_rules::SavedRules::new(rules));
                 }
-                Action::Acknowledge {} if !is_setup => server::acknowledge(&self.harness, target).await?,
+                Action::Acknowledge {} if !is_setup => {
+                    let deeds = server::acknowledge(&self.harness, target).await?;
+                    deeds.into_iter().for_each(|deed| self.judge.add_deed(deed, second));
+                }
+                Action::Person { does, rights } if !is_setup => {
+                    let rights = rights.clone().map_or(Scope::Cluster, |it| Scope::Namespaces(vec![it]));
+                    match self.act(target, *does, rights, now).await {
+                        Some(deed) => self.judge.add_deed(deed, second),
+                        None => self.outcome.note(now, STEP, format!("{does:?} has no effect")),
+                    }
+                }
+                Action::InPager { does, channel, webhook } if !is_setup => {
+                    let channel = channel.as_deref().unwrap_or("pager");
+                    self.act_in_pager(channel, target, *does, *webhook, now).await?;
+                }
+                Action::Pagers {} if !is_setup => {
+                    *lock(&self.services.pager_status) = match target.as_str() {
+                        "up" => StatusCode::ACCEPTED,
+                        "down" => StatusCode::SERVICE_UNAVAILABLE,
+                        "refusing" => StatusCode::BAD_REQUEST,
+                        _ => return Err("use up, down or refusing".into()),
+                    }
+                }
+                Action::Writes {} if !is_setup => {
+                    if !["up", "down", "flaky"].contains(&target.as_str()) {
+                        return Err("use up, down or flaky".into());
+                    }
+                    self.harness.set_faults(|faults| {
+                        faults.is_down = target == "down";
+                        faults.is_flaky = target == "flaky";
+                    });
+                }
+                Action::Stop {} if !is_setup => self.harness.stop(),
                 Action::Restart {} if !is_setup => self.start_server(),
-                Action::Approve {} if !is_setup => self.approve(target, now).await?,
-                action => lock(&self.cluster).apply(action, target, is_setup, now)?,
+                Action::Approve {} if !is_setup => self.vote(target, VoteChoice::Approved, now).await?,
+                action => {
+                    lock(&self.cluster).apply(action, target, is_setup, now)?;
+                    if let Action::Behave(behavior, _) = action {
+                        self.judge.inject(target, behavior, second);
+                    }
+                }
             }
+        }
+        Ok(())
+    }
+
+    async fn act_in_pager(
+        &mut self,
+        channel: &str,
+        object: &str,
+        does: Does,
+        has_webhook: bool,
+        now: Timestamp,
+    ) -> Result<(), String> {
+        let second = self.second(now);
+        let Some(alert) = self.outcome.pagers.find(channel, object) else {
+            self.outcome.note(now, STEP, format!("{does:?} has no effect"));
+            return Ok(());
+        };
+        let state = match does {
+            Does::Acknowledge => &mut alert.acknowledged,
+            Does::Resolve => &mut alert.resolved,
+            _ => return Err("use acknowledge or resolve".into()),
+        };
+        let is_new = state.is_none();
+        state.get_or_insert((second, Actor::Person));
+        if is_new {
+            self.judge.add_deed_in_pager(alert, does, second);
+        }
+        if is_new && has_webhook && does == Does::Acknowledge {
+            let key = alert.key.clone();
+            let deeds = self.report_acknowledgement(channel, &key, now).await;
+            deeds.into_iter().for_each(|deed| self.judge.add_deed(deed, second));
         }
         Ok(())
     }
@@ -226,27 +350,5 @@ impl Player {
         object["metadata"]["creationTimestamp"] = now.to_string().into();
         let stored = self.harness.store.load(vec![object]).await;
         stored.map_err(|error| error.to_string())
-    }
-
-    async fn approve(&self, target: &str, now: Timestamp) -> Result<(), String> {
-        let waits = |Plan { record, .. }: &&Plan| {
-            let object = &record.proposal.target;
-            record.state == FixState::WaitingForApproval && object_name(&object.namespace, &object.name) == target
-        };
-        let plans = self.fixes.plans(&self.harness.catalog.snapshot());
-        let plan = plans
-            .iter()
-            .find(waits)
-            .ok_or_else(|| format!("no fix of {target} waits for an approval"))?;
-        let vote = NewVote {
-            choice: VoteChoice::Approved,
-            approver: "on-call".into(),
-            reason: String::new(),
-            plan_hash: None,
-        };
-        let record = approval::vote(plan, &vote, &Principal::key("on-call"), now).map_err(|error| error.to_string())?;
-        let writer = Writer::new(self.harness.store.clone());
-        let stored = self.fixes.store(&writer, &plan.object, record).await;
-        stored.map(drop).map_err(|error| error.to_string())
     }
 }

@@ -1,6 +1,9 @@
 //! Starts the controllers as a server in a cluster does.
 
-use super::timeline::Timeline;
+use super::{
+    people::{Deed, Does, object_of},
+    timeline::Timeline,
+};
 use crate::{
     Name, Setup,
     diagnoser::Diagnoser,
@@ -16,10 +19,10 @@ use opsdeck_diagnosis::Signal;
 use opsdeck_domain::{fixes::Settings, monitoring::prometheus::queries::Source, notifications::channels::Installation};
 use opsdeck_outgoing::Client;
 use opsdeck_remediation::Rights;
-use opsdeck_resources::{Change, Issue, Kind, Typed as _, Verb, issue::annotation};
-use opsdeck_store::{document::Location, fixes::FixStore, source::Source as _};
+use opsdeck_resources::{Change, Issue, Kind, Severity, Typed as _, Verb, issue::annotation};
+use opsdeck_store::{document::Location, fixes::FixStore, notifications::ChannelStore, source::Source as _};
 use serde_json::{Value, json};
-use std::sync::Arc;
+use std::{path::Path, sync::Arc};
 use tokio::sync::watch;
 
 pub(super) const OWN_NAMESPACE: &str = "opsdeck";
@@ -45,13 +48,15 @@ pub(super) fn policy() -> Value {
     })
 }
 
-/// Prometheus at `url` is asked only if the timeline has metrics.
+/// Prometheus at `url` is asked only if the timeline has metrics. The folder `state` outlasts a
+/// restart.
 pub(super) fn start(
     harness: &mut Harness,
     timeline: &Timeline,
     api: kube::Client,
     url: &str,
-) -> (Arc<FixStore>, Journal) {
+    state: &Path,
+) -> (Arc<FixStore>, Journal, Arc<Directory>) {
     let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
     let settings = Settings {
         rights: Rights::All,
@@ -63,6 +68,17 @@ pub(super) fn start(
     let watches = ObjectWatches::start(api.clone(), Vec::new(), ReadMode::Remember, harness.clock.clone());
     let journal = watches.journal();
     let (latest, diagnoses) = watch::channel(None);
+    let directory = Arc::new(Directory {
+        client: Ok(client.clone()),
+        installation: Installation {
+            own_namespaces: vec![OWN_NAMESPACE.into()],
+            is_embedded: false,
+        },
+        fixes: fixes.clone(),
+        store: ChannelStore::new(Location::file(state.join("channels.json"))),
+        activity: Activity::since(timeline.start - timeline.installed),
+        ..Directory::default()
+    });
     let setup = Setup {
         selected: [
             Name::Incidents,
@@ -91,16 +107,7 @@ pub(super) fn start(
             cluster: Arc::new(Executor { client: api }),
             latest: diagnoses,
         }),
-        directory: Arc::new(Directory {
-            client: Ok(client),
-            installation: Installation {
-                own_namespaces: vec![OWN_NAMESPACE.into()],
-                is_embedded: false,
-            },
-            fixes: fixes.clone(),
-            activity: Activity::since(timeline.start - timeline.installed),
-            ..Directory::default()
-        }),
+        directory: directory.clone(),
         clock: harness.clock.clone(),
         relocation: None,
         simulated: None,
@@ -120,7 +127,7 @@ pub(super) fn start(
         events: None,
     };
     harness.start_all(setup.controllers());
-    (fixes, journal)
+    (fixes, journal, directory)
 }
 
 /// Changes the newest incident of the object in `Issue/NAMESPACE/NAME`, as a tenant can. Deletes it
@@ -139,14 +146,20 @@ pub(super) async fn edit_incident(harness: &Harness, target: &str, patch: Option
 }
 
 /// Acknowledges all incidents of a namespace, as its team can with kubectl.
-pub(super) async fn acknowledge(harness: &Harness, namespace: &str) -> Result<(), String> {
-    let snapshot = harness.catalog.snapshot();
+pub(super) async fn acknowledge(harness: &Harness, namespace: &str) -> Result<Vec<Deed>, String> {
+    let (snapshot, mut deeds) = (harness.catalog.snapshot(), Vec::new());
     for issue in snapshot.objects::<Issue>().filter(|it| it.namespace() == namespace) {
         let patch = json!({"metadata": {"annotations": {annotation::ACKNOWLEDGED: "true"}}});
         let change = Change::unconditional(issue.address(), Verb::Patch(patch));
         harness.store.write(change).await.map_err(|error| error.to_string())?;
+        deeds.push(Deed {
+            does: Does::Acknowledge,
+            object: object_of(issue),
+            rights: Scope::Namespaces(vec![namespace.into()]),
+            is_critical: issue.spec.severity == Severity::Critical,
+        });
     }
-    Ok(())
+    Ok(deeds)
 }
 
 fn prometheus(signals: Vec<Signal>, client: &Client, url: &str) -> Option<SignalSettings> {

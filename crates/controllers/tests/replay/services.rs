@@ -19,6 +19,8 @@ const POLLS_AFTER_REQUEST: usize = 8;
 
 pub(super) struct Services {
     pub url: String,
+    /// The status with which the pagers respond.
+    pub pager_status: Arc<Mutex<StatusCode>>,
     received: Arc<Mutex<Vec<Notification>>>,
 }
 
@@ -35,11 +37,16 @@ impl Services {
         let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
         let url = format!("http://{}", listener.local_addr().unwrap());
         let received = Arc::<Mutex<Vec<Notification>>>::default();
-        let inbox = received.clone();
+        let pager_status = Arc::new(Mutex::new(StatusCode::ACCEPTED));
+        let (inbox, status) = (received.clone(), pager_status.clone());
         let handler = move |uri: Uri, Query(query): Query<Texts>, body: Bytes| async move {
             tokio::spawn(hold_clock());
             if uri.path() == "/api/v1/query_range" {
                 return query_range(&cluster, &query);
+            }
+            let status = *lock(&status);
+            if uri.path().ends_with("/v2/enqueue") && !status.is_success() {
+                return (status, String::new());
             }
             lock(&inbox).push(Notification {
                 time: clock.now(),
@@ -49,7 +56,11 @@ impl Services {
             (StatusCode::ACCEPTED, "{}".to_owned())
         };
         tokio::spawn(axum::serve(listener, Router::<()>::new().fallback(handler)).into_future());
-        Self { url, received }
+        Self {
+            url,
+            pager_status,
+            received,
+        }
     }
 
     /// Returns the notifications since the last call.

@@ -1,26 +1,23 @@
 //! Checks that nothing that one namespace does holds back the pages of the others.
 //!
 //! An outage is played alone, and then beside random steps of a tenant. Each pager that has rung
-//! for the outage must ring for it no later, and go on ringing.
+//! for the outage must ring for it at most one summary later, and go on ringing.
 
-use super::{
-    outcome::Outcome,
-    player,
-    timeline::{Texts, Timeline, duration},
-};
+use super::{outcome::Outcome, pager::Trigger, player, timeline::Timeline};
 use fastrand::Rng;
 use serde::Deserialize;
 use serde_json::{Value, json};
 use std::{collections::BTreeMap, env, fs, ops::Range, path::Path};
 
 const PARTS: &str = "tests/replay/tenants.yaml";
-const TENANT: &str = "games/";
+const TENANT: &str = "games";
 const PAGERS: [&str; 2] = ["pager", "bank"];
 /// The seconds at which the outage begins and the timeline ends.
 const START: i64 = 120;
 const END: i64 = 240;
-/// Beside any other failure, a new one waits this long for a shared cause to show.
-const TOLERANCE_SECONDS: i64 = 6;
+/// Beside any other failure, a new one waits this long for a shared cause to show, and then
+/// for the next summary.
+const TOLERANCE_SECONDS: i64 = 6 + 60;
 
 #[derive(Deserialize)]
 struct Parts {
@@ -135,18 +132,15 @@ fn play(timeline: &str) -> Outcome {
 
 /// Returns the periods in which an alert of a pager rings, and names more than the tenant.
 fn ringing(outcome: &Outcome, pager: &str) -> Vec<Range<i64>> {
-    let second = |thing: &Texts, field: &str| duration(&thing[field]).map_or(END, |time| time.as_secs());
     let mut periods = Vec::new();
-    for page in outcome.pages.iter().filter(|page| page["channel"] == pager) {
-        let open = second(page, "at")..second(page, "acknowledged").min(second(page, "resolved"));
-        let mut named = vec![(&page["object"], open.start), (&page["root"], second(page, "root_at"))];
-        let additions = outcome
-            .additions
-            .iter()
-            .filter(|it| it["channel"] == pager && it["key"] == page["key"]);
-        named.extend(additions.map(|it| (&it["object"], second(it, "at"))));
-        named.retain(|(object, at)| !object.starts_with(TENANT) && open.contains(at));
-        periods.extend(named.into_iter().map(|(_, at)| at..open.end));
+    for alert in outcome.pagers.alerts.iter().filter(|alert| alert.channel == pager) {
+        let stops = [alert.acknowledged, alert.resolved].into_iter().flatten();
+        let end = stops.map(|(at, _)| at).min().unwrap_or(END);
+        let names_others = |trigger: &&Trigger| match trigger.object() {
+            object if object.is_empty() => trigger.lines().any(|line| !line.contains(&format!("({TENANT})"))),
+            object => !object.starts_with(&format!("{TENANT}/")),
+        };
+        periods.extend(alert.triggers.iter().filter(names_others).map(|it| it.at..end));
     }
     periods
 }

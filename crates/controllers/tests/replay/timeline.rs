@@ -1,6 +1,6 @@
 //! Reads a timeline from YAML.
 
-use super::{behavior::Behavior, capture::Capture, expect::Expected};
+use super::{behavior::Behavior, capture::Capture, expect::Expected, people::Does};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::Signal;
 use opsdeck_domain::fixes::Mode;
@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 16] = [
+const ACTIONS: [&str; 21] = [
     "node",
     "deployment",
     "silence",
@@ -27,6 +27,11 @@ const ACTIONS: [&str; 16] = [
     "prometheus",
     "rule",
     "restart",
+    "stop",
+    "person",
+    "in-pager",
+    "pagers",
+    "writes",
 ];
 
 pub(super) type Texts = BTreeMap<String, String>;
@@ -44,6 +49,10 @@ pub(super) struct Timeline {
     pub steps: Vec<Step>,
     pub capture: Capture,
     pub expected: Option<Expected>,
+    /// The pagers for which the invariants are checked.
+    pub judged_pagers: Option<Vec<String>>,
+    /// Without expectations, a judged timeline runs until everything has ended.
+    pub must_end: bool,
 }
 
 #[derive(Clone)]
@@ -87,6 +96,20 @@ pub(super) enum Action {
         text: String,
     },
     Restart {},
+    Stop {},
+    Person {
+        does: Does,
+        /// The namespace in which the person is an operator. None for an admin.
+        rights: Option<String>,
+    },
+    InPager {
+        does: Does,
+        channel: Option<String>,
+        #[serde(default)]
+        webhook: bool,
+    },
+    Pagers {},
+    Writes {},
     Delete {},
     Approve {},
     Acknowledge {},
@@ -134,6 +157,7 @@ impl Timeline {
         for (key, value) in entries {
             (timeline.add(&key, value, folder)).map_err(|error| format!("{key}: {error}"))?;
         }
+        timeline.must_end = timeline.expected.is_none();
         let captured = timeline.capture.period;
         timeline.start = captured.map_or_else(noon, |(start, _)| start);
         if timeline.end.is_zero() {
@@ -166,6 +190,7 @@ impl Timeline {
             "installed" => self.installed = duration(value.as_str().unwrap_or_default())?,
             "end" => self.end = duration(value.as_str().unwrap_or(&value.to_string()))?,
             "expect" => self.expected = Some(typed(value)?),
+            "invariants" => self.judged_pagers = Some(typed(value)?),
             "capture" => self.capture = Capture::read(&folder.join(typed::<String>(value)?))?,
             "mode" => {
                 self.mode = match value.as_str() {

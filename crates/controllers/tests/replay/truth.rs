@@ -5,15 +5,22 @@
 use super::{
     objects::text,
     outcome::{object_name, shown_name},
+    pager::Pagers,
+    people::object_of,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
+    access::Scope,
     diagnosis::{IncidentChange, IncidentDiagnosis},
     graph::IncidentGraph,
+    why::WhyQuestion,
 };
 use opsdeck_cluster::journal::Journal;
-use opsdeck_domain::incidents::{origin, report, status};
-use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
+use opsdeck_domain::{
+    incidents::{origin, report, status},
+    notifications::{routing::route::Route, view::why},
+};
+use opsdeck_resources::{ChannelType, Issue, PostMortem, Typed as _, moment};
 use opsdeck_store::catalog::Snapshot;
 use opsdeck_testkit::contradictions::{Statement, contradictions};
 use serde_json::{Value, json};
@@ -290,4 +297,38 @@ fn untrue_statements_are_found() {
             "{body}: {found}"
         );
     }
+}
+
+/// Fails unless "why" says that a pager was paged exactly if an alert there has named the incident.
+pub(super) fn check_why(snapshot: &Snapshot, routes: &[Route], pagers: &Pagers, now: Timestamp) -> Result<(), String> {
+    let setup = why::Setup {
+        channels: &[],
+        routes,
+        off: None,
+        silences: snapshot.silences(),
+        scope: &Scope::Cluster,
+        now,
+    };
+    for issue in snapshot.table::<Issue>().iter().map(|row| &row.object) {
+        let (object, answers) = (object_of(issue), setup.answers(issue.clone()));
+        // The pager does not tell which of several incidents of an object it has got.
+        let is_only = snapshot.objects::<Issue>().filter(|it| object_of(it) == object).count() == 1;
+        for route in routes.iter().filter(|route| route.kind == ChannelType::Pagerduty) {
+            let says_paged = answers
+                .iter()
+                .any(|it| it.question == WhyQuestion::Paged && it.subjects.contains(&route.id));
+            let alerts = pagers.alerts.iter().filter(|alert| alert.channel == route.name);
+            let mut triggers = alerts.flat_map(|alert| &alert.triggers).filter(|it| !it.is_notice());
+            let is_named = triggers.clone().any(|trigger| trigger.names(&object));
+            let since = issue.created_or_zero().duration_since(pagers.start).as_secs();
+            let is_named_since = triggers.any(|trigger| trigger.names(&object) && trigger.at >= since);
+            if (says_paged && !is_named) || (!says_paged && is_named_since && is_only) {
+                return Err(format!(
+                    "invariant 10: about {object} and {}, why says {answers:?}",
+                    route.name
+                ));
+            }
+        }
+    }
+    Ok(())
 }

@@ -13,7 +13,10 @@ use opsdeck_store::{
 use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::{Value, json};
 use std::{
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicUsize, Ordering},
+    },
     time::Duration,
 };
 use tokio::time::{Instant, sleep};
@@ -33,12 +36,15 @@ pub(crate) struct Harness {
 pub(crate) struct FaultySource {
     store: Arc<Embedded>,
     faults: Mutex<Faults>,
+    writes: AtomicUsize,
 }
 
 #[derive(Clone, Copy, Default)]
 pub(crate) struct Faults {
     /// Every write fails.
     pub is_down: bool,
+    /// Of three writes, one fails, and one is stored but loses its response.
+    pub is_flaky: bool,
     /// The source reports that it takes no new Issues.
     pub is_refusing: bool,
     /// The watches have not listed their objects.
@@ -47,10 +53,16 @@ pub(crate) struct Faults {
 
 impl Source for FaultySource {
     fn commit(&self, batch: Batch) -> CommitFuture<'_> {
-        match lock(&self.faults).is_down {
-            true => Box::pin(async { Err(WriteError::Unavailable("outage".into())) }),
-            false => self.store.commit(batch),
+        let faults = *lock(&self.faults);
+        let turn = faults.is_flaky.then(|| self.writes.fetch_add(1, Ordering::Relaxed) % 3);
+        if faults.is_down || turn == Some(0) {
+            return Box::pin(async { Err(WriteError::Unavailable("outage".into())) });
         }
+        let written = self.store.commit(batch);
+        if turn == Some(1) {
+            return Box::pin(async { written.await.and(Err(WriteError::Unavailable("no response".into()))) });
+        }
+        written
     }
 
     fn issue_refusal(&self) -> Option<WriteOutage> {
@@ -86,6 +98,7 @@ impl Harness {
             source: Arc::new(FaultySource {
                 store: store.clone(),
                 faults: Mutex::default(),
+                writes: AtomicUsize::default(),
             }),
             store,
             jumps,
@@ -108,6 +121,16 @@ impl Harness {
             set_aside: Default::default(),
         };
         self.runtime = Some(Runtime::start(environment, controllers));
+    }
+
+    pub(crate) fn stop(&mut self) {
+        self.runtime = None;
+    }
+
+    /// Returns whether the controllers are stopped, or their writes fail.
+    pub(crate) fn is_hindered(&self) -> bool {
+        let faults = lock(&self.source.faults);
+        self.runtime.is_none() || faults.is_down || faults.is_flaky
     }
 
     pub(crate) fn set_faults(&self, change: impl FnOnce(&mut Faults)) {

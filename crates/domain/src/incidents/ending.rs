@@ -78,6 +78,14 @@ pub(crate) fn store(fields: &mut Value, issue: &Issue, ending: Option<Ending>, a
     fields["conditions"] = json!(list);
 }
 
+/// Returns when an incident was last reopened, if it is open.
+pub(super) fn reopened_at(issue: &Issue) -> Option<Timestamp> {
+    let status = issue.status.as_ref()?;
+    let ended = object::find(&status.conditions, ENDED).filter(|it| it.status == ConditionStatus::False)?;
+    // The first status gives both the start of the problem.
+    ended.last_transition_time.filter(|at| Some(*at) > status.detected_at)
+}
+
 /// Returns the write that removes the ending of an incident that others have reopened. They can
 /// leave `resolvedAt`, so the ending would count for their next resolution.
 pub(crate) fn reset(issue: &Issue, now: Timestamp) -> Option<Verb> {

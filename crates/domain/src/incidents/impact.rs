@@ -3,7 +3,8 @@
 
 use super::{
     ending::{self, Ending},
-    status, triage,
+    responses::Responses,
+    status,
 };
 use crate::{
     formats::duration::later,
@@ -19,7 +20,9 @@ use std::{
 };
 
 /// Has no fixed share of its Issue, because it is written before the other records can grow.
-pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, 6_000);
+pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 2_500);
+/// The rest of the record is for the responses of people.
+pub(crate) const MAX_SPREAD_BYTES: usize = 6_000;
 
 /// The healthy time after which an alert ends. Each relapse adds the same time.
 pub(crate) const HEALTHY_TIME: SignedDuration = SignedDuration::from_mins(5);
@@ -34,6 +37,8 @@ pub(crate) struct Impact {
     pub merge: Option<Merge>,
     /// A change or a deletion came before the latest recovery.
     pub is_repaired: bool,
+    #[serde(skip_serializing_if = "Responses::is_empty")]
+    pub responses: Responses,
 }
 
 /// The extent of a problem that is older than the installation.
@@ -64,6 +69,12 @@ pub(crate) struct Spread {
     /// The last time at which the problem has spread anew, which counts as another outage.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub renewed_at: Option<Timestamp>,
+    /// The last time at which the problem has affected others after a recovery.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub returned_at: Option<Timestamp>,
+    /// False if a release has written it that stores no rights with an acknowledgement.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub checks_rights: bool,
 }
 
 /// The link from an incident to the root cause that explains it.
@@ -75,6 +86,13 @@ pub(crate) struct Merge {
     /// The root is outside the namespace of the merged incident.
     pub is_foreign: bool,
     pub ended_at: Option<Timestamp>,
+}
+
+impl Spread {
+    /// Returns the last time at which the problem has become another outage for others, if any.
+    pub(crate) fn opened_at(&self) -> Timestamp {
+        self.renewed_at.max(self.returned_at).unwrap_or_default()
+    }
 }
 
 impl Impact {
@@ -103,21 +121,28 @@ pub(crate) fn is_old(issue: &Issue) -> bool {
     (Impact::of(issue).old).is_some_and(|old| old.severity <= issue.spec.severity)
 }
 
-/// Returns the end of a snooze. The snooze of a tenant does not hold back the outage of others.
-pub(crate) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
-    let until = triage::snoozed_until(issue, now)?;
-    (!Impact::of(issue).affects_other_tenants()).then_some(until)
+/// Returns whether the notices of an incident are still true, whatever its Issue says.
+pub fn affects_other_tenants(issue: &Issue) -> bool {
+    Impact::of(issue).affects_other_tenants()
 }
 
 /// Returns the incident as escalations and messages see it. While it affects other tenants, it has
 /// the severity that Opsdeck has found, and not a lower one that a person has given it.
 pub fn with_found_severity(mut issue: Arc<Issue>) -> Arc<Issue> {
-    let found = correction::found_severity(&issue);
-    // Severities are ordered from critical to low.
-    if found < issue.spec.severity && Impact::of(&issue).affects_other_tenants() {
-        Arc::make_mut(&mut issue).spec.severity = found;
+    let severity = paged_severity(&issue);
+    if severity != issue.spec.severity {
+        Arc::make_mut(&mut issue).spec.severity = severity;
     }
     issue
+}
+
+pub(super) fn paged_severity(issue: &Issue) -> Severity {
+    let found = correction::found_severity(issue);
+    // Severities are ordered from critical to low.
+    if found < issue.spec.severity && affects_other_tenants(issue) {
+        return found;
+    }
+    issue.spec.severity.clone()
 }
 
 /// Returns until when the alert of a closed incident stays open, so that a relapse pages nobody.

@@ -31,7 +31,7 @@ use super::{
 use crate::{
     access::{audit::AuditAction, tenancy},
     formats::text::shorten,
-    incidents::{alerts::stored::is_firing, correction, origin, owners, triage},
+    incidents::{alerts::stored::is_firing, correction, origin, owners, responses},
     storage::{
         object::{annotate, conditional},
         planned_write::PlannedWrite,
@@ -240,6 +240,7 @@ impl IncidentTracker {
             &mut writes,
             stored,
             self.old_problems.as_ref().unwrap_or(&OldProblems::default()),
+            self.adopts,
         );
         writes
     }
@@ -410,15 +411,7 @@ fn update(
     if is_more_severe(finding, issue) {
         let severity = Severity::from(finding.severity.name());
         let spec = json!({"severity": severity, "riskScore": risk_score(&severity)});
-        let mut patch = json!({ "spec": spec });
-        // A snooze or acknowledgement must not hide a worse problem than the person has seen.
-        for key in triage::SILENCING_ANNOTATIONS
-            .into_iter()
-            .filter(|key| issue.annotation(key).is_some())
-        {
-            patch["metadata"]["annotations"][key] = Value::Null;
-        }
-        return Some(conditional(issue, Verb::Patch(patch)));
+        return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
     }
     if let Some(title) = new_title(issue, finding) {
         return Some(conditional(issue, Verb::Patch(json!({"spec": {"description": title}}))));
@@ -473,11 +466,9 @@ fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) 
     let mut patch = manifest::cause_fields(finding);
     adoption::complete(&mut patch, issue, finding);
     let annotations = &mut patch["metadata"]["annotations"];
-    // A snooze or acknowledgement must not hide a worse or later problem than the person has seen.
-    if is_more_severe(finding, issue) || adoption::is_reported_before(issue, finding) {
-        for key in triage::SILENCING_ANNOTATIONS {
-            annotations[key] = Value::Null;
-        }
+    // A snooze or acknowledgement must not hide a later problem than the person has seen.
+    if adoption::is_reported_before(issue, finding) {
+        responses::withdraw(annotations);
     }
     annotations[CAUSE_CHANGED_AT] = moment::format(now).into();
     annotations[keys::MEASURE] = measure::annotation(finding, observation.cluster).into();

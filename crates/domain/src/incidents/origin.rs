@@ -26,7 +26,7 @@ pub fn is_diagnosed(issue: &Issue) -> bool {
 }
 
 /// Returns whether another outage is unlikely to explain the incident. A tenant can edit the
-/// answer, which only chooses between a new alert and one that is still ringing.
+/// answer, which only chooses between a page at once and one in a summary.
 pub(crate) fn has_own_cause(issue: &Issue) -> bool {
     issue.annotation(keys::OWN_CAUSE) == Some("true") || cause(issue) == Some(WRITE_OUTAGE_CAUSE)
 }
@@ -46,9 +46,13 @@ pub fn is_declared(issue: &Issue) -> bool {
     cause(issue) == Some(DECLARED_CAUSE)
 }
 
+pub(crate) fn is_reopened_by_person(issue: &Issue) -> bool {
+    issue.annotation(annotation::REOPENED_BY).is_some()
+}
+
 /// Returns whether a person has declared or reopened the incident.
 pub(crate) fn is_call_for_help(issue: &Issue) -> bool {
-    is_declared(issue) || issue.annotation(annotation::REOPENED_BY).is_some()
+    is_declared(issue) || is_reopened_by_person(issue)
 }
 
 /// Returns whether a chaos experiment has caused the incident.

@@ -1,7 +1,10 @@
 //! The status of an incident: its stage, and when its outage began and ended. Every page, message
 //! and figure reads it from here.
 
-use super::ending::{self, Ending};
+use super::{
+    ending::{self, Ending},
+    impact::Impact,
+};
 use crate::storage::planned_write::PlannedWrite;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -83,6 +86,13 @@ pub fn outage(issue: &Issue) -> Outage {
         ended_at,
         served,
     }
+}
+
+/// Returns when the present open period of an incident has begun. It identifies the outage for
+/// acknowledgements and alerts. A new cause, or a failure while it recovers, does not change it.
+pub fn opened_at(issue: &Issue) -> Timestamp {
+    let again = ending::reopened_at(issue).max(Impact::of(issue).renewed_at());
+    issue.created_or_zero().max(again.unwrap_or_default())
 }
 
 fn began_at(issue: &Issue) -> Timestamp {

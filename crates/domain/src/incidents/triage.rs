@@ -1,6 +1,6 @@
 //! Changes that people make to incidents: acknowledge, snooze, assign, comment, resolve, reopen.
 
-use super::{ending::Ending, status};
+use super::{ending::Ending, responses::Response, status};
 use crate::{
     access::audit::AuditAction,
     formats::duration,
@@ -11,7 +11,7 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::incident::Comment;
+use opsdeck_api::{access::Scope, incident::Comment};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
 use serde_json::{Value, json};
 
@@ -83,12 +83,14 @@ impl Triage {
         }
     }
 
-    pub fn decide(&self, issue: &Issue, by: &str, now: Timestamp) -> Result<PlannedWrite, TriageError> {
+    /// `rights` are the namespaces in which the person is an operator.
+    pub fn decide(&self, issue: &Issue, by: &str, rights: &Scope, now: Timestamp) -> Result<PlannedWrite, TriageError> {
+        use Response::{Acknowledgement, Snooze};
         match self {
-            Self::Acknowledge => Ok(acknowledge(issue, by, now)),
-            Self::Unacknowledge => unacknowledge(issue),
-            Self::Snooze(length) => Ok(snooze(issue, *length, by, now)),
-            Self::Unsnooze => unsnooze(issue, now),
+            Self::Acknowledge => Ok(Acknowledgement.add_values(acknowledge(issue, by, now), issue, rights)),
+            Self::Unacknowledge => Ok(Acknowledgement.add_values(unacknowledge(issue)?, issue, rights)),
+            Self::Snooze(length) => Ok(Snooze.add_values(snooze(issue, *length, by, now), issue, rights)),
+            Self::Unsnooze => Ok(Snooze.add_values(unsnooze(issue, now)?, issue, rights)),
             Self::Resolve(how) => Ok(resolve(issue, how, by, now)?),
             Self::Reopen(reason) => reopen(issue, reason, by, now),
             Self::Assign(to) => Ok(assign(issue, to, by, now)),
@@ -149,26 +151,16 @@ pub fn unsnooze(issue: &Issue, now: Timestamp) -> Result<PlannedWrite, TriageErr
     .with_audit_detail("snoozedUntil", text(issue, annotation::SNOOZED_UNTIL)))
 }
 
-/// The annotations of an acknowledgement and of a snooze.
-pub(crate) const SILENCING_ANNOTATIONS: [&str; 5] = [
-    annotation::ACKNOWLEDGED,
-    annotation::ACKNOWLEDGED_AT,
-    annotation::ACKNOWLEDGED_BY,
-    annotation::SNOOZED_UNTIL,
-    annotation::SNOOZED_BY,
-];
-
-/// Returns whether the incident is acknowledged.
+/// Returns whether somebody has acknowledged the present outage at its severity.
 pub fn is_acknowledged(issue: &Issue) -> bool {
-    text(issue, annotation::ACKNOWLEDGED)
-        .trim()
-        .eq_ignore_ascii_case("true")
+    Response::Acknowledgement.is_current(issue)
 }
 
-/// Returns the end of the snooze, or None if it has expired.
+/// Returns the end of the snooze. None if it has expired, or was for an earlier outage or a lower
+/// severity.
 pub fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
     let until = moment::parse(issue.annotation(annotation::SNOOZED_UNTIL)?)?;
-    (until > now).then_some(until)
+    (until > now && Response::Snooze.is_current(issue)).then_some(until)
 }
 
 /// Parses the duration of a snooze.

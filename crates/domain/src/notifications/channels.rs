@@ -1,14 +1,17 @@
 //! Decides which channels a server has, which of them are on, and since when.
 
-use super::{record::DeliveryRecord, template, weekly};
+pub mod status;
+
 use crate::{
     access::audit::{AuditAction, AuditEntry, Author},
     formats::{duration, text::shorten},
     incidents::owners,
     masking::mask_urls,
     notifications::{
+        record::{DeliveryRecord, open_keys::OpenKeys},
         reminder::reference,
-        route::{Route, SentMessage, message_id, object_hash},
+        routing::route::{Route, SentMessage, message_id, object_hash},
+        texts::{template, weekly},
     },
     storage::object::whole_second,
 };
@@ -83,6 +86,8 @@ pub struct SharedState {
     /// just after that time could seem to be earlier.
     since: BTreeMap<String, Timestamp>,
     last_attempts: BTreeMap<String, Attempt>,
+    #[serde(skip_serializing_if = "OpenKeys::is_empty")]
+    pub open_keys: OpenKeys,
     /// The planned time of the last weekly review, by channel.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub reviewed_at: BTreeMap<String, Timestamp>,
@@ -169,6 +174,7 @@ impl Installation {
         let on = limited.filter(|(channel, exceeded)| exceeded.is_none() && self.why_off(**channel, state).is_none());
         state.since = on.map(|(channel, _)| since(channel)).collect();
         state.sent_about_deleted.retain(|sent| is_of_last_hour(sent.at, now));
+        state.open_keys.prune(now);
         let ids: BTreeSet<_> = channels.iter().map(|channel| channel.id()).collect();
         state.last_attempts.retain(|id, _| ids.contains(id));
         state.reviewed_at.retain(|id, _| ids.contains(id));
@@ -183,6 +189,8 @@ impl Installation {
             since,
             sent_about_deleted: sent.cloned().collect(),
             has_buttons: false,
+            groups_pages: true,
+            settings: String::new(),
             id,
             name: channel.name().to_owned(),
             kind: channel.kind(),

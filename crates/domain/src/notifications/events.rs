@@ -1,15 +1,25 @@
 //! Derives the events of an incident from its present state and the state that was seen last.
 
-use super::{findings::Announcement, notes::SeenNotes, record::MERGED, timing::MAX_AGE, unsent::Reason};
+pub(crate) mod affected;
+pub mod findings;
+
+use self::findings::Announcement;
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, requests::ApprovalContext, signature},
     incidents::{
         impact::{self, Impact},
+        responses,
         status::{is_open, outage, state},
         triage,
     },
     notifications::{
+        record::{
+            DeliveryRecord, MAX_AGE, MERGED, Phase, Seen,
+            alert::{AlertKey, IncidentName},
+            page_key::PageKey,
+            unsent::Reason,
+        },
         reminder::{Audience, reminders},
         silences::Silences,
     },
@@ -21,23 +31,24 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{
-    ApprovalRequest, ApprovalState, Issue, IssueState, PlanState, RemediationPlan, Severity, Typed as _,
+    ApprovalRequest, ApprovalState, EscalationPolicy, Issue, IssueState, PlanState, RemediationPlan, Typed as _,
     issue::annotation, moment,
 };
-use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
-use std::collections::BTreeSet;
+use std::sync::Arc;
 
 /// Annotation with the state about which the ChatCLI operator has last sent its notifications.
-pub(super) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state";
+pub(crate) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state";
 
 /// The subject of the start that announces a problem after its silence.
-pub(super) const AFTER_SILENCE: &str = "silence";
+pub(crate) const AFTER_SILENCE: &str = "silence";
 /// The subject of the start that announces a silenced problem because it affects other namespaces.
-pub(super) const BEYOND_SILENCE: &str = "spread";
+pub(crate) const BEYOND_SILENCE: &str = "spread";
+/// The subject of the escalation that tells of an outage for which no acknowledgement counts.
+pub(crate) const BEYOND_ACKNOWLEDGEMENT: &str = "unacknowledged";
 /// The subject of the edit that adds a remark to a message with buttons. It is no kind of event,
 /// because earlier releases could not read a record with a new kind.
-pub(super) const NEW_REMARK: &str = "new remark";
+pub(crate) const NEW_REMARK: &str = "new remark";
 
 /// The warning comes this long before an approval request expires, or after two thirds of its time.
 const EXPIRY_WARNING: SignedDuration = SignedDuration::from_mins(10);
@@ -60,52 +71,45 @@ pub struct Incident<'a> {
     pub silences: &'a Silences,
     /// An earlier version of the Issue was closed. Such an incident can lack a record.
     pub was_closed: bool,
-    /// The result of [`paging::covered_channels`].
-    pub covered: BTreeSet<String>,
+    /// The results of [`responses::merged_into`] and [`responses::joined`].
+    pub merged: Vec<&'a Issue>,
+    pub joined: Vec<&'a Issue>,
+    /// The open incident into which this one has merged.
+    pub root: Option<&'a Issue>,
+    /// The policies that escalate the notices to affected teams.
+    pub escalations: Vec<&'a Arc<EscalationPolicy>>,
+    pub own_namespace: &'a str,
 }
 
-/// The state of an incident for which all events are recorded.
-#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
-#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
-#[serde(default, rename_all = "camelCase")]
-pub struct Seen {
-    pub phase: Phase,
-    pub(super) severity: Severity,
-    /// The problem is older than the installation, and has not become worse.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) is_old: bool,
-    /// A silence covers the incident, or did so until its outage ended.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) is_silenced: bool,
-    /// The channels know that the problem affects objects that its silence does not cover.
-    #[serde(skip_serializing_if = "std::ops::Not::not")]
-    pub(super) is_beyond_silence: bool,
-    /// The last time at which the incident was opened or became more severe.
-    pub(super) worsened_at: Option<Timestamp>,
-    /// The last time at which the problem has spread anew.
-    pub(super) renewed_at: Option<Timestamp>,
-    pub(super) is_acknowledged: bool,
-    /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
-    needs_person: Option<IssueState>,
-    operator_state: Option<String>,
-    /// The events of plans, approval requests and reminders, which happen once each.
-    #[serde(skip_serializing_if = "Vec::is_empty")]
-    keys: Vec<String>,
-    #[serde(skip_serializing_if = "SeenNotes::is_empty")]
-    pub(super) notes: SeenNotes,
-}
+impl<'a> Incident<'a> {
+    /// Returns an incident without other objects.
+    pub fn new(issue: &'a Issue, silences: &'a Silences, own_namespace: &'a str) -> Self {
+        Self {
+            issue,
+            plans: Vec::new(),
+            requests: Vec::new(),
+            findings: Vec::new(),
+            silences,
+            was_closed: false,
+            merged: Vec::new(),
+            joined: Vec::new(),
+            root: None,
+            escalations: Vec::new(),
+            own_namespace,
+        }
+    }
 
-#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Phase {
-    #[default]
-    Unseen,
-    Open,
-    Closed,
+    pub fn own_key(&self, record: &DeliveryRecord) -> AlertKey {
+        AlertKey::Incident(IncidentName {
+            namespace: self.issue.namespace().to_owned(),
+            name: self.issue.name().to_owned(),
+            page_key: PageKey::with_record(self.issue, record, self.own_namespace),
+        })
+    }
 }
 
 #[derive(Clone, Debug)]
-pub(super) struct Event {
+pub(crate) struct Event {
     pub kind: EventKind,
     pub subject: String,
     pub at: Timestamp,
@@ -121,7 +125,7 @@ pub(super) struct Event {
 }
 
 /// The result of [`advance`].
-pub(super) struct News {
+pub(crate) struct News {
     pub events: Vec<Event>,
     /// The next time at which there can be an event without a change of an object.
     pub next_at: Option<Timestamp>,
@@ -144,10 +148,10 @@ struct Comparison<'a> {
 }
 
 /// Brings `seen` up to date, and returns the new events.
-pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: bool, now: Timestamp) -> News {
+pub(crate) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: bool, now: Timestamp) -> News {
     let issue = incident.issue;
     let snoozed_until = if is_open(issue) {
-        impact::snoozed_until(issue, now)
+        responses::snoozed_until(issue, now)
     } else {
         None
     };
@@ -228,18 +232,18 @@ pub(super) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
 }
 
 /// Returns the start of an incident. A manifest can name an end that is before its creation.
-pub(super) fn opened_at(issue: &Issue) -> Timestamp {
+pub(crate) fn opened_at(issue: &Issue) -> Timestamp {
     let created = issue.created_or_zero();
     resolved_at(issue).map_or(created, |resolved_at| resolved_at.min(created))
 }
 
-pub(super) fn resolved_at(issue: &Issue) -> Option<Timestamp> {
+pub(crate) fn resolved_at(issue: &Issue) -> Option<Timestamp> {
     issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue))
 }
 
 impl Event {
     /// Returns a start or an end that a channel gets later than the others.
-    pub(super) fn delayed(kind: EventKind, issue: &Issue, now: Timestamp) -> Self {
+    pub(crate) fn delayed(kind: EventKind, issue: &Issue, now: Timestamp) -> Self {
         Self {
             kind,
             subject: String::new(),
@@ -277,7 +281,7 @@ impl Comparison<'_> {
     /// Announces a problem that has outlasted its silence, with one event for all that it has held.
     fn add_end_of_silence(&mut self) {
         let issue = self.issue;
-        if self.seen.phase == Phase::Open && (triage::is_acknowledged(issue) || impact::is_old(issue)) {
+        if self.seen.phase == Phase::Open && (responses::is_fully_acknowledged(issue) || impact::is_old(issue)) {
             return;
         }
         (self.seen.phase, self.seen.is_old) = (Phase::Open, impact::is_old(issue));
@@ -295,7 +299,11 @@ impl Comparison<'_> {
         if is_acknowledged && !self.seen.is_acknowledged && self.seen.phase == Phase::Open {
             self.add(EventKind::Acknowledged, "", self.time(annotation::ACKNOWLEDGED_AT));
         }
-        self.seen.is_acknowledged = is_acknowledged;
+        let is_beyond = is_acknowledged && is_open(self.issue) && !responses::is_fully_acknowledged(self.issue);
+        if is_beyond && self.seen.is_acknowledged && !self.seen.is_beyond_acknowledgement && !self.is_snoozed {
+            self.add(EventKind::Escalated, BEYOND_ACKNOWLEDGEMENT, None);
+        }
+        (self.seen.is_acknowledged, self.seen.is_beyond_acknowledgement) = (is_acknowledged, is_beyond);
     }
 
     fn add_worsening(&mut self) {
@@ -535,15 +543,7 @@ mod tests {
                 facts: has_victim.map(facts),
                 started_at: None,
             };
-            let incident = Incident {
-                issue: &issue,
-                plans: Vec::new(),
-                requests: Vec::new(),
-                silences: &silences,
-                findings: Vec::new(),
-                was_closed: false,
-                covered: BTreeSet::new(),
-            };
+            let incident = Incident::new(&issue, &silences, "opsdeck");
             let events = advance(&mut seen, &incident, false, noon()).events;
             subjects.extend(events.into_iter().map(|event| event.subject));
         }

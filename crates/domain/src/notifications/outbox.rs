@@ -1,31 +1,38 @@
 //! Turns the new events of an incident into deliveries.
 
-use super::{
-    events::{self, Event, Incident, Phase},
-    filters::Candidate,
-    merging, notices, paging,
-    record::{self, DeliveryRecord, Entry},
-    routing::{self, is_pager},
-    timing::MAX_AGE,
-    unsent::{Reason, Unsent},
-};
+mod filters;
+mod notice_escalation;
+mod notices;
+mod pairs;
+mod selection;
+
+use self::filters::Candidate;
 use crate::{
     formats::duration::later,
     incidents::{
-        impact::{self, Impact},
-        origin, owners,
+        impact::{self, Impact, Merge},
+        origin, owners, responses,
         status::{is_open, outage},
-        triage,
     },
     notifications::{
+        events::{self, BEYOND_ACKNOWLEDGEMENT, Event, Incident},
+        pagers::{self, Pagers, is_paged},
+        record::{
+            self, DeliveryRecord, Entry, MAX_AGE, Phase,
+            unsent::{Reason, Unsent},
+        },
         reminder::Audience,
-        route::{self, Route},
+        routing::{
+            self, is_pager,
+            route::{self, Route},
+        },
     },
     storage::{imported::imported_at, object::whole_second, stored::keys},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{Issue, IssueState, Typed as _};
+use std::collections::BTreeSet;
 
 const DELETED: &str = "The incident was deleted.";
 const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
@@ -33,8 +40,6 @@ const REPORT_TIMEOUT: SignedDuration = SignedDuration::from_millis(900);
 const DIAGNOSIS_TIMEOUT: SignedDuration = SignedDuration::from_secs(5);
 /// The status follows the record that tells whether an incident pages at all.
 const STATUS_TIMEOUT: SignedDuration = SignedDuration::from_secs(30);
-/// The interval in which a root checks that the alerts of its merged incidents are still open.
-const COVER_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 
 /// The result of [`advance`].
 #[derive(Debug)]
@@ -46,7 +51,13 @@ pub struct Advanced {
 }
 
 /// Brings the record of an incident up to date.
-pub fn advance(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[Route], now: Timestamp) -> Advanced {
+pub fn advance(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[Route],
+    pagers: &mut Pagers,
+    now: Timestamp,
+) -> Advanced {
     let issue = incident.issue;
     let covering = routes
         .iter()
@@ -70,59 +81,79 @@ pub fn advance(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[R
         record.imported_at = imported_at(issue);
         record.followers.clear();
         record.references.clear();
-        record.groups.clear();
+        record.pagers.clear();
+        record.former = Default::default();
     }
-    // A channel that is off gets no end, so the membership would never end.
-    let is_on = |channel: &str| all_routes.iter().any(|route| route.id == channel);
-    record
-        .groups
-        .retain(|_, member| is_open(issue) || is_on(&member.group.channel));
+    pagers::migrate(record, incident, all_routes, now);
+    pagers::follow_renames(record, all_routes);
     end_outdated(record, incident, all_routes, now, &mut unsent);
+    let stored = record.deliveries.iter().filter(|entry| entry.is_pending());
+    let stored: BTreeSet<_> = stored.map(|entry| entry.id.clone()).collect();
     resume_deferred(record, incident, &routes, now);
-    end_former_spread(record, issue, all_routes, now);
+    end_former_spread(record, issue);
     let has_buttons = routes.iter().any(|route| route.has_buttons);
     let was_old = record.seen.is_old;
     let news = events::advance(&mut record.seen, incident, has_buttons, now);
     let (mut events, next_event) = (news.events, news.next_at);
     unsent.extend(news.held_by.map(Unsent::of_incident));
     if was_old && !record.seen.is_old {
-        leave_summaries(record, issue, all_routes, now);
+        // The problem has become worse, and leaves the summary of the installation.
+        record.deliveries.retain(|it| !it.is_pending() || it.batch.is_none());
+        record.notices.clear();
     }
     for event in &mut events {
         record.events = record.events.wrapping_add(1);
         // A misspelled channel must not end an escalation unnoticed.
         let mut of_owner = routes.iter().filter(|route| owners::selects(&route.owners, issue));
-        if !of_owner.any(|route| routing::is_named(route, &event.audience)) {
+        if !of_owner.any(|route| selection::is_named(route, &event.audience)) {
             event.audience = Audience::Rules;
         }
         for route in &routes {
+            if is_left_to_table(record, event, route) {
+                continue;
+            }
             if event.kind != EventKind::Resolved {
                 add(record, event, incident, route, now, &mut unsent);
-            } else if paging::end_held_until(route, issue, now).is_none() {
+            } else if end_held_until(route, issue, now).is_none() {
                 add_end(record, event, incident, route, now, &mut unsent);
             }
         }
     }
     let next_end = add_held_ends(record, incident, &routes, now, &mut unsent);
-    add_uncovered_starts(record, incident, &routes, now, &mut unsent);
     let owner = owners::of_incident(issue).map(str::to_owned);
     if std::mem::replace(&mut record.owner, owner) != record.owner && !is_unseen {
         tell_new_owner(record, incident, &routes, now, &mut unsent);
     }
-    let next_notice = notices::advance(record, incident, all_routes, now);
-    let next_check = (is_open(issue) && !incident.covered.is_empty()).then(|| later(now, COVER_INTERVAL));
-    merging::release(record, incident, &events, &routes, now);
+    let next_notice = notices::advance(record, incident, all_routes, &pagers.holders, now);
+    let next_level = notice_escalation::advance(record, incident, all_routes, &pagers.holders, now);
+    let next_page = pagers.advance(record, &stored, (incident, all_routes), &mut unsent, now);
+    let is_start_in_chat = |entry: &&mut Entry| {
+        entry.is_start()
+            && entry.is_pending()
+            && !stored.contains(&entry.id)
+            && !record.pagers.contains_key(&entry.channel)
+    };
+    if impact::is_old(issue) {
+        for entry in record.deliveries.iter_mut().filter(is_start_in_chat) {
+            (entry.batch, entry.held_until) = (Some(pagers.installation(&entry.channel, now)), None);
+            unsent.push(Unsent::of_entry(entry, Reason::InInstallationSummary));
+        }
+    }
+    pairs::release(record, incident, &events, &routes, now);
     // The incidents of the past stay as they are. An open one needs a record to compare with.
     if is_unseen && !is_open(issue) && record.deliveries.is_empty() && !record.seen.is_silenced {
         *record = DeliveryRecord::default();
     }
     record.trim(issue);
+    pagers.holders.set(issue, record);
     let next_change = |entry: &Entry| match entry.state {
         DeliveryState::Pending => entry.held_until.or(Some(later(entry.at, MAX_AGE))),
-        _ if entry.is_deferred() => entry.retry_at.max(impact::snoozed_until(issue, now)),
+        _ if entry.is_deferred() => entry.retry_at.max(responses::snoozed_until(issue, now)),
         _ => None,
     };
-    let timers = [next_event, next_end, next_notice, next_check].into_iter().flatten();
+    let timers = [next_event, next_end, next_notice, next_level, next_page]
+        .into_iter()
+        .flatten();
     let next_at = record.deliveries.iter().filter_map(next_change).chain(timers).min();
     Advanced { next_at, unsent }
 }
@@ -181,6 +212,28 @@ pub fn as_deleted(issue: &Issue, now: Timestamp) -> Issue {
     copy
 }
 
+/// Returns whether an event is about the state of an alert, which [`pagers`] finds out by itself.
+fn is_left_to_table(record: &DeliveryRecord, event: &Event, route: &Route) -> bool {
+    let is_told = record.pagers.contains_key(&route.id) || record.followers.contains(&route.id);
+    let is_about_alert = match event.kind {
+        EventKind::Acknowledged => true,
+        EventKind::Escalated => event.subject == BEYOND_ACKNOWLEDGEMENT,
+        // The rules of a webhook can select only the end.
+        EventKind::Resolved => is_told,
+        _ => false,
+    };
+    is_about_alert && is_paged(record, route)
+}
+
+/// Returns the time before which a channel is not told the end of a closed incident.
+fn end_held_until(route: &Route, issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    // The channel of a team does not get the root, so the merged incident stands for it.
+    let is_of_team = route.namespace.is_some() || route.rules.iter().all(|rule| !rule.namespaces.is_empty());
+    let misses_root = |merge: Merge| (is_of_team && merge.is_foreign) || !route.owners.is_empty();
+    let is_held = routing::pages(route) || Impact::of(issue).merge.is_some_and(misses_root);
+    is_held.then(|| impact::alert_ends_at(issue))?.filter(|at| now < *at)
+}
+
 fn add_end(
     record: &mut DeliveryRecord,
     event: &Event,
@@ -189,13 +242,11 @@ fn add_end(
     now: Timestamp,
     unsent: &mut Vec<Unsent>,
 ) {
-    if !record.covered.remove(&route.id) || record.followers.contains(&route.id) {
-        add(record, event, incident, route, now, unsent);
-    }
+    add(record, event, incident, route, now, unsent);
     record.followers.remove(&route.id);
 }
 
-/// Ends the alerts that have outlasted their incident. Returns the time of the next such end.
+/// Tells the chats of an end that was held back. Returns the time of the next such end.
 fn add_held_ends(
     record: &mut DeliveryRecord,
     incident: &Incident<'_>,
@@ -206,11 +257,14 @@ fn add_held_ends(
     if is_open(incident.issue) {
         return None;
     }
-    record.covered.clear();
-    record.followers.retain(|id| routes.iter().any(|route| route.id == *id));
-    let (followers, mut times) = (record.followers.clone(), Vec::new());
-    for route in routes.iter().filter(|route| followers.contains(&route.id)) {
-        if let Some(until) = paging::end_held_until(route, incident.issue, now) {
+    let is_on = |id: &String| routes.iter().any(|route| route.id == *id);
+    record
+        .followers
+        .retain(|id| is_on(id) || record.pagers.contains_key(id));
+    let is_waiting = |route: &&&Route| record.followers.contains(&route.id) && !is_paged(record, route);
+    let mut times = Vec::new();
+    for route in Vec::from_iter(routes.iter().filter(is_waiting)) {
+        if let Some(until) = end_held_until(route, incident.issue, now) {
             times.push(until.min(later(now, MAX_AGE)));
         } else {
             record.events = record.events.wrapping_add(1);
@@ -219,27 +273,6 @@ fn add_held_ends(
         }
     }
     times.into_iter().min()
-}
-
-/// Pages for a lasting root when the alert that has stood for it is gone.
-fn add_uncovered_starts(
-    record: &mut DeliveryRecord,
-    incident: &Incident<'_>,
-    routes: &[&Route],
-    now: Timestamp,
-    unsent: &mut Vec<Unsent>,
-) {
-    let lasts = outage(incident.issue).ended_at.is_none();
-    for route in routes.iter().filter(|it| lasts && !incident.covered.contains(&it.id)) {
-        if record.covered.remove(&route.id) && !record.followers.contains(&route.id) {
-            record.events = record.events.wrapping_add(1);
-            let event = Event {
-                audience: Audience::Channels(vec![route.name.clone()]),
-                ..Event::delayed(EventKind::Opened, incident.issue, now)
-            };
-            add(record, &event, incident, route, now, unsent);
-        }
-    }
 }
 
 /// Sends the start of an incident that has got its owner later, such as that of an alert.
@@ -260,40 +293,18 @@ fn tell_new_owner(
     }
 }
 
-/// Lets a problem that has spread anew be announced as reopened. Its alerts end first, because a
-/// pager does not ring for an alert that somebody has acknowledged.
-fn end_former_spread(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route], now: Timestamp) {
+/// Lets a problem that has spread anew be announced as reopened.
+fn end_former_spread(record: &mut DeliveryRecord, issue: &Issue) {
     let renewed_at = Impact::of(issue).renewed_at();
     if renewed_at <= record.seen.renewed_at {
         return;
     }
     record.seen.renewed_at = renewed_at;
-    for route in routes.iter().filter(|route| routing::pages(route)) {
-        notices::end(record, issue, route, now);
-        if is_pager(&route.kind) && record.followers.contains(&route.id) {
-            let end = record.next_entry(EventKind::Resolved, issue, route, now);
-            record.deliveries.push(end);
-        }
-        record.followers.remove(&route.id);
-    }
     record.notices.clear();
     record.notice_levels.clear();
     if record.seen.phase == Phase::Open && is_open(issue) {
         record.seen.phase = Phase::Closed;
     }
-}
-
-/// Takes an old problem that has become worse out of the summary of the installation.
-fn leave_summaries(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route], now: Timestamp) {
-    record.deliveries.retain(|it| !it.is_pending() || it.batch.is_none());
-    for route in routes.iter().filter(|route| routing::pages(route)) {
-        notices::end(record, issue, route, now);
-        if record.summaries.contains_key(&route.id) && record.followers.remove(&route.id) {
-            let end = record.next_entry(EventKind::Resolved, issue, route, now);
-            record.deliveries.push(end);
-        }
-    }
-    record.notices.clear();
 }
 
 fn add(
@@ -309,6 +320,10 @@ fn add(
         incident_state: event.state.clone(),
         ..record.entry(event.kind, incident.issue, route, event.at)
     };
+    // The other messages to a webhook have the name under which its alert will end.
+    let alert = record.pagers.get(&route.id).and_then(|pager| pager.alert.as_ref());
+    let own = incident.own_key(record);
+    entry.alert = alert.map(|alert| alert.key.clone()).filter(|key| key.is_suffixed(&own));
     let candidate = Candidate {
         entry: &entry,
         event: Some(event),
@@ -327,7 +342,7 @@ fn add(
             if event.at < whole_second(route.since) || now.duration_since(event.at) >= MAX_AGE {
                 entry.at = whole_second(now);
             }
-            merging::enqueue(record, entry, route, now);
+            pairs::enqueue(record, entry, route, now);
             true
         }
         Some(reason @ (Reason::Snoozed | Reason::Throttled { .. })) => {
@@ -335,19 +350,12 @@ fn add(
             record.deliveries.push(entry);
             false
         }
-        Some(reason @ Reason::Covered) => {
-            if record.covered.insert(route.id.clone()) {
-                withhold(&mut entry, &reason, now);
-                record.deliveries.push(entry);
-            }
-            false
-        }
-        Some(Reason::Merged | Reason::AlertOpen) => true,
+        Some(Reason::Merged) => true,
         Some(Reason::SentByOperator) => is_pager(&route.kind),
         // The record is small, so it lacks the messages that the channel was never meant to get.
         Some(_) => false,
     };
-    if is_told && routing::follows(route, event, incident.issue) {
+    if is_told && selection::follows(route, event, incident.issue) {
         record.followers.insert(route.id.clone());
     }
 }
@@ -356,13 +364,13 @@ fn add(
 fn resume_deferred(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[&Route], now: Timestamp) {
     let issue = incident.issue;
     let is_silenced = incident.silences.until(issue, now).is_some();
-    let is_snoozed = impact::snoozed_until(issue, now).is_some();
+    let is_snoozed = responses::snoozed_until(issue, now).is_some();
     let mut resumed = Vec::new();
     record.deliveries.retain_mut(|entry| {
         if !entry.is_deferred() {
             return true;
         }
-        let is_outdated = is_silenced || !is_open(issue) || (is_pager(&entry.kind) && triage::is_acknowledged(issue));
+        let is_outdated = is_silenced || !is_open(issue);
         let route = routes.iter().find(|route| route.id == entry.channel);
         match route.filter(|_| !is_outdated && imported_at(issue) <= Some(entry.at)) {
             None => entry.retry_at = None,
@@ -379,7 +387,7 @@ fn resume_deferred(record: &mut DeliveryRecord, incident: &Incident<'_>, routes:
             record.followers.insert(route.id.clone());
         }
         (entry.at, entry.severity) = (whole_second(now), Some(issue.spec.severity.clone()));
-        merging::enqueue(record, entry, route, now);
+        pairs::enqueue(record, entry, route, now);
     }
 }
 

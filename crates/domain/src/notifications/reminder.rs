@@ -11,14 +11,14 @@ pub use policies::{Policies, Scoped};
 pub use step::{Inputs, Step, next_step};
 pub(crate) use {policies::reference, step::Outcome};
 
+use self::{
+    escalation::{Escalation, EscalationState},
+    sla::Judgement,
+};
 use crate::{
     formats::text::shorten,
-    incidents::{status::is_open, triage},
+    incidents::{responses, status::is_open},
     masking,
-    notifications::reminder::{
-        escalation::{Escalation, EscalationState},
-        sla::Judgement,
-    },
     storage::stored::{RecordKind, TolerantList, keys},
 };
 use counts::Count;
@@ -170,7 +170,7 @@ pub fn reminders(issue: &Issue) -> Vec<Reminder> {
     let record = ReminderRecord::of(issue);
     // The record follows an acknowledgement only with the next write.
     let is_current = |entry: &&Reminder| {
-        (entry.topic == Topic::Resolution || !triage::is_acknowledged(issue))
+        (entry.topic == Topic::Resolution || !responses::is_fully_acknowledged(issue))
             && record.latest(entry.topic) == Some(*entry)
             && record.current_kind(entry.topic) == Some(entry.kind)
     };

@@ -6,28 +6,36 @@ mod merging;
 mod messages;
 mod notes;
 mod paging;
+mod responses;
 mod routing;
+mod table;
 mod timing;
 mod why;
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    access::Scope,
+    notification::{DeliveryState, EventKind},
+};
 use opsdeck_domain::{
     fixes::requests::ApprovalContext,
+    incidents::triage::Triage,
     notifications::{
-        events::Incident,
-        findings::Announcement,
+        events::{Incident, findings::Announcement},
         outbox::advance,
+        pagers::Pagers,
         record::{Attempted, DeliveryRecord},
-        route::Route,
+        routing::route::Route,
+        silences::Silences,
     },
     storage::stored::keys::DELIVERIES,
 };
 use opsdeck_resources::{
-    ApprovalRequest, ChannelType, Issue, IssueState, RemediationPlan, StringMap, issue::annotation, moment,
-    notification_policy::NotificationRule,
+    ApprovalRequest, ChannelType, EscalationPolicy, Issue, IssueState, RemediationPlan, StringMap, Verb,
+    issue::annotation, moment, notification_policy::NotificationRule,
 };
 use opsdeck_testkit::fixtures::{self, noon};
+use std::{mem, sync::Arc};
 
 /// An incident that was opened at noon, and channels that are on since the morning.
 struct Case {
@@ -35,7 +43,11 @@ struct Case {
     plans: Vec<RemediationPlan>,
     requests: Vec<ApprovalRequest>,
     findings: Vec<Announcement>,
+    /// The incidents that have joined this one.
+    joined: Vec<Issue>,
+    escalations: Vec<Arc<EscalationPolicy>>,
     routes: Vec<Route>,
+    pagers: Pagers,
     record: DeliveryRecord,
     now: Timestamp,
     next_at: Option<Timestamp>,
@@ -60,6 +72,8 @@ fn route(kind: ChannelType) -> Route {
         sent_about_deleted: Vec::new(),
         owners: Vec::new(),
         has_buttons: false,
+        groups_pages: true,
+        settings: String::new(),
     }
 }
 
@@ -71,6 +85,9 @@ impl Case {
             requests: Vec::new(),
             findings: Vec::new(),
             routes: kinds.iter().cloned().map(route).collect(),
+            joined: Vec::new(),
+            escalations: Vec::new(),
+            pagers: Pagers::default(),
             record: DeliveryRecord::default(),
             now: noon(),
             next_at: None,
@@ -84,28 +101,29 @@ impl Case {
             ..ApprovalContext::default()
         };
         Incident {
-            issue: &self.issue,
             plans: self.plans.iter().collect(),
             requests: self
                 .requests
                 .iter()
                 .map(|request| (request, context(request)))
                 .collect(),
-            silences: opsdeck_domain::notifications::silences::Silences::NONE,
             findings: self.findings.clone(),
-            was_closed: false,
-            covered: Default::default(),
+            merged: self.joined.iter().collect(),
+            joined: self.joined.iter().collect(),
+            escalations: self.escalations.iter().collect(),
+            ..Incident::new(&self.issue, Silences::NONE, "opsdeck")
         }
     }
 
     /// Brings the stored record up to date, and checks that a second pass changes nothing.
     fn advance(&mut self) {
-        let mut record = self.record.clone();
-        self.next_at = advance(&mut record, &self.incident(), &self.routes, self.now).next_at;
+        let (mut record, mut pagers) = (self.record.clone(), mem::take(&mut self.pagers));
+        self.next_at = advance(&mut record, &self.incident(), &self.routes, &mut pagers, self.now).next_at;
         self.annotate(DELIVERIES, &serde_json::to_string(&record).unwrap());
         self.record = DeliveryRecord::of(&self.issue);
-        advance(&mut record, &self.incident(), &self.routes, self.now);
+        advance(&mut record, &self.incident(), &self.routes, &mut pagers, self.now);
         assert_eq!(record, self.record);
+        self.pagers = pagers;
     }
 
     /// Returns the events that each channel gets now, and marks them as sent.
@@ -145,6 +163,19 @@ impl Case {
         self.annotate(annotation::ACKNOWLEDGED, "true")
     }
 
+    /// Applies an action that changes only annotations, as the API does.
+    fn decide(&mut self, action: &Triage, rights: &Scope) -> &mut Self {
+        let Verb::Patch(patch) = action.decide(&self.issue, "ana", rights, self.now).unwrap().verb else {
+            panic!("{action:?} is no patch");
+        };
+        let annotations = self.issue.metadata.annotations.get_or_insert_default();
+        for (key, value) in patch["metadata"]["annotations"].as_object().unwrap() {
+            annotations.remove(key);
+            annotations.extend(value.as_str().map(|value| (key.clone(), value.to_owned())));
+        }
+        self
+    }
+
     fn set_state(&mut self, state: IssueState) -> &mut Self {
         let status = self.issue.status.get_or_insert_default();
         status.resolved_at = (state == IssueState::Resolved).then_some(self.now);
@@ -155,5 +186,34 @@ impl Case {
     fn at(&mut self, minute: i64) -> &mut Self {
         self.now = minutes(minute);
         self
+    }
+}
+
+#[test]
+fn modules_import_only_those_above() {
+    let folder = std::path::Path::new("src/notifications");
+    let table = std::fs::read_to_string(folder.with_extension("rs")).unwrap();
+    let rows = table
+        .lines()
+        .filter_map(|line| line.strip_prefix("//! | [`")?.split('`').next());
+    let order = Vec::from_iter(rows);
+    assert_eq!(order.len(), table.matches("pub mod ").count());
+    for (position, module) in order.iter().enumerate() {
+        let mut paths = vec![folder.join(module), folder.join(module).with_extension("rs")];
+        while let Some(path) = paths.pop() {
+            paths.extend(
+                std::fs::read_dir(&path)
+                    .into_iter()
+                    .flatten()
+                    .map(|entry| entry.unwrap().path()),
+            );
+            let code = std::fs::read_to_string(&path).unwrap_or_default();
+            let imports = code.split("\nuse ").skip(1).filter_map(|rest| rest.split(';').next());
+            let own = Vec::from_iter(imports.filter(|it| it.starts_with("crate") || it.starts_with("super")));
+            for later in &order[position + 1..] {
+                let names_it = |import: &&str| import.contains(&format!("{later}::"));
+                assert!(!own.iter().any(names_it), "{} imports {later}", path.display());
+            }
+        }
     }
 }

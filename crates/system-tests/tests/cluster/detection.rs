@@ -281,7 +281,12 @@ async fn incident_follows_the_cluster() {
     let reopened = replica.wait_for("checkout", IssueState::Detected).await;
     assert_eq!(reopened.name(), opened.name());
 
-    let planned = Triage::Resolve("known".into()).decide(&reopened, "mira", Timestamp::now());
+    let planned = Triage::Resolve("known".into()).decide(
+        &reopened,
+        "mira",
+        &opsdeck_api::access::Scope::Cluster,
+        Timestamp::now(),
+    );
     let change = Change {
         address: reopened.address(),
         precondition: None,

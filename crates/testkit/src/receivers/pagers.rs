@@ -55,6 +55,13 @@ pub(super) fn pagerduty(server: &mut Server, request: &Received) -> Handled {
 }
 
 impl Receiver {
+    /// Resolves all alerts, as a person can in the pager.
+    pub fn resolve_all(&self) {
+        for alert in &mut self.server().alerts {
+            alert.state = AlertState::Resolved;
+        }
+    }
+
     /// Returns the event of PagerDuty's webhook for an acknowledgement of the first alert. By the
     /// reference of its REST API, an incident with alerts has no key of its own.
     pub async fn acknowledged_event(&self) -> Value {

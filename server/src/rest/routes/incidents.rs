@@ -21,7 +21,7 @@ use opsdeck_domain::{
         history::state_history,
         triage::{self, AlreadyResolved, Triage},
     },
-    notifications::{grouping, reminder, view},
+    notifications::{reminder, view},
 };
 use opsdeck_resources::{Address, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Selection, Snapshot, project};
@@ -249,13 +249,7 @@ pub(crate) async fn triage_issue(
         request.caller.principal.name.clone(),
     );
     let operated = request.caller.grants.scope(Role::Operator);
-    let rule = move |issue: &Issue, now| {
-        let write = action.decide(issue, &by, now)?;
-        Ok(match &action {
-            Triage::Acknowledge => grouping::with_rights(write, issue, &operated),
-            _ => write,
-        })
-    };
+    let rule = move |issue: &Issue, now| Ok(action.decide(issue, &by, &operated, now)?);
     match request.update_object(issue, audit_action, rule).await {
         Err(error) if error.reason() == Reason::AlreadyResolved && error.by().is_none() => {
             Err(wait_for_resolver(request, &address).await.map_or(error, Error::from))

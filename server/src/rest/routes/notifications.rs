@@ -16,7 +16,11 @@ use opsdeck_controllers::{Name, notifications::TestError};
 use opsdeck_domain::{
     access::audit::Author,
     incidents::status::is_open,
-    notifications::{channels::enabling_event, route::Route, view, why::Setup},
+    notifications::{
+        channels::enabling_event,
+        routing::route::Route,
+        view::{self, why::Setup},
+    },
 };
 use opsdeck_resources::{Issue, Kind, NotificationPolicy, Typed as _};
 use opsdeck_store::source::WriteError;

@@ -143,11 +143,11 @@ async fn later_problem_ends_acknowledgement() {
         let mut test = Test::adopting();
         test.add_foreign("mine", "checkout", "pod_restart", "Detected").await;
         test.now = test.incidents()[0].created().unwrap();
-        test.triage(Triage::Acknowledge).await;
         let findings = missing_image("checkout", test.now + MINUTE * minutes);
         let critical = Verb::Patch(json!({"spec": {"severity": "critical"}}));
         let change = Change::unconditional(test.incidents()[0].address(), critical);
         test.store.write(change).await.unwrap();
+        test.triage(Triage::Acknowledge).await;
         test.after(10, &findings).await;
         assert_eq!(Vec::from_iter(test.incidents().iter().map(is_acknowledged)), [stays]);
     }

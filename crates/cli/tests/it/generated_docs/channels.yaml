@@ -14,7 +14,7 @@ pagerduty:
   api_url: An alias of `base_url`.
   dedup_prefix: &prefix The start of the alert's key `PREFIX-NAMESPACE-INCIDENT`, by default `chatcli`. Give each cluster its own. When you change it, close the open alerts by hand.
   webhook_secret: Verifies acknowledgements of later pages. During a rotation, separate two secrets with a space.
-  group_pages: &grouping With `"false"` in `config`, a pager adds no incident to [an open alert](../how-to/notifications.md#one-outage-pages-once).
+  group_pages: &grouping With `"false"` in `config`, a page waits for [a summary](../how-to/notifications.md#one-outage-pages-once) only in a storm.
 opsgenie:
   api_key: The key of an API integration. The severities become P1 to P4. Acknowledging in Opsgenie does not change the incident.
   base_url: For the EU, `https://api.eu.opsgenie.com`. For Jira Service Management, `https://api.atlassian.com/jsm/ops/integration`.

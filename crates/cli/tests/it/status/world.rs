@@ -25,13 +25,11 @@ use opsdeck_domain::{
         triage::Triage,
     },
     notifications::{
-        self, events,
-        message::Message,
-        outbox,
+        self, events, outbox,
         record::Attempted,
         reminder::{self, Inputs, Policies, Scoped},
-        render::Sender,
-        route::Route,
+        routing::route::Route,
+        texts::{message::Message, render::Sender},
     },
     postmortem::{
         content::Facts,
@@ -217,7 +215,9 @@ impl World {
 
     fn triage(&mut self, action: Triage) -> Option<()> {
         let issue = self.diagnosed_issue()?;
-        let write = action.decide(&issue, "mira", self.now).ok()?;
+        let write = action
+            .decide(&issue, "mira", &opsdeck_api::access::Scope::Cluster, self.now)
+            .ok()?;
         let audit = (action.audit_action(), Author::User(Principal::key("mira")));
         self.write_planned(issue.address(), write, Some(audit));
         self.is_overruled |= matches!(action, Triage::Reopen(_));
@@ -399,6 +399,7 @@ impl World {
         };
         let snapshot = self.snapshot();
         let inputs = Inputs {
+            joined: &[],
             silenced_until: None,
             policies: &Policies {
                 slas: vec![sla],
@@ -428,6 +429,8 @@ impl World {
             since: self.start,
             sent_about_deleted: Vec::new(),
             has_buttons: false,
+            groups_pages: true,
+            settings: String::new(),
         }];
         let snapshot = self.snapshot();
         let plan_of = |request: &ApprovalRequest| {
@@ -441,17 +444,13 @@ impl World {
         };
         let requests = of_incident::<ApprovalRequest>(&snapshot, "shop", issue.name()).into_iter();
         let incident = events::Incident {
-            issue,
             plans: of_incident(&snapshot, "shop", issue.name()).into_iter().rev().collect(),
             requests: requests.map(|request| (request, plan_of(request))).collect(),
-            silences: notifications::silences::Silences::NONE,
-            findings: Vec::new(),
-            was_closed: false,
-            covered: Default::default(),
+            ..events::Incident::new(issue, notifications::silences::Silences::NONE, "opsdeck")
         };
         let stored = notifications::record::DeliveryRecord::of(issue);
         let mut record = stored.clone();
-        outbox::advance(&mut record, &incident, &routes, self.now);
+        outbox::advance(&mut record, &incident, &routes, &mut Default::default(), self.now);
         let insight = self.app.object::<AIInsight>("shop", &insight_name(issue));
         let sender = Sender {
             cluster: "prod",

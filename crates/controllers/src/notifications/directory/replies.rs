@@ -3,10 +3,13 @@
 use super::{Directory, FOR_PAGE};
 use opsdeck_channels::{Acknowledgement, Channel, InvalidSettings};
 use opsdeck_domain::{
-    incidents::status::is_open,
-    notifications::{page_key::PageKey, paging, record::DeliveryRecord, route::Route},
+    incidents::{responses, status::is_open},
+    notifications::{
+        record::{DeliveryRecord, alert::PagerAlert},
+        routing::route::Route,
+    },
 };
-use opsdeck_resources::{ChannelType, Issue, Typed as _};
+use opsdeck_resources::{ChannelType, Issue};
 use opsdeck_store::catalog::Snapshot;
 use std::sync::Arc;
 
@@ -28,27 +31,24 @@ impl Directory {
         channel: &Channel,
         event: &Acknowledgement,
     ) -> Vec<Arc<Issue>> {
-        let has_paged = |issue: &Issue| {
-            let (record, page_key) = (DeliveryRecord::of(issue), PageKey::of(issue, snapshot.own_namespace()));
-            if let Some(member) = record.membership(id) {
-                let key = &member.group.key;
-                return channel.is_alert_of(event, &key.namespace, &key.name, &key.page_key);
-            }
-            record.followers.contains(id)
-                && match record.summaries.get(id) {
-                    Some(alert) => channel.is_alert_of(event, "", &alert.name(), &PageKey::Plain),
-                    None => channel.is_alert_of(event, issue.namespace(), issue.name(), &page_key),
-                }
+        let alert_of = |issue: &Issue| {
+            Some(DeliveryRecord::of(issue).pagers.remove(id)?)
+                .filter(|it| !it.is_notice)?
+                .alert
         };
-        let is_covered = |root: &Issue| {
-            DeliveryRecord::of(root).covered.contains(id)
-                && paging::merged_into(root, snapshot.believed_issues())
-                    .into_iter()
-                    .any(has_paged)
+        let is_named = |alert: &PagerAlert| channel.is_alert_of(event, &alert.key);
+        let has_paged = |issue: &Issue| {
+            let Some(own) = alert_of(issue) else {
+                return false;
+            };
+            // A root has one alert, and each of its joined incidents can have another.
+            let merged = responses::merged_into(issue, snapshot.believed_issues());
+            let mut others = responses::joined(issue, &merged).into_iter().filter_map(alert_of);
+            is_named(&own) || others.any(|other| is_named(&other) && other.outage.severity <= own.outage.severity)
         };
         let open = snapshot.table::<Issue>().iter().filter(|row| is_open(&row.object));
         let issues = open.map(|row| self.activity.unstored.overlay(&row.object));
-        issues.filter(|issue| has_paged(issue) || is_covered(issue)).collect()
+        issues.filter(|issue| has_paged(issue)).collect()
     }
 
     /// Returns whether messages get buttons. Those of a tenant's policy never do, because the

@@ -1,7 +1,7 @@
 use super::*;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_channels::InvalidSettings;
-use opsdeck_domain::notifications::route::Route;
+use opsdeck_domain::notifications::routing::route::Route;
 use opsdeck_resources::ChannelType;
 use opsdeck_testkit::fixtures::noon;
 use std::time::Duration;
@@ -36,6 +36,8 @@ impl Pager {
             sent_about_deleted: Vec::new(),
             owners: Vec::new(),
             has_buttons: false,
+            groups_pages: true,
+            settings: String::new(),
         };
         let channel = Err(InvalidSettings("the test gives the verdicts".into()));
         let mut pager = Self {

@@ -4,7 +4,7 @@ use crate::{
     investigations::{StoredRun, runs},
     notifications::Directory,
 };
-use opsdeck_domain::{investigations::record, notifications::findings::Announcement};
+use opsdeck_domain::{investigations::record, notifications::events::findings::Announcement};
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
 use std::time::Duration;

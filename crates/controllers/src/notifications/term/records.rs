@@ -8,20 +8,18 @@ use crate::{
 };
 use futures_util::FutureExt as _;
 use jiff::Timestamp;
-use opsdeck_channels::Channel;
 use opsdeck_domain::{
     formats::duration::later,
-    incidents::{impact::with_found_severity, status::is_open},
+    incidents::{
+        impact::{affects_other_tenants, with_found_severity},
+        responses,
+        status::is_open,
+    },
     notifications::{
-        batches,
         events::Incident,
-        grouping::{People, Placement},
-        notice_escalation,
         outbox::{self, Advanced},
-        page_key::PageKey,
-        paging,
-        record::{Attempted, DeliveryRecord, Entry, RECORD},
-        reminder::Scoped,
+        pagers::migrate,
+        record::{Attempted, DeliveryRecord, RECORD, page_key::PageKey},
     },
     storage::stored::keys::DELIVERIES,
 };
@@ -31,7 +29,7 @@ use opsdeck_store::{
     fixes::of_incident,
     source::WriteError,
 };
-use std::{collections::BTreeSet, future::Ready, sync::Arc};
+use std::{future::Ready, sync::Arc};
 use tracing::Instrument as _;
 
 /// Keeps a pass over all incidents from blocking the requests.
@@ -63,13 +61,20 @@ pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timest
     let requests = of_incident::<ApprovalRequest>(snapshot, issue.namespace(), issue.name());
     let with_context = |request| (request, approval_context(request, &snapshot.context(now)));
     Incident {
-        issue,
         plans: of_incident(snapshot, issue.namespace(), issue.name()),
         requests: requests.into_iter().map(with_context).collect(),
-        silences: snapshot.silences(),
-        findings: Vec::new(),
-        was_closed: false,
-        covered: BTreeSet::new(),
+        ..Incident::new(issue, snapshot.silences(), snapshot.own_namespace())
+    }
+}
+
+/// Also looks for the incidents of the same outage.
+fn incident_with_others<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timestamp) -> Incident<'a> {
+    let merged = responses::merged_into(issue, snapshot.believed_issues());
+    Incident {
+        joined: responses::joined(issue, &merged),
+        merged,
+        root: responses::root_of(issue, snapshot.believed_issues()),
+        ..incident(issue, snapshot, now)
     }
 }
 
@@ -88,39 +93,23 @@ impl Term<'_> {
         )
     }
 
-    fn people(&self, issue: &Issue, snapshot: &Snapshot) -> People {
-        let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| Scoped {
-            object: row.object.clone(),
-            namespace: self.directory.installation.scope_of(row.object.namespace()),
-        });
-        People::of(issue, |owner| self.directory.on_call.has_owner(owner), policies)
-    }
-
-    /// Learns the stored groups of an incident, before another one looks for an alert to join.
-    pub(super) fn load_groups(&mut self, key: &IncidentKey, snapshot: &Snapshot, now: Timestamp) {
-        // The groups of an incident with a memory can be newer than the stored ones.
+    /// Learns the stored alerts of an incident, before another one changes a key that they share.
+    pub(super) fn load_alerts(&mut self, key: &IncidentKey, snapshot: &Snapshot, now: Timestamp) {
+        // The alerts of an incident with a memory can be newer than the stored ones.
         if !self.memories.contains_key(key)
             && let Some(issue) = self.issue(key, snapshot)
         {
-            self.groups.load(&incident(&issue, snapshot, now), now);
+            let mut record = DeliveryRecord::of(&issue);
+            migrate(&mut record, &incident(&issue, snapshot, now), &self.routes, now);
+            self.pagers.holders.set(&issue, &record);
         }
     }
 
-    /// Returns whether another incident still needs the shared alert of an entry as it is.
-    pub(super) fn is_left_to_others(&self, key: &IncidentKey, entry: &Entry) -> bool {
-        // With an older snapshot, the last two incidents could leave the end to each other.
-        let (snapshot, unstored) = (self.context.catalog.snapshot(), &self.directory.activity.unstored);
-        let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
-        // An Issue that has lost its say ends no alert, but its successor must repeat no notice.
-        let counts =
-            |issue: &Issue| snapshot.believes(issue) || (entry.is_start() && paging::affects_other_tenants(issue));
-        let issues = issues.filter(|issue| counts(issue) && key_of(issue) != *key);
-        let deleted = (self.memories.iter()).filter(|(other, memory)| *other != key && memory.deleted.is_some());
-        let records = issues.map(|issue| DeliveryRecord::of(&unstored.overlay(issue)));
-        batches::is_left_to_others(
-            entry,
-            records.chain(deleted.filter_map(|(_, memory)| memory.written.clone())),
-        )
+    pub(super) fn remember_deleted(&mut self, issue: Issue, record: DeliveryRecord) {
+        let key = key_of(&issue);
+        let memory = self.memories.entry(key.clone()).or_default();
+        (memory.deleted, memory.written) = (Some(Arc::new(issue)), Some(record));
+        self.queue.add(key);
     }
 
     /// Keeps what only the former version of a changed or deleted Issue tells.
@@ -182,13 +171,14 @@ impl Term<'_> {
             self.hand_over(write);
             self.memories.remove(&key);
             self.incident_logs.forget(address);
-            self.groups
-                .remove(&key)
-                .into_iter()
-                .for_each(|other| self.queue.add(other));
+            // An Issue that has lost its say ends no alert, and its successor must repeat no notice.
+            match current.filter(|issue| affects_other_tenants(issue)) {
+                Some(issue) => self.pagers.holders.set(&issue, &DeliveryRecord::of(&issue)),
+                None => self.pagers.holders.remove(&key),
+            }
             return Some(Ok(None));
         };
-        let awaits_commits = awaits_commits(&issue, self.git_secrets, snapshot);
+        let awaits_commits = awaits_commits(&issue, &self.settings.git_secrets, snapshot);
         if let Some(mut timeout) =
             outbox::report_timeout(&issue, snapshot.insight_of(&issue).is_some() && !awaits_commits)
         {
@@ -210,50 +200,29 @@ impl Term<'_> {
             && memory.deleted.is_some()
             && let Some(former) = &memory.written
         {
-            write.record.notices.extend(former.notices.clone());
+            write.record.keep_notices(former);
         }
         memory.attempts.iter().for_each(|attempt| write.record.apply(attempt));
         let findings = findings::of(&issue, snapshot, self.directory, false);
         let next_read_at =
             (findings.is_none() && is_open(&issue)).then(|| self.context.after(findings::KEY_RETRY_DELAY));
+        let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| &row.object);
         let incident = Incident {
             findings: findings.unwrap_or_default(),
             was_closed: memory.was_closed,
-            covered: paging::covered_channels(
-                &issue,
-                snapshot.believed_issues(),
-                &self.routes,
-                snapshot.own_namespace(),
-            ),
-            ..incident(&issue, snapshot, now)
+            escalations: policies.filter(|_| self.settings.escalates).collect(),
+            ..incident_with_others(&issue, snapshot, now)
         };
-        let Advanced { next_at, mut unsent } = outbox::advance(&mut write.record, &incident, &self.routes, now);
-        paging::update_merged_alerts(&mut write.record, &issue, snapshot.believed_issues(), &self.routes, now);
-        let policies = snapshot.table::<EscalationPolicy>().iter().map(|row| &row.object);
-        let next_level_at = if self.escalates {
-            notice_escalation::advance(&mut write.record, &incident, policies, &self.routes, now)
-        } else {
-            None
-        };
-        let next_at = next_at.into_iter().chain(next_level_at).chain(next_read_at).min();
-        let people = self.people(&issue, snapshot);
-        for lane in self.lanes.values_mut() {
-            let placement = Placement {
-                incident: &incident,
-                stored: &stored,
-                route: &lane.destination.route,
-                is_enabled: lane.destination.channel.as_ref().is_ok_and(Channel::groups_pages),
-                people: &people,
-                groups: &self.groups,
-                own_namespace: snapshot.own_namespace(),
-                now,
-            };
-            unsent.extend(placement.place(&mut write.record, &mut lane.pages));
-        }
+        let Advanced { next_at, unsent } =
+            outbox::advance(&mut write.record, &incident, &self.routes, self.pagers, now);
+        let next_at = next_at.into_iter().chain(next_read_at).min();
         self.incident_logs.unsent(address, &issue, unsent);
-        write.record.trim(&issue);
-        for other in self.groups.set(&issue, &write.record) {
-            self.queue.add(other);
+        // The acknowledgement of a root counts for its merged incidents, and theirs for the root.
+        if write.record.seen != stored.seen {
+            let others = incident.merged.iter().copied().chain(incident.root).map(key_of);
+            for other in others.filter(|other| self.pagers.holders.contains(other)) {
+                self.queue.add(other);
+            }
         }
         let Some(current) = current else {
             if !write.record.is_awaited() {

@@ -4,8 +4,11 @@ use super::{Done, Term, findings, records::incident};
 use crate::{
     decisions,
     metrics::SendResult,
-    notifications::{Destination, lane::Load},
-    runtime::incident_address,
+    notifications::{
+        Destination,
+        lane::{Job, Load},
+    },
+    runtime::{IncidentKey, incident_address},
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -13,16 +16,20 @@ use opsdeck_api::{
     notification::{DeliveryState, EventKind},
 };
 use opsdeck_channels::{Outcome, Verdict};
+use opsdeck_domain::incidents::{responses::root_of, status::is_open};
 use opsdeck_domain::notifications::{
-    briefing::{Briefing, Readers},
-    grouping::{self, Group},
-    message::{Message, Subject},
-    page_key::PageKey,
-    paging,
-    record::{Attempted, DeliveryRecord},
-    replies::Buttons,
-    route::Route,
-    summary::Member,
+    pagers::Request,
+    record::{
+        Attempted, DeliveryRecord, Entry,
+        alert::{AlertKey, Batch},
+    },
+    routing::{is_pager, route::Route},
+    texts::{
+        briefing::{Briefing, Readers},
+        message::{Message, Subject},
+        replies::Buttons,
+        summary::Member,
+    },
 };
 use opsdeck_resources::{ApprovalState, Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
@@ -31,8 +38,11 @@ use tokio::time::Instant;
 use tracing::{Instrument as _, Span};
 
 const DELETED: &str = "The incident was deleted.";
-const ENDED: &str = "The alert of the merged incident has ended.";
+const LATE: &str = "The summary was sent already, so the incident waits for the next one.";
 const SHARED: &str = "The alert also stands for another incident.";
+
+/// A message, and the key that it triggers or, with `true`, resolves.
+type Rendered = (Message, Option<(AlertKey, bool)>);
 
 impl Term<'_> {
     /// Returns the time of the next request, unless it waits for the end of a write or request.
@@ -54,62 +64,107 @@ impl Term<'_> {
     }
 
     /// The error tells why nothing is sent.
-    fn render(&self, load: &Load, route: &Route, snapshot: &Snapshot, now: Timestamp) -> Result<Message, &'static str> {
-        let sender = self.directory.sender();
-        let first = load.jobs().first().and_then(|job| job.entries.first());
-        let mut group = first.and_then(|entry| self.groups.of_entry(entry)).cloned();
-        let Load::Message(job) = load else {
-            if let Some(group) = &group {
-                return self.render_update(group, load, route, snapshot, now).ok_or(DELETED);
-            }
-            let members = load.jobs().iter().filter_map(|job| {
-                let entries = job.entries.get(..load.entries_per_job()).unwrap_or(&job.entries);
-                let (issue, mut last) = (self.issue(&job.key, snapshot)?, entries.last()?.clone());
-                let incident = incident(&issue, snapshot, now);
-                let waiting = (incident.requests.iter()).find(|(it, _)| it.current_state() == ApprovalState::Pending);
-                // A start includes the request to approve its fix, and a line has only one title.
-                if let Some((request, _)) = waiting.filter(|_| last.is_start() && !last.is_notice) {
-                    (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
-                }
-                let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route, now);
-                self.directory.on_call.add_to(&mut message, &route.scope(), now);
-                Some(Member { entries, message })
-            });
-            return sender.summary(&Vec::from_iter(members), now).ok_or(DELETED);
-        };
-        let (issue, entry) = self.issue(&job.key, snapshot).zip(job.entries.first()).ok_or(DELETED)?;
-        if self.is_left_to_others(&job.key, entry)
-            || self.groups.is_left_to_others(entry, &issue, snapshot.own_namespace())
+    fn render(
+        &mut self,
+        load: &Load,
+        route: &Route,
+        snapshot: &Snapshot,
+        now: Timestamp,
+    ) -> Result<Rendered, &'static str> {
+        let first = load.jobs().first().and_then(|job| job.entries.first()).ok_or(DELETED)?;
+        let summary = first
+            .alert
+            .clone()
+            .filter(|key| first.batch.is_some() && key.batch() == first.batch);
+        if summary
+            .as_ref()
+            .is_some_and(|key| self.pagers.has_sent(&route.id, key, now))
         {
-            return Err(SHARED);
+            return Err(LATE);
         }
-        let mut incident = incident(&issue, snapshot, now);
+        let message = match load {
+            Load::Message(job) => return self.render_entry(job, route, snapshot, now),
+            // A summary has no details, and a pager has room for those of one incident.
+            Load::Batch(jobs)
+                if jobs.len() == 1 && is_pager(&route.kind) && matches!(first.batch, Some(Batch::Storm(_))) =>
+            {
+                return self.render_entry(&jobs[0], route, snapshot, now);
+            }
+            Load::Batch(jobs) | Load::Summary(jobs) => {
+                let entries = jobs.iter().map(|job| {
+                    (
+                        &job.key,
+                        job.entries.get(..load.entries_per_job()).unwrap_or(&job.entries),
+                    )
+                });
+                self.render_summary(entries, route, snapshot, now)?
+            }
+        };
+        Ok((message, summary.map(|key| (key, false))))
+    }
+
+    fn render_entry(
+        &mut self,
+        job: &Job,
+        route: &Route,
+        snapshot: &Snapshot,
+        now: Timestamp,
+    ) -> Result<Rendered, &'static str> {
+        let (issue, entry) = self.issue(&job.key, snapshot).zip(job.entries.first()).ok_or(DELETED)?;
+        let own_key = || incident(&issue, snapshot, now).own_key(&DeliveryRecord::of(&issue));
+        let key = entry.alert.clone().unwrap_or_else(own_key);
+        let (issue, entry) = match self.pagers.request(entry, &key, &issue, now) {
+            Request::None => return Err(SHARED),
+            Request::AsStored => (issue, entry.clone()),
+            Request::Acknowledgement { incident, is_notice } => (
+                self.issue(&incident, snapshot).ok_or(SHARED)?,
+                entry.as_acknowledgement(is_notice),
+            ),
+        };
+        let is_resolve = entry.event == EventKind::Resolved;
+        let change = (is_resolve || entry.is_trigger()).then(|| (key.clone(), is_resolve));
+        // If somebody has resolved a summary, its next trigger opens an alert for all its incidents.
+        if entry.is_trigger() && entry.batch.is_none() && key.batch().is_some() && is_pager(&route.kind) {
+            let holders = Vec::from_iter(self.pagers.holders.of_key(&route.id, &key));
+            let issues = Vec::from_iter(holders.iter().filter_map(|it| self.issue(it.incident, snapshot)));
+            // A root stands for the incidents that it has replaced.
+            let is_replaced = |it: &Issue| !is_open(it) && root_of(it, issues.iter().map(Arc::as_ref)).is_some();
+            let shares = holders.iter().filter_map(|share| {
+                let other = self.issue(share.incident, snapshot).filter(|it| !is_replaced(it))?;
+                let is_own = *share.incident == job.key;
+                Some((share.incident, [entry.as_line_of(&other, share.is_notice, is_own)]))
+            });
+            let shares = Vec::from_iter(shares);
+            if shares.len() > 1 {
+                let entries = shares.iter().map(|(incident, entries)| (*incident, &entries[..]));
+                return Ok((self.render_summary(entries, route, snapshot, now)?, change));
+            }
+        }
+        let mut message = self.render_incident(&entry, &issue, route, snapshot, now);
+        if let Subject::Incident(_, facts) = &mut message.subject {
+            facts.set_alert(&key);
+        }
+        Ok((message, change))
+    }
+
+    fn render_incident(
+        &self,
+        entry: &Entry,
+        issue: &Issue,
+        route: &Route,
+        snapshot: &Snapshot,
+        now: Timestamp,
+    ) -> Message {
+        let (sender, mut incident) = (self.directory.sender(), incident(issue, snapshot, now));
         // The words can quote logs, which the author of a tenant's policy may not read.
         let get_model_words = self.directory.sends_model_words && route.scope() == Scope::Cluster;
-        incident.findings = findings::of(&issue, snapshot, self.directory, get_model_words).unwrap_or_default();
-        let mut message = sender.message(entry, &incident, snapshot.insight_of(&issue), route, now);
+        incident.findings = findings::of(issue, snapshot, self.directory, get_model_words).unwrap_or_default();
+        let mut message = sender.message(entry, &incident, snapshot.insight_of(issue), route, now);
         self.directory.on_call.add_to(&mut message, &route.scope(), now);
-        if let (Subject::Incident(_, facts), None) = (&mut message.subject, &entry.alert) {
-            facts.page_key = PageKey::of(&issue, snapshot.own_namespace());
-            if entry.event == EventKind::CauseFound {
-                let merged = paging::updated_by(entry, &issue, snapshot.believed_issues()).ok_or(ENDED)?;
-                (facts.namespace, facts.name) = (merged.namespace().to_owned(), merged.name().to_owned());
-                facts.page_key = PageKey::of(merged, snapshot.own_namespace());
-                let member = DeliveryRecord::of(merged).membership(&route.id).cloned();
-                // The cause of an added incident need not be that of the alert.
-                if let Some(member) = member.as_ref().filter(|member| !member.is_opener) {
-                    if !self.groups.incidents(&member.group).contains(&job.key) {
-                        return Err(SHARED);
-                    }
-                    return self
-                        .render_update(&member.group, load, route, snapshot, now)
-                        .ok_or(DELETED);
-                }
-                group = member.map(|member| member.group);
-            }
-            if let Some(group) = &group {
-                group.address(facts);
-            }
+        if let Subject::Incident(_, facts) = &mut message.subject
+            && !entry.is_notice
+            && !entry.is_only_about_alert()
+        {
             let plans = self.directory.fixes.plans(snapshot);
             let readers = Readers {
                 scope: &route.scope(),
@@ -121,47 +176,40 @@ impl Term<'_> {
                 facts.buttons = Buttons::of(entry, &incident, &plans, readers.get_model_words);
             }
         }
-        if let Some(group) = &group
-            && entry.event != EventKind::Resolved
-        {
-            let keys = self.groups.incidents(group);
-            let issues: Vec<_> = keys.iter().filter_map(|key| self.issue(key, snapshot)).collect();
-            let issues: Vec<_> = issues.iter().map(Arc::as_ref).collect();
-            grouping::name_members(&mut message, group, &issues);
-        }
-        Ok(message)
+        message
     }
 
-    fn render_update(
+    fn render_summary<'a>(
         &self,
-        group: &Group,
-        load: &Load,
+        incidents: impl Iterator<Item = (&'a IncidentKey, &'a [Entry])>,
         route: &Route,
         snapshot: &Snapshot,
         now: Timestamp,
-    ) -> Option<Message> {
-        let mut keys = self.groups.incidents(group);
-        // An incident can end before its update is sent.
-        for job in load.jobs() {
-            if !keys.contains(&job.key) {
-                keys.push(job.key.clone());
+    ) -> Result<Message, &'static str> {
+        let sender = self.directory.sender();
+        let members = incidents.filter_map(|(key, entries)| {
+            let (issue, mut last) = (self.issue(key, snapshot)?, entries.last()?.clone());
+            let incident = incident(&issue, snapshot, now);
+            let waiting = (incident.requests.iter()).find(|(it, _)| it.current_state() == ApprovalState::Pending);
+            // A start includes the request to approve its fix, and a line has only one title.
+            if let Some((request, _)) = waiting.filter(|_| last.is_start() && !last.is_notice) {
+                (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
             }
-        }
-        let issues: Vec<_> = keys.iter().filter_map(|key| self.issue(key, snapshot)).collect();
-        let incidents: Vec<_> = issues
-            .iter()
-            .map(|issue| (incident(issue, snapshot, now), snapshot.insight_of(issue)))
-            .collect();
-        let added: Vec<_> = load.jobs().iter().filter_map(|job| job.entries.first()).collect();
-        self.directory.sender().update(group, &added, &incidents, route, now)
+            let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route, now);
+            self.directory.on_call.add_to(&mut message, &route.scope(), now);
+            Some(Member { entries, message })
+        });
+        sender.summary(&Vec::from_iter(members), now).ok_or(DELETED)
     }
 
     fn start_request(
         &mut self,
         Destination { route, channel }: Destination,
         load: Load,
-        message: Result<Message, &'static str>,
+        rendered: Result<Rendered, &'static str>,
     ) {
+        let change = rendered.as_ref().ok().and_then(|(_, change)| change.clone());
+        let message = rendered.map(|(message, _)| message);
         let (context, directory) = (self.context, self.directory);
         let reference = match &load {
             Load::Message(job) => job.reference.clone(),
@@ -195,7 +243,12 @@ impl Term<'_> {
                 (context.metrics).notification(&route.kind, severity, result, started.elapsed());
             }
             let channel = route.id;
-            Done::Request { channel, load, outcome }
+            Done::Request {
+                channel,
+                load,
+                change,
+                outcome,
+            }
         };
         self.tasks.push(Box::pin(request.instrument(span)));
     }

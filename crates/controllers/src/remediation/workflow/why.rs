@@ -5,8 +5,7 @@ use crate::remediation::propose::is_held_by_commit;
 use opsdeck_api::why::{WhyAnswer, WhyQuestion};
 use opsdeck_domain::{
     fixes::{IncidentRef, NoFix, Observed, incident::Incident, parts},
-    incidents::status::outage,
-    notifications::paging::merged_into,
+    incidents::{responses::merged_into, status::outage},
     views::why,
 };
 use opsdeck_resources::{Issue, RemediationPlan, Runbook, Typed as _};

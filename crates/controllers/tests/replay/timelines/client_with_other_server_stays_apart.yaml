@@ -10,5 +10,5 @@ expect:
   incidents:
     - {object: db.example.com}
     - {object: c/x}
-  pages: [{object: db.example.com, grouped: "1"}]
+  pages: [{object: db.example.com}, {object: c/x}]
   proposals: []

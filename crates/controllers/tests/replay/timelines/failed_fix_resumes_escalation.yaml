@@ -20,7 +20,7 @@ at 1m51s:
 end: 8m
 expect:
   incidents: [{resolved: never}]
-  pages: [{text: Incident more severe}, {text: Fix failed}]
+  pages: [{text: Incident more severe, repeats: "1"}]
   proposals: [{state: Failed}]
   messages:
     - {count: 3, at: 1m..2m}

@@ -19,5 +19,5 @@ expect:
   incidents:
     - {object: shop/orders, at: 1m..2m}
     - {object: blog/web, at: 1m..2m}
-  pages: [{at: 1m..2m, grouped: "1"}]
+  pages: [{at: 1m..2m10s, count: 2}]
   proposals: []

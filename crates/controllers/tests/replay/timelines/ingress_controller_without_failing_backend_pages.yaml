@@ -1,4 +1,4 @@
-# The twin of ingress_controller_with_lost_route_pages_once.
+# The twin of ingress_controller_with_lost_route_stays_apart.
 # An old outage of a backend explains nothing.
 start:
   - node: node-1

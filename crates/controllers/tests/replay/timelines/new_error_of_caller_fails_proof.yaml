@@ -18,4 +18,3 @@ expect:
     - {object: shop/orders, state: Failed, text: shop/cart}
   pages:
     - {object: shop/orders}
-    - {object: shop/orders, text: Fix failed}

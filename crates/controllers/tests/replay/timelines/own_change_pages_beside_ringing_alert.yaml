@@ -15,7 +15,7 @@ expect:
     - {object: shop/cart}
     - {object: bank/ledger}
   pages:
-    - {object: shop/cart, grouped: "0"}
+    - {object: shop/cart}
     - {object: bank/ledger}
   proposals:
     - {object: bank/ledger}

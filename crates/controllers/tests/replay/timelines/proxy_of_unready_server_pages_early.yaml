@@ -17,5 +17,5 @@ at 2m10s:
 end: 4m
 expect:
   incidents: [{object: games/chess}, {object: team-1/proxy, at: 2m10s..2m50s, stage: Resolved}, {object: team-1/api}]
-  pages: [{object: games/chess, root: "", grouped: "2"}]
+  pages: [{object: games/chess, root: ""}, {object: team-1/proxy, root: team-1/api}]
   proposals: []

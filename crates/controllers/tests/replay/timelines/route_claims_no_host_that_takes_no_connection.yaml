@@ -18,5 +18,5 @@ at 40s:
 end: 2m10s
 expect:
   incidents: [{object: auth/login}, {object: id.example.com}]
-  pages: [{object: auth/login, grouped: "1"}]
+  pages: [{object: auth/login}, {object: id.example.com}]
   proposals: []

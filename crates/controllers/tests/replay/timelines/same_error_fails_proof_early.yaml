@@ -15,5 +15,4 @@ expect:
   proposals:
     - {object: shop/orders, state: Failed, text: the same error}
   pages:
-    - {object: shop/orders}
-    - {object: shop/orders, text: Fix failed}
+    - {object: shop/orders, repeats: "1"}

@@ -1,5 +1,5 @@
 # The rule of one namespace gives its incident a title and an author, and not that of another one.
-# Without the rule, the error can be a failure to reach the gateway, so it joins the open alert.
+# Without the rule, the error can be a failure to reach the gateway, so its page waits a moment.
 start:
   - {node: node-1}
   - {deployment: "shop/payments, bank/payments"}
@@ -17,5 +17,6 @@ expect:
     - {object: shop/payments, cause: TeamRuleMatched, text: a rule that on-call has written}
     - {object: bank/payments, cause: ApplicationCrash}
   pages:
-    - {object: shop/payments, text: signing key is not active, grouped: "1"}
+    - {object: shop/payments, text: signing key is not active}
+    - {object: bank/payments}
   proposals: []

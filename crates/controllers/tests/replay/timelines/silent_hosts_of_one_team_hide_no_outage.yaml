@@ -10,5 +10,5 @@ at 30s:
 end: 1m30s
 expect:
   incidents: [{object: games/no-answer}, {object: bank/ledger, resolved: never}]
-  pages: [{object: games/Group of workloads, grouped: "1"}]
+  pages: [{object: games/Group of workloads}, {object: bank/ledger}]
   proposals: []

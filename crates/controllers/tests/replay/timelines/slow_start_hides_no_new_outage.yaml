@@ -18,5 +18,5 @@ at 3m:
 end: 5m30s
 expect:
   incidents: [{object: data/postgres}, {object: cache.example.net, at: 3m..5m}]
-  pages: [{object: data/postgres, grouped: "1"}]
+  pages: [{object: data/postgres}, {object: cache.example.net}]
   proposals: []

@@ -24,5 +24,5 @@ expect:
   incidents:
     - {kind: Host, object: main.c9akciq32rga.eu-west-1.rds.amazonaws.com, at: 1m..2m30s}
     - {kind: Host, object: sessions.redis.cache.windows.net, at: 1m..2m30s}
-  pages: [{at: 1m..2m30s, grouped: "1"}]
+  pages: [{at: 1m..2m40s, count: 2}]
   proposals: []

@@ -12,5 +12,5 @@ at 1m10s:
 end: 2m40s
 expect:
   incidents: [{object: west}, {object: mail/sender, at: 1m10s..2m40s}]
-  pages: [{object: west, grouped: "1"}]
+  pages: [{object: west}, {object: mail/sender}]
   proposals: []

@@ -16,5 +16,5 @@ expect:
   incidents:
     - {kind: Node, object: a-2, at: 1m..3m20s}
     - {kind: Node, object: a-7, at: 1m10s..3m20s}
-  pages: [{object: a-2, at: 1m..3m20s, grouped: "1"}]
+  pages: [{object: a-2, at: 1m..3m20s}, {object: a-7, at: 1m10s..3m30s}]
   proposals: []

@@ -17,9 +17,9 @@ use crate::{
         lifecycle::REOPEN_TIME,
         manifest::issue_name,
         origin::{self, ALERT_CAUSE},
+        responses,
         signals::risk_score,
         status::is_open,
-        triage::SILENCING_ANNOTATIONS,
     },
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER},
@@ -385,10 +385,8 @@ fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>, now: Timestam
         if origin::is_from_alert(issue) {
             patch["spec"]["description"] = description(&issue.spec.resource, worst, now).into();
         }
-        // A snooze or acknowledgement must not hide a worse problem than the person has seen.
-        for key in SILENCING_ANNOTATIONS {
-            patch["metadata"]["annotations"][key] = Value::Null;
-        }
+        // Alerts also work without the controller that stores the values of an edit with kubectl.
+        responses::withdraw(&mut patch["metadata"]["annotations"]);
     }
     patch
 }

@@ -1,19 +1,23 @@
 //! Keeps the [`Impact`] of each incident up to date.
 
-use super::{IncidentWrite, Incidents, Observation, OldProblems, StoredIncidents, is_unverifiable, problem_of_finding};
+use super::{
+    IncidentWrite, Incidents, Observation, OldProblems, RECOVERY_TIME, StoredIncidents, is_unverifiable,
+    problem_of_finding,
+};
 use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
         correction, earlier,
         ending::Ending,
-        impact::{HEALTHY_TIME, Impact, Merge, RECORD, Spread, alert_ends_at},
+        impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at},
         origin,
         owners::{self, Owners},
         recovery::{self, State},
-        status::is_open,
+        status::{is_open, opened_at},
         triage,
     },
     storage::{
+        imported,
         object::{annotate, conditional, resource, whole_second},
         stored::{MAX_ANNOTATIONS_BYTES, keys},
     },
@@ -127,28 +131,39 @@ impl<'a> Roots<'a> {
 
     /// Adds the writes of the outdated records. Each replaces the other writes of its Issue, so
     /// that no message is decided without the record.
-    pub(super) fn store_first(&self, writes: &mut Vec<IncidentWrite>, stored: &StoredIncidents<'_>, old: &OldProblems) {
+    pub(super) fn store_first(
+        &self,
+        writes: &mut Vec<IncidentWrite>,
+        stored: &StoredIncidents<'_>,
+        old: &OldProblems,
+        adopts: bool,
+    ) {
         let planned: BTreeMap<_, _> = writes.iter().map(|write| (write.address(), write)).collect();
         let mut changes = Vec::new();
         for issue in &stored.issues {
             let finding = self.findings.get(&(issue.namespace(), issue.name())).copied();
             let is_watched = is_open(issue) && origin::is_diagnosed(issue);
             let is_watched = is_watched && tenancy::is_believed(issue, self.own_namespace);
-            if !is_watched && finding.is_none() && issue.annotation(keys::IMPACT).is_none() {
+            let is_own = (adopts || origin::cause(issue).is_some()) && !imported::is_copy(*issue);
+            let has_record = issue.annotation(keys::IMPACT).is_some();
+            if !(is_watched || has_record || finding.is_some() || (is_own && is_open(issue))) {
                 continue;
             }
             let former = Impact::of(issue);
-            let mut impact = former.clone();
+            let (mut impact, mut annotations) = (former.clone(), json!({}));
+            // An upgrade must not write to all incidents of the past.
+            if is_own && (is_open(issue) || finding.is_some() || !impact.responses.is_empty()) {
+                impact.responses.update(issue, &mut annotations);
+            }
             if let Some(finding) = finding {
                 (impact.old, impact.merge) = (old.extent(issue, finding, self.now()), None);
-            } else if is_unverifiable(issue, self.observation) {
-                continue;
-            } else {
+                impact.spread = self.spread(issue, impact.spread, Some(finding));
+            } else if (is_watched || has_record) && !is_unverifiable(issue, self.observation) {
                 impact.merge = self.merge(issue, impact.merge, is_watched);
+                impact.spread = self.spread(issue, impact.spread, None);
             }
-            impact.spread = self.spread(issue, impact.spread, finding);
             match planned.get(&issue.address()) {
-                Some(IncidentWrite::Resolution(_, Ending::Recovered, _)) => {
+                Some(IncidentWrite::Resolution(_, Ending::Recovered, _)) if is_watched || has_record => {
                     impact.is_repaired = self.is_repaired(issue)
                 }
                 // The merge keeps the alert open until the incident is open again.
@@ -157,7 +172,7 @@ impl<'a> Roots<'a> {
                 }
                 _ => {}
             }
-            changes.extend(write(issue, &former, &impact));
+            changes.extend(write(issue, &former, &impact, annotations));
         }
         let replaced: BTreeSet<_> = changes.iter().map(|change| &change.address).collect();
         writes.retain(|write| !replaced.contains(&write.address()));
@@ -203,6 +218,15 @@ impl<'a> Roots<'a> {
         let present: BTreeSet<_> = finding.foreign_objects().map(|it| &it.namespace).collect();
         let is_wide = present.len() > 1;
         let is_renewed = is_wide && former.as_ref().is_some_and(|it| self.is_outlived(issue, it));
+        let is_back = match &former {
+            Some(former) => former
+                .ended_at
+                .is_some_and(|at| self.now().duration_since(at) >= RECOVERY_TIME),
+            None => !is_open(issue) || opened_at(issue) > issue.created_or_zero(),
+        };
+        let returned_at = is_back
+            .then(|| self.now())
+            .or(former.as_ref().and_then(|it| it.returned_at));
         let stored = former.filter(|it| !is_renewed && self.is_recent(it.ended_at));
         let narrow_since = stored.as_ref().and_then(|it| it.narrow_since).unwrap_or(self.now());
         let renewed_at = if is_renewed {
@@ -218,8 +242,8 @@ impl<'a> Roots<'a> {
         for object in finding.foreign_objects() {
             // Names get only a part of the room, because each namespace stands for a team.
             let names = namespaces.get(&object.namespace).map(BTreeSet::len);
-            let is_named = names < Some(MAX_NAMES_PER_NAMESPACE) && bytes < RECORD.max_bytes / 2;
-            if is_named || (names.is_none() && bytes < RECORD.max_bytes - RESERVED_BYTES) {
+            let is_named = names < Some(MAX_NAMES_PER_NAMESPACE) && bytes < MAX_SPREAD_BYTES / 2;
+            if is_named || (names.is_none() && bytes < MAX_SPREAD_BYTES - RESERVED_BYTES) {
                 let name = is_named.then(|| (object.kind.clone(), object.name.clone()));
                 namespaces.entry(object.namespace.clone()).or_default().extend(name);
                 bytes = json!([namespaces, owners]).to_string().len();
@@ -227,7 +251,7 @@ impl<'a> Roots<'a> {
         }
         for object in &finding.affected {
             let owner = self.owners.of(object).filter(|owner| !owners.contains_key(*owner));
-            if let Some(owner) = owner.filter(|_| bytes < RECORD.max_bytes - 2 * RESERVED_BYTES) {
+            if let Some(owner) = owner.filter(|_| bytes < MAX_SPREAD_BYTES - 2 * RESERVED_BYTES) {
                 owners.insert(
                     owner.to_owned(),
                     resource(&object.kind, &object.namespace, &object.name),
@@ -244,6 +268,8 @@ impl<'a> Roots<'a> {
             ended_at: None,
             narrow_since: (!is_wide).then_some(narrow_since),
             renewed_at,
+            returned_at,
+            checks_rights: true,
         })
     }
 
@@ -277,19 +303,19 @@ impl<'a> Roots<'a> {
     }
 }
 
-/// Returns None for an unchanged record, and for a full Issue, whose other writes must go on.
-fn write(issue: &Issue, former: &Impact, impact: &Impact) -> Option<Change> {
-    let text = (impact != former).then(|| RECORD.write(issue, impact))?.ok()?;
+/// Returns None without a change, and for a full Issue, whose other writes must go on.
+fn write(issue: &Issue, former: &Impact, impact: &Impact, mut annotations: Value) -> Option<Change> {
+    if impact == former && annotations == json!({}) {
+        return None;
+    }
+    let text = RECORD.write(issue, impact).ok()?;
     let others = (issue.metadata.annotations.iter().flatten()).filter(|(key, _)| *key != RECORD.key);
     let bytes = others.map(|(key, value)| key.len() + value.len()).sum::<usize>() + text.len();
-    let mut annotations = json!({ RECORD.key: text });
-    // A tenant has silenced or judged its own problem, and not the outage of others.
+    annotations[RECORD.key] = text.into();
+    // A tenant has judged its own problem, and not the outage of others.
     let reaches_others =
         impact.affects_other_tenants() && former.spread.as_ref().is_none_or(|it| it.namespaces.is_empty());
     if reaches_others || impact.renewed_at() > former.renewed_at() {
-        for key in triage::SILENCING_ANNOTATIONS {
-            annotations[key] = Value::Null;
-        }
         annotations[keys::CORRECTION] = correction::without_severity(issue).into();
     }
     (bytes + RESERVED_BYTES <= MAX_ANNOTATIONS_BYTES).then(|| annotate(issue, annotations))

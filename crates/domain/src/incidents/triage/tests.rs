@@ -182,7 +182,7 @@ fn reopen_restores_state_before_resolution() {
 
 #[test]
 fn undo_without_effect_is_rejected() {
-    let undone = |issue: &Issue, what: Triage| what.decide(issue, "ben", noon()).map(|_| ());
+    let undone = |issue: &Issue, what: Triage| what.decide(issue, "ben", &Scope::Cluster, noon()).map(|_| ());
     let seen = Err(TriageError::NothingToUndo("acknowledged"));
     let quiet = Err(TriageError::NothingToUndo("snoozed"));
     assert_eq!(undone(&incident(), Triage::Unacknowledge), seen);

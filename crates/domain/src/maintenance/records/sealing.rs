@@ -10,15 +10,18 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The members of `spread` that name namespaces, workloads and owners.
 const NAMES: [&str; 2] = ["namespaces", "owners"];
 /// The maps of the deliveries that are about affected teams, or the alerts of other incidents.
-const FOREIGN_MAPS: [&str; 3] = ["notices", "noticeLevels", "groups"];
+const FOREIGN_MAPS: [&str; 4] = ["notices", "noticeLevels", "pagers", "groups"];
 /// The maps of the deliveries in which any channel can be a key.
 const CHANNEL_MAPS: [&str; 2] = ["references", "summaries"];
 const SEALED: &str = "sealed";
+/// The member of the impact with the rights of the people who have responded, and its sealed form.
+const RESPONSES: &str = "responses";
+const SEALED_RESPONSES: &str = "sealedResponses";
 
 /// Returns the new text of a record, or None if the record stays as it is.
 type Conversion = fn(&str, &Cipher) -> Option<String>;
 
-/// The part of the deliveries that is about the notices to affected teams.
+/// The part of the deliveries that is about affected teams, or has the key of an alert.
 #[derive(Default, Deserialize, Serialize)]
 struct Notices {
     /// By position among all entries.
@@ -28,11 +31,13 @@ struct Notices {
 
 pub(super) fn seal(annotations: &mut StringMap, cipher: &Cipher) {
     convert(annotations, keys::IMPACT, seal_impact, cipher);
+    convert(annotations, keys::IMPACT, seal_responses, cipher);
     convert(annotations, keys::DELIVERIES, seal_notices, cipher);
 }
 
 pub(super) fn open(annotations: &mut StringMap, cipher: &Cipher) {
     convert(annotations, keys::IMPACT, open_impact, cipher);
+    convert(annotations, keys::IMPACT, open_responses, cipher);
     convert(annotations, keys::DELIVERIES, open_notices, cipher);
 }
 
@@ -69,6 +74,22 @@ fn open_impact(record: &str, cipher: &Cipher) -> Option<String> {
     Some(record.to_string())
 }
 
+fn seal_responses(record: &str, cipher: &Cipher) -> Option<String> {
+    let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
+    let responses = record.remove(RESPONSES)?;
+    record.insert(SEALED_RESPONSES.into(), cipher.encrypt(RESPONSES, &responses).into());
+    Some(Value::Object(record).to_string())
+}
+
+/// Values under another key are dropped, so those responses have the rights of kubectl.
+fn open_responses(record: &str, cipher: &Cipher) -> Option<String> {
+    let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
+    let sealed = record.remove(SEALED_RESPONSES)?;
+    let responses: Option<Value> = cipher.decrypt(RESPONSES, sealed.as_str()?);
+    record.extend(responses.map(|responses| (RESPONSES.to_owned(), responses)));
+    Some(Value::Object(record).to_string())
+}
+
 fn seal_notices(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
     let mut notices = Notices::default();
@@ -76,7 +97,7 @@ fn seal_notices(record: &str, cipher: &Cipher) -> Option<String> {
     let mut own_channels: BTreeSet<_> = followers.filter_map(Value::as_str).map(str::to_owned).collect();
     let entries = record.get_mut("deliveries")?.as_array_mut()?;
     for (position, entry) in std::mem::take(entries).into_iter().enumerate() {
-        if entry["isNotice"] == true {
+        if entry["isNotice"] == true || entry["alert"]["incident"].is_object() {
             notices.entries.insert(position, entry);
         } else {
             own_channels.extend(entry["channel"].as_str().map(str::to_owned));

@@ -18,8 +18,8 @@ use crate::{
     formats::duration,
     incidents::{
         drilled, impact,
+        responses::Concern,
         status::{is_open, outage},
-        triage,
     },
     masking,
 };
@@ -144,11 +144,13 @@ pub(crate) fn advance(
     inputs: &Inputs<'_>,
 ) -> Outcome {
     let now = inputs.now;
-    let snoozed_until = impact::snoozed_until(issue, now).max(inputs.silenced_until);
+    let selects = |namespace: &str| policy.is_none_or(|policy| inputs.policies.covers(policy, namespace));
+    let concern = Concern::whole(issue, inputs.joined).limited_to(selects);
+    let snoozed_until = concern.snoozed_until(now).max(inputs.silenced_until);
     let stop = match policy {
         None => EscalationState::Ended,
         Some(_) if !is_open(issue) || drilled::is_drill(issue, now) || impact::is_old(issue) => EscalationState::Ended,
-        Some(_) if triage::is_acknowledged(issue) => EscalationState::Acknowledged,
+        Some(_) if concern.is_acknowledged() => EscalationState::Acknowledged,
         Some(_) if snoozed_until.is_some() => EscalationState::Snoozed,
         Some(policy) => {
             let running = (record.escalation.as_mut())

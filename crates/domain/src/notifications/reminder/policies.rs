@@ -4,7 +4,7 @@ use crate::{
     incidents::owners,
     notifications::{
         reminder::sla::Terms,
-        route::{Route, covers},
+        routing::route::{Route, covers},
     },
 };
 use opsdeck_api::notification::PolicyRef;
@@ -59,6 +59,15 @@ impl Policies {
             matches.iter().position(|is_match| *is_match)
         };
         nearest(usable(), issue, by_name).or_else(|| nearest(usable(), issue, by_severity))
+    }
+
+    pub(crate) fn covers(&self, policy: &EscalationPolicy, namespace: &str) -> bool {
+        let own = self
+            .escalations
+            .iter()
+            .find(|it| it.object.namespace() == policy.namespace());
+        own.and_then(|it| it.namespace.as_deref())
+            .is_none_or(|only| only == namespace)
     }
 
     /// Returns the nearest valid SLA for the severity.

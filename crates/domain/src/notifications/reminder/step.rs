@@ -21,6 +21,8 @@ pub struct Inputs<'a> {
     pub requests: &'a [&'a ApprovalRequest],
     /// The plans of the incident.
     pub plans: &'a [&'a RemediationPlan],
+    /// The result of [`joined`](crate::incidents::responses::joined).
+    pub joined: &'a [&'a Issue],
     /// The start of this replica, or the last time at which the ChatCLI operator did this work.
     pub responsible_since: Timestamp,
     /// The end of the silence that covers the incident.

@@ -11,7 +11,7 @@ use crate::{
         origin, owners,
         status::is_open,
     },
-    notifications::record::{Batch, DeliveryRecord},
+    notifications::record::{DeliveryRecord, alert::Batch},
     postmortem::follow_ups,
     storage::wire,
 };

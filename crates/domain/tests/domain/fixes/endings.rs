@@ -117,7 +117,9 @@ impl Outage {
     }
 
     fn decide(&self, action: &Triage) -> PlannedWrite {
-        action.decide(&self.issue, "mira", self.now).unwrap()
+        action
+            .decide(&self.issue, "mira", &opsdeck_api::access::Scope::Cluster, self.now)
+            .unwrap()
     }
 
     fn kubectl(&mut self, status: &Value) {

@@ -25,7 +25,7 @@ use opsdeck_domain::{
         waiting,
     },
     investigations::{Call, Run, SOURCE_TOOLS},
-    notifications::{
+    notifications::texts::{
         briefing::{Briefing, Readers},
         replies::ShownFix,
     },

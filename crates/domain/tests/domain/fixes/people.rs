@@ -15,7 +15,7 @@ use opsdeck_domain::{
         FixRecord, FixState, Origin, Plan, Proposed, approval, incident::Incident, mirror, proposal, signature::Signer,
         view, waiting,
     },
-    notifications::replies::progress,
+    notifications::texts::replies::progress,
     storage::stored::keys::FIX,
 };
 use opsdeck_remediation::Risk;

@@ -23,7 +23,7 @@ use opsdeck_domain::{
         remarks::{QuoteRights, Remarks},
         view, waiting,
     },
-    notifications::{
+    notifications::texts::{
         briefing::{Briefing, Readers},
         replies::{NoVote, ShownFix},
     },

@@ -45,9 +45,10 @@ fn each_change_is_one_event() {
 
 #[test]
 fn unseen_incident_gets_start_and_end() {
-    let mut case = Case::new(&[Pagerduty]);
+    let mut case = Case::new(&[Webhook, Pagerduty]);
     case.at(1).acknowledge().set_state(IssueState::Resolved).at(5);
-    assert_eq!(case.send(), [Opened, Acknowledged, Resolved]);
+    // An outage that is over wakes nobody.
+    assert_eq!(case.send_all(), [vec![Opened, Acknowledged, Resolved], vec![]]);
     assert_eq!(case.record.deliveries[0].incident_state, IssueState::Detected);
 }
 
@@ -57,7 +58,7 @@ fn approval_is_announced_and_then_warns() {
     case.requests.push(ApprovalRequest::clone(&fixtures::request()));
     assert_eq!(case.send_all(), [vec![Opened, ApprovalWaiting], vec![Opened]]);
     assert_eq!(case.next_at, Some(minutes(20)));
-    assert_eq!(case.at(19).send(), []);
+    assert_eq!(case.at(19).send_all()[0], []);
     assert_eq!(case.at(20).send(), [ApprovalExpiring]);
 }
 
@@ -165,10 +166,7 @@ fn snooze_delays_what_still_matters() {
     case.requests.push(ApprovalRequest::clone(&fixtures::request()));
     assert_eq!(case.at(1).acknowledge().send_all(), [vec![], vec![Acknowledged]]);
     assert_eq!(case.next_at, Some(minutes(10)));
-    assert_eq!(
-        case.at(10).send_all(),
-        [vec![MoreSevere, ApprovalWaiting], vec![MoreSevere]]
-    );
+    assert_eq!(case.at(10).send_all(), [vec![MoreSevere, ApprovalWaiting], vec![]]);
 }
 
 #[test]

@@ -5,7 +5,7 @@ use opsdeck_api::notification::EventKind::Commented;
 use opsdeck_domain::{
     formats::text::inert,
     investigations::{Run, SOURCE_TOOLS, verdict::stated_cause},
-    notifications::{findings::Announcement, paging::calls_for_person, silences::Silences},
+    notifications::{events::findings::Announcement, silences::Silences, view::calls_for_person},
     storage::stored::keys,
 };
 use opsdeck_resources::{

@@ -5,8 +5,8 @@ use jiff::SignedDuration;
 use opsdeck_api::notification::EventKind::*;
 use opsdeck_domain::{
     notifications::{
-        message::{IncidentFacts, Subject},
         record::RECORD,
+        texts::message::{IncidentFacts, Subject},
     },
     storage::stored::keys,
 };

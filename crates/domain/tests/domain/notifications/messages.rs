@@ -4,10 +4,12 @@ use super::{Case, minutes};
 use opsdeck_domain::{
     incidents::report,
     notifications::{
-        message::{IncidentFacts, Message, Subject},
-        render::Sender,
-        status::Tally,
-        summary::Member,
+        channels::status::Tally,
+        texts::{
+            message::{IncidentFacts, Message, Subject},
+            render::Sender,
+            summary::Member,
+        },
     },
     storage::stored::keys,
 };

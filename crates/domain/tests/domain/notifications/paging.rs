@@ -1,36 +1,26 @@
 //! Old problems, and alerts that stand for several incidents.
 
 use super::*;
-use opsdeck_domain::{
-    notifications::{
-        batches::{PageLimit, is_left_to_others},
-        notice_escalation,
-        paging::covered_channels,
-    },
-    storage::stored::keys::IMPACT,
-};
+use opsdeck_domain::{notifications::record::alert::AlertState, storage::stored::keys::IMPACT};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack},
-    EscalationPolicy, Severity,
+    Severity,
 };
 use serde_json::json;
-use std::sync::Arc;
 
 #[test]
 fn more_severe_old_problem_leaves_summary() {
-    let (mut case, mut limit) = (Case::new(&[Pagerduty]), PageLimit::default());
+    let mut case = Case::new(&[Pagerduty]);
     case.annotate(IMPACT, r#"{"old": {"severity": "high", "affected": 0}}"#);
     for (severity, expected) in [
         (Severity::High, vec![(EventKind::Opened, true)]),
         (
             Severity::Critical,
-            vec![(EventKind::Resolved, true), (EventKind::MoreSevere, false)],
+            vec![(EventKind::MoreSevere, false), (EventKind::Resolved, true)],
         ),
     ] {
-        let stored = case.record.clone();
         case.issue.spec.severity = severity;
         case.advance();
-        limit.assign(&mut case.record, &stored, &case.issue, &case.routes[0], case.now);
         assert_eq!(
             Vec::from_iter(case.record.pending().map(|it| (it.event, it.alert.is_some()))),
             expected
@@ -40,17 +30,84 @@ fn more_severe_old_problem_leaves_summary() {
 }
 
 #[test]
-fn acknowledged_foreign_page_covers_no_root() {
-    let [mut root, mut merged] = [(); 2].map(|()| Case::new(&[Pagerduty]));
-    root.annotate(IMPACT, r#"{"spread": {"root": "a"}}"#);
-    root.issue.metadata.namespace = Some("data".into());
-    merged.annotate(IMPACT, r#"{"merge": {"root": "a", "isForeign": true}}"#);
-    for expected in [1, 0] {
-        merged.send();
-        let covered = covered_channels(&root.issue, [&merged.issue].into_iter(), &root.routes, "opsdeck");
-        assert_eq!(covered.len(), expected);
-        merged.acknowledge();
+fn root_continues_only_a_ringing_alert() {
+    for (is_acknowledged, expected) in [(false, EventKind::CauseFound), (true, EventKind::Opened)] {
+        let [mut root, mut joined] = [(); 2].map(|()| Case::new(&[Pagerduty]));
+        root.annotate(IMPACT, r#"{"spread": {"root": "a", "isOfTenant": true}}"#);
+        root.issue.metadata.namespace = Some("data".into());
+        root.issue.spec.resource.namespace = "data".into();
+        joined.send();
+        if is_acknowledged {
+            joined.acknowledge();
+        }
+        joined.send();
+        (root.joined, root.pagers) = (vec![joined.issue], joined.pagers);
+        assert_eq!(root.at(2).send()[0], expected);
+        let key = |record: &DeliveryRecord| record.pagers["pagerduty"].alert.clone().unwrap().key;
+        assert_eq!(key(&root.record) == key(&joined.record), !is_acknowledged);
     }
+}
+
+/// The records have the form in which c64e7583 and fd1759bc store them.
+#[test]
+fn released_records_keep_their_keys() {
+    let group = json!({"id": "msg_1", "channel": "pagerduty", "people": "", "number": "INC-1", "severity": "high",
+        "key": {"namespace": "bank", "name": "api_17", "pageKey": "plain"}, "openedAt": noon(), "hasOwnCause": false,
+        "isAcknowledged": true});
+    let spread = r#"{"spread": {"root": "a", "namespaces": {"bank": [["Deployment", "web"]]}}}"#;
+    let own = format!("shop-{}", fixtures::incident().metadata.name.clone().unwrap());
+    for (members, expected) in [
+        (json!({}), own),
+        (
+            json!({"hasSeparateKey": true}),
+            format!("shop_-{}", fixtures::incident().metadata.name.clone().unwrap()),
+        ),
+        (
+            json!({"groups": {"msg_1": {"group": group, "joinedAt": noon(), "isAnswered": true}}}),
+            "bank-api_17".into(),
+        ),
+        (
+            json!({"summaries": {"pagerduty": {"summary": {"storm": noon()}}}}),
+            format!("-summary-{}", noon().as_second()),
+        ),
+        (
+            json!({"followers": [], "notices": {"pagerduty": {"affected": "msg_2"}}}),
+            "-affected-msg_2".into(),
+        ),
+    ] {
+        let mut case = Case::new(&[Pagerduty]);
+        let seen = json!({"phase": "open", "severity": case.issue.spec.severity});
+        let mut record = json!({"seen": seen, "events": 1, "deliveries": [], "followers": ["pagerduty"]});
+        record
+            .as_object_mut()
+            .unwrap()
+            .extend(members.as_object().unwrap().clone());
+        case.annotate(IMPACT, spread).annotate(DELIVERIES, &record.to_string());
+        case.record = DeliveryRecord::of(&case.issue);
+        assert_eq!([case.at(1).send(), case.at(60).send()], [[], []], "{members}");
+        let alert = case.record.pagers["pagerduty"].alert.clone().unwrap();
+        assert_eq!(
+            (alert.key.id(), alert.state),
+            (expected, AlertState::Open { repeat_at: None })
+        );
+        let stored = json!(case.record);
+        assert!(stored["groups"].is_null() && stored["summaries"].is_null(), "{stored}");
+    }
+}
+
+#[test]
+fn covered_root_of_a_release_pages_nobody() {
+    let [mut root, mut merged] = [(); 2].map(|()| Case::new(&[Pagerduty]));
+    root.issue.metadata.name = Some("root".into());
+    root.annotate(IMPACT, r#"{"spread": {"root": "a"}}"#);
+    for (case, member) in [(&mut merged, "followers"), (&mut root, "covered")] {
+        let record = json!({"seen": {"phase": "open", "severity": case.issue.spec.severity}, member: ["pagerduty"]});
+        case.record = DeliveryRecord::of(&case.annotate(DELIVERIES, &record.to_string()).issue);
+    }
+    assert_eq!(merged.send(), []);
+    (root.joined, root.pagers) = (vec![merged.issue], merged.pagers);
+    assert_eq!(root.at(60).send(), []);
+    assert_eq!(root.set_state(IssueState::Resolved).send(), [EventKind::Resolved]);
 }
 
 #[test]
@@ -60,9 +117,13 @@ fn policy_of_affected_team_escalates_notice() {
         {"name": "team", "timeoutMinutes": 10, "targets": []},
         {"name": "lead", "targets": [], "notifyChannels": [Pagerduty.to_string()]},
     ]);
-    for (namespace, is_acknowledged, is_escalated) in
-        [("bank", false, true), ("bank", true, false), ("blog", false, false)]
-    {
+    let (owner, admin) = (Scope::Namespaces(vec!["shop".into()]), Scope::Cluster);
+    for (namespace, acknowledger, is_escalated) in [
+        ("bank", None, true),
+        ("bank", Some(owner), true),
+        ("bank", Some(admin), false),
+        ("blog", None, false),
+    ] {
         let policy =
             json!({"metadata": {"name": "own", "namespace": namespace}, "spec": {"enabled": true, "levels": levels}});
         let policy: Arc<EscalationPolicy> = Arc::new(serde_json::from_value(policy).unwrap());
@@ -71,30 +132,20 @@ fn policy_of_affected_team_escalates_notice() {
             .iter_mut()
             .for_each(|route| route.namespace = Some("bank".into()));
         case.routes[1].rules.clear();
-        let send = |case: &mut Case| {
-            case.advance();
-            let mut record = case.record.clone();
-            notice_escalation::advance(
-                &mut record,
-                &case.incident(),
-                [&policy].into_iter(),
-                &case.routes,
-                case.now,
-            );
-            case.record = record;
-            case.send_all()
-        };
+        case.escalations = vec![policy];
+        let send = Case::send_all;
         let mut spread =
             json!({"severity": "critical", "isOfTenant": true, "namespaces": {"bank": [["Deployment", "web"]]}});
         case.annotate(IMPACT, &json!({"spread": spread}).to_string());
         assert_eq!(send(&mut case), [vec![Opened], vec![]]);
         assert!(send(case.at(9)).concat().is_empty());
-        if is_acknowledged {
-            case.acknowledge();
+        if let Some(rights) = &acknowledger {
+            case.decide(&Triage::Acknowledge, rights);
         }
         let if_escalated = |event| if is_escalated { vec![event] } else { vec![] };
         assert_eq!(send(case.at(10)), [vec![], if_escalated(Escalated)]);
-        assert!(send(case.at(60)).concat().is_empty());
+        assert!(send(case.at(20)).concat().is_empty());
+        assert_eq!(send(case.at(60)), [vec![], if_escalated(Opened)], "a repetition");
         spread["endedAt"] = json!(minutes(60));
         case.annotate(IMPACT, &json!({"spread": spread}).to_string());
         assert_eq!(send(case.at(70)), [vec![Resolved], if_escalated(Resolved)]);
@@ -113,6 +164,7 @@ fn two_affected_teams() -> (Case, [Arc<EscalationPolicy>; 2]) {
         Arc::new(serde_json::from_value::<EscalationPolicy>(policy).unwrap())
     });
     let mut case = Case::new(&[Pagerduty]);
+    case.routes[0].rules.clear();
     let namespaces = json!({"bank": [["Deployment", "web"]], "blog": [["Deployment", "web"]]});
     let spread = json!({"severity": "critical", "isOfTenant": true, "namespaces": namespaces});
     case.annotate(IMPACT, &json!({"spread": spread}).to_string());
@@ -121,9 +173,8 @@ fn two_affected_teams() -> (Case, [Arc<EscalationPolicy>; 2]) {
 
 /// Returns the number of notices so far.
 fn escalate(case: &mut Case, policies: &[Arc<EscalationPolicy>]) -> usize {
-    let mut record = case.record.clone();
-    notice_escalation::advance(&mut record, &case.incident(), policies.iter(), &case.routes, case.now);
-    case.record = record;
+    case.escalations = policies.to_vec();
+    case.advance();
     case.record.deliveries.iter().filter(|it| it.is_notice).count()
 }
 
@@ -136,13 +187,6 @@ fn shared_channel_gets_one_escalation() {
     assert_eq!(escalate(case.at(11), &[]), 1);
     assert_eq!(escalate(case.at(12), &policies), 1);
     assert_eq!(escalate(case.at(30), &policies), 1);
-
-    let mut other = case.record.clone();
-    other.deliveries.clear();
-    let mut entry = case.record.deliveries.pop().unwrap();
-    assert!(!is_left_to_others(&entry, std::iter::once(other.clone())));
-    entry.event = EventKind::Opened;
-    assert!(is_left_to_others(&entry, std::iter::once(other)));
 }
 
 #[test]

@@ -3,11 +3,7 @@
 use super::{Case, minutes};
 use opsdeck_api::notification::EventKind::*;
 use opsdeck_domain::{
-    notifications::{
-        outbox,
-        unsent::{Mismatch, Reason},
-        view,
-    },
+    notifications::{outbox, record::unsent::Reason, routing::Mismatch, view},
     storage::stored::keys,
 };
 use opsdeck_resources::{
@@ -52,7 +48,13 @@ fn unsent_message_names_nearest_mismatch() {
     ] {
         let mut case = Case::new(&[Webhook]);
         case.routes[0].rules = serde_json::from_value(rules).unwrap();
-        let advanced = outbox::advance(&mut case.record.clone(), &case.incident(), &case.routes, case.now);
+        let advanced = outbox::advance(
+            &mut case.record.clone(),
+            &case.incident(),
+            &case.routes,
+            &mut Default::default(),
+            case.now,
+        );
         let reasons: Vec<_> = advanced.unsent.into_iter().map(|it| (it.event, it.reason)).collect();
         assert_eq!(reasons, [(Some(Opened), Reason::NotSelected(mismatch))]);
     }

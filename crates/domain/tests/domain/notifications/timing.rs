@@ -1,7 +1,7 @@
 //! Retries and storms.
 
 use jiff::SignedDuration;
-use opsdeck_domain::notifications::timing::{Next, StormLimit, retry_delay};
+use opsdeck_domain::notifications::pacing::{Next, StormLimit, retry_delay};
 use opsdeck_testkit::fixtures::noon;
 use std::collections::BTreeSet;
 

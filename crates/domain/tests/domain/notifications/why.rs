@@ -7,7 +7,7 @@ use opsdeck_api::{
     notification::{DeliveryState, PolicyRef},
     why::{Why, WhyAnswer, WhyQuestion::*},
 };
-use opsdeck_domain::notifications::{silences::Silences, why::Setup};
+use opsdeck_domain::notifications::{silences::Silences, view::why::Setup};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack, Webhook},
     IssueState, Severity,
@@ -119,18 +119,14 @@ fn team_sees_no_foreign_channel() {
 }
 
 #[test]
-fn grouped_incident_names_its_setting() {
+fn formerly_grouped_incident_has_not_paged() {
     let mut case = Case::new(&[Pagerduty]);
     case.send_all();
     case.record.deliveries[0].is_grouped = true;
     case.advance();
     let [answer] = answers(&case, &team()).try_into().unwrap();
     assert_eq!(answer.question, NotPaged);
-    assert!(
-        answer
-            .setting
-            .contains(opsdeck_domain::notifications::grouping::SETTING)
-    );
+    assert!(answer.text.contains("added to another alert"), "{answer:?}");
 }
 
 #[test]

@@ -4,7 +4,7 @@ use opsdeck_domain::{
     incidents::{impact::with_found_severity, triage::Triage},
     notifications::{
         reminder::{self, Audience, Scoped, escalation},
-        route::Route,
+        routing::route::Route,
     },
     storage::stored::keys,
 };
@@ -45,6 +45,8 @@ fn route(name: &str, namespace: &str) -> Route {
         sent_about_deleted: Vec::new(),
         owners: Vec::new(),
         has_buttons: false,
+        groups_pages: true,
+        settings: String::new(),
     }
 }
 

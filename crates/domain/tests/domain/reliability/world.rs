@@ -76,6 +76,7 @@ impl World {
     pub(crate) fn settle(&mut self) -> Option<Timestamp> {
         for _ in 0..5 {
             let inputs = Inputs {
+                joined: &[],
                 silenced_until: None,
                 policies: &self.policies,
                 requests: &self.requests.iter().collect::<Vec<_>>(),
@@ -105,7 +106,14 @@ impl World {
     /// Runs until the minute, and then lets a person act.
     pub(crate) fn act(&mut self, minutes: i64, action: Triage) {
         self.run_until(minutes);
-        let write = action.decide(&self.issue, "ana", self.now).unwrap();
+        let write = action
+            .decide(
+                &self.issue,
+                "ana",
+                &opsdeck_api::access::Scope::Namespaces(vec!["shop".into()]),
+                self.now,
+            )
+            .unwrap();
         self.write(&write);
         self.settle();
     }

@@ -6,7 +6,7 @@ use super::{
 };
 use jiff::Timestamp;
 use opsdeck_channels::{Channel, Outcome, Verdict};
-use opsdeck_domain::notifications::message::{Message, Subject, Summary, SummaryLine};
+use opsdeck_domain::notifications::texts::message::{Message, Subject, Summary, SummaryLine};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, Severity};
 use serde_json::{Value, json};
@@ -106,7 +106,6 @@ async fn hostile_text_stays_text() {
     };
     let mut summary = opened("b", &format!("{hostile} {}", "x".repeat(5000)));
     summary.subject = Subject::Summary(Summary {
-        is_update: false,
         facts: Box::default(),
         lines: vec![line],
         omitted: 5,

@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
-use opsdeck_domain::notifications::message::{IncidentFacts, Message, Subject};
+use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject};
 use opsdeck_resources::Severity;
 
 /// Returns the message that opens the incident `name`, with `text` in every free field.

@@ -8,7 +8,7 @@ use crate::{
             counts::{self, Tracked},
             reference,
         },
-        route::Route,
+        routing::route::Route,
     },
     storage::object::{Conditions, READY, whole_second},
 };

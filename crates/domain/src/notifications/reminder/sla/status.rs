@@ -9,7 +9,7 @@ use crate::{
             counts::{self, Counted, Tracked},
             reference,
         },
-        route::Route,
+        routing::route::Route,
     },
     storage::object::{Conditions, READY},
 };

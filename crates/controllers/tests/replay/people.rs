@@ -1,0 +1,148 @@
+//! The steps of people, which pass the same decisions as requests to the API.
+
+use super::{outcome::object_name, player::Player};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::access::Scope;
+use opsdeck_channels::{Acknowledgement, Channel};
+use opsdeck_domain::{
+    access::{audit::Author, principal::Principal},
+    approvals::vote::NewVote,
+    fixes::{FixState, Plan, approval},
+    incidents::{status::is_open, triage::Triage},
+    notifications::texts::replies::why_not_acknowledged,
+};
+use opsdeck_resources::{AuditEvent, Change, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};
+use opsdeck_store::{fixes::of_incident, source::Source as _, writer::Writer};
+use serde::Deserialize;
+use serde_json::json;
+use std::sync::Arc;
+
+pub(super) const SNOOZE_TIME: SignedDuration = SignedDuration::from_mins(4);
+const PERSON: &str = "on-call";
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Does {
+    Acknowledge,
+    Unacknowledge,
+    Snooze,
+    Resolve,
+    Reopen,
+    Delete,
+    Approve,
+    Reject,
+}
+
+/// A change that a person has made to an incident.
+pub(super) struct Deed {
+    pub does: Does,
+    pub object: String,
+    pub rights: Scope,
+    /// The person has read this severity.
+    pub is_critical: bool,
+}
+
+impl Player {
+    /// Acts on the newest incident of an object. None if there is nothing that the person can do.
+    pub(super) async fn act(&self, object: &str, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+        let snapshot = self.harness.catalog.snapshot();
+        let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
+        let newest = issues
+            .filter(|it| object_of(it) == object)
+            .max_by_key(|it| it.created());
+        let issue = newest.filter(|it| rights.contains(it.namespace()) && is_open(it) != (does == Does::Reopen))?;
+        self.change(issue, does, rights, now).await
+    }
+
+    /// Delivers the event of PagerDuty's webhook for the acknowledgement of an alert.
+    pub(super) async fn report_acknowledgement(&self, channel: &str, key: &str, now: Timestamp) -> Vec<Deed> {
+        let snapshot = self.harness.catalog.snapshot();
+        let routes = self.directory.routes(&snapshot, now).await;
+        let Some(route) = routes.iter().find(|route| route.name == channel) else {
+            return Vec::new();
+        };
+        let channel: Channel = self.directory.pagerduty(&snapshot, &route.id).await.unwrap().unwrap();
+        let event = json!({"event": {
+            "event_type": "incident.acknowledged", "occurred_at": now, "data": {"incident_key": key},
+            "agent": {"id": "P1", "type": "user_reference"},
+        }});
+        let event = Acknowledgement::parse(event.to_string().as_bytes()).unwrap();
+        let mut deeds = Vec::new();
+        for issue in self.directory.paged_incidents(&snapshot, &route.id, &channel, &event) {
+            let events = of_incident::<AuditEvent>(&snapshot, issue.namespace(), issue.name());
+            let may_act = route.scope().contains(issue.namespace());
+            if may_act && why_not_acknowledged(&issue, &events, now, now).is_none() {
+                deeds.extend(self.change(&issue, Does::Acknowledge, route.scope(), now).await);
+            }
+        }
+        deeds
+    }
+
+    pub(super) async fn vote(&self, object: &str, choice: VoteChoice, now: Timestamp) -> Result<(), String> {
+        let waits = |Plan { record, .. }: &&Plan| {
+            let target = &record.proposal.target;
+            record.state == FixState::WaitingForApproval && object_name(&target.namespace, &target.name) == object
+        };
+        let plans = self.fixes.plans(&self.harness.catalog.snapshot());
+        let plan = plans
+            .iter()
+            .find(waits)
+            .ok_or_else(|| format!("no fix of {object} waits for an approval"))?;
+        let vote = NewVote {
+            choice,
+            approver: PERSON.into(),
+            reason: "Seen".into(),
+            plan_hash: None,
+        };
+        let record = approval::vote(plan, &vote, &Principal::key(PERSON), now).map_err(|error| error.to_string())?;
+        let stored = self.fixes.store(&self.writer(), &plan.object, record).await;
+        stored.map(drop).map_err(|error| error.to_string())
+    }
+
+    async fn change(&self, issue: &Arc<Issue>, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+        let deed = Deed {
+            does,
+            object: object_of(issue),
+            rights,
+            is_critical: issue.spec.severity == Severity::Critical,
+        };
+        let action = match does {
+            Does::Acknowledge => Triage::Acknowledge,
+            Does::Unacknowledge => Triage::Unacknowledge,
+            Does::Snooze => Triage::Snooze(SNOOZE_TIME),
+            Does::Resolve => Triage::Resolve(String::new()),
+            Does::Reopen => Triage::Reopen("It is not over".into()),
+            Does::Approve => {
+                return self
+                    .vote(&deed.object, VoteChoice::Approved, now)
+                    .await
+                    .ok()
+                    .map(|()| deed);
+            }
+            Does::Reject => {
+                return self
+                    .vote(&deed.object, VoteChoice::Rejected, now)
+                    .await
+                    .ok()
+                    .map(|()| deed);
+            }
+            Does::Delete => {
+                let deletion = Change::unconditional(issue.address(), Verb::Delete);
+                return self.harness.store.write(deletion).await.ok().map(|_| deed);
+            }
+        };
+        let (by, audit_action) = (Author::User(Principal::key(PERSON)), action.audit_action());
+        let rights = deed.rights.clone();
+        let rule = move |issue: &Issue, _| action.decide(issue, PERSON, &rights, now);
+        let written = self.writer().update(issue.clone(), by, audit_action, rule).await;
+        written.ok().map(|_| deed)
+    }
+
+    fn writer(&self) -> Writer {
+        Writer::new(self.harness.store.clone())
+    }
+}
+
+pub(super) fn object_of(issue: &Issue) -> String {
+    object_name(&issue.spec.resource.namespace, &issue.spec.resource.name)
+}

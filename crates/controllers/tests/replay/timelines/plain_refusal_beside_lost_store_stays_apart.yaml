@@ -1,0 +1,16 @@
+# The client has the address in a Secret, and its error names nothing. The broker is its team's.
+start:
+  - {node: "a-{1..2}", zone: east}
+  - {node: "b-{1..2}", zone: west}
+  - {deployment: mail/rabbitmq, image: "rabbitmq:4.0", nodes: b-1}
+  - {deployment: shop/search, nodes: b-2}
+  - {deployment: mail/sender, nodes: a-1}
+at 30s:
+  - not-ready: b-{1..2}
+at 1m10s:
+  - {crash: mail/sender, lines: ["Exception in thread \"main\" java.net.ConnectException: Connection refused"]}
+end: 2m40s
+expect:
+  incidents: [{object: west, cause: NodeGroupUnavailable}, {object: mail/sender}]
+  pages: [{object: west}, {object: mail/sender}]
+  proposals: []

@@ -1,0 +1,76 @@
+//! The objects of other teams that a root affects, as the notice to one channel sees them.
+
+use crate::{
+    incidents::{
+        impact::{Impact, Spread},
+        owners,
+    },
+    notifications::{
+        record::alert::AlertKey,
+        routing::{
+            self,
+            route::{Route, message_id},
+            selects_start,
+        },
+    },
+    storage::object::resource,
+};
+use opsdeck_resources::{Issue, IssueSpec, ResourceRef};
+
+/// Returns the objects that a notice names.
+pub(crate) fn objects(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let objects = selected(spread, route);
+    // A level of an escalation names its channels, whatever their rules are.
+    if objects.is_empty() {
+        return in_namespace(spread, route.namespace.as_deref());
+    }
+    objects
+}
+
+/// Returns the affected objects of one namespace, or of all.
+pub(crate) fn in_namespace(spread: &Spread, only: Option<&str>) -> Vec<ResourceRef> {
+    let mut objects = Vec::new();
+    for (namespace, names) in &spread.namespaces {
+        if only.is_none_or(|own| own == namespace) {
+            objects.extend(names.iter().map(|(kind, name)| resource(kind, namespace, name)));
+            objects.extend(names.is_empty().then(|| resource("", namespace, "")));
+        }
+    }
+    objects
+}
+
+/// Returns the affected objects whose own incidents the channel would get.
+pub(crate) fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
+    let mut objects = in_namespace(spread, route.namespace.as_deref());
+    if !route.owners.is_empty() {
+        objects = spread.owners.values().cloned().collect();
+        objects.retain(|object| route.scope().contains(&object.namespace));
+    }
+    objects.retain(|object| selects_start(route, &as_incident(spread, object)));
+    objects
+}
+
+pub(crate) fn as_incident(spread: &Spread, object: &ResourceRef) -> Issue {
+    let spec = IssueSpec {
+        severity: spread.severity.clone(),
+        resource: object.clone(),
+        ..IssueSpec::default()
+    };
+    let mut issue = Issue::new("", spec);
+    issue.metadata.labels = owner(spread, object).map(|owner| [(owners::ISSUE_LABEL.to_owned(), owner)].into());
+    issue
+}
+
+pub(crate) fn owner(spread: &Spread, object: &ResourceRef) -> Option<String> {
+    Some(spread.owners.iter().find(|(_, first)| *first == object)?.0.clone())
+}
+
+pub(crate) fn key(issue: &Issue, route: &Route) -> AlertKey {
+    let root = Impact::of(issue).spread.unwrap_or_default().root;
+    AlertKey::Affected(message_id(&format!("{root}/{}/{}", route.id, route.since)))
+}
+
+pub(crate) fn wants_end(issue: &Issue, route: &Route) -> bool {
+    let spread = Impact::of(issue).spread.unwrap_or_default();
+    (selected(&spread, route).first()).is_none_or(|it| routing::wants_end(route, &as_incident(&spread, it)))
+}

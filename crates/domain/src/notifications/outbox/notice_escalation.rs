@@ -1,0 +1,144 @@
+//! Escalates the notice to an affected team by that team's own EscalationPolicy.
+//!
+//! The team has no incident to acknowledge. Its levels advance until somebody with rights to its
+//! namespace acknowledges the outage, the team silences its workloads, or they recover.
+
+use super::notices;
+use crate::{
+    formats::duration::later,
+    incidents::{
+        drilled,
+        impact::{self, Impact, Spread},
+        owners,
+        responses::Concern,
+    },
+    notifications::{
+        events::{Incident, affected},
+        pagers::Holders,
+        record::{DeliveryRecord, NoticeLevel},
+        reminder::{Policies, Scoped, escalation},
+        routing::{
+            route::{Route, covers, message_id},
+            selects_start,
+        },
+    },
+    storage::{imported, object::whole_second},
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{EscalationPolicy, Issue, Typed as _, escalation_policy::EscalationLevel};
+use std::{collections::BTreeSet, sync::Arc};
+
+/// Advances each team by one level at most. Returns the time of the next level.
+pub(super) fn advance(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[Route],
+    holders: &Holders,
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let issue = incident.issue;
+    // The levels outlast a time without policies or channels, so that nobody is paged again.
+    let Some(spread) = Impact::of(issue).spread.filter(|it| it.ended_at.is_none()) else {
+        record.notice_levels.clear();
+        return None;
+    };
+    let is_quiet = imported::is_copy(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
+    if is_quiet || record.seen.is_silenced || routes.is_empty() {
+        return None;
+    }
+    // The policies of the whole cluster escalate the root itself.
+    let of_team = |policy: &Arc<EscalationPolicy>| Scoped {
+        namespace: Some(policy.namespace().to_owned()),
+        object: policy.clone(),
+    };
+    let policies = Policies {
+        escalations: incident.escalations.iter().copied().map(of_team).collect(),
+        slas: Vec::new(),
+    };
+    let (mut next_times, mut told) = (Vec::new(), BTreeSet::new());
+    for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
+        if Concern::whole(issue, &incident.joined)
+            .limited_to(|it| it == namespace)
+            .is_acknowledged()
+        {
+            continue;
+        }
+        let own = own_incidents(&spread, namespace, incident, &mut next_times, now);
+        let Some((own, policy)) = own.iter().find_map(|it| Some((it, policies.escalation_for(it, None)?))) else {
+            continue;
+        };
+        let (key, levels) = (message_id(namespace), &policy.spec.levels);
+        let (stored, since) = (record.notice_levels.get(&key).copied(), whole_second(now));
+        let reached = match stored {
+            None => NoticeLevel { level: 0, since },
+            Some(stored) if ends_at(stored, levels).is_some_and(|at| at <= now) => NoticeLevel {
+                level: stored.level + 1,
+                since,
+            },
+            Some(stored) => stored,
+        };
+        record.notice_levels.insert(key, reached);
+        next_times.extend(ends_at(reached, levels));
+        if stored != Some(reached)
+            && let Some(level) = levels.get(reached.level)
+        {
+            for route in audience(level, own, routes) {
+                if notices::knows_outage(record, incident, route, holders) || told.contains(&route.id) {
+                    continue;
+                }
+                if reached.level > 0 {
+                    told.insert(route.id.clone());
+                    notices::tell(record, EventKind::Escalated, issue, route, holders, now);
+                } else if !record.notices.contains_key(&route.id) {
+                    notices::tell(record, EventKind::Opened, issue, route, holders, now);
+                }
+            }
+        }
+    }
+    next_times.into_iter().min()
+}
+
+/// Returns the incidents that the affected objects of a namespace would have, unless they are
+/// silenced. Adds the times at which their silences change to `next_times`.
+fn own_incidents(
+    spread: &Spread,
+    namespace: &str,
+    incident: &Incident<'_>,
+    next_times: &mut Vec<Timestamp>,
+    now: Timestamp,
+) -> Vec<Issue> {
+    let mut issues = Vec::new();
+    for object in affected::in_namespace(spread, Some(namespace)) {
+        let effect = incident.silences.on_problem(&object, None, now);
+        next_times.extend(effect.changes_at);
+        if effect.silenced.is_none() {
+            let mut issue = affected::as_incident(spread, &object);
+            issue.metadata.namespace = Some(namespace.to_owned());
+            issue.spec.severity = effect.lowered(&spread.severity).unwrap_or(issue.spec.severity);
+            issues.push(issue);
+        }
+    }
+    issues
+}
+
+/// Returns None for the last level.
+fn ends_at(reached: NoticeLevel, levels: &[EscalationLevel]) -> Option<Timestamp> {
+    let [level, _next, ..] = levels.get(reached.level..)? else {
+        return None;
+    };
+    Some(later(reached.since, escalation::timeout(level)))
+}
+
+/// Returns the channels that a level names, or else the team's channels whose rules match.
+fn audience<'a>(level: &EscalationLevel, own: &Issue, routes: &'a [Route]) -> Vec<&'a Route> {
+    let names = escalation::channels(level);
+    let may_get = |route: &&Route| covers(route.namespace.as_deref(), own) && owners::selects(&route.owners, own);
+    let candidates = routes.iter().filter(may_get);
+    let (named, mut others): (Vec<_>, Vec<_>) = candidates.partition(|route| names.contains(&route.name));
+    if !named.is_empty() {
+        return named;
+    }
+    others.retain(|route| route.namespace.is_some() && selects_start(route, own));
+    others
+}

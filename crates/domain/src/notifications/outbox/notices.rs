@@ -1,0 +1,122 @@
+//! Tells a team that a problem outside its namespace affects its workloads.
+//!
+//! A notice rests only on the signed [`Impact`], so the owner of the root can neither write nor
+//! stop it, and it has no details of other namespaces.
+
+use crate::{
+    formats::duration::later,
+    incidents::{
+        correction,
+        impact::{self, HEALTHY_TIME, Impact},
+        lifecycle::RECOVERY_TIME,
+    },
+    notifications::{
+        events::{
+            Incident,
+            affected::{as_incident, key, selected, wants_end},
+        },
+        pagers::{Holders, is_paged},
+        record::{DeliveryRecord, Entry, alert::AlertKey},
+        routing::{
+            pages,
+            route::{Route, covers},
+            selects_start,
+        },
+    },
+    storage::imported,
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use opsdeck_resources::{Issue, ResourceRef};
+
+/// Adds the notices that are due. Returns the time of the next one.
+pub(super) fn advance(
+    record: &mut DeliveryRecord,
+    incident: &Incident<'_>,
+    routes: &[Route],
+    holders: &Holders,
+    now: Timestamp,
+) -> Option<Timestamp> {
+    let issue = incident.issue;
+    let spread = Impact::of(issue).spread.filter(|_| !imported::is_copy(issue));
+    (record.notices).retain(|id, _| {
+        spread.is_some() && (routes.iter().any(|route| route.id == *id) || record.pagers.contains_key(id))
+    });
+    let (spread, mut next_times) = (spread?, Vec::new());
+    // The Issue gets a higher severity one write after its record, unless a person has lowered it.
+    let mut root = Issue::new("", issue.spec.clone());
+    root.metadata.labels.clone_from(&issue.metadata.labels);
+    if correction::is_worse(&spread.severity, issue) {
+        root.spec.severity = spread.severity.clone();
+    }
+    for route in routes {
+        let is_told = record.notices.contains_key(&route.id);
+        let wait = if pages(route) { HEALTHY_TIME } else { RECOVERY_TIME };
+        match spread.ended_at.map(|at| later(at, wait)) {
+            Some(at) if is_told && now < at => next_times.push(at),
+            Some(_) if is_told => end(record, issue, route, now),
+            None if !is_told && !record.seen.is_silenced => {
+                let gets_root = covers(route.namespace.as_deref(), issue) && selects_start(route, &root);
+                let knows = gets_root || knows_outage(record, incident, route, holders);
+                let is_heard = |object: &ResourceRef| {
+                    let effect = incident.silences.on_problem(object, None, now);
+                    next_times.extend(effect.changes_at);
+                    let mut own = as_incident(&spread, object);
+                    own.spec.severity = effect.lowered(&spread.severity).unwrap_or(own.spec.severity);
+                    effect.silenced.is_none() && selects_start(route, &own)
+                };
+                if !knows && selected(&spread, route).iter().any(is_heard) {
+                    tell(record, EventKind::Opened, issue, route, holders, now);
+                }
+            }
+            _ => {}
+        }
+    }
+    next_times.into_iter().min()
+}
+
+/// Returns whether a channel has the root, or is a chat that has one of its merged incidents. A
+/// pager continues the alert of such an incident with the notice.
+pub(super) fn knows_outage(record: &DeliveryRecord, incident: &Incident<'_>, route: &Route, holders: &Holders) -> bool {
+    let has_merged = || {
+        incident
+            .merged
+            .iter()
+            .any(|it| !impact::is_old(it) && holders.has_told(it, &route.id))
+    };
+    record.followers.contains(&route.id) || (!is_paged(record, route) && has_merged())
+}
+
+/// Adds a notice that opens the alert of a channel, or repeats it.
+pub(super) fn tell(
+    record: &mut DeliveryRecord,
+    kind: EventKind,
+    issue: &Issue,
+    route: &Route,
+    holders: &Holders,
+    now: Timestamp,
+) {
+    let new = || key(issue, route);
+    let alert = record.notices.entry(route.id.clone()).or_insert_with(new).clone();
+    // The successor of a deleted root continues its notices. An escalation is news.
+    let is_continued = kind == EventKind::Opened && holders.is_held_by_others(&route.id, &alert, issue);
+    if !is_continued || is_paged(record, route) {
+        add(record, kind, alert, issue, route, now);
+    }
+}
+
+fn end(record: &mut DeliveryRecord, issue: &Issue, route: &Route, now: Timestamp) {
+    let is_wanted = !is_paged(record, route) && wants_end(issue, route);
+    if let Some(alert) = record.notices.remove(&route.id).filter(|_| is_wanted) {
+        add(record, EventKind::Resolved, alert, issue, route, now);
+    }
+}
+
+fn add(record: &mut DeliveryRecord, kind: EventKind, alert: AlertKey, issue: &Issue, route: &Route, now: Timestamp) {
+    let entry = Entry {
+        alert: Some(alert),
+        is_notice: true,
+        ..record.next_entry(kind, issue, route, now)
+    };
+    record.deliveries.push(entry);
+}

@@ -1,0 +1,83 @@
+//! Continues the alerts of earlier releases and of the ChatCLI operator under their keys.
+//!
+//! Such an alert gets the present outage and no repetition, so an upgrade pages nobody.
+
+use super::need::Situation;
+use crate::notifications::{
+    events::Incident,
+    record::{
+        DeliveryRecord, Entry,
+        alert::{AlertKey, AlertState, Pager, PagerAlert},
+    },
+    routing::{pages, route::Route},
+};
+use jiff::Timestamp;
+use opsdeck_api::notification::EventKind;
+use std::mem;
+
+/// Brings a stored record into the present form. A channel that is off has its turn later.
+pub fn migrate(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[Route], now: Timestamp) {
+    // Such an entry would change a sent alert. An incident that it has not added yet pages instead.
+    let is_update = |entry: &Entry| entry.is_grouped || (entry.event == EventKind::CauseFound && entry.alert.is_none());
+    let updates = record
+        .deliveries
+        .extract_if(.., |entry| entry.is_pending() && is_update(entry));
+    let unpaged = Vec::from_iter(updates.filter(|entry| entry.is_grouped).map(|entry| entry.channel));
+    // A root that has no alert copies that of its merged incident.
+    let mut covered = mem::take(&mut record.former.covered);
+    covered.retain(|channel| !record.followers.contains(channel));
+    for channel in unpaged.into_iter().chain(covered) {
+        record.followers.insert(channel.clone());
+        record.pagers.insert(channel, Pager::default());
+    }
+    for entry in record.deliveries.iter_mut() {
+        let member = entry.group.take().and_then(|id| record.former.groups.get(&id));
+        if let Some(member) = member.filter(|_| entry.is_pending()) {
+            entry.alert = Some(AlertKey::Incident(member.group.key.clone()));
+        }
+    }
+    for route in routes {
+        adopt(record, incident, route, now);
+    }
+    let is_off = |id: &String| record.followers.contains(id) && routes.iter().all(|route| route.id != *id);
+    record.former.groups.retain(|_, member| is_off(&member.group.channel));
+    record.former.summaries.retain(|channel, _| is_off(channel));
+    record.former.updated_alerts.clear();
+}
+
+/// Gives a pager that was told of the incident its alert, unless the record has its state.
+pub(super) fn adopt(record: &mut DeliveryRecord, incident: &Incident<'_>, route: &Route, now: Timestamp) {
+    let (channel, is_notice) = (&route.id, !record.followers.contains(&route.id));
+    let notice = record.notices.get(channel).filter(|_| is_notice).cloned();
+    if !pages(route) || record.pagers.contains_key(channel) || (is_notice && notice.is_none()) {
+        return;
+    }
+    let mut members = record.former.groups.values();
+    let member = members.find(|member| member.group.channel == *channel && !member.has_left);
+    let shared = member.map(|member| AlertKey::Incident(member.group.key.clone()));
+    let key = notice.or(shared).or(record.former.summaries.get(channel).cloned());
+    let mut pager = Pager {
+        is_notice,
+        ..Pager::default()
+    };
+    let situation = Situation::of(incident, record, (route, &pager), false, now);
+    let entries = record.deliveries.iter().rev().filter(|entry| entry.channel == *channel);
+    let current = Vec::from_iter(entries.take_while(|entry| entry.event != EventKind::Resolved));
+    let triggers = || current.iter().filter(|it| it.is_trigger() && it.is_sent_or_pending());
+    // The ChatCLI operator leaves no entries.
+    let has_acknowledgement = current.is_empty() || current.iter().any(|it| it.event == EventKind::Acknowledged);
+    let state = if triggers().next().is_some() && triggers().all(|entry| entry.is_pending()) {
+        AlertState::Unsent
+    } else if situation.is_acknowledged && has_acknowledgement {
+        AlertState::Acknowledged
+    } else {
+        AlertState::Open { repeat_at: None }
+    };
+    pager.alert = Some(PagerAlert {
+        key: key.unwrap_or_else(|| incident.own_key(record)),
+        outage: situation.outage,
+        state,
+        triggered_at: None,
+    });
+    record.pagers.insert(channel.clone(), pager);
+}

@@ -1,0 +1,182 @@
+//! Decides whether an incident needs a person from a pager now.
+
+use crate::{
+    formats::duration::later,
+    incidents::{
+        impact::{self, Impact, Spread},
+        origin,
+        responses::Concern,
+        status::{self, is_open},
+    },
+    notifications::{
+        events::Incident,
+        events::affected,
+        record::{
+            DeliveryRecord,
+            alert::{Outage, Pager},
+            unsent::Reason,
+        },
+        routing::{
+            route::{Route, covers},
+            selects_namespace, selects_start,
+        },
+    },
+};
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_resources::{Issue, Severity, Typed as _};
+
+/// A failure that returns rings again only if it lasts this long, so that flapping pages once.
+const RELAPSE_TIME: SignedDuration = SignedDuration::from_mins(5);
+
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Need {
+    End,
+    Acknowledged,
+    Wait(Reason),
+    /// The outage has just returned.
+    Relapse,
+    Page,
+}
+
+/// The facts from which the need for one pager follows.
+#[derive(Debug)]
+pub(super) struct Situation {
+    pub outage: Outage,
+    /// The end of the alert. None while the incident is open.
+    ends_at: Option<Timestamp>,
+    pub is_acknowledged: bool,
+    /// The first reason to wait, apart from a snooze.
+    wait: Option<Reason>,
+    snoozed_until: Option<Timestamp>,
+    /// The time at which Opsdeck has found that the outage is back.
+    returned_at: Option<Timestamp>,
+    /// The next start or end of a silence, unless the events of the incident wait for it anyway.
+    silence_changes_at: Option<Timestamp>,
+}
+
+impl Situation {
+    /// `is_called` is true if an event has just selected the pager.
+    pub(super) fn of(
+        incident: &Incident<'_>,
+        record: &DeliveryRecord,
+        (route, pager): (&Route, &Pager),
+        is_called: bool,
+        now: Timestamp,
+    ) -> Self {
+        let mut situation = match pager.is_notice {
+            true => Self::of_notice(incident, record, route, now),
+            false => Self::of_incident(incident, record, route, now),
+        };
+        let is_selected = is_called || pager.is_notice || pager.called_in == Some(situation.outage.opened_at);
+        if !is_selected && !selects_start(route, incident.issue) {
+            situation.wait.get_or_insert(Reason::NoLongerSelected);
+        }
+        // So the problem gets a page of its own when it is no longer old.
+        if impact::is_old(incident.issue) {
+            situation.outage.severity = Severity::Low;
+        }
+        situation
+    }
+
+    fn of_incident(incident: &Incident<'_>, record: &DeliveryRecord, route: &Route, now: Timestamp) -> Self {
+        let (issue, impact) = (incident.issue, Impact::of(incident.issue));
+        let mut opened_at = status::opened_at(issue);
+        // A tenant that closes its incident neither ends the outage of others nor delays their page.
+        if let Some(spread) = impact.spread.as_ref().filter(|_| impact.affects_other_tenants()) {
+            opened_at = opened_at.min(spread.opened_at().max(issue.created_or_zero()));
+        }
+        let concern = |issue, joined| Concern::whole(issue, joined).limited_to(|it| selects_namespace(route, it));
+        let own = concern(issue, &incident.joined);
+        let mut is_acknowledged = own.is_acknowledged() && (is_open(issue) || impact.is_merged());
+        let wait = if is_open(issue) {
+            // A reopening removes the time of the earlier recovery with its second write.
+            let is_recovering = status::outage(issue).ended_at >= Some(opened_at) && !impact.affects_other_tenants();
+            let silence = record.seen.is_silenced.then_some(Reason::Silenced);
+            is_recovering.then_some(Reason::Recovering).or(silence)
+        } else if let Some(root) = incident.root {
+            let gets_root = covers(route.namespace.as_deref(), root) && selects_start(route, root);
+            // Otherwise the alert of a joined incident would ring on beside that of its root.
+            is_acknowledged |= gets_root && concern(root, &[]).is_acknowledged();
+            let is_replaced = gets_root || DeliveryRecord::of(root).pagers.contains_key(&route.id);
+            // A pager that learns nothing of the root still needs this incident.
+            (is_replaced || incident.silences.until(issue, now).is_some()).then_some(Reason::Closed)
+        } else {
+            Some(Reason::Closed)
+        };
+        let is_reopened = opened_at > issue.created_or_zero() && Some(opened_at) > impact.renewed_at();
+        Self {
+            outage: Outage {
+                opened_at,
+                severity: issue.spec.severity.clone(),
+            },
+            ends_at: (!is_open(issue)).then(|| impact::alert_ends_at(issue).unwrap_or(Timestamp::MIN)),
+            is_acknowledged,
+            wait,
+            snoozed_until: own.snoozed_until(now),
+            returned_at: (is_reopened && !origin::is_reopened_by_person(issue)).then_some(opened_at),
+            silence_changes_at: None,
+        }
+    }
+
+    /// A notice rests on the signed [`Spread`] and on what its team has done, so the owner of the
+    /// root has no say.
+    fn of_notice(incident: &Incident<'_>, record: &DeliveryRecord, route: &Route, now: Timestamp) -> Self {
+        let spread: Spread = Impact::of(incident.issue).spread.unwrap_or_default();
+        let objects = affected::objects(&spread, route);
+        let effects = Vec::from_iter(objects.iter().map(|it| incident.silences.on_problem(it, None, now)));
+        let is_silenced = effects.iter().all(|effect| effect.silenced.is_some());
+        let concern = |issue| Concern {
+            issue,
+            joined: &[],
+            severity: &spread.severity,
+            namespaces: objects.iter().map(|object| object.namespace.clone()).collect(),
+        };
+        let is_of_team = |it: &&Issue| objects.iter().any(|own| own.namespace == it.spec.resource.namespace);
+        let concerns = || incident.joined.iter().copied().filter(is_of_team).map(concern);
+        let recovery = spread.ended_at.map(|_| Reason::Recovering);
+        Self {
+            outage: Outage {
+                opened_at: spread.opened_at(),
+                severity: spread.severity.clone(),
+            },
+            ends_at: (!record.notices.contains_key(&route.id)).then_some(Timestamp::MIN),
+            is_acknowledged: concerns().any(|concern| concern.is_acknowledged()),
+            wait: recovery.or(is_silenced.then_some(Reason::Silenced)),
+            snoozed_until: concerns().filter_map(|concern| concern.snoozed_until(now)).max(),
+            returned_at: spread.returned_at.filter(|at| Some(*at) > spread.renewed_at),
+            silence_changes_at: effects.iter().filter_map(|effect| effect.changes_at).min(),
+        }
+    }
+
+    /// Returns the first need that applies.
+    pub(super) fn need(&self, now: Timestamp) -> Need {
+        if self.ends_at.is_some_and(|at| at <= now) {
+            Need::End
+        } else if self.is_acknowledged {
+            Need::Acknowledged
+        } else if let Some(reason) = &self.wait {
+            Need::Wait(reason.clone())
+        } else if self.snoozed_until.is_some() {
+            Need::Wait(Reason::Snoozed)
+        } else if Some(now) < self.relapse_ends_at() {
+            Need::Relapse
+        } else {
+            Need::Page
+        }
+    }
+
+    /// Returns the times at which the need can change without a change of an object.
+    pub(super) fn changes_at(&self) -> impl Iterator<Item = Timestamp> {
+        let times = [
+            self.ends_at,
+            self.snoozed_until,
+            self.relapse_ends_at(),
+            self.silence_changes_at,
+        ];
+        times.into_iter().flatten()
+    }
+
+    fn relapse_ends_at(&self) -> Option<Timestamp> {
+        self.returned_at.map(|at| later(at, RELAPSE_TIME))
+    }
+}

@@ -1,0 +1,87 @@
+//! Selects the fix and the facts that are true of an incident when a message is sent.
+
+use crate::{
+    fixes::{self, FixState},
+    incidents::status::{self, Outage},
+    notifications::{
+        events::{Incident, Request},
+        record::Entry,
+    },
+};
+use jiff::Timestamp;
+use opsdeck_api::{diagnosis::IncidentDiagnosis, notification::EventKind};
+use opsdeck_resources::{ApprovalState, RemediationPlan, Typed as _, moment};
+
+pub(super) struct Topic<'a> {
+    pub outage: Outage,
+    /// The message must not describe the problem as present.
+    pub is_over: bool,
+    /// The fix of the event, or else the one that waits, runs or has ended the outage.
+    pub plan: Option<&'a RemediationPlan>,
+    /// The request of the event, or else the one that waits for votes.
+    pub request: Option<&'a Request<'a>>,
+    /// The latest relapse, or start of a fix.
+    changed_at: Option<Timestamp>,
+}
+
+impl<'a> Topic<'a> {
+    pub(super) fn of(entry: &Entry, incident: &'a Incident<'a>) -> Self {
+        use EventKind as E;
+        let outage = status::outage(incident.issue);
+        let is_over = match entry.event {
+            E::Resolved | E::FixSucceeded => true,
+            _ => !entry.is_start() && outage.ended_at.is_some(),
+        };
+        let plans = || incident.plans.iter().copied();
+        let named = |name: &str| plans().find(|plan| plan.name() == name);
+        let request = incident.requests.iter().find(|(request, _)| match entry.event {
+            E::ApprovalWaiting | E::ApprovalExpiring => request.name() == entry.subject,
+            E::FixFailed | E::FixUndone => false,
+            // A request is updated after its plan.
+            E::ApprovalEnded if request.spec.remediation_plan_ref == entry.subject => false,
+            _ => {
+                let is_waiting = named(&request.spec.remediation_plan_ref).is_none_or(is_proposal);
+                !is_over && is_waiting && request.current_state() == ApprovalState::Pending
+            }
+        });
+        let is_current = |plan: &&RemediationPlan| match fixes::state(plan) {
+            // The end of an incident can be sent after its reopening.
+            _ if entry.event == E::Resolved && started_at(plan) > Some(entry.at) => false,
+            FixState::Applying | FixState::Verifying => true,
+            FixState::Fixed => is_over && started_at(plan) >= outage.relapsed_at(),
+            // Before its dry run, a fix has no title.
+            FixState::Preparing => false,
+            _ => !is_over && is_proposal(plan),
+        };
+        let plan = named(request.map_or(&entry.subject, |(request, _)| &request.spec.remediation_plan_ref));
+        // The fix of an edit can have ended without running.
+        let plan = plan.filter(|_| request.is_some() || !entry.is_edit());
+        Self {
+            plan: plan.or_else(|| plans().filter(is_current).max_by_key(|plan| plan.created())),
+            changed_at: plans().filter_map(started_at).chain(outage.relapsed_at()).max(),
+            outage,
+            is_over,
+            request,
+        }
+    }
+
+    /// Returns whether the replicas and the advice of a report still hold. A report is written at
+    /// most twice a minute, so it can be from before a fix or a relapse.
+    pub(super) fn is_described_by(&self, report: &IncidentDiagnosis) -> bool {
+        let checked_at = report.checked_at.as_deref().and_then(moment::parse);
+        !self.is_over && report.gone_since.is_none() && checked_at.is_none_or(|at| Some(at) >= self.changed_at)
+    }
+}
+
+/// Returns whether a fix has not run, and still can.
+pub(super) fn is_proposal(plan: &RemediationPlan) -> bool {
+    use FixState::{Approved, Preparing, Suggested, WaitingForApproval, WaitingForMerge};
+    matches!(
+        fixes::state(plan),
+        Preparing | Suggested | WaitingForApproval | Approved | WaitingForMerge
+    )
+}
+
+fn started_at(plan: &RemediationPlan) -> Option<Timestamp> {
+    plan.status.as_ref()?.started_at
+}
