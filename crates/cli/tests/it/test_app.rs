@@ -230,8 +230,8 @@ impl TestApp {
         self.audit_events().iter().map(|event| map(&event.spec)).collect()
     }
 
-    /// Returns the annotations of an object, or null. Leaves out the record of an Issue that has the
-    /// values of its acknowledgement.
+    /// Returns the annotations of an object, or null. Leaves out the record of an Issue that has
+    /// the values of its acknowledgement.
     pub(crate) fn annotations<K: Indexed>(&self, namespace: &str, name: &str) -> Value {
         let object = self.object::<K>(namespace, name).expect("an object of that name");
         let mut annotations = object.meta().annotations.clone();

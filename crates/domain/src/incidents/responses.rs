@@ -122,7 +122,8 @@ impl Response {
         let stored = impact.responses.get_mut(self).take();
         let unstored = || {
             let mut values = Values::new(issue, time, Rights::Namespaces(Vec::new()));
-            // Earlier releases have let the acknowledgement of a root count for all that it affects.
+            // Earlier releases have let the acknowledgement of a root count for all that it
+            // affects.
             if self == Self::Acknowledgement && impact.spread.is_some_and(|spread| !spread.checks_rights) {
                 values.rights = Rights::Cluster;
             }
@@ -245,7 +246,8 @@ impl Rights {
 impl<'a> Concern<'a> {
     /// Returns the concern of somebody who is responsible for all namespaces.
     pub fn whole(issue: &'a Issue, joined: &'a [&'a Issue]) -> Self {
-        // A root without a namespace belongs to the teams that it has affected, also as it recovers.
+        // A root without a namespace belongs to the teams that it has affected, also as it
+        // recovers.
         let has_namespace = !issue.spec.resource.namespace.is_empty();
         let spread = Impact::of(issue)
             .spread

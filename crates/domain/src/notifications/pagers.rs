@@ -83,7 +83,8 @@ impl Pagers {
                 migration::adopt(record, incident, route, now);
             }
             let pager = record.pagers.remove(&route.id);
-            // The channel of a tenant must learn nothing more about an Issue that it does not cover.
+            // The channel of a tenant must learn nothing more about an Issue that it does not
+            // cover.
             let is_covered = covers(route.namespace.as_deref(), incident.issue);
             let pager = pager.filter(|pager| pager.is_notice || is_covered);
             record.followers.retain(|id| is_covered || *id != route.id);

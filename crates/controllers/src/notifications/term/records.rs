@@ -171,7 +171,8 @@ impl Term<'_> {
             self.hand_over(write);
             self.memories.remove(&key);
             self.incident_logs.forget(address);
-            // An Issue that has lost its say ends no alert, and its successor must repeat no notice.
+            // An Issue that has lost its say ends no alert, and its successor must repeat no
+            // notice.
             match current.filter(|issue| affects_other_tenants(issue)) {
                 Some(issue) => self.pagers.holders.set(&issue, &DeliveryRecord::of(&issue)),
                 None => self.pagers.holders.remove(&key),

@@ -123,7 +123,8 @@ impl Term<'_> {
         };
         let is_resolve = entry.event == EventKind::Resolved;
         let change = (is_resolve || entry.is_trigger()).then(|| (key.clone(), is_resolve));
-        // If somebody has resolved a summary, its next trigger opens an alert for all its incidents.
+        // If somebody has resolved a summary, its next trigger opens an alert for all its
+        // incidents.
         if entry.is_trigger() && entry.batch.is_none() && key.batch().is_some() && is_pager(&route.kind) {
             let holders = Vec::from_iter(self.pagers.holders.of_key(&route.id, &key));
             let issues = Vec::from_iter(holders.iter().filter_map(|it| self.issue(it.incident, snapshot)));

@@ -81,7 +81,8 @@ impl Situation {
     fn of_incident(incident: &Incident<'_>, record: &DeliveryRecord, route: &Route, now: Timestamp) -> Self {
         let (issue, impact) = (incident.issue, Impact::of(incident.issue));
         let mut opened_at = status::opened_at(issue);
-        // A tenant that closes its incident neither ends the outage of others nor delays their page.
+        // A tenant that closes its incident neither ends the outage of others nor delays their
+        // page.
         if let Some(spread) = impact.spread.as_ref().filter(|_| impact.affects_other_tenants()) {
             opened_at = opened_at.min(spread.opened_at().max(issue.created_or_zero()));
         }

@@ -42,7 +42,8 @@ pub(super) struct Share<'a> {
 }
 
 impl Share<'_> {
-    /// `calls` are the new events that ask the pager for a person. Returns the time of the next step.
+    /// `calls` are the new events that ask the pager for a person. Returns the time of the next
+    /// step.
     pub(super) fn advance(mut self, calls: &[Entry]) -> Option<Timestamp> {
         let (now, call) = (self.now, calls.first());
         if let Some(call) = call {
@@ -154,7 +155,8 @@ impl Share<'_> {
         }
     }
 
-    /// Lets a root continue the alert that has paged for its outage already. Returns whether it does.
+    /// Lets a root continue the alert that has paged for its outage already. Returns whether it
+    /// does.
     fn copy_alert(&mut self, outage: &Outage) -> bool {
         let (incident, holders, channel) = (self.incident, &self.pagers.holders, &self.route.id);
         if self.pager.alert.is_some() {
@@ -289,7 +291,8 @@ impl Share<'_> {
         }
     }
 
-    /// Makes the next failure repeat the trigger, in case somebody has resolved the alert meanwhile.
+    /// Makes the next failure repeat the trigger, in case somebody has resolved the alert
+    /// meanwhile.
     fn expect_return(&mut self) {
         if let Some(alert) = self.pager.alert.as_ref().filter(|_| self.repeats())
             && matches!(alert.state, AlertState::Open { .. })

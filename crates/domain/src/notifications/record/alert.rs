@@ -32,7 +32,8 @@ pub struct PagerAlert {
     #[serde(flatten)]
     pub outage: Outage,
     pub state: AlertState,
-    /// The time of the last trigger. None if an earlier release or the ChatCLI operator has sent it.
+    /// The time of the last trigger. None if an earlier release or the ChatCLI operator has sent
+    /// it.
     pub triggered_at: Option<Timestamp>,
 }
 
