@@ -30,7 +30,7 @@ impl Expected {
     /// Returns a line for each difference.
     pub(super) fn mismatches(&self, outcome: &Outcome) -> Result<Vec<String>, String> {
         let mut lines = compare("incident", &self.incidents, outcome.incidents.values().collect())?;
-        let pages = Vec::from_iter(outcome.pagers.alerts.iter().map(Alert::fields));
+        let pages: Vec<_> = outcome.pagers.alerts.iter().map(Alert::fields).collect();
         lines.extend(compare("page", &self.pages, pages.iter().collect())?);
         lines.extend(compare(
             "proposal",

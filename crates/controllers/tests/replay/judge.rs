@@ -116,15 +116,15 @@ impl Judge {
         self.acknowledged.retain(|(_, other)| *other != object);
         match deed.does {
             Does::Acknowledge if deed.rights == Scope::Cluster => self.acknowledged.push((now, object.clone())),
-            Does::Unacknowledge => self.withdraw(&object, &[Does::Acknowledge]),
+            Does::Unacknowledge => self.withdraw(&object, &[Does::Acknowledge], now),
             Does::Reopen => {
-                self.withdraw(&object, &[Does::Acknowledge, Does::Snooze, Does::Resolve]);
+                self.withdraw(&object, &[Does::Acknowledge, Does::Snooze, Does::Resolve], now);
                 self.reopened.insert(object);
             }
             Does::Resolve | Does::Delete => {
                 self.reopened.remove(&object);
-                let related = self.related(&faults).map(|(name, _)| name.clone());
-                for name in Vec::from_iter(related) {
+                let related: Vec<_> = self.related(&faults).map(|(name, _)| name.clone()).collect();
+                for name in related {
                     self.workloads.entry(name).or_default().can_relapse = true;
                 }
             }
@@ -143,7 +143,7 @@ impl Judge {
         });
     }
 
-    /// Whoever acts in a pager has its rights.
+    /// Adds a deed with the rights of the pager.
     pub(super) fn add_deed_in_pager(&mut self, alert: &Alert, does: Does, now: i64) {
         let faults = self.faults_of(|object| alert.names(object));
         self.reasons.push(faults.clone());
@@ -282,7 +282,9 @@ impl Judge {
             }
             let named = self.faults_of(|object| first.names(object));
             let is_foreign = |name: &&String| last.names(name) && self.faults(name).is_disjoint(&named);
-            if let Some(name) = self.workloads.keys().find(is_foreign).filter(|_| !named.is_empty()) {
+            if let Some(name) = self.workloads.keys().find(is_foreign)
+                && !named.is_empty()
+            {
                 return Err(format!("invariant 3: {name} is added to the sent alert {}", alert.key));
             }
             let has_reason = |object: &String| {
@@ -305,7 +307,9 @@ impl Judge {
             return Ok(());
         }
         let lasting = moment.incidents.iter().find(|object| !self.reopened.contains(*object));
-        if let Some(object) = lasting.filter(|_| now - self.failed_at > INCIDENT_END) {
+        if let Some(object) = lasting
+            && now - self.failed_at > INCIDENT_END
+        {
             return Err(format!("invariant 4: the incident of {object} outlasts all faults"));
         }
         for name in self.down(now, DETECTION) {
@@ -323,9 +327,13 @@ impl Judge {
         Ok(())
     }
 
-    fn withdraw(&mut self, object: &str, deeds: &[Does]) {
-        self.answers
-            .retain(|it| it.deed.object != object || !deeds.contains(&it.deed.does));
+    /// An acknowledgement that is on its way to the pager still arrives.
+    fn withdraw(&mut self, object: &str, deeds: &[Does], now: i64) {
+        for answer in &mut self.answers {
+            if answer.deed.object == object && deeds.contains(&answer.deed.does) {
+                answer.until = answer.until.min(now + ACKNOWLEDGEMENT);
+            }
+        }
     }
 
     fn answers_for<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Deed> {
@@ -390,7 +398,7 @@ fn namespace(workload: &str) -> &str {
 /// Returns the object for the host in an error such as `dial tcp postgres.data.svc:5432: …`.
 fn server(line: &str) -> Option<String> {
     let (host, _) = line.split_once("dial tcp ")?.1.split_once(':')?;
-    Some(match Vec::from_iter(host.split('.'))[..] {
+    Some(match host.split('.').collect::<Vec<_>>()[..] {
         [name, namespace, "svc", ..] => format!("{namespace}/{name}"),
         _ => host.to_owned(),
     })

@@ -83,7 +83,10 @@ impl Nodes {
         }
         let rank = |name: &&String| (!preferred.contains(name), self.scheduled.get(*name).copied());
         let Some(name) = fitting.into_iter().min_by_key(rank) else {
-            let reasons = Vec::from_iter(reasons.iter().map(|(reason, count)| format!("{count} {reason}")));
+            let reasons: Vec<_> = reasons
+                .iter()
+                .map(|(reason, count)| format!("{count} {reason}"))
+                .collect();
             return Err(format!(
                 "0/{} nodes are available: {}.",
                 self.nodes.len(),

@@ -54,9 +54,10 @@ fn check(seeds: Range<u64>) {
         let parts = Story::of(seed);
         let Err(error) = play(&parts) else { continue };
         // Shrinking plays a timeline many times, so only the first failure gets it.
-        let (parts, error) = match failed.is_empty() && env::var("OPSDECK_SHRINK").as_deref() != Ok("false") {
-            true => shrink(parts, error),
-            false => (parts, error),
+        let (parts, error) = if failed.is_empty() && env::var("OPSDECK_SHRINK").as_deref() != Ok("false") {
+            shrink(parts, error)
+        } else {
+            (parts, error)
         };
         let path = env::temp_dir().join(format!("opsdeck-seed-{seed}.yaml"));
         fs::write(&path, yaml(&parts)).unwrap();

@@ -252,7 +252,7 @@ impl<'a> Concern<'a> {
         let spread = Impact::of(issue)
             .spread
             .filter(|spread| spread.ended_at.is_none() || !has_namespace);
-        let mut namespaces = Vec::from_iter(spread.unwrap_or_default().namespaces.into_keys());
+        let mut namespaces: Vec<_> = spread.unwrap_or_default().namespaces.into_keys().collect();
         namespaces.push(issue.spec.resource.namespace.clone());
         namespaces.retain(|namespace| !namespace.is_empty());
         Self {

@@ -263,7 +263,8 @@ fn add_held_ends(
         .retain(|id| is_on(id) || record.pagers.contains_key(id));
     let is_waiting = |route: &&&Route| record.followers.contains(&route.id) && !is_paged(record, route);
     let mut times = Vec::new();
-    for route in Vec::from_iter(routes.iter().filter(is_waiting)) {
+    let waiting: Vec<_> = routes.iter().filter(is_waiting).collect();
+    for route in waiting {
         if let Some(until) = end_held_until(route, incident.issue, now) {
             times.push(until.min(later(now, MAX_AGE)));
         } else {

@@ -73,12 +73,15 @@ impl Pagers {
         now: Timestamp,
     ) -> Option<Timestamp> {
         let mut times = Vec::new();
-        for route in Vec::from_iter(routes.iter().filter(|route| is_paged(record, route))) {
+        for route in routes {
+            if !is_paged(record, route) {
+                continue;
+            }
             let is_call = |it: &mut Entry| it.channel == route.id && it.is_pending() && it.is_trigger();
             let calls = record
                 .deliveries
                 .extract_if(.., |it| is_call(it) && !stored.contains(&it.id));
-            let calls = Vec::from_iter(calls);
+            let calls: Vec<_> = calls.collect();
             if calls.is_empty() {
                 migration::adopt(record, incident, route, now);
             }
@@ -121,21 +124,22 @@ pub(crate) fn is_paged(record: &DeliveryRecord, route: &Route) -> bool {
 /// Moves each alert whose channel is gone to a channel with the same settings.
 pub(crate) fn follow_renames(record: &mut DeliveryRecord, routes: &[Route]) {
     let is_gone = |id: &String| routes.iter().all(|route| route.id != *id);
-    for former in Vec::from_iter(record.pagers.keys().filter(|id| is_gone(id)).cloned()) {
+    let gone: Vec<_> = record.pagers.keys().filter(|id| is_gone(id)).cloned().collect();
+    for former in gone {
         let settings = &record.pagers[&former].settings;
-        let is_heir = |it: &&Route| it.settings == *settings && !record.pagers.contains_key(&it.id);
-        let Some(heir) = routes.iter().find(is_heir).filter(|_| !settings.is_empty()) else {
+        let is_heir =
+            |it: &&Route| !settings.is_empty() && it.settings == *settings && !record.pagers.contains_key(&it.id);
+        let Some(heir) = routes.iter().find(is_heir) else {
             continue;
         };
-        let (id, pager, notice) = (
-            || heir.id.clone(),
-            record.pagers.remove(&former),
-            record.notices.remove(&former),
-        );
-        record.pagers.extend(pager.map(|pager| (id(), pager)));
-        record.notices.extend(notice.map(|key| (id(), key)));
+        if let Some(pager) = record.pagers.remove(&former) {
+            record.pagers.insert(heir.id.clone(), pager);
+        }
+        if let Some(key) = record.notices.remove(&former) {
+            record.notices.insert(heir.id.clone(), key);
+        }
         if record.followers.remove(&former) {
-            record.followers.insert(id());
+            record.followers.insert(heir.id.clone());
         }
     }
 }
@@ -148,16 +152,21 @@ fn forget_lost_channels(
     routes: &[Route],
     now: Timestamp,
 ) -> Option<Timestamp> {
+    if record.pagers.is_empty() {
+        return None;
+    }
+    let deadline = closed_at(incident.issue)?.checked_add(MAX_AGE).ok()?;
+    if now < deadline {
+        return Some(deadline);
+    }
     let impact = Impact::of(incident.issue);
-    let closed_at = closed_at(incident.issue).filter(|_| !record.pagers.is_empty())?;
-    let deadline = closed_at.checked_add(MAX_AGE).ok()?;
-    if now < deadline || impact.is_merged() || impact.affects_other_tenants() {
-        return Some(deadline).filter(|deadline| now < *deadline);
+    if impact.is_merged() || impact.affects_other_tenants() {
+        return None;
     }
     let lost = record
         .pagers
         .extract_if(.., |id, _| routes.iter().all(|route| route.id != *id));
-    for (id, _) in Vec::from_iter(lost) {
+    for (id, _) in lost {
         record.followers.remove(&id);
         record.notices.remove(&id);
     }

@@ -196,7 +196,7 @@ fn modules_import_only_those_above() {
     let rows = table
         .lines()
         .filter_map(|line| line.strip_prefix("//! | [`")?.split('`').next());
-    let order = Vec::from_iter(rows);
+    let order: Vec<_> = rows.collect();
     assert_eq!(order.len(), table.matches("pub mod ").count());
     for (position, module) in order.iter().enumerate() {
         let mut paths = vec![folder.join(module), folder.join(module).with_extension("rs")];
@@ -209,7 +209,9 @@ fn modules_import_only_those_above() {
             );
             let code = std::fs::read_to_string(&path).unwrap_or_default();
             let imports = code.split("\nuse ").skip(1).filter_map(|rest| rest.split(';').next());
-            let own = Vec::from_iter(imports.filter(|it| it.starts_with("crate") || it.starts_with("super")));
+            let own: Vec<_> = imports
+                .filter(|it| it.starts_with("crate") || it.starts_with("super"))
+                .collect();
             for later in &order[position + 1..] {
                 let names_it = |import: &&str| import.contains(&format!("{later}::"));
                 assert!(!own.iter().any(names_it), "{} imports {later}", path.display());

@@ -50,7 +50,9 @@ impl Term<'_> {
             return;
         }
         let mut held = BTreeSet::new();
-        for (channel, key) in Vec::from_iter(self.pagers.holders.sent().map(|(id, key)| (id.clone(), key.clone()))) {
+        let sent = self.pagers.holders.sent();
+        let sent: Vec<_> = sent.map(|(id, key)| (id.clone(), key.clone())).collect();
+        for (channel, key) in sent {
             // An earlier release has not listed the keys of its alerts.
             if !self.pagers.open_keys.is_taken(&channel, &key, now) {
                 self.note_key(&channel, &key, false);
@@ -63,12 +65,11 @@ impl Term<'_> {
             let is_paused = refused_at.is_some_and(|at| now.duration_since(*at) < REFUSAL_PAUSE);
             // The end of an alert can wait in its lane.
             let is_idle = self.lanes.get(&route.id).is_some_and(|lane| lane.is_idle());
-            let keys = self
-                .pagers
-                .open_keys
-                .unresolved(&route.id)
-                .filter(|_| is_idle && !is_paused);
-            for key in Vec::from_iter(keys.cloned()) {
+            if is_paused || !is_idle {
+                continue;
+            }
+            let keys: Vec<_> = self.pagers.open_keys.unresolved(&route.id).cloned().collect();
+            for key in keys {
                 let id = (route.id.clone(), key.id());
                 if held.contains(&id.1) {
                     continue;

@@ -126,8 +126,11 @@ impl Term<'_> {
         // If somebody has resolved a summary, its next trigger opens an alert for all its
         // incidents.
         if entry.is_trigger() && entry.batch.is_none() && key.batch().is_some() && is_pager(&route.kind) {
-            let holders = Vec::from_iter(self.pagers.holders.of_key(&route.id, &key));
-            let issues = Vec::from_iter(holders.iter().filter_map(|it| self.issue(it.incident, snapshot)));
+            let holders: Vec<_> = self.pagers.holders.of_key(&route.id, &key).collect();
+            let issues: Vec<_> = holders
+                .iter()
+                .filter_map(|it| self.issue(it.incident, snapshot))
+                .collect();
             // A root stands for the incidents that it has replaced.
             let is_replaced = |it: &Issue| !is_open(it) && root_of(it, issues.iter().map(Arc::as_ref)).is_some();
             let shares = holders.iter().filter_map(|share| {
@@ -135,7 +138,7 @@ impl Term<'_> {
                 let is_own = *share.incident == job.key;
                 Some((share.incident, [entry.as_line_of(&other, share.is_notice, is_own)]))
             });
-            let shares = Vec::from_iter(shares);
+            let shares: Vec<_> = shares.collect();
             if shares.len() > 1 {
                 let entries = shares.iter().map(|(incident, entries)| (*incident, &entries[..]));
                 return Ok((self.render_summary(entries, route, snapshot, now)?, change));
@@ -193,14 +196,17 @@ impl Term<'_> {
             let incident = incident(&issue, snapshot, now);
             let waiting = (incident.requests.iter()).find(|(it, _)| it.current_state() == ApprovalState::Pending);
             // A start includes the request to approve its fix, and a line has only one title.
-            if let Some((request, _)) = waiting.filter(|_| last.is_start() && !last.is_notice) {
+            if let Some((request, _)) = waiting
+                && last.is_start()
+                && !last.is_notice
+            {
                 (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
             }
             let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route, now);
             self.directory.on_call.add_to(&mut message, &route.scope(), now);
             Some(Member { entries, message })
         });
-        sender.summary(&Vec::from_iter(members), now).ok_or(DELETED)
+        sender.summary(&members.collect::<Vec<_>>(), now).ok_or(DELETED)
     }
 
     fn start_request(

@@ -215,7 +215,7 @@ async fn fifty_incidents_need_two_requests() {
     case.load(namespaces.iter().map(|it| case.manifest(it, "high")).collect())
         .await;
     case.harness.run_for(31).await;
-    let bodies = Vec::from_iter(case.pager.accepted().into_iter().map(|request| request.body));
+    let bodies: Vec<_> = case.pager.accepted().into_iter().map(|request| request.body).collect();
     let is_named = |name: &String| {
         [format!("{name}/"), format!("({name})"), format!("-{name}-")]
             .iter()

@@ -251,7 +251,9 @@ impl<'a> Roots<'a> {
         }
         for object in &finding.affected {
             let owner = self.owners.of(object).filter(|owner| !owners.contains_key(*owner));
-            if let Some(owner) = owner.filter(|_| bytes < MAX_SPREAD_BYTES - 2 * RESERVED_BYTES) {
+            if let Some(owner) = owner
+                && bytes < MAX_SPREAD_BYTES - 2 * RESERVED_BYTES
+            {
                 owners.insert(
                     owner.to_owned(),
                     resource(&object.kind, &object.namespace, &object.name),

@@ -107,7 +107,9 @@ pub(super) fn tell(
 
 fn end(record: &mut DeliveryRecord, issue: &Issue, route: &Route, now: Timestamp) {
     let is_wanted = !is_paged(record, route) && wants_end(issue, route);
-    if let Some(alert) = record.notices.remove(&route.id).filter(|_| is_wanted) {
+    if let Some(alert) = record.notices.remove(&route.id)
+        && is_wanted
+    {
         add(record, EventKind::Resolved, alert, issue, route, now);
     }
 }

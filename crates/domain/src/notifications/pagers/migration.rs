@@ -22,7 +22,10 @@ pub fn migrate(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[R
     let updates = record
         .deliveries
         .extract_if(.., |entry| entry.is_pending() && is_update(entry));
-    let unpaged = Vec::from_iter(updates.filter(|entry| entry.is_grouped).map(|entry| entry.channel));
+    let unpaged: Vec<_> = updates
+        .filter(|entry| entry.is_grouped)
+        .map(|entry| entry.channel)
+        .collect();
     // A root that has no alert copies that of its merged incident.
     let mut covered = mem::take(&mut record.former.covered);
     covered.retain(|channel| !record.followers.contains(channel));
@@ -32,7 +35,9 @@ pub fn migrate(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[R
     }
     for entry in record.deliveries.iter_mut() {
         let member = entry.group.take().and_then(|id| record.former.groups.get(&id));
-        if let Some(member) = member.filter(|_| entry.is_pending()) {
+        if let Some(member) = member
+            && entry.is_pending()
+        {
             entry.alert = Some(AlertKey::Incident(member.group.key.clone()));
         }
     }
@@ -62,7 +67,7 @@ pub(super) fn adopt(record: &mut DeliveryRecord, incident: &Incident<'_>, route:
     };
     let situation = Situation::of(incident, record, (route, &pager), false, now);
     let entries = record.deliveries.iter().rev().filter(|entry| entry.channel == *channel);
-    let current = Vec::from_iter(entries.take_while(|entry| entry.event != EventKind::Resolved));
+    let current: Vec<_> = entries.take_while(|entry| entry.event != EventKind::Resolved).collect();
     let triggers = || current.iter().filter(|it| it.is_trigger() && it.is_sent_or_pending());
     // The ChatCLI operator leaves no entries.
     let has_acknowledgement = current.is_empty() || current.iter().any(|it| it.event == EventKind::Acknowledged);

@@ -9,8 +9,7 @@ use crate::{
         status::{self, is_open},
     },
     notifications::{
-        events::Incident,
-        events::affected,
+        events::{Incident, affected},
         record::{
             DeliveryRecord,
             alert::{Outage, Pager},
@@ -63,9 +62,10 @@ impl Situation {
         is_called: bool,
         now: Timestamp,
     ) -> Self {
-        let mut situation = match pager.is_notice {
-            true => Self::of_notice(incident, record, route, now),
-            false => Self::of_incident(incident, record, route, now),
+        let mut situation = if pager.is_notice {
+            Self::of_notice(incident, record, route, now)
+        } else {
+            Self::of_incident(incident, record, route, now)
         };
         let is_selected = is_called || pager.is_notice || pager.called_in == Some(situation.outage.opened_at);
         if !is_selected && !selects_start(route, incident.issue) {
@@ -83,7 +83,9 @@ impl Situation {
         let mut opened_at = status::opened_at(issue);
         // A tenant that closes its incident neither ends the outage of others nor delays their
         // page.
-        if let Some(spread) = impact.spread.as_ref().filter(|_| impact.affects_other_tenants()) {
+        if let Some(spread) = impact.spread.as_ref()
+            && impact.affects_other_tenants()
+        {
             opened_at = opened_at.min(spread.opened_at().max(issue.created_or_zero()));
         }
         let concern = |issue, joined| Concern::whole(issue, joined).limited_to(|it| selects_namespace(route, it));
@@ -124,7 +126,10 @@ impl Situation {
     fn of_notice(incident: &Incident<'_>, record: &DeliveryRecord, route: &Route, now: Timestamp) -> Self {
         let spread: Spread = Impact::of(incident.issue).spread.unwrap_or_default();
         let objects = affected::objects(&spread, route);
-        let effects = Vec::from_iter(objects.iter().map(|it| incident.silences.on_problem(it, None, now)));
+        let effects: Vec<_> = objects
+            .iter()
+            .map(|it| incident.silences.on_problem(it, None, now))
+            .collect();
         let is_silenced = effects.iter().all(|effect| effect.silenced.is_some());
         let concern = |issue| Concern {
             issue,

@@ -37,7 +37,7 @@ impl Pagers {
             return Request::None;
         }
         let shares = self.holders.of_key(&entry.channel, key);
-        let others = Vec::from_iter(shares.filter(|share| *share.incident != own));
+        let others: Vec<_> = shares.filter(|share| *share.incident != own).collect();
         let rings_for_others = others.iter().any(|share| share.is_open && !share.is_acknowledged());
         // The receiver of a webhook can take any message with a closed state for the end.
         let is_end = entry.event == EventKind::Resolved || CLOSED_STATES.contains(&entry.incident_state);

@@ -1,5 +1,7 @@
 //! Applies the steps of the table to the share of one incident in the alert of one pager.
 
+mod entries;
+
 use super::{
     Pagers,
     need::{Need, Situation},
@@ -9,8 +11,7 @@ use crate::{
     formats::duration::later,
     incidents::{impact, status},
     notifications::{
-        events::affected,
-        events::{BEYOND_ACKNOWLEDGEMENT, Incident},
+        events::{Incident, affected},
         record::{
             DeliveryRecord, Entry, MAX_AGE, Phase, REPEATED, REPLACED,
             alert::{AlertKey, AlertState, Batch, Outage, Pager, PagerAlert},
@@ -23,7 +24,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::{DeliveryState, EventKind};
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_resources::Issue;
 
 /// A repetition makes up for a lost request, and for a resolve in the pager that came too early.
 const REPEAT_INTERVAL: SignedDuration = SignedDuration::from_mins(15);
@@ -170,10 +171,10 @@ impl Share<'_> {
         // Earlier releases have let the alert of a merged incident stand for its root at any age.
         let was_open = || DeliveryRecord::of(incident.issue).seen.phase == Phase::Open;
         let is_migrated = |alert: &PagerAlert| alert.triggered_at.is_none() && was_open();
-        let predecessor = holders
-            .notice_of_predecessor(incident.issue, channel)
-            .filter(|_| self.pager.is_notice);
-        let alert = if let Some(alert) = predecessor {
+        let predecessor = holders.notice_of_predecessor(incident.issue, channel);
+        let alert = if let Some(alert) = predecessor
+            && self.pager.is_notice
+        {
             alert
         } else if let Some(mut alert) = newest(&incident.merged).filter(is_migrated) {
             (alert.outage.opened_at, alert.state) = (outage.opened_at, AlertState::Open { repeat_at: None });
@@ -205,13 +206,11 @@ impl Share<'_> {
         } else {
             limit.admit(&entry.id, (issue, &outage.severity), self.route, now)
         };
-        match entry.batch {
-            Some(Batch::Storm(_)) => self.unsent.push(Unsent::of_entry(&entry, Reason::InStormSummary)),
-            Some(Batch::Installation(_)) => self
-                .unsent
-                .push(Unsent::of_entry(&entry, Reason::InInstallationSummary)),
-            None => {}
-        }
+        let reason = entry.batch.map(|batch| match batch {
+            Batch::Storm(_) => Reason::InStormSummary,
+            Batch::Installation(_) => Reason::InInstallationSummary,
+        });
+        self.unsent.extend(reason.map(|it| Unsent::of_entry(&entry, it)));
         if self
             .pager
             .alert
@@ -251,7 +250,9 @@ impl Share<'_> {
 
     fn acknowledge(&mut self) {
         self.set_state(AlertState::Acknowledged);
-        if let Some(alert) = self.pager.alert.clone().filter(|_| self.wants_end()) {
+        if let Some(alert) = self.pager.alert.clone()
+            && self.wants_end()
+        {
             let mut entry = self.entry(EventKind::Acknowledged, "");
             if status::is_open(self.incident.issue) && !entry.is_notice {
                 entry.incident_state = status::state(self.incident.issue);
@@ -294,7 +295,8 @@ impl Share<'_> {
     /// Makes the next failure repeat the trigger, in case somebody has resolved the alert
     /// meanwhile.
     fn expect_return(&mut self) {
-        if let Some(alert) = self.pager.alert.as_ref().filter(|_| self.repeats())
+        if let Some(alert) = &self.pager.alert
+            && self.repeats()
             && matches!(alert.state, AlertState::Open { .. })
         {
             let repeat_at = Some(later(alert.triggered_at.unwrap_or_default(), RETURN_INTERVAL));
@@ -362,75 +364,5 @@ impl Share<'_> {
             return affected::wants_end(self.incident.issue, self.route);
         }
         is_pager(&self.route.kind) || self.record.followers.contains(&self.route.id)
-    }
-
-    /// Returns the released key, with a suffix if an alert can be open under that.
-    fn unused_key(&self) -> AlertKey {
-        let channel = &self.route.id;
-        let plain = match self.pager.is_notice {
-            true => affected::key(self.incident.issue, self.route),
-            false => self.incident.own_key(self.record),
-        };
-        let is_taken = |key: &AlertKey| {
-            let is_sending = |entry: &Entry| entry.channel == *channel && self.key_of(entry).id() == key.id();
-            self.pagers.open_keys.is_taken(channel, key, self.now)
-                || self
-                    .pager
-                    .alert
-                    .as_ref()
-                    .is_some_and(|alert| alert.key.id() == key.id())
-                || self
-                    .record
-                    .pending()
-                    .any(|entry| entry.event == EventKind::Resolved && is_sending(entry))
-                || self.pagers.holders.is_held_by_others(channel, key, self.incident.issue)
-        };
-        let suffixed = (self.now.as_second()..).map(|second| plain.clone().with_suffix(second));
-        let unused = [plain.clone()].into_iter().chain(suffixed).find(|key| !is_taken(key));
-        unused.unwrap_or(plain)
-    }
-
-    /// Returns the entry for a page that no event has asked for just now.
-    fn entry_for_change(&self, outage: &Outage) -> Entry {
-        match &self.pager.alert {
-            _ if self.pager.is_notice => self.entry(EventKind::Opened, ""),
-            Some(alert) if alert.outage.opened_at < outage.opened_at => self.entry(EventKind::Reopened, ""),
-            Some(alert) if outage.severity < alert.outage.severity => {
-                self.entry(EventKind::MoreSevere, outage.severity.as_str())
-            }
-            Some(alert) if alert.state == AlertState::Acknowledged => {
-                self.entry(EventKind::Escalated, BEYOND_ACKNOWLEDGEMENT)
-            }
-            _ if outage.opened_at > self.incident.issue.created_or_zero() => self.entry(EventKind::Reopened, ""),
-            _ => self.entry(EventKind::Opened, ""),
-        }
-    }
-
-    fn entry(&self, event: EventKind, subject: &str) -> Entry {
-        // A channel gets nothing from before its start, and another replica's clock can be ahead.
-        let at = self.now.max(self.route.since);
-        Entry {
-            subject: subject.to_owned(),
-            is_notice: self.pager.is_notice,
-            ..self.record.entry(event, self.incident.issue, self.route, at)
-        }
-    }
-
-    /// An entry names its key only if that is not the incident's own.
-    fn push(&mut self, mut entry: Entry, key: &AlertKey) {
-        let is_plain = *key == self.incident.own_key(self.record) && entry.event != EventKind::CauseFound;
-        entry.alert = (!is_plain).then(|| key.clone());
-        self.record.push(entry);
-    }
-
-    fn is_trigger_of(&self, entry: &Entry, key: &AlertKey) -> bool {
-        entry.channel == self.route.id && entry.is_trigger() && self.key_of(entry).id() == key.id()
-    }
-
-    fn key_of(&self, entry: &Entry) -> AlertKey {
-        entry
-            .alert
-            .clone()
-            .unwrap_or_else(|| self.incident.own_key(self.record))
     }
 }

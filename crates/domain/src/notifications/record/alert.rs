@@ -49,12 +49,13 @@ pub struct Outage {
 ///
 /// | State | The pager | Next state |
 /// |---|---|---|
-/// | `Unsent` | has not answered the first trigger | `Open` or `Refused`. If a filter drops the trigger, the alert is forgotten |
+/// | `Unsent` | has not answered the first trigger | `Open` or `Refused` |
 /// | `Refused` | has no alert | `Unsent`, at `retry_at` or when the settings change |
 /// | `Open` | may ring, or somebody has acknowledged or resolved the alert there | `Acknowledged` |
-/// | `Acknowledged` | is quiet, unless another holder of the key still needs a person | none: the next page has a new key |
+/// | `Acknowledged` | is quiet, unless another holder needs a person | none: a page gets a new key |
 ///
-/// The incident can leave its alert in each state. The last holder of a key resolves it.
+/// An alert is forgotten if a filter drops its first trigger. The incident can leave its alert in
+/// each state. The last holder of a key resolves it.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum AlertState {

@@ -20,7 +20,7 @@ pub(super) fn facts(entry: &Entry, issue: &Issue, route: &Route) -> IncidentFact
     let spread = Impact::of(issue).spread.unwrap_or_default();
     let objects = objects(&spread, route);
     let names = objects.iter().map(|it| format!("{}/{}", it.namespace, it.name));
-    let names = Vec::from_iter(names.map(|name| name.trim_end_matches('/').to_owned()));
+    let names: Vec<_> = names.map(|name| name.trim_end_matches('/').to_owned()).collect();
     IncidentFacts {
         description: clean(&names.join(", ")),
         owner: objects.iter().find_map(|it| owner(&spread, it)).unwrap_or_default(),

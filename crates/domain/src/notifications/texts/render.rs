@@ -107,9 +107,10 @@ impl Sender<'_> {
         now: Timestamp,
     ) -> Message {
         let mut message = if entry.is_only_about_alert() {
-            let description = match entry.is_of_summary() {
-                true => "Its incidents have ended, or have their own alerts",
-                false => "Its incident has ended, or has a new alert",
+            let description = if entry.is_of_summary() {
+                "Its incidents have ended, or have their own alerts"
+            } else {
+                "Its incident has ended, or has a new alert"
             };
             let facts = IncidentFacts {
                 namespace: incident.issue.namespace().to_owned(),
@@ -398,9 +399,10 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             let message = fixes::outline(plan).map(|record| record.message);
             message.or_else(|| Some(plan.status.as_ref()?.result.clone()))
         }
-        E::Escalated if entry.subject == BEYOND_ACKNOWLEDGEMENT => Some(match triage::is_acknowledged(issue) {
-            true => "The outage affects namespaces in which the person who acknowledged it is no operator.".into(),
-            false => "Nobody has acknowledged the outage as it is now.".into(),
+        E::Escalated if entry.subject == BEYOND_ACKNOWLEDGEMENT => Some(if triage::is_acknowledged(issue) {
+            "The outage affects namespaces in which the person who acknowledged it is no operator.".into()
+        } else {
+            "Nobody has acknowledged the outage as it is now.".into()
         }),
         E::Escalated if entry.subject.is_empty() => {
             let action = issue.status.as_ref().map(|status| status.required_action.clone());

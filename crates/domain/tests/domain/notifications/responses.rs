@@ -45,9 +45,10 @@ fn spread_beyond_rights_pages_shared_channels() {
         case.send_all();
         assert_eq!(case.decide(&Triage::Acknowledge, &rights).send(), [Acknowledged; 3]);
         spread_to_bank(case.at(2));
-        let expected = match is_enough {
-            true => [vec![], vec![], vec![]],
-            false => [vec![Escalated, Resolved], vec![], vec![Escalated]],
+        let expected = if is_enough {
+            [vec![], vec![], vec![]]
+        } else {
+            [vec![Escalated, Resolved], vec![], vec![Escalated]]
         };
         assert_eq!(case.send_all(), expected);
     }
