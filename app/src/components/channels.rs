@@ -112,10 +112,12 @@ fn delivery_detail(delivery: &Delivery) -> String {
     let attempts = u64::from(delivery.attempts);
     let [at, next] = [Some(&delivery.at), delivery.next_attempt_at.as_ref()].map(|at| parse_time(at?));
     let wait = next.zip(at).map(|(next, at)| next - at).filter(|wait| *wait > 0);
-    let mut parts = vec![
-        event_label(delivery.event).to_owned(),
-        type_label(&delivery.kind).to_owned(),
-    ];
+    let event = if delivery.only_alert {
+        tr("Alert closed")
+    } else {
+        event_label(delivery.event)
+    };
+    let mut parts = vec![event.to_owned(), type_label(&delivery.kind).to_owned()];
     parts.extend((attempts > 1).then(|| plural(attempts, "attempt", "attempts")));
     parts.push(delivery.message.clone());
     parts.extend(wait.map(|wait| tr_format!("next attempt after {}", format_duration(wait))));

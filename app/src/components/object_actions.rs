@@ -93,10 +93,7 @@ fn assign_operation() -> Option<Operation> {
 }
 
 fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
-    let (verb, label, class) = match incident.acknowledged {
-        None => ("acknowledge", "Acknowledge", ""),
-        Some(_) => ("unacknowledge", "Unacknowledge", ""),
-    };
+    let acknowledged = incident.acknowledged.as_ref();
     let is_snoozed = incident.snoozed.is_some();
     let snooze = Form {
         consequence: view! { <p>{tr("Mutes this incident. Automation keeps running.")}</p> },
@@ -116,7 +113,8 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
         button: tr("Snooze incident").into(),
     };
     vec![
-        Operation::with_values(verb, label, class, Vec::new()),
+        Operation::one_click("acknowledge", "Acknowledge").filter(|_| acknowledged.is_none_or(|it| it.partial)),
+        Operation::one_click("unacknowledge", "Unacknowledge").filter(|_| acknowledged.is_some()),
         Operation::with_form("snooze", if is_snoozed { "Snooze again" } else { "Snooze" }, "", snooze),
         Operation::one_click("unsnooze", "End snooze").filter(|_| is_snoozed),
         assign_operation(),

@@ -107,7 +107,7 @@ fn add_changes(timeline: &mut TimelineBuilder, incident: &IncidentItem, audit: &
             add_change(timeline, kind, at, by, note);
         }
     };
-    if let Some(Acknowledged { by, at }) = &incident.acknowledged {
+    if let Some(Acknowledged { by, at, .. }) = &incident.acknowledged {
         unaudited("issue_acknowledged", Some(at), Some(by), "");
     }
     if let Some(Assigned { to, by, at }) = &incident.assigned {

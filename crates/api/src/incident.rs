@@ -295,6 +295,9 @@ pub struct Acknowledged {
     pub by: String,
     #[schema(format = DateTime)]
     pub at: String,
+    /// The outage affects namespaces in which this person is no operator. Their pagers still ring.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub partial: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

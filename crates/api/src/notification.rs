@@ -132,6 +132,9 @@ pub struct IncidentNotifications {
 #[serde(rename_all = "camelCase")]
 pub struct Delivery {
     pub event: EventKind,
+    /// The event `resolved` has only closed a summary, or an alert that a new one has replaced.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_alert: bool,
     /// The `id` of the channel.
     pub channel: String,
     #[serde(rename = "type")]

@@ -60,7 +60,10 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
     });
     let acknowledged = match incident.acknowledged.clone() {
         Some(acknowledged) => {
-            view! { {tr("by ")} {person_name(&acknowledged.by).to_owned()} ", " <Ago at=acknowledged.at /> }
+            let limit = acknowledged.partial.then(|| {
+                view! { <p class="faint">{tr("Only for that person's namespaces. The others can still be paged.")}</p> }
+            });
+            view! { {tr("by ")} {person_name(&acknowledged.by).to_owned()} ", " <Ago at=acknowledged.at /> {limit} }
         }
         None => view! { <span class="faint">{tr("no")}</span> },
     };

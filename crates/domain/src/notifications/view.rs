@@ -24,6 +24,7 @@ use opsdeck_resources::{ChannelType, Issue, Severity, moment};
 pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
     let delivery = |entry: Entry| Delivery {
         event: entry.event,
+        only_alert: entry.is_only_about_alert(),
         kind: entry.kind.to_string(),
         state: entry.state,
         at: time(&entry),

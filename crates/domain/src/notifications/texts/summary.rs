@@ -66,7 +66,10 @@ impl Sender<'_> {
         }));
         let rest = &sorted[lines.len()..];
         let names = rest.iter().map(|(_, it)| short_name(it));
-        let mut text = format!("This summary replaces {} messages.", ids.len());
+        let mut text = match ids.len() {
+            1 => "This summary replaces one message.".to_owned(),
+            count => format!("This summary replaces {count} messages."),
+        };
         if !rest.is_empty() {
             text += &format!(" Not listed below: {}", Vec::from_iter(names).join(", "));
         }

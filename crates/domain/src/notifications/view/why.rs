@@ -42,6 +42,7 @@ const LOOK_BACK: &str = "A pager selects it now. Look for a silence, a snooze or
 const SEE_SILENCES: &str = "Silences are set on the page Silences, or with `--silences`.";
 const END_SNOOZE: &str = "The snooze is set on the incident.";
 const CHECK_CHANNEL: &str = "Check the channel in Settings → Notifications.";
+const FEWER_SUMMARIES: &str = "With `group_pages: \"false\"` in the channel's `config`, only a storm is summarized.";
 const CHANGE_RULES: &str = "Change `rules` of a NotificationPolicy, or the chart value `notifications.slack.channels`.";
 
 /// The notification settings that apply to the incidents of one caller.
@@ -163,7 +164,7 @@ impl Setup<'_> {
                 "Only a message was sent, because the incident was not critical and the channel is no pager.",
                 "Select the incident for a pager in `rules` of a NotificationPolicy.",
             ),
-            Some(Batch::Storm(_)) => Paged.answer(&Reason::InStormSummary.to_string(), NO_SETTING),
+            Some(Batch::Storm(_)) => Paged.answer(&Reason::InStormSummary.to_string(), FEWER_SUMMARIES),
             None => Paged.answer("", ""),
         }
     }

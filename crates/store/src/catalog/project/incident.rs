@@ -12,7 +12,7 @@ use opsdeck_domain::{
     fixes,
     formats::text,
     incidents::{
-        correction, ending, owners, redaction, report, status,
+        correction, ending, owners, redaction, report, responses, status,
         triage::{comments, is_acknowledged, snoozed_until},
     },
     storage::wire,
@@ -99,6 +99,7 @@ fn acknowledged(issue: &Issue) -> Option<Acknowledged> {
     is_acknowledged(issue).then(|| Acknowledged {
         by: text(ACKNOWLEDGED_BY),
         at: text(ACKNOWLEDGED_AT),
+        partial: status::is_open(issue) && !responses::is_fully_acknowledged(issue),
     })
 }
 
@@ -271,6 +272,7 @@ mod tests {
         let ana = Acknowledged {
             by: "ana".into(),
             at: "2026-09-23T12:05:00Z".into(),
+            partial: false,
         };
         assert_eq!(incident_item(&marked(" True "), noon()).acknowledged, Some(ana));
         assert_eq!(incident_item(&marked("yes"), noon()).acknowledged, None);
