@@ -5,7 +5,7 @@
 # The node and COMMAND have their own network, mount and process namespaces. They cannot reach any
 # other host, and the kernel removes their processes, mounts and firewall rules when COMMAND ends.
 # The node has the images localhost/busybox:1, localhost/opsdeck and localhost/chatcli:stand-in,
-# and those of deploy/tests/shops. Logs are in target/node.
+# and those of deploy/tests/shops and deploy/tests/timeline. Logs are in target/node.
 # shellcheck source=scripts/env.sh
 source "$(dirname "$0")/env.sh"
 
@@ -159,9 +159,10 @@ import_shop_images() {
   local files=$STATE/image images=()
   cp --archive "$TOOLS/shop-$SHOP_PROGRAMS" $files
   cp --recursive deploy/tests/shops/programs $files/app
+  cp deploy/tests/timeline/programs/*.py $files/app
   cp "$(command -v coredns)" $files/usr/sbin
   for name in {client,coredns,nginx,operator,payments,postgres,redis}:stable carts:{1.0.0,2.0.0} \
-    orders:{1.4.0,1.4.1,1.5.0,2.0.0,2.1.0}; do
+    orders:{1.4.0,1.4.1,1.5.0,2.0.0,2.1.0} pricing:1.8.2 rentals:{3.2.0,3.2.1,3.3.0}; do
     images+=("[\"localhost/$name\"]" "$(shop_image_config "$name")")
   done
   import_image $files /dev/null "${images[@]}"

@@ -25,7 +25,7 @@ tools_of() {
     e2e | slow_e2e | every_page | shots) echo browser ;;
     dev_loop) echo browser trunk git ;;
     archive | size) echo curl nodejs ;;
-    tutorial | real_node | shops) echo node contract agents browser ;;
+    tutorial | real_node | shops | timeline) echo node contract agents browser ;;
     image) echo build "$(tools_of tutorial)" ;;
     upgrade) echo previous_release "$(tools_of tutorial)" ;;
     *) return 1 ;;
@@ -217,7 +217,10 @@ node_tests() {
 
 tutorial() { node_tests deploy/tests/test_tutorial.py; }
 
-real_node() { node_tests deploy/tests --ignore deploy/tests/shops --ignore deploy/tests/test_upgrade.py; }
+real_node() {
+  node_tests deploy/tests --ignore deploy/tests/shops --ignore deploy/tests/timeline \
+    --ignore deploy/tests/test_upgrade.py
+}
 
 # Builds the binary of the image, unless OPSDECK_STATIC_BIN names one. With a low priority, because
 # `make test-all` runs tests with deadlines at the same time.
@@ -244,4 +247,10 @@ upgrade() {
 shops() {
   finish_background
   node_tests deploy/tests/shops
+}
+
+# Alone, for the same reason. Without capture, so that a run that passes prints its table too.
+timeline() {
+  finish_background
+  node_tests deploy/tests/timeline --capture no
 }

@@ -183,7 +183,8 @@ def test_make_test_all_has_every_stage(clone):
         ("alerting", "crates/system-tests/tests/cluster/alerting"),
         ("cluster", "crates/system-tests :!*/alerting/*"),
         ("shops", "deploy/tests/shops"),
-        ("real_node", "deploy/tests :!*/shops/*"),
+        ("timeline", "deploy/tests/timeline"),
+        ("real_node", "deploy/tests :!*/shops/* :!*/timeline/*"),
         ("e2e", "end2end/tests contract conformance"),
     ],
 )

@@ -1,0 +1,1 @@
+"""One application on the real node, in which ordinary events happen one after another."""
