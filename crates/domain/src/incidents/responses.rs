@@ -6,6 +6,7 @@
 
 use super::{
     impact::{self, Impact},
+    origin,
     status::{closed_at, is_open, opened_at, outage},
     triage,
 };
@@ -282,6 +283,10 @@ impl<'a> Concern<'a> {
     fn responded(&self, response: Response) -> impl Iterator<Item = &'a Issue> {
         // Whoever has answered a later incident has not seen the page of the root.
         let earlier = self.joined.iter().filter(|it| failed_at(it) <= opened_at(self.issue));
+        // Whoever has answered another fault of a victim has not seen this one. The members of a
+        // shared change or error all have the same.
+        let is_shared = origin::problem(self.issue).has_parts();
+        let earlier = earlier.filter(move |it| is_shared || !origin::has_own_cause(it));
         let issues = [self.issue].into_iter().chain(earlier.copied());
         issues.filter(move |issue| {
             let counts = |it: Values| it.severity <= *self.severity && it.rights.include(&self.namespaces, issue);

@@ -29,6 +29,8 @@ async fn node_incident_moves_once_without_page() {
     let page = json!({
         "id": "msg_1", "event": "opened", "at": now, "channel": channel, "type": "pagerduty", "state": "sent",
     });
+    let mut answer = page.clone();
+    (answer["id"], answer["event"]) = ("msg_2".into(), "acknowledged".into());
     let seen = json!({"phase": "open", "severity": "critical", "isAcknowledged": true});
     let mut annotations = snoozed();
     for (key, value) in [
@@ -39,7 +41,7 @@ async fn node_incident_moves_once_without_page() {
         ),
         (
             "opsdeck.io/notifications",
-            json!({"seen": seen, "events": 2, "deliveries": [page], "followers": [channel]}),
+            json!({"seen": seen, "events": 2, "deliveries": [page, answer], "followers": [channel]}),
         ),
     ] {
         annotations[key] = value.to_string().into();
