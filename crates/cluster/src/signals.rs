@@ -133,6 +133,7 @@ impl Sampler {
     /// Reads the sources that are due, and adds all that is known to the cluster.
     pub async fn add_to(&mut self, cluster: &mut Cluster, now: Timestamp) {
         let reads_all = self.pace == Pace::Terminal && self.next_round.is_none();
+        self.logs.reads_history = reads_all;
         if self.next_round.is_none_or(|next| next <= Instant::now()) {
             // The calls that ConfigMaps show decide which workloads are urgent.
             cluster.config_hosts = self.config_hosts.hosts();
@@ -149,7 +150,10 @@ impl Sampler {
         let starts = starts.collect();
         let retention = Retention { now, starts };
         self.signals.prune(&retention);
-        self.logs.counts.prune(&retention);
+        // The diagnosis has yet to tell which of the older counts it needs.
+        if !reads_all {
+            self.logs.counts.prune(&retention);
+        }
         self.copy_to(cluster);
     }
 

@@ -101,6 +101,7 @@ pub use crate::{
         messages::matching_message_ids,
         prohibitions::is_meant_to_stay,
         records::{Record as LogRecord, records as log_records},
+        sampled::is_same_error,
         stacks::is_stack_frame,
         team::LogRules,
     },
@@ -155,5 +156,7 @@ pub use crate::{
         helm::{ReleaseState, release_state},
         next_run,
     },
-    signals::{LogCounts, MAX_SIGNAL_AGE, MetricsSource, Point, Retention, SIGNAL_WINDOW, Series, Signals},
+    signals::{
+        LogCounts, MAX_LOG_HISTORY, MAX_SIGNAL_AGE, MetricsSource, Point, Retention, SIGNAL_WINDOW, Series, Signals,
+    },
 };

@@ -92,6 +92,7 @@ pub(crate) fn check(index: &Index<'_>) -> Checked {
     let mut symptoms: Vec<Symptom> = found.map(nodes::blame_cordoned_node).collect();
 
     // These rules need the symptoms of the ones above them.
+    logs::date_errors(index, &mut symptoms);
     logs::explain_missing_objects(index, &mut symptoms);
     nodes::blame_network_plugin(index, &mut symptoms);
     nodes::join_common_faults(index, &mut symptoms);

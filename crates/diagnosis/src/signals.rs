@@ -1,5 +1,6 @@
 //! Short time series of workloads and nodes, from metrics and from the lines of logs.
 
+mod episodes;
 pub(crate) mod log_counts;
 mod series;
 
@@ -11,7 +12,10 @@ use std::{
 use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
-pub(crate) use self::log_counts::{ContainerCounts, INTERVAL, Pattern};
+pub(crate) use self::{
+    episodes::{Episode, Episodes, Trials},
+    log_counts::{ContainerCounts, INTERVAL, Message, Pattern},
+};
 pub use self::{
     log_counts::LogCounts,
     series::{Point, Series},
@@ -20,6 +24,8 @@ use crate::model::{ResourceRef, Signal};
 
 /// Signals and counts of logs cover this time before a diagnosis.
 pub const SIGNAL_WINDOW: SignedDuration = SignedDuration::from_mins(15);
+/// A single diagnosis reads logs this far back, to find the start of a lasting fault.
+pub const MAX_LOG_HISTORY: SignedDuration = SignedDuration::from_hours(1);
 /// A series that has ended earlier tells nothing about the present.
 pub const MAX_SIGNAL_AGE: SignedDuration = SignedDuration::from_mins(5);
 /// This time before and after the start of a problem is kept for as long as the problem lasts.

@@ -3,14 +3,15 @@
 files:
   bounds: crates/diagnosis/src/expected/bounds.rs
   deviations: crates/diagnosis/src/rules/signals/deviations.rs
+  errors: crates/diagnosis/src/rules/signals/errors.rs
   moves: crates/diagnosis/src/rules/moves.rs
   nodes: crates/diagnosis/src/expected/nodes.rs
   node: crates/diagnosis/src/facts/node.rs
   rounds: crates/cluster/src/signals.rs
   shift: crates/diagnosis/src/rules/signals/shift.rs
   signals: crates/diagnosis/src/rules/signals.rs
-  steady: crates/diagnosis/src/rules/signals/steady.rs
   time: crates/diagnosis/src/model/time.rs
+  totals: crates/diagnosis/src/rules/signals/totals.rs
   usage: crates/diagnosis/src/rules/signals/usage.rs
   waiting: crates/diagnosis/src/rules/waiting.rs
 pages:
@@ -21,7 +22,7 @@ pages:
       | Share of failed requests | {deviations::FAILURES} | {deviations::FAILURES.1%} of all requests |
       | Share of rejected requests | {deviations::REJECTIONS} | {deviations::REJECTIONS.1%} of all requests |
       | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it lasts {deviations::MIN_DELAY_TIME} |
-      | Lines of one error | {deviations::ERRORS} | {deviations::ERRORS.1} a minute |
+      | Lines of one error | {errors::ERRORS} | {errors::ERRORS.1} a minute |
       | TCP retransmits of a node whose pods are slow or fail | {deviations::RETRANSMITS} | {deviations::RETRANSMITS.1} a second |
 
       The new level must also be {shift::PEAK_FACTOR} times the usual peaks. It needs this much data:
@@ -35,7 +36,7 @@ pages:
       | Situation | Share of the requests |
       |---|---|
       | At any time; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {deviations::MOST_REQUESTS%} fail |
-      | For half a minute, within {steady::MAX_CHANGE_AGE} of a change | {steady::MIN_FAILED_SHARE%} fail |
+      | At least {totals::MIN_FAILED_REQUESTS} requests fail, for half a minute; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {totals::MIN_FAILED_SHARE%} fail |
       | One pod logs an error, and another does not | {deviations::FAILURES.1%} fail |
       | In a new pod | {deviations::NEARLY_ALL_REQUESTS%} are rejected |
       | In a new pod whose log names the reason | {deviations::REJECTIONS.1%} are rejected |
@@ -49,9 +50,9 @@ pages:
     errors: |
       | Error | Is a problem |
       |---|---|
-      | One that rises after {deviations::MIN_QUIET_TIME} of logs | after {deviations::MIN_ERROR_SECONDS} s |
-      | An exception for half a minute, within {steady::MAX_CHANGE_AGE} of a change | from {steady::OF_EXCEPTIONS} lines a minute, with at most {steady::OF_EXCEPTIONS.1} other lines for each |
-      | Another error in the same situation | from {steady::OF_OTHER_ERRORS} lines a minute, with at most {steady::OF_OTHER_ERRORS.1} other lines for each |
+      | One that rises after {errors::MIN_QUIET_TIME} of logs | after {errors::MIN_ERROR_SECONDS} s |
+      | An exception for half a minute that began with a change | from {totals::OF_EXCEPTIONS} lines a minute, with at most {totals::OF_EXCEPTIONS.1} other lines for each |
+      | Another error in the same situation | from {totals::OF_OTHER_ERRORS} lines a minute, with at most {totals::OF_OTHER_ERRORS.1} other lines for each |
     usage: |
       | Use | Is reported |
       |---|---|

@@ -108,12 +108,13 @@ impl Collector {
     }
 
     fn add_other(&mut self, kind: &str, version: Option<&str>, object: Object<'_>) -> Result<Vec<String>, String> {
-        let object = with_type(object.into_value(), kind, version.unwrap_or("v1"))?;
+        let mut object = with_type(object.into_value(), kind, version.unwrap_or("v1"))?;
         if kind == "Lease" {
             self.clock.add_heartbeat(&object["spec"]["renewTime"]);
         }
         if kind == "ConfigMap" && object["apiVersion"] == "v1" {
             self.add_hosts(&object);
+            note_keys(&mut object);
         }
         repair::add(&mut self.cluster, kind, object)
     }
@@ -237,4 +238,20 @@ fn has_state(kind: &str, outline: &Outline) -> bool {
         metadata.deletion_timestamp.is_string() || (kind == "Secret" && metadata.creation_timestamp.is_string())
     });
     outline.status.is_object() || kind == "Event" || has_times
+}
+
+/// The diagnosis keeps only the metadata of a ConfigMap, and reads its keys from the managed
+/// fields, which kubectl leaves out by default.
+fn note_keys(config_map: &mut Value) {
+    let data = config_map["data"].as_object().into_iter().flatten();
+    let keys: serde_json::Map<_, _> = data
+        .map(|(key, _)| (format!("f:{key}"), serde_json::json!({})))
+        .collect();
+    if let Some(metadata) = config_map.get_mut("metadata").and_then(Value::as_object_mut)
+        && !keys.is_empty()
+    {
+        metadata
+            .entry("managedFields")
+            .or_insert(serde_json::json!([{"fieldsV1": {"f:data": keys}}]));
+    }
 }

@@ -7,7 +7,7 @@ use http::StatusCode;
 use hyper::body::Bytes;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use opsdeck_diagnosis::{Cluster, ContainerRef, LogCounts, LogRules, LogTarget, SIGNAL_WINDOW};
+use opsdeck_diagnosis::{Cluster, ContainerRef, LogCounts, LogRules, LogTarget, MAX_LOG_HISTORY, SIGNAL_WINDOW};
 use opsdeck_masking::Credentials;
 use std::{
     cell::LazyCell,
@@ -37,6 +37,8 @@ pub(super) struct LogSampler {
     pub(super) rules: LogRules,
     /// The namespaces whose latest read was forbidden.
     pub(super) refused: BTreeSet<String>,
+    /// A command has not seen the start of a lasting fault, so its first round reads further back.
+    pub(super) reads_history: bool,
     containers: BTreeMap<ContainerRef, Progress>,
 }
 
@@ -154,6 +156,7 @@ impl LogSampler {
         progress.has_start |= read.with_start;
         let (window, lines) = match read.is_short {
             true => (SHORT_READ_TIME, SHORT_READ_LINES),
+            false if self.reads_history => (MAX_LOG_HISTORY, MAX_LINES),
             false => (SIGNAL_WINDOW, MAX_LINES),
         };
         // The time before the start must not count as a time without errors.

@@ -7,6 +7,7 @@ mod cluster;
 mod decisions;
 mod deployments;
 mod expect;
+mod history;
 mod judge;
 mod logs;
 mod metrics;
@@ -152,6 +153,7 @@ replays! {
     one_tenants_dns_errors_never_blame_coredns,
     only_client_of_full_database_restarts,
     only_replica_awaiting_joining_node_is_quiet,
+    other_error_is_no_relapse,
     other_exit_code_withdraws_more_memory,
     outage_beyond_acknowledged_namespace_rings,
     outage_during_restart_pages,
@@ -163,6 +165,7 @@ replays! {
     preempted_pool_without_successors_pages_once,
     preview_that_never_starts_does_not_page,
     probes_ending_pod_after_pod_name_maximum,
+    probes_stopping_overloaded_pods_keep_one_cause,
     proxy_of_unready_server_pages_early,
     punctual_backup_is_quiet,
     quick_restart_gets_no_move,
@@ -260,6 +263,7 @@ replays! {
     zone_with_only_broker_takes_its_clients,
     #[slow]
     // Large clusters and long timelines, which take more than about three seconds each.
+    answer_to_other_fault_acknowledges_no_root,
     bad_chart_is_one_incident,
     base_image_without_certificates_is_one_incident,
     breaking_security_context_is_set_back,
@@ -331,6 +335,7 @@ replays! {
     restart_withdraws_nothing,
     returned_zone_without_room_pages,
     returning_database_pages_nobody,
+    returning_fault_names_its_earlier_incident,
     returning_node_keeps_clients_of_its_pods,
     returning_zone_awaits_slow_scheduler,
     returning_zone_pages_nobody,
@@ -340,6 +345,7 @@ replays! {
     routine_work_in_busy_cluster_is_quiet,
     running_job_holding_locks_is_named,
     same_error_in_several_teams_pages_once,
+    same_error_is_a_relapse,
     scaling_withdraws_nothing,
     series_ending_with_repair_pages_nobody,
     slow_hotfix_withdraws_proposal,

@@ -205,10 +205,19 @@ impl Outcome {
             .into_iter()
             .filter_map(|change| change.reason);
         let fact = reasons.fold(fact.to_string(), |text, reason| text + " " + &reason);
+        let stored = snapshot.insight_of(issue).map(report::stored).unwrap_or_default();
+        let suspects = opsdeck_domain::incidents::changes::stored(issue).into_iter();
+        let suspects: Vec<_> = suspects
+            .filter(|it| it.blame.is_some())
+            .map(|it| it.summary().to_string())
+            .collect();
         let resolution = issue.status.as_ref().map_or("", |status| &status.resolution);
         let resource = &issue.spec.resource;
         fields([
             ("at", self.time(issue.created())),
+            ("began", self.time(Some(status::outage(issue).began_at))),
+            ("evidence", report::deciding_line(&stored).into()),
+            ("suspects", suspects.join("; ")),
             ("kind", resource.kind.clone()),
             ("object", object_name(&resource.namespace, &resource.name)),
             ("cause", origin::cause(issue).unwrap_or_default().into()),

@@ -7,6 +7,8 @@ use crate::model::time::TIME_TOLERANCE;
 
 /// A change that has worked for this long is not the reason for a problem.
 pub(crate) const PROVEN_AFTER: SignedDuration = SignedDuration::from_mins(15);
+/// After so much time with successful requests, its time alone no longer speaks against a change.
+const SERVED_LONG_ENOUGH: SignedDuration = SignedDuration::from_mins(2);
 /// The oldest change that is reported, if its effect can be late or the start is unknown.
 pub(crate) const MAX_CHANGE_AGE: SignedDuration = SignedDuration::from_hours(24);
 /// The longest usual time from a change to its problem.
@@ -46,6 +48,8 @@ pub struct Facts {
     pub distance: Distance,
     /// The time from its taking effect to the problem. Negative if the problem is older.
     pub healthy_time: Option<SignedDuration>,
+    /// The part of that time in which requests are known to have succeeded.
+    pub served_time: SignedDuration,
     /// Pods without the change work, and none with it does.
     pub splits_pods: bool,
     /// It shows only later, as a lower limit does under load.
@@ -72,6 +76,7 @@ impl Facts {
             fit,
             distance,
             healthy_time,
+            served_time: SignedDuration::ZERO,
             splits_pods: false,
             acts_late: false,
             is_by_opsdeck: false,
@@ -89,7 +94,9 @@ pub fn weigh(facts: &Facts) -> Option<Weight> {
     };
     let longest = if facts.acts_late { MAX_DELAY } else { PROVEN_AFTER };
     let is_timely = (facts.healthy_time).is_none_or(|time| (-TIME_TOLERANCE..=longest).contains(&time));
-    if facts.is_by_opsdeck || !(is_timely || facts.splits_pods) {
+    let has_evidence = facts.splits_pods || facts.fit > Fit::Possible;
+    let has_worked = !has_evidence && !facts.acts_late && facts.served_time >= SERVED_LONG_ENOUGH;
+    if facts.is_by_opsdeck || has_worked || !(is_timely || facts.splits_pods) {
         return None;
     }
     let nearness = match facts.healthy_time {
@@ -102,7 +109,6 @@ pub fn weigh(facts: &Facts) -> Option<Weight> {
         Distance::Dependency => 1,
         Distance::Neighbor => 0,
     };
-    let has_evidence = facts.splits_pods || facts.fit > Fit::Possible;
     Some(Weight {
         score: fit + nearness + place,
         blame: if has_evidence { Blame::Evidence } else { Blame::Time },

@@ -1,18 +1,23 @@
-//! The errors that workloads without a problem keep logging.
+//! The open errors of the workloads that lose no requests.
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
-use super::counted;
+use super::{counted, logs::shorten};
 use crate::{
-    facts::Cluster,
-    logs::{built_in::remedy, judge::is_incidental},
+    facts::{
+        Cluster, Workload,
+        pod::{containers, is_ready},
+        workload::workloads,
+    },
+    logs::{built_in::remedy, grouping::signature, judge::is_incidental, summary::Summary},
     model::{
-        ResourceRef,
+        Evidence, ResourceRef,
         clue::{Clue, Fact, Novelty, Weight},
     },
+    signals::Message,
 };
 
 const MIN_COUNT: u32 = 5;
@@ -39,24 +44,85 @@ impl Hint {
 }
 
 /// Returns one hint for each workload that is not among `concerned`, the most telling one first.
-pub(crate) fn find(cluster: &Cluster, concerned: &BTreeSet<&ResourceRef>, now: Timestamp) -> Vec<Hint> {
+/// `shown` has the lines that problems quote, each with its namespace.
+pub(crate) fn find(
+    cluster: &Cluster,
+    concerned: &BTreeSet<&ResourceRef>,
+    shown: &[(&str, &str)],
+    now: Timestamp,
+) -> Vec<Hint> {
+    let counted: BTreeSet<_> = cluster.log_counts.workloads().collect();
+    let mut found: Vec<_> = counted
+        .iter()
+        .map(|&it| (it.clone(), of_counts(cluster, it, now)))
+        .collect();
+    if cluster.logs.pods().next().is_some() {
+        let others = workloads(cluster).into_iter();
+        let others = others.filter(|it| !it.is_batch() && !counted.contains(&it.resource));
+        found.extend(others.map(|it| (it.resource.clone(), without_times(cluster, &it))));
+    }
+    let key = |namespace: &str, line: &str| (namespace.to_owned(), signature(line.lines().next().unwrap_or_default()));
+    let mut known: BTreeSet<_> = shown.iter().map(|(namespace, line)| key(namespace, line)).collect();
     let mut errors = Vec::new();
-    for workload in cluster.log_counts.workloads().filter(|it| !concerned.contains(it)) {
-        let facts = counted::facts(cluster, workload, None).into_iter();
-        let lasting = facts.rev().filter(|fact| is_lasting(fact, now));
-        if let Some(mut fact) = lasting.max_by_key(rank) {
-            // The counted part of the log can begin between two attempts.
-            fact.traits.novelty = Novelty::Unknown;
-            fact.evidence.source = phrase!("log of {}", workload);
-            errors.push((workload, fact));
+    for (workload, facts) in found.into_iter().filter(|(it, _)| !concerned.contains(it)) {
+        let key = |fact: &Fact| key(&workload.namespace, &fact.evidence.text);
+        let new = facts.into_iter().rev().filter(|it| !known.contains(&key(it)));
+        let Some(mut fact) = new.max_by_key(rank) else { continue };
+        // Static pods have no common owner.
+        if workload.kind == "Pod" {
+            known.insert(key(&fact));
         }
+        // The counted part of the log can begin between two attempts.
+        fact.traits.novelty = Novelty::Unknown;
+        fact.evidence.source = phrase!("log of {}", workload);
+        errors.push((workload, fact));
     }
     errors.sort_by_key(|(_, fact)| Reverse(rank(fact)));
-    let hints = errors.into_iter().map(|(workload, fact)| Hint {
-        resource: workload.clone(),
+    let hints = errors.into_iter().map(|(resource, fact)| Hint {
+        resource,
         error: fact.into(),
     });
     hints.collect()
+}
+
+/// Returns the lasting errors, oldest first.
+fn of_counts(cluster: &Cluster, workload: &ResourceRef, now: Timestamp) -> Vec<Fact> {
+    let mut facts = Vec::new();
+    for (container, counts) in cluster.log_counts.containers(workload) {
+        let open = counts.messages().filter(|(_, it)| goes_on(it, now));
+        facts.extend(open.filter_map(|(_, it)| counted::fact(workload, container, counts, &it, None)));
+    }
+    facts.retain(is_repeated);
+    facts.sort_by_key(|fact| fact.evidence.time);
+    facts
+}
+
+/// Returns the errors that are repeated up to the end of a log whose lines have no times.
+fn without_times(cluster: &Cluster, workload: &Workload<'_>) -> Vec<Fact> {
+    let mut facts = Vec::new();
+    let pod = workload.pods.iter().find(|pod| is_ready(pod));
+    for container in pod
+        .into_iter()
+        .flat_map(|pod| containers(pod))
+        .filter(|it| it.is_running())
+    {
+        let [_, lines] = cluster.logs.runs(&container.reference()).unwrap_or_default();
+        let log = Summary::of(lines, &[], |_| Novelty::Unknown);
+        let repeated = log
+            .distinct()
+            .filter(|it| it.count >= MIN_COUNT && it.last_time.is_none());
+        let open = repeated.filter(|it| it.traits.weight >= Weight::Error && log.ends_with(it));
+        facts.extend(open.map(|fact| {
+            Fact {
+                evidence: Evidence::log(ResourceRef::of(container.pod), shorten(&log.quote(fact)))
+                    .in_container(&container.status.name),
+                count: fact.count,
+                last_time: None,
+                traits: fact.traits,
+            }
+        }));
+    }
+    facts
 }
 
 /// Errors that working programs also log, such as those about telemetry, come last.
@@ -64,7 +130,13 @@ fn rank(fact: &Fact) -> (bool, i32) {
     (!is_incidental(&fact.evidence.text), fact.traits.score())
 }
 
-fn is_lasting(fact: &Fact, now: Timestamp) -> bool {
+/// A program that tries again every few minutes does other work between its attempts.
+fn goes_on(error: &Message<'_>, now: Timestamp) -> bool {
+    let is_retried = !error.latest.has_lasted() && error.usual_since() < error.latest.start;
+    (error.is_open() || is_retried) && now.duration_since(error.latest.last) <= MAX_PAUSE
+}
+
+fn is_repeated(fact: &Fact) -> bool {
     let Some((first, last)) = fact.evidence.time.zip(fact.last_time) else {
         return false;
     };
@@ -72,5 +144,4 @@ fn is_lasting(fact: &Fact, now: Timestamp) -> bool {
     fact.traits.weight >= Weight::Error
         && fact.count >= if has_pauses { MIN_COUNT_WITH_PAUSES } else { MIN_COUNT }
         && last.duration_since(first) >= MIN_DURATION
-        && now.duration_since(last) <= MAX_PAUSE
 }

@@ -127,7 +127,7 @@ fn of_workload(index: &Index<'_>, workload: &Workload<'_>, start: Option<Timesta
         facts = counted::facts(index.cluster, &workload.resource, start);
     }
     // A recording can have the whole logs of ready pods, and lines without times are not counted.
-    if facts.is_empty() {
+    if facts.is_empty() && !counted::has_messages(index.cluster, &workload.resource) {
         let ready = workload.pods.iter().filter(|pod| is_ready(pod)).take(MAX_PODS);
         for container in ready.flat_map(|pod| containers(pod)).filter(ContainerView::is_running) {
             facts.extend(of_container(&container, &runs::read(index, &container, false).summary));
@@ -285,12 +285,10 @@ fn of_observers(index: &Index<'_>, symptom: &Symptom, subjects: &[&Workload<'_>]
         .into_iter()
         .flat_map(|namespace| counts.with_errors_in(namespace))
         .filter(|observer| {
-            let mut errors = counts
-                .containers(observer)
-                .flat_map(|(_, counts)| counts.patterns.values());
+            let mut errors = counts.open_errors(observer);
             *observer != object
                 && !symptom.affected.contains(observer)
-                && errors.any(|error| names_object(&error.example))
+                && errors.any(|error| names_object(error.line()))
         });
     for observer in observers.filter_map(|it| index.workload(it)).take(MAX_OBSERVERS) {
         for mut fact in of_workload(index, observer, symptom.start()) {

@@ -121,8 +121,11 @@ impl Baseline {
             .log_counts
             .of_container(&workload.resource, &container.status.name);
         if let Some(counts) = counts {
-            let patterns = counts.patterns.iter().chain(&counts.warnings);
-            messages.extend(patterns.map(|(signature, pattern)| (*signature, is_usual(Some(pattern.time)))));
+            messages.extend(
+                counts
+                    .messages()
+                    .map(|(signature, it)| (signature, is_usual(Some(it.usual_since())))),
+            );
         }
         for &pod in workload.pods.iter().filter(|pod| is_ready(pod) && !has_restarted(pod)) {
             let Some(twin) = containers(pod).find(|other| other.status.name == container.status.name) else {

@@ -1,5 +1,6 @@
 //! Access to the state of Jobs.
 
+use jiff::Timestamp;
 use k8s_openapi::api::batch::v1::{Job, JobCondition};
 
 /// Returns a condition of a Job if it is true.
@@ -8,6 +9,10 @@ pub(crate) fn condition<'a>(job: &'a Job, type_: &str) -> Option<&'a JobConditio
     conditions
         .iter()
         .find(|condition| condition.type_ == type_ && condition.status == "True")
+}
+
+pub(crate) fn failed_at(job: &Job) -> Option<Timestamp> {
+    Some(condition(job, "Failed")?.last_transition_time.as_ref()?.0)
 }
 
 pub(crate) fn has_ended(job: &Job) -> bool {

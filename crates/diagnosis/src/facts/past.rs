@@ -90,6 +90,19 @@ impl Past {
             .is_some_and(|it| it.reported.contains_key(&problem))
     }
 
+    /// Returns whether the last diagnosis has reported a workload for its requests or its errors.
+    pub(crate) fn has_measured_problem(&self, resource: &ResourceRef) -> bool {
+        self.measured_problems(resource).next().is_some()
+    }
+
+    /// Returns the starts of those problems.
+    pub(crate) fn measured_problems(&self, resource: &ResourceRef) -> impl Iterator<Item = Option<Timestamp>> {
+        let later = self.reported.range((resource.clone(), Cause::ALL[0])..);
+        let own = later.take_while(move |((object, _), _)| object == resource);
+        own.filter(|((_, cause), _)| cause.is_measured())
+            .map(|(_, since)| *since)
+    }
+
     pub(crate) fn has_reported(&self, resource: &ResourceRef, cause: Cause) -> bool {
         self.reported.contains_key(&(resource.clone(), cause))
     }

@@ -1,6 +1,9 @@
 //! The signals that the objects give, and the facts that the other sources need about workloads.
 
-use std::collections::{BTreeMap, BTreeSet};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
@@ -19,6 +22,7 @@ use crate::{
 
 /// A value that stays the same gets a new point after this time, because a gap means "unknown".
 const REPEAT_AFTER: SignedDuration = SignedDuration::from_mins(1);
+const HEALTHY_RATIO: f64 = 0.9;
 
 /// Adds the ready replicas and the restarts of each workload.
 pub fn add_workload_states(signals: &mut Signals, cluster: &Cluster, now: Timestamp) {
@@ -80,6 +84,17 @@ impl Cluster {
     pub fn series(&self, resource: &ResourceRef, signal: Signal) -> Series {
         let measured = self.metric(resource, signal).cloned();
         measured.unwrap_or_else(|| self.log_counts.series(resource, signal))
+    }
+
+    /// Returns the time within a period in which the requests to a workload have succeeded.
+    pub(crate) fn served_time(&self, workload: &ResourceRef, period: Range<Timestamp>) -> SignedDuration {
+        let ratios = self.series(workload, Signal::SuccessRatio).within(period);
+        let healthy = ratios
+            .windows(2)
+            .filter(|pair| pair.iter().all(|it| it.value >= HEALTHY_RATIO));
+        healthy
+            .map(|pair| pair[1].time.duration_since(pair[0].time).min(REPEAT_AFTER))
+            .sum()
     }
 
     /// Returns a measured series, unless it has ended and the logs continue it.

@@ -136,12 +136,9 @@ pub(crate) fn errors_since(index: &Index<'_>, workload: &Workload<'_>, start: Ti
         errors.extend(found.take(MAX_RECENT_ERRORS).map(example));
     }
     if errors.is_empty() {
-        let patterns = cluster
-            .log_counts
-            .containers(&workload.resource)
-            .flat_map(|(_, it)| it.patterns.values());
-        let new = patterns.filter(|it| is_recent(it.time));
-        errors.extend(new.take(MAX_RECENT_ERRORS).map(|it| it.example.clone()));
+        let open = cluster.log_counts.open_errors(&workload.resource);
+        let new = open.filter(|it| is_recent(it.latest.start));
+        errors.extend(new.take(MAX_RECENT_ERRORS).map(|it| it.line().to_owned()));
     }
     errors.dedup();
     errors

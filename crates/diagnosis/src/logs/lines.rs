@@ -9,6 +9,7 @@ pub use super::formats::Level;
 use super::{
     fields::Fields,
     formats::{FORMATS, Header},
+    requests::Request,
     times::{Clock, LoggedTime},
 };
 
@@ -62,6 +63,11 @@ impl<'a> Line<'a> {
             let known = fields.known();
             is_verbose = is_json || (known.has_error && text.len() > MAX_QUOTED_FIELDS_BYTES);
             (header.time, header.level, message) = (known.time, known.level, known.message);
+            // Some libraries log each response at one level, also with its error.
+            let has_failed = || Request::of(trimmed).status.is_some_and(|status| status >= 500);
+            if known.has_error && header.level != Some(Level::Fatal) && has_failed() {
+                header.level = Some(Level::Error);
+            }
             // A collector wraps the line of a program.
             if let (None, Some(wrapped)) = (header.level, &message) {
                 let inner = read_header(wrapped, false);

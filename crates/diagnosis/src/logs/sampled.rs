@@ -53,6 +53,13 @@ pub(crate) fn signature_of(record: &Record<'_>) -> u64 {
     signature(&heading(record))
 }
 
+/// Returns whether two quotes are of one error: they differ only in numbers and identifiers, or
+/// have the same known cause.
+pub fn is_same_error(one: &str, other: &str) -> bool {
+    let key = |quote: &str| signature(quote.lines().next().unwrap_or_default());
+    key(one) == key(other) || cause(one).is_some_and(|known| cause(other) == Some(known))
+}
+
 /// Returns the message of a line without time if it reports an error.
 pub(crate) fn error_text(text: &str) -> Option<String> {
     let record = Record::of(text);

@@ -317,6 +317,11 @@ impl Summary {
         self.facts.iter().find(|fact| fact.pattern == pattern)
     }
 
+    /// Returns whether an error is among the last records, and no success has ended it.
+    pub(crate) fn ends_with(&self, fact: &LogFact) -> bool {
+        !fact.traits.has_ended && self.records.len() - fact.last_record <= 2 * LAST_RECORDS
+    }
+
     /// Returns whether the program has logged routine work after the last record of a fact.
     pub(crate) fn has_gone_on(&self, fact: &LogFact) -> bool {
         let mut later = self.records[fact.last_record..].iter();

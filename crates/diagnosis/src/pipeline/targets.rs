@@ -15,7 +15,7 @@ use crate::{
     },
     logs::{lines::split_time, records::with_times},
     model::{ContainerRef, ResourceRef},
-    signals::SIGNAL_WINDOW,
+    signals::{MAX_LOG_HISTORY, SIGNAL_WINDOW},
 };
 
 /// Two pods show whether an error is that of one pod.
@@ -197,7 +197,7 @@ impl Cluster {
             return;
         }
         let (mut counts, mut by_namespace) = (self.log_counts.clone(), HashMap::new());
-        let earliest = now.checked_sub(SIGNAL_WINDOW).unwrap_or(now);
+        let earliest = now.checked_sub(MAX_LOG_HISTORY).unwrap_or(now);
         for workload in workloads(self).iter().filter(|workload| !workload.is_batch()) {
             let of_namespace = by_namespace.entry(workload.resource.namespace.clone());
             let credentials = of_namespace.or_insert_with_key(|namespace| self.credentials(namespace));

@@ -139,9 +139,8 @@ fn only_client<'i, 'a>(index: &'i Index<'a>, symptom: &Symptom, author: &'i Work
         })
     };
     let is_refused = |it: &Workload<'a>| {
-        let containers = index.cluster.log_counts.containers(&it.resource);
-        let mut errors = containers.flat_map(|(_, counts)| counts.patterns.values());
-        errors.any(|error| built_in::cause(&error.example) == Some(Cause::DatabaseConnectionsExhausted))
+        let mut errors = index.cluster.log_counts.open_errors(&it.resource);
+        errors.any(|error| built_in::cause(error.line()) == Some(Cause::DatabaseConnectionsExhausted))
     };
     let affected = symptom.affected.iter().filter_map(|it| index.workload(it));
     clients.extend(affected.filter(|it| is_client(it) && (is_refused(it) || !calls_client(it))));

@@ -26,8 +26,20 @@ impl Diagnosis {
             .iter()
             .chain(&self.unsettled)
             .filter(|it| it.is_relevant());
+        let evidence = relevant
+            .clone()
+            .flat_map(|it| &it.evidence)
+            .map(|it| (&it.object, &it.text));
+        let clues = relevant
+            .clone()
+            .flat_map(|it| &it.clues)
+            .map(|it| (&it.object, &it.text));
+        let shown: Vec<_> = evidence
+            .chain(clues)
+            .map(|(of, text)| (of.namespace.as_str(), text.as_str()))
+            .collect();
         let concerned = relevant.flat_map(Finding::concerns).chain(&self.starting);
-        hints::find(cluster, &concerned.collect(), now)
+        hints::find(cluster, &concerned.collect(), &shown, now)
     }
 
     /// Moves the expected states to [`Self::unsettled`], where they open no incident and prove no

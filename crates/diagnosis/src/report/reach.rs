@@ -21,6 +21,7 @@ use crate::{
         },
         selector,
         service::is_for_monitoring,
+        stores::is_store,
     },
     graph::Relation,
     model::{
@@ -52,6 +53,8 @@ pub struct Reach {
     pub services: BTreeSet<ResourceRef>,
     /// The workloads that call them, also through others.
     pub callers: BTreeSet<ResourceRef>,
+    /// The other clients of their stores and queues, such as the service that feeds a worker.
+    pub store_users: BTreeSet<ResourceRef>,
     /// The callers that have got new pods at about the same time.
     pub changed_callers: BTreeSet<ResourceRef>,
     /// The times of the separate, later changes of what the workloads call, also through others.
@@ -152,12 +155,27 @@ impl<'a> Reaches<'a> {
             has_working_caller: !has_failing_caller && callers.iter().any(is_working),
             new_errors,
             has_unsteady_neighbor,
+            store_users: self.store_users(&workloads),
             callee_changes: self.callee_changes(&workloads, write),
             workloads: workloads.into_iter().map(|it| runner(it, write)).collect(),
             changed_callers: callers.iter().filter(is_changed).cloned().collect(),
             services,
             callers,
         }
+    }
+
+    fn store_users(&self, workloads: &[&Workload<'a>]) -> BTreeSet<ResourceRef> {
+        let (index, mut users) = (&self.0, BTreeSet::new());
+        for own in workloads {
+            let stores = index
+                .callees(own)
+                .into_iter()
+                .filter(|it| index.workload(it).is_some_and(is_store));
+            let clients = stores.flat_map(|store| index.callers(&store));
+            users.extend(clients.filter(|it| it.namespace == own.resource.namespace).cloned());
+        }
+        users.retain(|it| workloads.iter().all(|own| own.resource != *it));
+        users
     }
 
     fn callee_changes(&self, workloads: &[&Workload<'a>], write: &Write) -> Vec<Timestamp> {

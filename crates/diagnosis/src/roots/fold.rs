@@ -305,11 +305,11 @@ fn failed_dependencies(index: &Index<'_>, problem: &Root) -> Vec<ResourceRef> {
 /// then fail for the lack of those.
 fn unreachable_from(index: &Index<'_>, proxy: &Workload<'_>) -> Vec<ResourceRef> {
     let containers = index.cluster.log_counts.containers(&proxy.resource);
-    let messages = containers.flat_map(|(_, counts)| counts.patterns.values().chain(counts.warnings.values()));
-    let repeated = messages.filter(|it| it.goes_on(it.time..index.now, MIN_REPEATS));
-    let failures = repeated.filter(|it| connection_fault(&it.example).is_some());
+    let messages = containers.flat_map(|(_, counts)| counts.messages().map(|(_, it)| it));
+    let repeated = messages.filter(|it| it.is_open() && it.goes_on(index.now, MIN_REPEATS));
+    let failures = repeated.filter(|it| connection_fault(it.line()).is_some());
     let servers =
-        failures.filter_map(|it| target(index, proxy, &it.example).or_else(|| only_server(index, &proxy.resource)));
+        failures.filter_map(|it| target(index, proxy, it.line()).or_else(|| only_server(index, &proxy.resource)));
     let backends = servers.flat_map(|it| index.with_backends(&it));
     backends.filter(|it| index.workload(it).is_some()).collect()
 }

@@ -91,7 +91,9 @@ fn lasts(index: &Index<'_>, subjects: &Subjects<'_, '_>, error: &Error) -> bool 
         .is_some_and(|first| last.duration_since(first) >= MIN_DURATION / 2);
     let is_repeated = error.count >= MIN_REPETITIONS && goes_on && index.age(last) <= MAX_PAUSE;
     // A proxy reads an object only when something changes, so it rejects it once.
-    let is_last_word = error.is_rejection && index.age(last) <= MAX_SINGLE_AGE && subjects.is_unchanged(error);
+    let is_last_word = error.is_rejection && index.age(last) <= MAX_SINGLE_AGE && subjects.is_unchanged(error)
+        // The cache of a controller fills after its start.
+        && !Subjects::is_missed_itself(error);
     is_settled && (is_repeated || is_last_word)
 }
 

@@ -22,8 +22,11 @@ use crate::{
         errors::{logged_line, may_be_of_callee},
         hosts,
     },
-    logs::{built_in::connection_fault, pattern::ConnectionFault, servers::unresolved_name, vocabulary::TERMS},
-    model::{Cause, Fix, ResourceRef, Severity, Symptom, settings::words, text::contains_any},
+    logs::{
+        built_in::connection_fault, lines::split_time, pattern::ConnectionFault, servers::unresolved_name,
+        vocabulary::TERMS,
+    },
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, settings::words, text::contains_any},
 };
 
 /// Namespace and name of the Service of the cluster DNS in Kubernetes, OpenShift, RKE2 and
@@ -125,15 +128,20 @@ pub(crate) fn merge(index: &Index<'_>, symptoms: Vec<Symptom>) -> Vec<Symptom> {
                 .past
                 .is_resuming(&causes().unwrap_or(dns), Cause::DNSResolutionFailed)
     };
-    if affected.len() < MIN_WORKLOADS || !is_confirmed() {
+    // The server is a witness itself, unless only the domain of this client gets no answer.
+    let has_enough_witnesses = affected.len() >= MIN_WORKLOADS
+        || failed
+            .iter()
+            .any(|it| !can_be_typo(index, it) && fails_for_other_domains(index, it));
+    if !has_enough_witnesses || !is_confirmed() {
         others.extend(failed.into_iter().map(|symptom| symptom.consequence_of(causes())));
         return others;
     }
     let server = causes().unwrap_or_else(|| reference(index));
-    let detail = phrase!(
-        "{} workloads get no answer from the DNS of the cluster.",
-        affected.len()
-    );
+    let detail = match affected.len() {
+        1 => phrase!("A workload gets no answer from the DNS of the cluster."),
+        count => phrase!("{count} workloads get no answer from the DNS of the cluster."),
+    };
     let upstream = failed.iter().map(|symptom| {
         let error = &symptom.evidence.first()?.text;
         fix_upstream(index, &symptom.resource.namespace, error)
@@ -156,6 +164,7 @@ pub(crate) fn merge(index: &Index<'_>, symptoms: Vec<Symptom>) -> Vec<Symptom> {
                 .flat_map(|symptom| symptom.evidence.first().cloned())
                 .take(3),
         )
+        .evidence(failed.iter().take(3).find_map(|it| upstream_error_about(index, it)))
         .affects(affected.into_iter().cloned())
         .consequence_of(causes())
         .fix(fix);
@@ -193,17 +202,44 @@ fn is_upstream_error(line: &str) -> bool {
     line.contains("plugin/errors") && line.contains(":53: ")
 }
 
-fn logs_upstream_errors(index: &Index<'_>) -> bool {
-    let Some(service) = service(index) else {
-        return false;
-    };
-    let pods = index.selected_by(service).flat_map(|workload| &workload.pods);
-    pods.flat_map(|server| pod::containers(server)).any(|container| {
+/// Returns the errors about its upstream of each container of the cluster DNS that has many.
+fn upstream_errors(index: &Index<'_>) -> Vec<Evidence> {
+    let servers = service(index).into_iter().flat_map(|it| index.selected_by(it));
+    let mut found = Vec::new();
+    for container in servers.flat_map(|it| &it.pods).flat_map(|it| pod::containers(it)) {
         let reference = container.reference();
-        let lines = index.cluster.logs.lines(&reference);
-        let errors = lines.filter(|line| is_upstream_error(line));
-        errors.count() >= MIN_UPSTREAM_ERRORS
-    })
+        let lines: Vec<_> = index
+            .cluster
+            .logs
+            .lines(&reference)
+            .filter(|it| is_upstream_error(it))
+            .collect();
+        if lines.len() >= MIN_UPSTREAM_ERRORS {
+            let quote = |line| Evidence::log(ResourceRef::of(container.pod), split_time(line).1);
+            found.extend(lines.into_iter().map(quote));
+        }
+    }
+    found
+}
+
+fn logs_upstream_errors(index: &Index<'_>) -> bool {
+    !upstream_errors(index).is_empty()
+}
+
+/// Returns the error of the cluster DNS about the name that a client cannot resolve.
+fn upstream_error_about(index: &Index<'_>, client: &Symptom) -> Option<Evidence> {
+    let host = unresolved_name(logged_line(client)?)?;
+    upstream_errors(index).into_iter().rfind(|it| it.text.contains(&host))
+}
+
+/// Returns whether the cluster DNS gets no answer for the name of a client, nor for another domain.
+fn fails_for_other_domains(index: &Index<'_>, client: &Symptom) -> bool {
+    const LAST_ERRORS: usize = 20;
+    let errors = upstream_errors(index);
+    let last = errors.iter().rev().take(LAST_ERRORS);
+    let names = last.filter_map(|it| it.text.split_whitespace().find_map(|word| word.strip_suffix('.')));
+    let domains: BTreeSet<Vec<_>> = names.map(|name| name.rsplit('.').take(2).collect()).collect();
+    domains.len() > 1 && upstream_error_about(index, client).is_some()
 }
 
 /// Returns whether the cluster DNS does not answer a client, or does not know an existing Service.
@@ -240,12 +276,11 @@ fn began_without_server(index: &Index<'_>, symptom: &Symptom) -> bool {
 fn began_with_upstream_errors(index: &Index<'_>, symptom: &Symptom) -> bool {
     let start = symptom.start().unwrap_or(index.now);
     let servers = service(index).into_iter().flat_map(|it| index.selected_by(it));
-    let containers = servers.flat_map(|it| index.cluster.log_counts.containers(&it.resource));
-    let mut errors = containers.flat_map(|(_, counts)| counts.patterns.values());
+    let mut errors = servers.flat_map(|it| index.cluster.log_counts.open_errors(&it.resource));
     let is_present = errors.any(|it| {
-        is_upstream_error(&it.example)
-            && (-ENDPOINT_DELAY..=MAX_CACHE_TIME).contains(&start.duration_since(it.time))
-            && it.goes_on(it.time..index.now, MIN_UPSTREAM_ERRORS)
+        is_upstream_error(it.line())
+            && (-ENDPOINT_DELAY..=MAX_CACHE_TIME).contains(&start.duration_since(it.latest.start))
+            && it.goes_on(index.now, MIN_UPSTREAM_ERRORS)
     });
     is_present && !is_server(index, &symptom.resource) && !fails_after_own_change(index, &symptom.resource, start)
 }

@@ -2,6 +2,7 @@
 
 mod advice;
 mod databases;
+mod dates;
 mod files;
 mod identity;
 mod listeners;
@@ -23,6 +24,7 @@ use self::naming::known_error;
 pub(crate) use self::{
     advice::template,
     databases::{is_database, is_error_of_database, is_store},
+    dates::date_errors,
     files::hidden_file,
     listeners::{Listening, listening, logged_ports},
     named::explain_missing_objects,

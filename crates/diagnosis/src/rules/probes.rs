@@ -20,11 +20,15 @@ use super::{
     waiting::START_TIME,
 };
 use crate::{
+    changes::weight::PROVEN_AFTER,
     facts::{
         PodContext,
         event::{event_message, event_time, first_time},
         metadata::{name, namespace},
-        pod::{ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, run_time},
+        pod::{
+            ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, ready_since, revision,
+            run_time, started_at,
+        },
         pod_context::restarted_recently,
     },
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, time::MARGIN},
@@ -61,7 +65,9 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
     let event = last_failure(pod, container, kind, None);
     // Events merge the failures of all runs, so only the length of the run tells about this one.
     let limit = probe(container, kind).map_or(SignedDuration::ZERO, budget) + START_TIME;
-    let has_worked = run_time(ended).is_some_and(|time| time > limit);
+    let is_late = event.is_some_and(|it| mistakes::is_timeout(event_message(it)));
+    // Under a load, the runs after the first stop are short, although the probe is the same.
+    let has_worked = run_time(ended).is_some_and(|time| time > limit) || (is_late && has_revision_served(pod));
     let mistake = match event {
         None if pod.events().next().is_none() => mistakes::without_events(pod, container, kind),
         _ => mistakes::find(
@@ -81,6 +87,18 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
         run: Run::Ended,
     };
     Some(failure.symptom(&pod.workload.replicas()))
+}
+
+/// Returns whether the template of a pod has served for so long that its probes must fit it.
+fn has_revision_served(pod: &PodContext<'_, '_>) -> bool {
+    let (index, own) = (pod.index, revision(pod.pod));
+    let served = index.cluster.past.served.get(&pod.workload.resource);
+    let served = served
+        .filter(|it| it.revision.as_deref() == own)
+        .map(|it| it.until.duration_since(it.since));
+    let twins = pod.workload.pods.iter().filter(|it| revision(it) == own);
+    let ready = twins.filter_map(|it| Some(index.age(ready_since(it)?.max(started_at(it)?))));
+    own.is_some() && ready.chain(served).any(|time| time > PROVEN_AFTER)
 }
 
 /// Returns whether the liveness probe has recently stopped other replicas, at other times. The load

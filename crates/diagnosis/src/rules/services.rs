@@ -9,6 +9,7 @@ mod ports;
 mod proxies;
 mod resolvers;
 mod selectors;
+mod strays;
 
 use std::cmp::Reverse;
 
@@ -71,6 +72,9 @@ fn check_service(index: &Index<'_>, service: &Service, is_needed: impl Fn() -> b
     }
     let problems = offered_ports(service).filter_map(|port| ports::check(index, service, port, &selected));
     let problems: Vec<Symptom> = problems.collect();
+    if problems.is_empty() {
+        return strays::check(index, service, &selected);
+    }
     let works_partly = problems.len() < offered_ports(service).count();
     let mut symptom = problems.into_iter().min_by_key(|symptom| Reverse(symptom.severity))?;
     if works_partly {

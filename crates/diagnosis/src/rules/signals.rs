@@ -5,17 +5,18 @@
 
 mod callees;
 mod deviations;
+mod errors;
 mod origins;
 mod rare;
 mod report;
 mod shift;
-mod steady;
+mod totals;
 mod traffic;
 mod usage;
+mod waves;
 
 use std::collections::BTreeSet;
 
-use jiff::Timestamp;
 use opsdeck_api::phrase;
 
 pub(super) use self::traffic::{blame_load, has_more_requests};
@@ -23,12 +24,9 @@ use self::{
     deviations::{Level, RETRANSMITS},
     origins::{Origin, Trace},
 };
-use super::settle;
+use super::{is_store, settle};
 use crate::{
-    facts::{
-        Index, Workload,
-        pod::{containers, node_name},
-    },
+    facts::{Index, Workload, past::faults::MAX_GAP, pod::node_name},
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Signal, Symptom},
     signals::{MAX_SIGNAL_AGE, SIGNAL_WINDOW},
 };
@@ -50,6 +48,7 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
             symptoms.iter_mut().filter(|it| !is_timeout(it)).collect(),
         )
     });
+    origins.retain(|origin| !is_left_over(&trace, origin));
     symptoms.extend(unreliable_node(&trace, &mut origins));
     let mut origins = trace.merge_unexplained(origins);
     origins.retain(|origin| {
@@ -64,7 +63,7 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
 }
 
 /// Adds the deviations to a recent problem of their origin, or of something that it calls.
-fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut symptoms: Vec<&mut Symptom>) -> bool {
+fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, symptoms: Vec<&mut Symptom>) -> bool {
     let own = &origin.workload.resource;
     let mut related = trace.index.callees(origin.workload);
     related.extend(origin.workload.services.iter().map(|service| ResourceRef::of(*service)));
@@ -85,12 +84,12 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut sympt
             && (is_related || symptom.affected.contains(own))
             && symptom.since.is_none_or(is_recent)
             && !is_foreign
- && !settle::is_premature(trace.index, symptom)
-// Each write is unread for a moment, also that of a callee.
- && (symptom.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, symptom))
+            && !settle::is_premature(trace.index, symptom)
+            // Each write is unread for a moment, also that of a callee.
+            && (symptom.cause != Cause::ChangeNotObserved || settle::has_settled(trace.index, symptom))
     };
     let Some(known) = symptoms
-        .iter_mut()
+        .into_iter()
         .filter(|it| explains(it))
         .max_by_key(|known| known.severity)
     else {
@@ -101,30 +100,29 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, mut sympt
     known.affected.extend(origin.victims.iter().chain([own]).cloned());
     // The people who see the other finding may not be allowed to read these logs.
     if known.resource.namespace == own.namespace {
-        let start = measured_start(trace, origin, known);
         report::add_signals(trace, origin, known);
-        // Each pod of the workload can have such a symptom.
-        let (cause, resource) = (known.cause, known.resource.clone());
-        let is_same = |it: &&mut Symptom| it.cause == cause && it.resource == resource;
-        for same in symptoms.into_iter().filter(is_same) {
-            same.since = start.or(same.since);
-        }
     }
     true
 }
 
-/// Returns the measured start of an error that ready pods repeat. Their status does not tell it.
-fn measured_start(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, known: &Symptom) -> Option<Timestamp> {
-    let workload = trace.index.workload(&known.resource)?;
-    let mut all = workload.pods.iter().copied().flat_map(containers);
-    let is_steady = workload.has_all_replicas() && all.all(|container| container.status.restart_count == 0);
-    let is_from_log = known.signals.is_empty() && known.evidence.first()?.is_from_log();
-    let witnesses = origin.victims.iter().chain([&origin.workload.resource]);
-    let mut levels = witnesses
-        .filter_map(|it| trace.deviations(it))
-        .flat_map(|it| it.levels());
-    let has_risen = levels.any(|level| level.has_risen() && level.start == origin.start);
-    (is_steady && is_from_log && has_risen).then_some(origin.start)
+/// Returns whether a server only logs the last errors of a client that is being repaired.
+fn is_left_over(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>) -> bool {
+    let (index, own) = (trace.index, &origin.workload.resource);
+    let past = &index.cluster.past;
+    let deviations = trace.deviations(own).filter(|it| it.levels().count() == 1);
+    let Some(error) = deviations.and_then(|it| it.error.as_ref()) else {
+        return false;
+    };
+    if origin.is_explained || !origin.victims.is_empty() || past.has_measured_problem(own) {
+        return false;
+    }
+    past.faults.problems.iter().any(|((client, ..), seen)| {
+        client.namespace == own.namespace
+            && client != own
+            && (is_store(origin.workload) || index.callers(own).contains(client))
+            && seen.first.duration_since(error.episode.start).abs() <= origins::SAME_START
+            && error.episode.last.duration_since(seen.last) <= MAX_GAP
+    })
 }
 
 /// Blames the network of a node if it loses packets, or if it runs several unrelated origins.

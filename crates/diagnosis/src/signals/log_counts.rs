@@ -2,6 +2,7 @@
 
 mod container;
 mod interval;
+mod messages;
 mod pattern;
 mod routes;
 pub(crate) mod wordings;
@@ -13,7 +14,7 @@ use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
 use self::interval::{Interval, time_of};
-pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, pattern::Pattern};
+pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, messages::Message, pattern::Pattern};
 use super::{Retention, Series};
 use crate::{
     logs::{LogRules, sampled::error_weight},
@@ -173,8 +174,11 @@ impl LogCounts {
     /// Returns the lines per minute of the error that a finding quotes with this time.
     pub fn quoted_error(&self, workload: &ResourceRef, time: Timestamp) -> Option<Series> {
         self.containers(workload).find_map(|(_, counts)| {
-            let quoted = counts.patterns.values().filter(|pattern| pattern.time == time);
-            Some(counts.errors(quoted.max_by_key(|pattern| error_weight(&pattern.example))?))
+            let quoted = counts.errors_since(time).filter(|error| {
+                let mut episodes = error.episodes.ended.iter().chain(&error.episodes.open);
+                error.pattern.time == time || episodes.any(|it| it.start == time)
+            });
+            Some(counts.errors(quoted.max_by_key(|error| error_weight(error.line()))?.pattern))
         })
     }
 
@@ -212,6 +216,12 @@ impl LogCounts {
     pub(crate) fn containers(&self, workload: &ResourceRef) -> impl Iterator<Item = (&String, &ContainerCounts)> {
         let containers = self.0.get(workload).into_iter().flat_map(|containers| &**containers);
         containers.map(|(name, counts)| (name, &**counts))
+    }
+
+    /// Returns the errors of a workload that no healthy time has followed.
+    pub(crate) fn open_errors<'a>(&'a self, workload: &ResourceRef) -> impl Iterator<Item = Message<'a>> + use<'a> {
+        let containers = self.0.get(workload).into_iter().flat_map(|it| it.values());
+        containers.flat_map(|counts| counts.open_errors())
     }
 
     pub(crate) fn of_container(&self, workload: &ResourceRef, name: &str) -> Option<&ContainerCounts> {

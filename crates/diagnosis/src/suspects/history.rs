@@ -200,6 +200,7 @@ impl<'a> History<'_, 'a> {
             ),
             distance: Distance::Own,
             healthy_time,
+            served_time: SignedDuration::ZERO,
             splits_pods,
             acts_late: best == Fit::Direct && self.symptom.cause.info().lacks == Lack::Limit,
             is_by_opsdeck: !is_back && !splits_pods && changes.iter().all(Change::is_by_opsdeck),

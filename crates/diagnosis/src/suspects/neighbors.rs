@@ -12,8 +12,9 @@ use crate::{
     facts::{
         Workload,
         config::{config_maps, last_config_change},
-        job::wants_pods,
+        job::{failed_at, wants_pods},
         metadata::created,
+        pod::is_active,
         revisions,
     },
     graph::{Relation, errors::logged_line},
@@ -59,6 +60,29 @@ impl<'a> Search<'_, 'a> {
         suspects
     }
 
+    /// Returns the suspect for a callee that has had no older pod since just before the problem. It
+    /// can have lost what it kept in memory.
+    pub(super) fn replaced_callee(&self, client: &Workload<'a>) -> Option<Suspect> {
+        if !self.symptom.is_relevant() || !self.symptom.cause.info().changes.has_callee {
+            return None;
+        }
+        let installed = created(client.metadata?)?;
+        self.dependencies(client).iter().find_map(|callee| {
+            let pods = self.index.workload(callee)?.pods.iter().filter(|pod| is_active(pod));
+            let (time, pod) = pods
+                .filter_map(|pod| Some((created(&pod.metadata)?, *pod)))
+                .min_by_key(|it| it.0)?;
+            let distance = self.onset.healthy_time(time)?;
+            if distance.abs() > MAX_COINCIDENCE || time.duration_since(installed) <= MAX_COINCIDENCE {
+                return None;
+            }
+            let facts = Facts::new(Fit::Possible, Distance::Dependency, Some(distance));
+            let creation = Change::of_object(ResourceRef::of(pod), CREATED, time);
+            let sentence = phrase!("The problem began when {callee} got a new pod.");
+            Some(Suspect::new(facts, vec![creation], Vec::new()).explained(sentence))
+        })
+    }
+
     /// Returns whether only its time speaks for a suspect, and that follows the first failure.
     fn is_later_by_time_alone(&self, suspect: &Suspect) -> bool {
         let is_later = |change: &Change| change.time.is_some_and(|time| self.onset.is_probably_before(time));
@@ -95,7 +119,10 @@ impl<'a> Search<'_, 'a> {
             is_of_load || (is_of_ready_pods(index, symptom) && !matches!(self.topic, Some(Topic::Code | Topic::Tls)));
         for (other, shared) in self.other_users(workload, &objects) {
             let is_affected = symptom.affected.contains(&other);
-            let Some(other) = index.workload(&other).filter(|_| can_be_shared || is_affected) else {
+            let Some(other) = index
+                .workload(&other)
+                .filter(|it| can_be_shared || is_affected || self.has_failed(it))
+            else {
                 continue;
             };
             let found = match other.is_batch() {
@@ -233,11 +260,23 @@ impl<'a> Search<'_, 'a> {
             .then(|| Suspect::new(self.facts(fit, &creation), creation, Vec::new()))
     }
 
+    fn jobs_of(&self, workload: &Workload<'a>) -> Vec<&'a Job> {
+        let mut jobs = self.index.jobs(&workload.resource).to_vec();
+        jobs.extend(self.index.cluster.jobs.find(&workload.resource));
+        jobs
+    }
+
+    fn has_failed(&self, workload: &Workload<'a>) -> bool {
+        let newest = self
+            .jobs_of(workload)
+            .into_iter()
+            .max_by_key(|it| created(&it.metadata));
+        workload.is_batch() && newest.and_then(failed_at).is_some()
+    }
+
     /// Returns the suspect for a run that began before the problem, unless it is like earlier runs.
     fn run_of(&self, workload: &Workload<'a>, shared: &ResourceRef) -> Option<Suspect> {
-        let index = self.index;
-        let mut jobs = index.jobs(&workload.resource).to_vec();
-        jobs.extend(index.cluster.jobs.find(&workload.resource));
+        let (index, jobs) = (self.index, self.jobs_of(workload));
         let duration = |job: &Job| {
             Some(
                 job.status
@@ -250,8 +289,11 @@ impl<'a> Search<'_, 'a> {
         };
         let usual = jobs.iter().filter_map(|job| duration(job)).max().unwrap_or(USUAL_RUN);
         let runs = jobs.iter().filter_map(|job| Some((created(&job.metadata)?, *job)));
-        let is_unusual =
-            |start, job| workload.resource.kind == "Job" || (wants_pods(job) && index.age(start) / 2 > usual);
+        let is_unusual = |start, job| {
+            workload.resource.kind == "Job"
+                || failed_at(job).is_some()
+                || (wants_pods(job) && index.age(start) / 2 > usual)
+        };
         let runs = runs.filter(|(start, job)| !self.onset.is_before(*start) && is_unusual(*start, *job));
         let (start, job) = runs.max_by_key(|(start, _)| *start)?;
         let is_load = wants_pods(job) && self.topic.is_some_and(Topic::is_of_load);
@@ -262,7 +304,10 @@ impl<'a> Search<'_, 'a> {
             ..Facts::new(
                 if is_load { Fit::Topical } else { Fit::Possible },
                 Distance::Neighbor,
-                self.onset.healthy_time(start),
+                // A failed run can leave a lock or half of its work behind.
+                failed_at(job).map_or(self.onset.healthy_time(start), |end| {
+                    Some(self.onset.healthy_time(end)?.max(SignedDuration::ZERO))
+                }),
             )
         };
         let remedy = wants_pods(job).then(|| Remedy::SuspendJob {

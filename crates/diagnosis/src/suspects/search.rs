@@ -2,12 +2,14 @@
 
 use std::{cmp::Reverse, collections::BTreeSet};
 
+use jiff::SignedDuration;
 use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::WorkloadKind;
 
 use super::{
     Suspects,
     period::Onset,
+    relevance::is_of_ready_pods,
     restrictions, revert,
     rollback::Suspicion,
     rollouts::Found,
@@ -16,7 +18,7 @@ use super::{
 use crate::{
     changes::{Distance, Facts, Fit, differences::Differences, objects::ObjectChanges, topics::Topic, weigh},
     facts::{Index, Workload, revisions},
-    model::{Change, ResourceRef, Symptom, change::DATA},
+    model::{Change, ResourceRef, Symptom, change::DATA, time::after},
     rules::is_store,
 };
 
@@ -129,6 +131,12 @@ impl<'s, 'a> Search<'s, 'a> {
         }
 
         self.blame_failed_value(suspects);
+        for suspect in suspects.iter_mut() {
+            suspect.facts.served_time = self.served_time(&suspect.facts);
+        }
+        if suspects.iter().all(|it| weigh(&it.facts).is_none()) {
+            suspects.extend(own.and_then(|own| self.replaced_callee(own)));
+        }
         for suspect in suspects {
             self.keep_protections(suspect);
             if !self.keep_needed_memory(suspect) {
@@ -138,6 +146,24 @@ impl<'s, 'a> Search<'s, 'a> {
         found.changes.splice(..0, objects);
         found.changes.extend(others.into_iter().flat_map(|other| other.changes));
         found
+    }
+
+    /// Returns the time for which requests have succeeded between a suspect and the problem. A
+    /// shortage and a pod that ends can be of a leak, which successes do not rule out.
+    fn served_time(&self, facts: &Facts) -> SignedDuration {
+        let (index, symptom) = (self.index, self.symptom);
+        let Some((start, healthy_time)) = symptom.start().zip(facts.healthy_time) else {
+            return SignedDuration::ZERO;
+        };
+        if self.topic == Some(Topic::Capacity) || !is_of_ready_pods(index, symptom) {
+            return SignedDuration::ZERO;
+        }
+        let near = self
+            .affected()
+            .iter()
+            .filter(|it| it.namespace == symptom.resource.namespace);
+        let served = |it| index.cluster.served_time(it, after(start, -healthy_time)..start);
+        near.chain([&symptom.resource]).map(served).max().unwrap_or_default()
     }
 
     /// Returns the suspect for a change of the replicas.

@@ -153,10 +153,17 @@ impl<'a> Search<'_, 'a> {
             let service = hosts::look_up(index, client, &fact.text).and_then(hosts::Target::service);
             service.is_some_and(|it| index.with_workloads(it).contains(&input))
         });
-        let is_cut_off = names_server && has_lost_connection(index, client, time);
+        let is_cut_off = names_server
+            && index.cluster.log_counts.open_errors(&client.resource).any(|error| {
+                error.latest.start.duration_since(time).abs() <= REPLACEMENT_TIME
+                    && Topic::of_line(error.line()) == Some(Topic::LostConnection)
+            });
+        let before_problem = ready..self.symptom.start().unwrap_or(index.now);
+        let has_reconnected = index.cluster.served_time(&client.resource, before_problem) >= MIN_WORKING_TIME;
         let fit = match self.topic.or(is_cut_off.then_some(Topic::LostConnection)) {
             _ if last_error.duration_since(ready) < RECONNECT_TIME => return None,
             Some(Topic::Address | Topic::Delay) if names_lost_address => Fit::Direct,
+            _ if has_reconnected => return None,
             Some(Topic::LostConnection) if is_new_program => Fit::Possible,
             Some(Topic::LostConnection) => Fit::Topical,
             Some(Topic::Address | Topic::Delay) | None if input.kind == "Service" => Fit::Topical,
@@ -183,16 +190,6 @@ impl<'a> Search<'_, 'a> {
         suspect.changes.retain(|_| is_service);
         Some(suspect)
     }
-}
-
-/// Returns whether a client has logged the end of a connection when its server was replaced.
-fn has_lost_connection(index: &Index<'_>, client: &Workload<'_>, replaced: Timestamp) -> bool {
-    let counts = index.cluster.log_counts.containers(&client.resource);
-    let mut errors = counts.flat_map(|(_, counts)| counts.patterns.values());
-    errors.any(|error| {
-        error.time.duration_since(replaced).abs() <= REPLACEMENT_TIME
-            && Topic::of_line(&error.example) == Some(Topic::LostConnection)
-    })
 }
 
 pub(crate) fn last_failure(index: &Index<'_>, workload: &Workload<'_>, pod: &str) -> Option<Timestamp> {

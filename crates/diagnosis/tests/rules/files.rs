@@ -85,3 +85,13 @@ fn names_in_error_lead_to_their_place() {
     let unrelated = findings(&yaml, &["panic: grpc vault-70 /database east"]).remove(0);
     assert_eq!(unrelated.fix.unwrap().text, "The container uses the ConfigMap router.");
 }
+
+#[test]
+fn file_that_a_sidecar_loads_is_found() {
+    let statuses = crashing("exitCode: 1") + ", {name: loader, ready: true, state: {running: {}}}";
+    let yaml = checkout("{name: app}, {name: loader}", &statuses)
+        + "\n---\n{kind: ConfigMap, metadata: {name: boards, namespace: shop, \
+           managedFields: [{fieldsV1: {'f:data': {'f:sales.json': {}}}}]}}";
+    let finding = findings(&yaml, &["panic: sales.json ist leer"]).remove(0);
+    assert_says(&finding, &["sales.json is in the ConfigMap boards."]);
+}

@@ -88,6 +88,18 @@ fn is_caller_changed(earlier: &str, present: &str) -> bool {
 }
 
 #[test]
+fn other_clients_of_a_store_are_near() {
+    let users = |image: &str| {
+        let store =
+            application("stock", "localhost", "http").replace("{name: app,", &format!("{{name: app, image: {image},"));
+        let clients = ["orders", "feeder"].map(|name| application(name, "stock", "http"));
+        reach(&cluster(&(clients.concat() + &store))).store_users
+    };
+    assert_eq!(users("rabbitmq"), [deployment("feeder")].into());
+    assert!(users("stock").is_empty());
+}
+
+#[test]
 fn further_replica_of_callee_is_no_change() {
     let changes = |pods: &str| reach(&shop("http", pods)).callee_changes;
     let old = pod("stock", "aa", LONG_AGO, LONG_AGO);

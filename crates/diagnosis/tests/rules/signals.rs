@@ -1,6 +1,9 @@
 //! Tests of failing and slow requests while all pods are ready.
 
 mod dns;
+mod episodes;
+mod hints;
+mod history;
 mod neighbors;
 mod reasons;
 mod restarts;
@@ -473,7 +476,9 @@ fn stored_state_rules_out_rollback() {
 
 #[test]
 fn steady_errors_count_beside_healthy_sibling() {
-    let mut shop = Shop::unchanged().log("web", 300, |_| format!("ERROR lost\n{FAILED}\n{OK}\n{OK}"));
+    let mut shop = Shop::unchanged().log("web", 300, |_| {
+        format!("ERROR lost\n{FAILED}{}", format!("\n{OK}").repeat(6))
+    });
     shop.is_quiet();
     let sibling = ContainerRef {
         namespace: "shop".into(),
@@ -583,19 +588,4 @@ fn failure_of_most_requests_needs_no_history() {
     Shop::unchanged()
         .log("web", 300, |_| FAILED.into())
         .only("web", Cause::RequestsFail);
-}
-
-#[test]
-fn error_every_five_minutes_is_a_hint() {
-    let lines = |second| {
-        if second % 300 == 40 {
-            "ERROR the channel is archived"
-        } else {
-            OK
-        }
-        .into()
-    };
-    let Shop(cluster) = Shop::unchanged().log("mail", 700, lines);
-    let hints = diagnose(&cluster, ago(0)).hints(&cluster, ago(0));
-    assert_eq!(hints[0].resource, workload("mail"));
 }

@@ -4,6 +4,7 @@
 //! Intervals double as the incident lasts, and each has its worst value. So a point that is added
 //! twice changes nothing, and a short outage stays visible.
 
+mod rates;
 #[cfg(test)]
 mod tests;
 mod view;
@@ -42,10 +43,18 @@ struct Axis {
     step: i64,
 }
 
+#[derive(Clone, Copy, Debug)]
+struct Course {
+    began_at: Timestamp,
+    /// The start of the problem or of its latest relapse.
+    failed_at: Timestamp,
+    has_recovered: bool,
+}
+
 /// Returns the graph of a finding that has no incident, or None without data.
 pub fn of_finding(finding: &Finding, now: Timestamp) -> Option<IncidentGraph> {
     let since = finding.since.or(now.checked_sub(SIGNAL_WINDOW).ok())?;
-    let graph = merge(None, &finding.situation.trends, since, now)?;
+    let graph = merge(None, &finding.situation.trends, Course::since(since), now)?;
     with_views(graph, &resource(&finding.resource))
 }
 
@@ -55,7 +64,7 @@ pub(crate) fn of_workload(workload: &ResourceRef, cluster: &Cluster, now: Timest
     trends.extend([Signal::MemoryBytes, Signal::CpuCores].map(|signal| trend(workload, signal, cluster)));
     let since = now.checked_sub(SIGNAL_WINDOW).ok()?;
     (trends.iter_mut()).for_each(|trend| trend.series = trend.series.within(since..));
-    with_views(merge(None, &trends, since, now)?, &resource(workload))
+    with_views(merge(None, &trends, Course::since(since), now)?, &resource(workload))
 }
 
 /// Returns whether the graph of an incident can still grow.
@@ -149,7 +158,7 @@ pub(super) fn updated(
     let until = stored.and_then(|graph| moment::parse(&graph.until));
     let mut points = trends.iter().flat_map(|trend| trend.series.iter());
     let has_news = points.any(|point| Some(point.time) > until && point.time <= now);
-    has_news.then(|| merge(stored, &trends, status::outage(issue).began_at, now))?
+    has_news.then(|| merge(stored, &trends, Course::of(&status::outage(issue)), now))?
 }
 
 /// Adds the API group, which the references of a report lack.
@@ -164,16 +173,16 @@ fn is_same(series: &IncidentSeries, trend: &Trend) -> bool {
     series.signal == trend.signal.name() && series.resource == resource(&trend.resource)
 }
 
-/// Returns the graph of `trends` with their stored past. `since` is the start of the problem.
-fn merge(stored: Option<&IncidentGraph>, trends: &[Trend], since: Timestamp, now: Timestamp) -> Option<IncidentGraph> {
+/// Returns the graph of `trends` with their stored past.
+fn merge(stored: Option<&IncidentGraph>, trends: &[Trend], course: Course, now: Timestamp) -> Option<IncidentGraph> {
     let earlier = stored.and_then(Axis::of);
     let points = trends.iter().flat_map(|trend| trend.series.iter());
     let times = points.map(|point| point.time.as_second());
-    let recent = times.filter(|time| *time >= since.as_second() - LEAD_SECONDS);
+    let recent = times.filter(|time| *time >= course.began_at.as_second() - LEAD_SECONDS);
     let axis = Axis::fitting(recent.chain(earlier.map(|axis| axis.from)).min()?, now.as_second())?;
     let series = trends.iter().map(|trend| {
         let known = stored.and_then(|graph| graph.series.iter().find(|series| is_same(series, trend)));
-        merge_series(known.zip(earlier), trend, axis, since, now)
+        merge_series(known.zip(earlier), trend, axis, course, now)
     });
     let mut series: Vec<_> = series.filter(|it| it.values.iter().any(Option::is_some)).collect();
     forget_rates_of_stopped(&mut series);
@@ -219,10 +228,10 @@ fn merge_series(
     stored: Option<(&IncidentSeries, Axis)>,
     trend: &Trend,
     axis: Axis,
-    since: Timestamp,
+    course: Course,
     now: Timestamp,
 ) -> IncidentSeries {
-    let fresh = trend.series.within(..=now);
+    let (fresh, since) = (trend.series.within(..=now), course.began_at);
     let mut values: Vec<Option<Number>> = vec![None; axis.position(axis.until) + 1];
     let mut add = |from: i64, until: i64, value: f64| {
         if until >= axis.from {
@@ -256,8 +265,16 @@ fn merge_series(
     // A value from before the problem says nothing about the present.
     let is_present = |last: &&Point| last.time >= since && axis.until - last.time.as_second() <= MAX_HOLD_SECONDS;
     let last = fresh.last().filter(is_present);
-    let latest = last.map(|last| rounded(present_value(trend.signal, &fresh, *last)));
-    let (before, during) = (fresh.within(..since), fresh.within(since..));
+    let before = fresh.within(..since);
+    let minutes = rates::by_minute(trend.signal, &fresh, course.failed_at);
+    // The last minute before a recovery is no longer the present.
+    let last_minute = minutes
+        .as_ref()
+        .and_then(|it| it.last())
+        .filter(|_| !course.has_recovered);
+    let present = |last: &Point| last_minute.map_or_else(|| present_value(trend.signal, &fresh, *last), |it| it.value);
+    let latest = last.map(|last| rounded(present(last)));
+    let during = minutes.unwrap_or_else(|| fresh.within(since..));
     let during = during.iter().map(|point| rounded(point.value)).chain(latest);
     IncidentSeries {
         resource: resource(&trend.resource),
@@ -289,6 +306,24 @@ fn worst(signal: Signal, values: impl Iterator<Item = Number>) -> Option<Number>
 /// Keeps the stored record short.
 fn rounded(value: f64) -> Number {
     Number((value * 1e4).round() / 1e4)
+}
+
+impl Course {
+    fn since(start: Timestamp) -> Self {
+        Self {
+            began_at: start,
+            failed_at: start,
+            has_recovered: false,
+        }
+    }
+
+    fn of(outage: &status::Outage) -> Self {
+        Self {
+            began_at: outage.began_at,
+            failed_at: outage.relapsed_at().unwrap_or(outage.began_at),
+            has_recovered: outage.ended_at.is_some(),
+        }
+    }
 }
 
 impl Axis {

@@ -4,6 +4,7 @@
 //! stopped. [`IncidentTracker::next_writes`] returns the next writes, and none if all incidents
 //! are up to date.
 
+mod faults;
 mod impacts;
 mod insights;
 mod installation;
@@ -15,6 +16,7 @@ pub use installation::OldProblems;
 pub use skipped::{NoIncident, SkippedFinding};
 
 use self::{
+    faults::Fault,
     impacts::Roots,
     insights::{update_insight, update_replicas},
 };
@@ -176,6 +178,10 @@ impl IncidentTracker {
         for finding in findings {
             let previous = latest.get(&problem_of_finding(finding)).copied();
             if let Some(issue) = previous.filter(|issue| is_open(issue)) {
+                if let Some(end) = end_before(issue, finding, stored, observation) {
+                    writes.push(end);
+                    continue;
+                }
                 self.watched.entry(issue.address()).or_default().serving_since = finding.serving_since;
                 writes.extend(update(issue, finding, stored, observation).map(IncidentWrite::Update));
                 writes.extend(foreign.merge_into(issue, finding, now));
@@ -207,17 +213,22 @@ impl IncidentTracker {
             let open = take_open_incident(&mut absent, finding);
             let open = open.or_else(|| alerted.remove(&problem_of_finding(finding).0));
             if let Some(issue) = open.or_else(|| foreign.take(finding)) {
-                let relapse = relapse(issue, finding.since, now).map(IncidentWrite::Update);
+                let relapse = end_before(issue, finding, stored, observation)
+                    .or_else(|| relapse(issue, finding.since, now).map(IncidentWrite::Update));
                 writes.extend(relapse.or_else(|| change_cause(issue, finding, observation)));
                 self.skip(finding, NoIncident::Continued);
                 continue;
             }
+            let fault = previous.map(|issue| faults::compare(issue, finding, stored));
             writes.push(match previous.zip(ended_at.flatten()) {
-                Some((issue, ended_at)) if is_relapse(issue, ended_at, now) => reopen(issue, finding, now),
+                Some((issue, ended_at)) if is_relapse(issue, ended_at, now) && fault != Some(Fault::Other) => {
+                    reopen(issue, finding, now)
+                }
                 _ => IncidentWrite::Update(with_cause(
                     manifest::create(finding, previous, stored, observation.cluster),
                     finding,
                     roots.owners.of_finding(finding),
+                    previous.filter(|_| fault == Some(Fault::Same)),
                 )),
             });
         }
@@ -312,16 +323,40 @@ impl IncidentTracker {
     }
 }
 
+/// Resolves a recovering incident at once if its object has another fault, which then gets its own.
+fn end_before(
+    issue: &Issue,
+    finding: &Finding,
+    stored: &StoredIncidents<'_>,
+    Observation { cluster, time, .. }: Observation<'_>,
+) -> Option<IncidentWrite> {
+    let recovery = recovered_at(issue)?;
+    let may_end =
+        origin::is_diagnosed(issue) && issue.annotation(annotation::REOPENED_BY).is_none() && !is_firing(issue);
+    (may_end && faults::compare(issue, finding, stored) == Fault::Other).then(|| {
+        IncidentWrite::resolve(
+            issue,
+            Ending::Recovered,
+            &recovery::describe(issue, cluster, recovery),
+            time,
+        )
+    })
+}
+
 /// Returns whether a problem reopens its incident. It does as long as the alert is open.
 fn is_relapse(issue: &Issue, ended_at: Timestamp, now: Timestamp) -> bool {
     now.duration_since(ended_at) <= REOPEN_TIME || Some(now) < impact::alert_ends_at(issue)
 }
 
 /// Adds the cause to the creation of an Issue, because a slow API server delays the report.
-fn with_cause(mut change: Change, finding: &Finding, owner: Option<&str>) -> Change {
+/// `earlier` is the last incident of the same fault.
+fn with_cause(mut change: Change, finding: &Finding, owner: Option<&str>, earlier: Option<&Issue>) -> Change {
     if let Verb::Create(manifest) = &mut change.verb {
         manifest["metadata"]["annotations"][keys::FIRST_CAUSE] = shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS).into();
         manifest["metadata"]["annotations"][keys::OWN_CAUSE] = finding.has_own_cause.to_string().into();
+        if let Some(earlier) = earlier {
+            manifest["metadata"]["annotations"][keys::SAME_FAULT] = earlier.name().into();
+        }
         if let Some(owner) = owner {
             manifest["metadata"]["labels"][owners::ISSUE_LABEL] = owner.into();
         }

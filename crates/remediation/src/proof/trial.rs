@@ -245,8 +245,8 @@ impl Trial {
             let until = Some(until);
             return Judgement { until, ..judgement }.about(suspicion);
         }
-        let of_caller = case.failure_of_caller(self.known.as_ref());
-        let suspicion = suspicion.or(of_caller.filter(|it| !case.has_settled(it)));
+        let nearby = case.failure_nearby(self.known.as_ref());
+        let suspicion = suspicion.or(nearby.filter(|it| !case.has_settled(it)));
         if suspicion.is_some() {
             let text = "A problem has appeared, but it is not certain that it lasts.";
             return Judgement::new(VerdictState::Watching, text).about(suspicion);
@@ -293,7 +293,7 @@ impl Trial {
             let text = if has_users { text } else { "No pod has run with it." };
             return Judgement::unclear(UnclearReason::NotRunning, text);
         }
-        let finding = case.failure_of_caller(self.known.as_ref());
+        let finding = case.failure_nearby(self.known.as_ref());
         if let Some(facts) = unconnected.or_else(|| Some(format!("{}.", finding?.summary))) {
             let text = format!("A failure has begun since the change, but nothing connects the two. {facts}");
             return Judgement::unclear(UnclearReason::ProblemFollowed, text).about(finding);

@@ -1,9 +1,12 @@
 # The pods of each node that a release of the network plugin reaches stop answering their probes.
+# The clients of a gateway try again, which looks like an overload.
 start:
   - {node: "node-{1..3}"}
   - {deployment: "team-{1..2}/web", nodes: node-1}
   - {deployment: "team-{3..4}/web", nodes: node-2}
   - {deployment: "team-{5..6}/web", nodes: node-3}
+  - {deployment: edge/gateway, nodes: node-2}
+  - {log: edge/gateway, every: 1s, lines: [GET /a 200 8.412 ms - 148]}
   - apply:
       apiVersion: apps/v1
       kind: DaemonSet
@@ -156,6 +159,7 @@ at 2m:
             restartCount: 0
             state: {running: {startedAt: "2026-09-23T12:02:00Z"}}
 at 2m10s:
+  - {log: edge/gateway, every: 1s, instead: true, lines: [&slow GET /a 504 5000.0 ms - 148, *slow, *slow, *slow, *slow]}
   - unready: "team-{3..4}/web"
     message: 'Get "http://10.244.1.7:8080/ready": context deadline exceeded (Client.Timeout exceeded while awaiting headers)'
 end: 4m

@@ -79,7 +79,7 @@ impl<'a> Review<'_, 'a> {
                 .of_container(&workload.resource, &reference.container);
             let patterns = counts
                 .into_iter()
-                .flat_map(|it| it.patterns.values().chain(it.warnings.values()));
+                .flat_map(|it| it.messages().map(|(_, message)| message.pattern));
             let present = patterns.filter(|it| {
                 let is_of_this_run = container.started_at().is_none_or(|start| it.last_time() >= start);
                 is_of_this_run && is_recent(it.last_time())

@@ -46,7 +46,7 @@ pub(super) fn new_errors(
 ) -> Vec<NewError> {
     let mut found = Vec::new();
     for (_, counts) in index.cluster.log_counts.containers(&workload.resource) {
-        for pattern in counts.patterns.values() {
+        for pattern in counts.errors_since(written).map(|it| it.pattern) {
             let (errors, line) = (counts.errors(pattern), &pattern.example);
             let rates = from_first_line(&errors, written);
             if !has_risen(&errors, &rates, written) || is_incidental(line) {

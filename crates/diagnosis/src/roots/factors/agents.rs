@@ -63,7 +63,11 @@ pub(crate) fn list(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Fact
 }
 
 fn may_be_cut_off(problem: &Root) -> bool {
-    let is_of_node = matches!(problem.cause, Cause::VolumeMountFailed | Cause::NetworkLatency);
+    // Clients that get no answer try again, which looks like more traffic.
+    let is_of_node = matches!(
+        problem.cause,
+        Cause::VolumeMountFailed | Cause::NetworkLatency | Cause::TrafficOverload
+    );
     let has_lost_server = || !has_own_error(problem) || logged_line(problem).is_some_and(tells_of_absence);
     is_of_node || (may_be_of_callee(problem.cause) && has_lost_server())
 }

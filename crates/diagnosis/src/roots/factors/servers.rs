@@ -134,17 +134,10 @@ pub(crate) fn clients_with_errors(index: &Index<'_>, server: &ResourceRef) -> Ve
 
 fn first_error_about(index: &Index<'_>, client: &ResourceRef, server: &ResourceRef) -> Option<Timestamp> {
     let workload = index.workload(client)?;
-    let errors = index
-        .cluster
-        .log_counts
-        .containers(client)
-        .flat_map(|(_, it)| it.patterns.values());
-    let mut present = errors.filter(|it| it.example.contains(&server.name) && it.goes_on(it.time..index.now, 1));
-    Some(
-        present
-            .find(|it| target(index, workload, &it.example).as_ref() == Some(server))?
-            .time,
-    )
+    let errors = index.cluster.log_counts.open_errors(client);
+    let mut present = errors.filter(|it| it.line().contains(&server.name) && it.goes_on(index.now, 1));
+    let error = present.find(|it| target(index, workload, it.line()).as_ref() == Some(server))?;
+    Some(error.latest.start)
 }
 
 pub(crate) fn working_clients(context: &Context<'_, '_>, members: &[Member<'_>], since: Timestamp) -> Vec<ResourceRef> {
@@ -233,9 +226,8 @@ fn refusal_by(index: &Index<'_>, failure: &Failure<'_>, store: &Workload<'_>) ->
 
 /// A ready workload that has begun to log errors does not show that its server works.
 fn has_new_errors(index: &Index<'_>, user: &Workload<'_>, since: Timestamp) -> bool {
-    let containers = index.cluster.log_counts.containers(&user.resource);
-    let mut errors = containers.flat_map(|(_, it)| it.patterns.values());
-    errors.any(|it| since.duration_since(it.time) <= MAX_LEAD && it.goes_on(it.time..index.now, 1))
+    let mut errors = index.cluster.log_counts.open_errors(&user.resource);
+    errors.any(|it| since.duration_since(it.latest.start) <= MAX_LEAD && it.goes_on(index.now, 1))
 }
 
 /// Returns whether a Service should have pods, and has none that is ready or starting.

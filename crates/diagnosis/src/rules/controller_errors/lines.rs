@@ -60,7 +60,7 @@ pub(super) fn logged_workloads<'i, 'a>(index: &'i Index<'a>) -> Vec<&'i Workload
     let counts = &index.cluster.log_counts;
     let sampled = counts
         .workloads()
-        .filter(|it| counts.containers(it).any(|(_, it)| !it.patterns.is_empty()));
+        .filter(|it| counts.containers(it).any(|(_, it)| it.has_errors()));
     let all = read.chain(sampled.filter_map(|it| index.workload(it)));
     let distinct: BTreeMap<_, _> = all.map(|workload| (&workload.resource, workload)).collect();
     distinct.into_values().collect()
@@ -166,7 +166,8 @@ fn of_samples(index: &Index<'_>, controller: &Workload<'_>, subjects: &Subjects<
             continue;
         };
         let period = after(index.now, -MAX_PAUSE)..end;
-        for pattern in counts.patterns.values() {
+        // A controller can work on other objects between two attempts.
+        for pattern in counts.errors_since(period.start).map(|it| it.pattern) {
             let text = &pattern.example;
             if pattern.goes_on(period.clone(), MIN_REPETITIONS)
                 && let Some(subject) = subjects.named_in(text)

@@ -133,6 +133,14 @@ impl<'i, 'a> Subjects<'i, 'a> {
         })
     }
 
+    /// Returns whether an error misses the very object that it is about, which exists.
+    pub(super) fn is_missed_itself(error: &Error) -> bool {
+        let (kind, text) = (error.subject.kind.to_lowercase(), error.quote.text.to_lowercase());
+        let before = text.split(" not found").next().unwrap_or_default();
+        let named_kind = before.rsplit(' ').nth(1).and_then(|word| word.rsplit('"').next());
+        missing_name(error) == Some(&error.subject.name) && named_kind.is_some_and(|it| it.starts_with(&kind))
+    }
+
     /// Returns the object that the error misses, if it is in another namespace.
     pub(super) fn elsewhere(&self, error: &Error) -> Option<ResourceRef> {
         let lower = error.quote.text.to_lowercase();

@@ -12,6 +12,7 @@ use crate::{
     facts::{
         PodContext,
         config::{UsedConfig, config_maps, keys},
+        metadata::name,
         pod::ContainerView,
         service::{is_headless, offered_ports},
     },
@@ -108,9 +109,31 @@ fn source(volume: &Volume) -> Option<(&'static str, &str)> {
 }
 
 fn in_config_map(pod: &PodContext<'_, '_>, key: &str) -> Option<Phrase> {
-    let object = config_maps(pod.workload).find(|object| keys(pod.index, object).contains(key))?;
+    let has_key = |object: &ResourceRef| keys(pod.index, object).contains(key);
+    let object = config_maps(pod.workload)
+        .find(has_key)
+        .or_else(|| loaded_file(pod, key))?;
     let place = phrase!("{key} is in the {} {}.", object.kind, object.name);
     Some(join([place, last_change(pod, &object.kind, &object.name)]))
+}
+
+/// Returns the only ConfigMap with a file, if no workload refers to it. A sidecar can load such
+/// files through the API.
+fn loaded_file(pod: &PodContext<'_, '_>, file: &str) -> Option<ResourceRef> {
+    let (index, namespace) = (pod.index, &pod.workload.resource.namespace);
+    if !file.contains('.') || pod.containers().count() < 2 {
+        return None;
+    }
+    let all = index.configs("ConfigMap", namespace).iter();
+    let all = all.map(|it| ResourceRef::new("ConfigMap", namespace, name(it)));
+    let mut holders = all.filter(|it| keys(index, it).contains(file));
+    let (Some(only), None) = (holders.next(), holders.next()) else {
+        return None;
+    };
+    let is_used = index
+        .workloads_in(namespace)
+        .any(|it| config_maps(it).any(|used| used == only));
+    (!is_used).then_some(only)
 }
 
 /// Names the time of a recent change. An age would be wrong in a stored text a minute later.

@@ -73,7 +73,7 @@ fn check_counts(pod: &PodContext<'_, '_>) -> Option<Symptom> {
         let container = containers(pod.pod).find(|other| other.status.name == *container)?;
         let read_until = *counts.read_until.get(name(&pod.pod.metadata))?;
         let since = container.started_at()?.max(pod.index.now.checked_sub(MAX_AGE).ok()?);
-        let mut errors = counts.patterns.values();
+        let mut errors = counts.errors_since(since).map(|it| it.pattern);
         let error = errors.find(|error| {
             error.goes_on(since..read_until, MIN_REPETITIONS) && pod.log_rules().of_team(&error.example).is_some()
         })?;
@@ -198,8 +198,8 @@ fn repeats_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> boo
     let Some((line, (cause, pattern))) = last.filter(|(line, (cause, _))| is_persistent(line, *cause)) else {
         return false;
     };
-    // A database that refuses a login works as it should.
-    if cause == Cause::DatabaseAuthenticationFailed && is_database(pod.workload) {
+    // In the log of a database, these errors tell of a client that it has refused, as it should.
+    if matches!(cause, Cause::DatabaseAuthenticationFailed | Cause::DatabaseUnreachable) && is_database(pod.workload) {
         return false;
     }
     // The rules of a team share one cause.

@@ -92,7 +92,7 @@ pub(super) fn find(
     message: &str,
     has_worked: bool,
 ) -> Mistake {
-    let is_late = contains_any(message, TIMEOUTS);
+    let is_late = is_timeout(message);
     if is_late && has_worked {
         return Mistake::Overload;
     }
@@ -284,4 +284,8 @@ fn gets_ready(container: &ContainerView<'_>) -> bool {
     let last_start = container.terminated().and_then(|ended| ended.started_at.as_ref());
     let times = last_start.zip(not_ready_since(container.pod));
     container.status.ready || times.is_some_and(|(started, not_ready)| not_ready > started.0)
+}
+
+pub(super) fn is_timeout(message: &str) -> bool {
+    contains_any(message, TIMEOUTS)
 }

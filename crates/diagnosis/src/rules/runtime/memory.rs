@@ -49,7 +49,7 @@ pub(super) fn out_of_memory(pod: &PodContext<'_, '_>, container: &ContainerView<
     pod.symptom(Cause::OutOfMemory, phrase!("{detail} {}", pod.workload.replicas()))
         .evidence(end_evidence(container))
         .evidence(resize_evidence(container.pod))
-        .evidence(last_line.map(|quote| quote.evidence))
+        .evidence(last_line.filter(|it| it.is_error || it.is_hint).map(|it| it.evidence))
         .fix(raise_memory_limit(pod, container))
 }
 

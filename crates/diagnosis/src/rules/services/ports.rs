@@ -322,6 +322,10 @@ fn has_same_protocol(port: &ServicePort, declared: &ContainerPort) -> bool {
 }
 
 /// Returns whether a port of a Service stands for a port of a container.
+pub(super) fn declares(workload: &Workload<'_>, port: &ServicePort) -> bool {
+    declared_ports(&[workload]).any(|declared| is_target(port, declared))
+}
+
 fn is_target(port: &ServicePort, declared: &ContainerPort) -> bool {
     match &port.target_port {
         Some(IntOrString::Int(number)) => declared.container_port == *number,

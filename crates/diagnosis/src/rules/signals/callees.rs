@@ -23,7 +23,7 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// Returns the ready workload from which a caller gets no response, according to its error.
     pub(super) fn silent_upstream(&self, caller: &Workload<'a>, start: Timestamp) -> Option<&'i Workload<'a>> {
         let own = self.deviations(&caller.resource).filter(|own| own.cpu.is_none())?;
-        let error = own.error.as_ref().filter(|error| !error.predates(start))?;
+        let error = own.error.as_ref().filter(|error| !error.is_older_than(start))?;
         let line = &error.pattern.example;
         let is_silent = built_in::connection_fault(line).is_some_and(ConnectionFault::is_of_silent_server);
         if !is_silent || built_in::cause(line).is_some() {

@@ -4,40 +4,36 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 
 use super::{
-    rare,
+    errors::{LoggedError, logged_error},
     shift::{Rise, Shift},
-    steady,
+    totals,
     usage::{Surge, cpu_shortage},
 };
 use crate::{
     facts::{
         Index, Workload,
-        metadata::{created, label, name},
+        metadata::{created, label},
     },
-    logs::{
-        built_in,
-        sampled::{error_weight, is_fatal_to_requests},
-    },
+    logs::built_in,
     model::{Evidence, ResourceRef, Severity, Signal},
-    signals::{ContainerCounts, INTERVAL, Pattern, Point, SIGNAL_WINDOW, Series},
+    signals::{Episodes, INTERVAL, Point, Series},
 };
 
 /// Metrics are averages over half a minute or more, so they need more points than logs.
 const OF_METRICS: [i64; 2] = [30, 20];
-const OF_LOGS: [i64; 2] = [10, 10];
+pub(super) const OF_LOGS: [i64; 2] = [10, 10];
 const FAILURES: Rise = rise(3.0, 0.1, OF_LOGS, true);
 const REJECTIONS: Rise = rise(3.0, 0.3, OF_LOGS, true);
 const LATENCY: Rise = rise(3.0, 0.02, [20, 20], false);
-/// Errors per minute.
-const ERRORS: Rise = rise(4.0, 6.0, OF_LOGS, true);
 pub(super) const THROTTLING: Rise = rise(3.0, 0.3, OF_METRICS, false);
 pub(super) const RETRANSMITS: Rise = rise(5.0, 1.5, OF_METRICS, false);
 
 /// Users notice a response that takes this many seconds longer.
 const NOTICED_DELAY: f64 = 0.2;
 const SEVERE_DELAY: f64 = 1.0;
+/// A busy node slows Opsdeck by less, which keeps nobody from using it.
+const OWN_NOTICED_DELAY: f64 = 5.0;
 const MIN_DELAY_TIME: SignedDuration = SignedDuration::from_secs(40);
-const MIN_ERROR_SECONDS: i64 = 25;
 /// This share of failed requests is never the normal state.
 const MOST_REQUESTS: f64 = 0.5;
 /// Without the time before, only this share of rejected requests is unusual.
@@ -47,11 +43,9 @@ const MIN_REJECTION_RATE: f64 = 0.5;
 /// Rejections count if the other requests have fallen by this share.
 const MIN_LOST_SUCCESSES: f64 = 0.2;
 /// Metrics with few requests vary too much to tell that in a shorter time.
-const MIN_OUTAGE_OF_METRICS: SignedDuration = SignedDuration::from_mins(2);
+pub(super) const MIN_OUTAGE_OF_METRICS: SignedDuration = SignedDuration::from_mins(2);
 /// Fewer failed requests in half a minute can be chance.
 const MIN_FAILED_REQUESTS: f64 = 4.0;
-/// Errors alone are new only after this time without them, because programs start in steps.
-const MIN_QUIET_TIME: SignedDuration = SignedDuration::from_secs(45);
 /// The signals of one fault rise within this time.
 const MAX_LEAD: SignedDuration = SignedDuration::from_secs(30);
 /// With fewer requests per second, two or three slow ones decide a high percentile.
@@ -63,7 +57,7 @@ const MIN_TIMED_REQUESTS: f64 = 8.0;
 /// The first line or the first use of CPU follows the creation of a pod within this time.
 pub(super) const START_TIME: SignedDuration = SignedDuration::from_secs(90);
 
-const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: bool) -> Rise {
+pub(super) const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: bool) -> Rise {
     Rise {
         factor,
         amount,
@@ -78,34 +72,10 @@ pub(super) struct Level {
     pub signal: Signal,
     pub now: f64,
     pub shift: Option<Shift>,
-    /// The start of the rise, or else of the series.
+    /// The start of the rise, or else of the episode or the series.
     pub start: Timestamp,
     /// The time of the last point.
     pub end: Timestamp,
-}
-
-#[derive(Debug)]
-pub(super) struct LoggedError<'a> {
-    pub container: &'a str,
-    pub pattern: &'a Pattern,
-    pub level: Level,
-    /// The error is new, and did not begin with the traffic.
-    pub is_new: bool,
-    /// The error goes on, and the program logs little other work.
-    pub is_dominant: bool,
-    /// One pod writes the error, and another one does not.
-    is_of_one_pod: bool,
-    pub other_lines: OtherLines,
-}
-
-/// The lines of a log that are no errors, since an error has begun.
-#[derive(Clone, Copy, Debug)]
-pub(super) enum OtherLines {
-    Continue,
-    /// The program wrote them steadily before.
-    Ended,
-    /// The program logs hardly anything but errors.
-    None,
 }
 
 #[derive(Debug, Default)]
@@ -125,21 +95,34 @@ pub(super) struct Deviations<'a> {
     pub has_spare_cpu: bool,
     /// The latency rests on too few requests or points to be a problem by itself.
     has_weak_latency: bool,
-    /// A share of failed requests that counts only after a change, because no earlier one is known.
-    pub steady_failures: Option<Level>,
     /// The success or the duration of requests is measured.
     pub has_requests: bool,
 }
 
 impl Level {
-    /// Returns the level if it has risen, or has been high all through the series.
+    /// Returns the level if it has risen, or has been high all through its episode.
     pub(super) fn of(signal: Signal, series: &Series, rise: Rise, now: Timestamp) -> Option<Self> {
-        let shift = rise.find(series, now);
-        let present = || rise.present_level(series, now).filter(|level| *level >= rise.amount);
+        // Most series are low, and need no search for episodes.
+        rise.present_level(series, now).filter(|level| *level >= rise.amount)?;
+        Self::after(signal, series, &rise.episodes(series), rise, now)
+    }
+
+    /// Like [`Self::of`], for a series whose episodes rest on more than its values.
+    pub(super) fn after(
+        signal: Signal,
+        series: &Series,
+        episodes: &Episodes,
+        rise: Rise,
+        now: Timestamp,
+    ) -> Option<Self> {
+        let present = rise.present_level(series, now).filter(|level| *level >= rise.amount)?;
+        let shift = rise.find(series, episodes, now);
+        let returned = episodes.ended_faults().next().and(episodes.open);
+        let start = returned.map_or(series.first()?.time, |open| open.start);
         Some(Self {
             signal,
-            now: shift.map(|shift| shift.now).or_else(present)?,
-            start: shift.map_or(series.first()?.time, |shift| shift.start),
+            now: shift.map_or(present, |shift| shift.now),
+            start: shift.map_or(start, |shift| shift.start),
             end: series.last()?.time,
             shift,
         })
@@ -176,23 +159,22 @@ impl Level {
     }
 }
 
-impl LoggedError<'_> {
-    /// Returns whether the error is older than a deviation, and so does not explain it.
-    pub(super) fn predates(&self, start: Timestamp) -> bool {
-        !self.level.has_risen() && start.duration_since(self.level.start).as_secs() > 20
-    }
-}
-
 impl<'a> Deviations<'a> {
     pub(super) fn of(index: &Index<'a>, workload: &Workload<'_>) -> Self {
         let (cluster, resource) = (index.cluster, &workload.resource);
         if !cluster.signals.has_metrics(resource) && cluster.log_counts.containers(resource).next().is_none() {
             return Self::default();
         }
-        let level = |signal: Signal, series: &Series, rise: Rise| {
+        let rise_of = |signal: Signal, rise: Rise| {
             let is_measured = cluster.metric(resource, signal).is_some();
             let seconds = if is_measured { OF_METRICS } else { rise.seconds };
-            Level::of(signal, series, Rise { seconds, ..rise }, index.now)
+            Rise { seconds, ..rise }
+        };
+        let requests = cluster.series(resource, Signal::Requests);
+        let share_of_requests = |signal, series: &Series, rise| {
+            let episodes = totals::episodes(series, &requests);
+            let level = Level::after(signal, series, &episodes, rise_of(signal, rise), index.now);
+            (level, episodes)
         };
         // Some exporters report a latency of 0 for a time without requests.
         let latency = |signal| {
@@ -200,41 +182,46 @@ impl<'a> Deviations<'a> {
                 (value > 0.0).then_some(value)
             })
         };
-        let slow = |signal| level(signal, &latency(signal), LATENCY).filter(Level::has_risen);
         let high = [Signal::LatencyP95, Signal::LatencyP90, Signal::LatencyMean]
             .into_iter()
             .find(|signal| cluster.metric(resource, *signal).is_some())
             .unwrap_or(Signal::LatencyP90);
         let failed = map(&cluster.series(resource, Signal::SuccessRatio), |v| Some(1.0 - v));
-        let error = logged_error(index, workload);
+        let (failing, episodes) = share_of_requests(Signal::SuccessRatio, &failed, FAILURES);
+        let by_totals = totals::failures(index, resource, (&failed, &episodes), failing.is_some());
+        let began = failing.filter(Level::has_risen).or(by_totals).map(|it| it.start);
+        let error = logged_error(index, workload, began);
         let is_from_logs = cluster.metric(resource, Signal::SuccessRatio).is_none();
         let is_failure = |level: &Level| {
-            let requests = cluster.series(resource, Signal::Requests).within(level.start..).mean();
-            let is_real = |shift| !is_from_logs || is_beyond_chance(shift, &cluster.series(resource, Signal::Requests));
+            let rate = requests.within(level.start..).mean();
+            let is_real = |shift| !is_from_logs || is_beyond_chance(shift, &requests);
             let is_unusual = level.shift.is_some_and(is_real)
                 || (level.now >= MOST_REQUESTS && (is_from_logs || index.age(level.start) >= MIN_OUTAGE_OF_METRICS))
                 || error.as_ref().is_some_and(|error| error.is_of_one_pod);
-            is_unusual && requests.is_none_or(|rate| rate * 30.0 * level.now >= MIN_FAILED_REQUESTS)
+            is_unusual && rate.is_none_or(|rate| rate * 30.0 * level.now >= MIN_FAILED_REQUESTS)
         };
         let is_rejection = |level: &Level| {
-            let requests = cluster.series(resource, Signal::Requests).within(level.start..).mean();
+            let rate = requests.within(level.start..).mean();
             let has_reason = error
                 .as_ref()
-                .is_some_and(|error| built_in::specific_remedy(&error.pattern.example).is_some());
-            // An older series begins with the window, and not with the pod.
-            let is_new =
-                (level.now >= NEARLY_ALL_REQUESTS || has_reason) && index.age(level.start) < SIGNAL_WINDOW * 2 / 3;
-            (level.has_risen() || is_new) && requests.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
+                .is_some_and(|it| built_in::specific_remedy(it.line()).is_some());
+            // Otherwise the series begins where the logs were first read.
+            let mut starts = workload.pods.iter().filter_map(|pod| created(&pod.metadata));
+            let begins_with_pod = starts.any(|time| level.start.duration_since(time) <= START_TIME);
+            let is_new = (level.now >= NEARLY_ALL_REQUESTS || has_reason) && begins_with_pod;
+            (level.has_risen() || is_new) && rate.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
         };
         // People try keys and roles right after an upgrade of Opsdeck, which refuses some.
         let is_opsdeck =
             (workload.pods.iter()).any(|pod| label(&pod.metadata, "app.kubernetes.io/name") == Some("opsdeck"));
         let rejected = cluster.series(resource, Signal::RejectedRatio);
-        let high_latency = level(high, &latency(high), LATENCY);
-        let median = slow(Signal::LatencyP50);
-        let requests = cluster.series(resource, Signal::Requests);
-        let failing = level(Signal::SuccessRatio, &failed, FAILURES);
+        // A delay has not ended while only its median is back.
+        let delays = LATENCY.episodes(&latency(high));
+        let level = |signal| Level::after(signal, &latency(signal), &delays, rise_of(signal, LATENCY), index.now);
+        let (high_latency, median) = (level(high), level(Signal::LatencyP50).filter(Level::has_risen));
+        let (rejections, _) = share_of_requests(Signal::RejectedRatio, &rejected, REJECTIONS);
         let delay = high_latency.filter(Level::has_risen).or(median);
+        let delay = delay.filter(|it| !is_opsdeck || it.amount() >= OWN_NOTICED_DELAY);
         let is_sound = |level: Level| {
             let is_metric = cluster.metric(resource, level.signal).is_some();
             let rate = request_rate(&requests, level.start);
@@ -253,9 +240,8 @@ impl<'a> Deviations<'a> {
         // A request that ends in an exception often gets no line in the access log.
         let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
         let mut deviations = Self {
-            failures: failing.filter(is_failure),
-            steady_failures: failing.and_then(|level| steady::failures(level, &failed, &requests)),
-            rejections: level(Signal::RejectedRatio, &rejected, REJECTIONS)
+            failures: failing.filter(is_failure).or(by_totals),
+            rejections: rejections
                 .filter(|it| !is_opsdeck && is_rejection(it) && !successes_continue(it, &requests, &rejected)),
             latency: delay,
             has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
@@ -386,86 +372,4 @@ fn have_ended(requests: &Series, start: Timestamp) -> bool {
 fn map(series: &Series, change: impl Fn(f64) -> Option<f64>) -> Series {
     let changed = |point: &Point| change(point.value).map(|value| Point { value, ..*point });
     series.iter().filter_map(changed).collect()
-}
-
-/// Returns the error that tells most: a new one, with a known cause, and frequent.
-fn logged_error<'a>(index: &Index<'a>, workload: &Workload<'_>) -> Option<LoggedError<'a>> {
-    let containers = index.cluster.log_counts.containers(&workload.resource);
-    let errors = containers.flat_map(|(container, counts)| {
-        let patterns = counts.patterns.values();
-        patterns.filter_map(move |pattern| ongoing(workload, container, counts, pattern, index.now))
-    });
-    errors.max_by_key(|error| {
-        let is_known = is_fatal_to_requests(&error.pattern.example);
-        let weight = error_weight(&error.pattern.example);
-        (error.level.has_risen(), is_known, weight, error.level.now as u64)
-    })
-}
-
-fn ongoing<'a>(
-    workload: &Workload<'_>,
-    container: &'a str,
-    counts: &ContainerCounts,
-    pattern: &'a Pattern,
-    now: Timestamp,
-) -> Option<LoggedError<'a>> {
-    // A busy pod is read less far back than a quiet sibling. Its errors did not begin there.
-    let unknown_before = |pod: &String| {
-        let from = *counts.read_from.get(pod)?;
-        let pod = workload.pods.iter().find(|other| name(&other.metadata) == pod)?;
-        (from.duration_since(created(&pod.metadata)?) > START_TIME).then_some(from)
-    };
-    let from = pattern.pods.iter().map(unknown_before).min().flatten();
-    let errors = counts.errors(pattern).within(from.unwrap_or_default()..);
-    let Some(level) = Level::of(Signal::LogErrors, &errors, ERRORS, now) else {
-        return Some(LoggedError {
-            container,
-            pattern,
-            level: rare::instead_of_work(counts, pattern, &errors, now)?,
-            is_new: true,
-            is_dominant: false,
-            is_of_one_pod: false,
-            other_lines: OtherLines::None,
-        });
-    };
-    // The last interval is rarely complete, so three of them can be one burst.
-    let busy = errors.within(level.start..).iter().filter(|p| p.value > 0.0).count();
-    let is_new = level.shift.is_some_and(|shift| {
-        let activity = counts.activity();
-        let (earlier, later) = (activity.within(..shift.start), activity.within(shift.start..));
-        let is_new_traffic = earlier.mean() < Some(0.1) && later.mean() > Some(1.0);
-        shift.lead >= MIN_QUIET_TIME && busy as i64 * INTERVAL >= MIN_ERROR_SECONDS && !is_new_traffic
-    });
-    let is_current = |time: &&Timestamp| now.duration_since(**time).as_secs() <= 60;
-    let is_of_one_pod = pattern.pods.len() == 1 && counts.read_until.values().filter(is_current).count() > 1;
-    Some(LoggedError {
-        container,
-        pattern,
-        level,
-        is_new,
-        is_dominant: steady::is_dominant(&pattern.example, &errors.within(level.start..), counts),
-        is_of_one_pod,
-        other_lines: if is_of_one_pod {
-            OtherLines::Continue
-        } else {
-            other_lines(counts, level.start)
-        },
-    })
-}
-
-fn other_lines(counts: &ContainerCounts, start: Timestamp) -> OtherLines {
-    /// Fewer missing lines can be chance.
-    const MIN_MISSING: f64 = 4.0;
-    let activity = counts.activity();
-    let usual = activity.within(..start).quantile(0.75).unwrap_or_default();
-    // The first interval has lines from before the error.
-    let later = Vec::from_iter(activity.iter().filter(|it| it.time > start).map(|it| it.value));
-    let (written, due) = (later.iter().sum::<f64>(), usual * later.len() as f64);
-    if later.len() < 3 || written > due / 10.0 {
-        OtherLines::Continue
-    } else if due >= MIN_MISSING {
-        OtherLines::Ended
-    } else {
-        OtherLines::None
-    }
 }

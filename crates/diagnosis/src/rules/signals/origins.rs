@@ -4,7 +4,10 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::deviations::{Deviations, Level, LoggedError, OtherLines};
+use super::{
+    deviations::{Deviations, Level},
+    errors::{LoggedError, OtherLines},
+};
 use crate::{
     changes::{Distance, Facts, Fit, Weight, recent::RecentChanges, topics::Topic, weigh},
     facts::{Index, Workload, metadata::created, pod::ready_since},
@@ -16,7 +19,7 @@ use crate::{
         built_in,
         sampled::{ends_service, is_fatal_to_requests, team_error},
     },
-    model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER, settings::words},
+    model::{Cause, Change, ResourceRef, Severity, remedy::FIELD_MANAGER, settings::words, time::after},
     rules::{is_store, logs},
 };
 
@@ -73,12 +76,10 @@ impl<'i, 'a> Trace<'i, 'a> {
                 (workload, Box::new(Deviations::of(index, workload))),
             )
         });
-        let mut trace = Self {
+        Self {
             index,
             deviations: deviations.collect(),
-        };
-        trace.accept_steady_failures();
-        trace
+        }
     }
 
     pub(super) fn deviations(&self, resource: &ResourceRef) -> Option<&Deviations<'a>> {
@@ -132,9 +133,9 @@ impl<'i, 'a> Trace<'i, 'a> {
         };
         // A proxy can log its reason once, and then reject everything.
         let follows_error = |level: Level| {
-            let counts = self.index.cluster.log_counts.containers(&workload.resource);
-            let mut errors = counts.flat_map(|(_, counts)| counts.patterns.values());
-            level.has_risen() && errors.any(|error| level.start.duration_since(error.time).abs() <= MAX_ERROR_DISTANCE)
+            let mut errors = self.index.cluster.log_counts.open_errors(&workload.resource);
+            level.has_risen()
+                && errors.any(|it| level.start.duration_since(it.latest.start).abs() <= MAX_ERROR_DISTANCE)
         };
         if own
             .rejections
@@ -157,7 +158,15 @@ impl<'i, 'a> Trace<'i, 'a> {
                     )
                     .is_none()
             };
-            (error.is_new
+            // Without an earlier level, only a change tells an error from the usual ones.
+            let fills_log = || {
+                error.is_dominant
+                    && !own.has_requests
+                    && !logs::is_database(workload)
+                    && !self.serves_callers(workload)
+                    && (is_of_change() || self.index.cluster.past.has_measured_problem(&workload.resource))
+            };
+            ((error.is_new || fills_log())
                 && !works()
                 && !is_refused_login(workload, error)
                 && !self.is_left_to_clients(workload, error))
@@ -191,6 +200,17 @@ impl<'i, 'a> Trace<'i, 'a> {
                 _ => Severity::Medium,
             },
         )
+    }
+
+    /// Returns whether the measured requests of all callers succeed.
+    fn serves_callers(&self, workload: &Workload<'a>) -> bool {
+        let callers = self.index.callers(&workload.resource).into_iter();
+        let callers = callers.filter(|caller| caller.namespace == workload.resource.namespace);
+        let measured: Vec<_> = callers
+            .filter_map(|it| self.deviations(it))
+            .filter(|it| it.has_requests)
+            .collect();
+        !measured.is_empty() && measured.iter().all(|it| it.start().is_none())
     }
 
     /// A database logs the mistakes of any script. Measured requests tell whether they matter.
@@ -232,7 +252,13 @@ impl<'i, 'a> Trace<'i, 'a> {
         } else {
             Distance::Dependency
         };
+        let users = self.index.callers(&workload.resource).into_iter();
+        let users = users
+            .filter(|it| it.namespace == workload.resource.namespace)
+            .chain([&workload.resource]);
+        let served = users.map(|it| self.index.cluster.served_time(it, after(start, -healthy_time)..start));
         weigh(&Facts {
+            served_time: served.max().unwrap_or_default(),
             is_by_opsdeck: change.manager.as_deref() == Some(FIELD_MANAGER),
             ..Facts::new(fit, distance, Some(healthy_time))
         })

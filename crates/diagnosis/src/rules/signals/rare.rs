@@ -4,11 +4,10 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::{deviations::Level, shift::Shift};
+use super::deviations::Level;
 use crate::{
     logs::judge::is_incidental,
-    model::Signal,
-    signals::{ContainerCounts, MAX_SIGNAL_AGE, Pattern, Series},
+    signals::{ContainerCounts, Message, Series},
 };
 
 /// A retry can end an error within this time.
@@ -21,36 +20,13 @@ const MIN_BUSY_INTERVALS: usize = 4;
 /// Work that has ended earlier was the start of the program, or has ended for another reason.
 const MAX_GAP: SignedDuration = SignedDuration::from_secs(90);
 
-/// Returns the level of an error that goes on, if the other lines have ended when it began.
-pub(super) fn instead_of_work(
-    counts: &ContainerCounts,
-    pattern: &Pattern,
-    errors: &Series,
-    now: Timestamp,
-) -> Option<Level> {
-    let start = errors.iter().find(|point| point.value > 0.0)?.time;
-    let end = errors.last()?.time;
-    let lasts = end.duration_since(start) >= MIN_DURATION && now.duration_since(end) <= MAX_SIGNAL_AGE;
-    if !lasts || !pattern.goes_on(start..end, MIN_ERRORS) {
-        return None;
-    }
-    let rate = errors.within(start..).mean()?;
-    if rate < MIN_ERRORS_PER_MINUTE || !has_ended(&counts.activity(), start) || is_incidental(&pattern.example) {
-        return None;
-    }
-    let shift = Shift {
-        start,
-        lead: start.duration_since(errors.first()?.time),
-        before: 0.0,
-        now: rate,
-    };
-    Some(Level {
-        signal: Signal::LogErrors,
-        now: rate,
-        shift: Some(shift),
-        start,
-        end,
-    })
+/// Returns whether the other lines have ended when an error began, which goes on.
+pub(super) fn has_replaced_work(counts: &ContainerCounts, error: &Message<'_>, level: Level) -> bool {
+    level.end.duration_since(level.start) >= MIN_DURATION
+        && error.goes_on(level.end, MIN_ERRORS)
+        && level.now >= MIN_ERRORS_PER_MINUTE
+        && has_ended(&counts.activity(), level.start)
+        && !is_incidental(error.line())
 }
 
 /// Returns whether a program has logged its work regularly until a time, and not since.

@@ -1,30 +1,35 @@
 //! Writes the symptom for the workload at which deviations begin.
 
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
-    deviations::{Deviations, LoggedError},
-    origins::{Origin, Trace},
+    deviations::{Deviations, Level, START_TIME},
+    errors::LoggedError,
+    origins::{Origin, SAME_START, Trace},
     usage::memory_shortage,
+    waves,
 };
 use crate::{
     facts::{
         PodContext, Workload,
-        metadata::name,
+        metadata::{created, name},
         pod::{ContainerView, containers, is_ready},
     },
-    model::{Cause, Change, Evidence, Fix, ResourceRef, Signal, Symptom, Unit, Verb},
+    model::{Cause, Change, Evidence, Fix, ResourceRef, Signal, Symptom, Unit, Verb, text::join},
     rules::{dns, logs},
 };
 
 const MAX_SIGNALS: usize = 4;
+/// A few successes at the start of the data can be chance.
+const EDGE_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) -> Symptom {
     let resource = &origin.workload.resource;
     let all: Vec<_> = witnesses(trace, origin).collect();
     let effect = effect(&all, resource);
     let own = trace.deviations(resource);
-    let own_error = own.and_then(|own| own.error.as_ref().filter(|error| !error.predates(origin.start)));
+    let own_error = own.and_then(|own| own.error.as_ref().filter(|error| !error.is_older_than(origin.start)));
     let logged = own_error.and_then(|error| source_of(trace, origin, error));
     let known_fix = logged.as_ref().and_then(|(pod, container, line)| {
         let fix = logs::fix_for_line(pod, container, line)?;
@@ -112,9 +117,40 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     symptom.affected.extend(origin.victims.iter().cloned());
     add_signals(trace, origin, &mut symptom);
     let is_traced = origin.is_explained || !origin.victims.is_empty();
-    symptom
-        .since(Some(origin.start))
-        .confidence(if is_traced { 0.8 } else { 0.7 })
+    let mut since = origin.start;
+    if let Some(error) = own_error.filter(|it| it.episode.start.duration_since(since).abs() <= SAME_START)
+        && let first = waves::first_start(trace.index, origin.workload, error)
+        && first < error.episode.start
+    {
+        since = first;
+    }
+    if reaches_edge(trace, &all) {
+        let reported = trace.index.cluster.past.measured_problems(resource).flatten();
+        since = reported.fold(since, Timestamp::min);
+        let mut starts = origin.workload.pods.iter().filter_map(|pod| created(&pod.metadata));
+        let has_risen = all.iter().any(|(_, own)| own.levels().any(|it| it.has_risen()));
+        if !has_risen
+            && origin.change.is_none()
+            && !starts.any(|time| origin.start.duration_since(time).abs() <= START_TIME)
+        {
+            let limit = phrase!("The earliest data that Opsdeck has read shows this already.");
+            symptom.detail = join([symptom.detail, limit]);
+        }
+    }
+    symptom.since(Some(since)).confidence(if is_traced { 0.8 } else { 0.7 })
+}
+
+/// Returns whether a problem can be older than its data.
+fn reaches_edge(trace: &Trace<'_, '_>, witnesses: &[(&ResourceRef, &Deviations<'_>)]) -> bool {
+    let is_in_data = |(workload, own): &(&ResourceRef, &Deviations<'_>)| {
+        own.levels().any(|level| {
+            let series = trace.index.cluster.series(workload, level.signal);
+            series
+                .first()
+                .is_some_and(|it| level.start.duration_since(it.time) > EDGE_TIME)
+        })
+    };
+    !witnesses.iter().any(is_in_data)
 }
 
 /// Adds the deviations of an origin and of its victims to a symptom.
@@ -124,8 +160,8 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
         let error = deviations
             .error
             .as_ref()
-            .filter(|error| !error.predates(origin.start))?;
-        let quote = Evidence::log(workload.clone(), &error.pattern.example).at(Some(error.pattern.time));
+            .filter(|error| !error.is_older_than(origin.start))?;
+        let quote = Evidence::log(workload.clone(), &error.pattern.example).at(Some(error.episode.start));
         Some(match *workload == symptom.resource {
             true => quote.in_container(error.container),
             false => quote,
@@ -135,7 +171,7 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
     let quote = if has_quote || symptom.resource.kind == "Node" {
         None
     } else {
-        errors.next()
+        errors.next().or_else(|| new_line(trace, origin))
     };
     drop(errors);
     symptom.evidence.extend(quote);
@@ -150,6 +186,18 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
         symptom.evidence.push(level.evidence(workload));
         symptom.signals.push((workload.clone(), level.signal));
     }
+}
+
+/// Returns a line that has come with the failed requests of the origin, and is repeated. Some
+/// frameworks log an exception without a level, and in words that tell no failure.
+fn new_line(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>) -> Option<Evidence> {
+    let own = &origin.workload.resource;
+    let failures = trace.deviations(own)?.failures.filter(Level::has_risen)?;
+    let mut containers = trace.index.cluster.log_counts.containers(own);
+    containers.find_map(|(container, counts)| {
+        let (first, line) = counts.wordings.repeated_since(failures.start)?;
+        Some(Evidence::log(own.clone(), line).at(Some(first)).in_container(container))
+    })
 }
 
 /// Returns the deviations of the origin, and of the victims in its namespace.
@@ -213,7 +261,7 @@ fn source_of<'i, 'a>(
     let pod = ready.max_by_key(|pod| error.pattern.pods.contains(name(&pod.metadata)))?;
     let container = containers(pod).find(|container| container.status.name == error.container)?;
     let index = trace.index;
-    let line = format!("{} {}", error.pattern.time, error.pattern.example);
+    let line = format!("{} {}", error.episode.start, error.line());
     Some((PodContext { index, workload, pod }, container, line))
 }
 

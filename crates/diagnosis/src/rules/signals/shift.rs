@@ -1,8 +1,10 @@
 //! Finds the time at which a series has risen to a level that it still has.
 
+use std::ops::Bound;
+
 use jiff::{SignedDuration, Timestamp};
 
-use crate::signals::{MAX_SIGNAL_AGE, Point, Series};
+use crate::signals::{Episode, Episodes, INTERVAL, MAX_SIGNAL_AGE, Point, Series, Trials};
 
 /// The present level is that of this time before the last point.
 const RECENT: SignedDuration = SignedDuration::from_secs(30);
@@ -10,6 +12,10 @@ const RECENT: SignedDuration = SignedDuration::from_secs(30);
 const MIN_POINTS: usize = 3;
 /// The present level must exceed the usual peaks by this factor.
 const PEAK_FACTOR: f64 = 1.5;
+/// A delay or a shortage that has come and gone this often is among the usual peaks.
+const MIN_USUAL_EPISODES: usize = 3;
+/// A point of a metric tells no more than this many seconds of a log.
+const MAX_SECONDS_OF_POINT: f64 = 15.0;
 
 #[derive(Clone, Copy, Debug, PartialEq)]
 pub(super) struct Shift {
@@ -32,10 +38,34 @@ pub(super) struct Rise {
 }
 
 impl Rise {
-    pub(super) fn find(self, series: &Series, now: Timestamp) -> Option<Shift> {
+    /// Returns the periods in which a series is far above its low values.
+    pub(super) fn episodes(self, series: &Series) -> Episodes {
+        let low = series.quantile(0.1).unwrap_or_default();
+        let high = (low * self.factor).max(low + self.amount);
+        let mut previous = None;
+        Episodes::find(series.iter().map(|&Point { time, value }| {
+            let distance = previous.replace(time).map(|it| time.duration_since(it).as_secs_f64());
+            let all = distance.unwrap_or(INTERVAL as f64).min(MAX_SECONDS_OF_POINT);
+            let bad = if value >= high { all } else { 0.0 };
+            Trials { time, bad, all }
+        }))
+    }
+
+    /// Returns the rise since the last ended episode, against the time outside all episodes.
+    pub(super) fn find(self, series: &Series, episodes: &Episodes, now: Timestamp) -> Option<Shift> {
         let level = self.present_level(series, now).filter(|level| *level >= self.amount)?;
-        let start = self.best_start(series)?;
-        let earlier = series.within(..start);
+        let recovery = episodes
+            .ended
+            .last()
+            .map_or(Bound::Unbounded, |it| Bound::Excluded(it.last));
+        let start = self.best_start(&series.within((recovery, Bound::Unbounded)))?;
+        let mut faults: Vec<&Episode> = episodes.ended_faults().collect();
+        if !self.is_rate && faults.len() >= MIN_USUAL_EPISODES {
+            faults.clear();
+        }
+        let earlier: Series = (series.iter().copied())
+            .filter(|point| point.time < start && !faults.iter().any(|it| it.covers(point.time)))
+            .collect();
         let before = self.level(&earlier)?;
         let peak = if self.is_rate {
             let means = earlier.windows(MIN_POINTS).map(|points| {

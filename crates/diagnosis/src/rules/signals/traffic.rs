@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 
+use super::deviations::{OF_LOGS, rise};
 use crate::{
     changes::topics::Topic,
     clues::logs::is_failed_call,
@@ -15,19 +16,20 @@ use crate::{
         metadata::controller,
         pod::{is_active, node_name},
         revisions,
+        stores::runs,
     },
     graph::{
         Relation,
         errors::{logged_line, target},
     },
-    logs::{built_in::connection_fault, judge},
+    logs::{built_in::connection_fault, judge, programs::Role},
     model::{
         Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Signal, Symptom,
         clue::{Specificity, Weight},
         time::after,
     },
-    rules::{CERTAIN, is_store},
-    signals::{Point, Series},
+    rules::{CERTAIN, is_store, routers::is_router},
+    signals::{Point, SIGNAL_WINDOW, Series},
 };
 
 /// Three probes with the default period and a long timeout fail within this time.
@@ -61,8 +63,16 @@ struct Increase {
     start: Timestamp,
     before: f64,
     now: f64,
-    /// True if requests arrive at their usual rate again.
-    has_ended: bool,
+    state: State,
+}
+
+/// The rate since a rise. Of several witnesses, the first state counts.
+#[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
+enum State {
+    Raised,
+    Usual,
+    /// A server that answers less than usual can still be under the load.
+    Low,
 }
 
 /// Replaces the cause of each symptom that a rise of the traffic explains.
@@ -111,7 +121,7 @@ fn between_failures(index: &Index<'_>, symptoms: &[Symptom]) -> Vec<Symptom> {
 
 /// Returns whether a workload gets many more requests than before the start of a problem.
 pub(in crate::rules) fn has_more_requests(index: &Index<'_>, workload: &ResourceRef, began: Timestamp) -> bool {
-    Increase::of(index, workload, began).is_some_and(|increase| !increase.has_ended)
+    Increase::of(index, workload, began).is_some_and(|increase| increase.state != State::Usual)
 }
 
 /// Returns whether a symptom is what too many requests would cause.
@@ -162,10 +172,13 @@ fn may_wait_for_callee(
     };
     let mut callees = index.callees(workload);
     callees.retain(|it| it.namespace == workload.resource.namespace && *it != workload.resource);
+    // A proxy does little work of its own.
+    let is_proxy = is_router(workload) || runs(workload, Role::LookupAtStart);
     callees.iter().any(|callee| {
-        failing
-            .get(callee)
-            .is_some_and(|start| *start >= Some(after(began, -MAX_ENDURED_TIME)))
+        is_proxy
+            || failing
+                .get(callee)
+                .is_some_and(|start| *start >= Some(after(began, -MAX_ENDURED_TIME)))
             || index.cluster.past.has_reported(callee, Cause::TrafficOverload)
             || (has_more_requests(index, callee, began) && !is_timed(callee))
     })
@@ -183,9 +196,12 @@ fn explain(index: &Index<'_>, workload: &Workload<'_>, symptom: &mut Symptom) {
         .chain(callers.iter().copied())
         .filter_map(|it| Some((&it.resource, Increase::of(index, &it.resource, began)?)))
         .chain(increase_of_failed_calls(index, workload, began).map(|it| (&workload.resource, it)))
-        .min_by_key(|(_, increase)| increase.has_ended);
+        .min_by_key(|(_, increase)| increase.state);
     // What a burst has left behind, such as a full store, does not end with more replicas.
-    if found.as_ref().is_some_and(|(_, increase)| increase.has_ended) {
+    if found
+        .as_ref()
+        .is_some_and(|(_, increase)| increase.state == State::Usual)
+    {
         return;
     }
     // The earlier rate leaves the window of the signals while the incident lasts.
@@ -331,13 +347,13 @@ impl Increase {
             start,
             before,
             now,
-            has_ended: false,
+            state: State::Raised,
         })
     }
 
     /// Returns the rise that has led to the highest rate around the start of a problem.
     fn find(requests: &Series, began: Timestamp) -> Option<Self> {
-        let lowest = |points: &[Point]| points.iter().map(|point| point.value).fold(f64::MAX, f64::min);
+        let requests = &without_ended_peaks(requests, began);
         let recent = requests.within(began.checked_sub(MAX_FALL_TIME).ok()?..);
         let now = recent.windows(MIN_POINTS).map(lowest).reduce(f64::max)?;
         // On a ramp, the load has begun to rise long before its peak.
@@ -350,15 +366,51 @@ impl Increase {
         let has_risen = before > 0.0 && now >= before * MIN_FACTOR && now - before >= MIN_AMOUNT;
         let is_timely = start.duration_since(first) >= MIN_LEAD
             && (-MAX_LAG..=MAX_ENDURED_TIME).contains(&began.duration_since(start));
-        // A server that answers less than usual can still be under the load.
-        let mut last = requests.iter().rev().take(MIN_POINTS);
-        let has_ended =
-            last.all(|point| (before / MAX_USUAL_FACTOR..=before * MAX_USUAL_FACTOR).contains(&point.value));
-        (has_risen && is_timely).then_some(Self {
+        (has_risen && is_timely).then(|| Self {
             start,
             before,
             now,
-            has_ended,
+            state: State::since_last_peak(requests, before, raised),
         })
     }
+}
+
+impl State {
+    /// Judges all requests since the last raised points, because a few seconds vary too much.
+    fn since_last_peak(requests: &Series, usual: f64, raised: f64) -> Self {
+        let last_peak = requests
+            .windows(MIN_POINTS)
+            .rposition(|points| lowest(points) >= raised);
+        let later = &requests[last_peak.map_or(0, |position| position + MIN_POINTS)..];
+        // The first interval has the end of the peak, and the last one is rarely complete.
+        let [first, complete @ .., last] = later else {
+            return Self::Raised;
+        };
+        let Some(rate) = complete.iter().copied().collect::<Series>().mean() else {
+            return Self::Raised;
+        };
+        let seconds = last.time.duration_since(first.time).as_secs_f64();
+        // Random arrivals vary by the root of their number.
+        let is_chance = rate > 0.0 && (rate - usual).abs() * seconds <= 3.0 * (usual * seconds).sqrt();
+        if is_chance || (usual / MAX_USUAL_FACTOR..=usual * MAX_USUAL_FACTOR).contains(&rate) {
+            Self::Usual
+        } else if rate < usual {
+            Self::Low
+        } else {
+            Self::Raised
+        }
+    }
+}
+
+fn lowest(points: &[Point]) -> f64 {
+    points.iter().map(|point| point.value).fold(f64::MAX, f64::min)
+}
+
+/// Returns the rates before and since the start of a problem, without the peaks that ended earlier.
+fn without_ended_peaks(requests: &Series, began: Timestamp) -> Series {
+    let recent = requests.within(after(began, -SIGNAL_WINDOW)..);
+    let mut peaks = rise(MIN_FACTOR, MIN_AMOUNT, OF_LOGS, true).episodes(&recent).ended;
+    peaks.retain(|it| began.duration_since(it.last) > MAX_FALL_TIME);
+    let is_usual = |point: &Point| !peaks.iter().any(|it| it.covers(point.time));
+    recent.iter().copied().filter(is_usual).collect()
 }

@@ -57,11 +57,11 @@ pub(crate) struct ContainerCounts {
     /// All intervals that were read, by their start in Unix time.
     pub(super) intervals: BTreeMap<i64, Interval>,
     /// The errors by their signatures.
-    pub patterns: BTreeMap<u64, Pattern>,
+    pub(super) patterns: BTreeMap<u64, Pattern>,
     /// They open no incident, but a new one can be the clue to the failure of a caller. The errors
     /// that only further pods log are among them.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub warnings: BTreeMap<u64, Pattern>,
+    pub(super) warnings: BTreeMap<u64, Pattern>,
     /// The last pods that have told of a migration, each with its last such line, masked.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub(super) migrations: Vec<(String, String)>,

@@ -34,6 +34,11 @@ impl Interval {
         }
     }
 
+    /// Clients cause some rejections at any time.
+    pub(super) fn has_lost_requests(&self) -> bool {
+        self.failed > self.requests / 10 || self.rejected > self.requests / 2
+    }
+
     /// Counts 404 only if hardly a request succeeds, because dead links cause it at any time.
     pub(super) fn rejected_ratio(&self) -> f64 {
         let share = |count: u32| f64::from(count) / f64::from(self.requests);

@@ -56,8 +56,10 @@ impl Pattern {
         }
     }
 
-    pub(crate) fn total(&self) -> u32 {
-        self.counts.values().fold(0, |sum, count| sum.saturating_add(*count))
+    pub(crate) fn total_since(&self, time: Timestamp) -> u32 {
+        self.counts
+            .range(interval_of(time)..)
+            .fold(0, |sum, (_, count)| sum.saturating_add(*count))
     }
 
     /// Returns the time of the last line, to the interval.

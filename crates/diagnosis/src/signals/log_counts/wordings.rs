@@ -139,6 +139,22 @@ impl Wordings {
         Timestamp::from_second(*first).ok()
     }
 
+    /// Returns the longest line that is repeated and has first come at about a time, with that time.
+    pub(crate) fn repeated_since(&self, start: Timestamp) -> Option<(Timestamp, &str)> {
+        const MIN_COUNT: u32 = 3;
+        const MAX_DISTANCE_SECONDS: i64 = 20;
+        if self.is_full() {
+            return None;
+        }
+        let repeated = self
+            .examples
+            .iter()
+            .filter(|it| it.count >= MIN_COUNT && !it.line.is_empty());
+        let dated = repeated.filter_map(|it| Some((self.first_seen(it.wording)?, it.line.as_str())));
+        let near = dated.filter(|(first, _)| first.duration_since(start).as_secs().abs() <= MAX_DISTANCE_SECONDS);
+        near.max_by_key(|(_, line)| line.len())
+    }
+
     pub(crate) fn seen_before(&self, time: Timestamp) -> impl Iterator<Item = u64> {
         let earlier = self.seen.iter().filter(move |(_, first)| *first < time.as_second());
         earlier.map(|(wording, _)| *wording)

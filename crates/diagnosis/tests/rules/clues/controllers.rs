@@ -136,6 +136,15 @@ fn rejection_has_the_time_of_klog() {
 }
 
 #[test]
+fn miss_of_an_existing_object_has_ended() {
+    let with = |kind: &str| {
+        let line = format!(r#"E0101 11:40:00.000001 7 store.go:9] ingress shop/web: {kind} "web" not found"#);
+        shown(&(controller("192.0.2.7", &["11:40"], &line) + INGRESS)).len()
+    };
+    assert_eq!((with("secret"), with("ingress.networking.k8s.io")), (1, 0));
+}
+
+#[test]
 fn application_of_stranger_is_no_controller() {
     let with = |line| of_stranger(&["11:40", "11:50", "11:58"], line, |cluster| cluster.is_private = true).len();
     assert_eq!(with("ERROR Ingress shop/web is bad"), 0);

@@ -47,3 +47,18 @@ fn changed_clients_do_not_blame_cluster_dns() {
     assert_eq!(failing(FAULT + 10, "orders.shop.svc"), ["kube-dns"]);
     assert_eq!(failing(FAULT + 10, "ordrs"), ["mail", "store"]);
 }
+
+#[test]
+fn failing_upstream_needs_only_one_client() {
+    let blamed = |other: &str| {
+        let error = "ERROR dial tcp: lookup pay.example.net on 10.96.0.10:53: server misbehaving";
+        let mut shop = Shop::unchanged().breaks("mail", OK, &format!("{error}\n{FAILED}"));
+        let line =
+            |name| format!("[ERROR] plugin/errors: 2 {name}. A: read udp 10.0.0.5:4123->10.1.0.2:53: i/o timeout");
+        let lines = ["pay.example.net", other].repeat(3).into_iter().map(line);
+        (shop.0.logs).add(ContainerRef::new("kube-system", "kube-dns-2-a", "app"), lines, false);
+        shop.findings().remove(0).resource.name
+    };
+    assert_eq!(blamed("mail.example.org"), "kube-dns");
+    assert_eq!(blamed("www.example.net"), "mail");
+}

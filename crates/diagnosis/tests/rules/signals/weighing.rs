@@ -36,13 +36,8 @@ fn changed(rollouts: &[(&str, i64)]) -> Shop {
 }
 
 #[test]
-fn steady_failures_count_after_a_change() {
-    for lines in [
-        TRACE,
-        &format!("{TRACE}\nsent"),
-        "ERROR no template",
-        &format!("{FAILED}\n{OK}\n{OK}"),
-    ] {
+fn steady_errors_count_after_a_change() {
+    for lines in [TRACE, &format!("{TRACE}\nsent"), "ERROR no template"] {
         rolled_out("mail")
             .log("mail", FAULT, |_| lines.into())
             .only("mail", Cause::RequestsFail);

@@ -110,6 +110,22 @@ fn value_before_problem_is_not_now() {
 }
 
 #[test]
+fn rate_of_a_log_covers_a_minute() {
+    // Two lines come together every 15 seconds.
+    let points = (0..300)
+        .step_by(5)
+        .map(|time| (time, if time % 15 == 0 { 24.0 } else { 0.0 }));
+    let errors = Trend {
+        signal: Signal::LogErrors,
+        ..trend("shop", points)
+    };
+    assert_eq!(
+        shown(found(None, errors, 300)).summary(),
+        "errors in the log: 8/min at worst, 8/min now"
+    );
+}
+
+#[test]
 fn stopped_workload_has_no_successes_now() {
     for (ready, ratio, latest) in [(0.0, 1.0, None), (0.0, 0.0, Some(0.0)), (1.0, 1.0, Some(1.0))] {
         let replicas = Trend {
@@ -117,7 +133,7 @@ fn stopped_workload_has_no_successes_now() {
             ..trend("shop", [(-30, 2.0), (30, ready)])
         };
         let trends = [trend("shop", [(-30, 1.0), (30, ratio)]), replicas];
-        let graph = merge(None, &trends, noon(), at(30)).unwrap();
+        let graph = merge(None, &trends, Course::since(noon()), at(30)).unwrap();
         assert_eq!(graph.series[0].latest, latest.map(Number), "{ready} {ratio}");
     }
 }
@@ -178,7 +194,7 @@ fn edited_axis_keeps_the_size_limit() {
 #[test]
 fn limited_caller_gets_no_foreign_series() {
     let trends = ["shop", "bank"].map(|namespace| trend(namespace, [(0, 1.0), (60, 0.5)]));
-    let report = json!({"graph": merge(None, &trends, noon(), at(60))});
+    let report = json!({"graph": merge(None, &trends, Course::since(noon()), at(60))});
     let insight = fixtures::insight().annotated(keys::REPORT, &report.to_string());
     let count = |scope: Scope| {
         let report = redaction::report(&issue(), Some(&*insight), &scope);

@@ -157,6 +157,11 @@ impl Sender<'_> {
             if entry.is_start() && entry.subject == BEYOND_SILENCE {
                 lines.push(victims_line(incident, &scope, now));
             }
+            if let Some(earlier) = issue.annotation(keys::SAME_FAULT)
+                && entry.event == EventKind::Opened
+            {
+                lines.push(format!("The same fault was in the earlier incident {earlier}."));
+            }
             if entry.is_start() || matches!(entry.event, EventKind::MoreSevere | EventKind::Escalated) {
                 lines.extend(alert_lines(issue));
             }

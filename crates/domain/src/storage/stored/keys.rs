@@ -22,6 +22,8 @@ pub const IMPACT: &str = "opsdeck.io/impact";
 pub const FIRST_CAUSE: &str = "opsdeck.io/first-cause";
 /// Annotation of an Issue: `true` once the diagnosis has found a cause of its own, or else `false`.
 pub const OWN_CAUSE: &str = "opsdeck.io/own-cause";
+/// Annotation of an Issue with the name of the last incident that had its error or its suspect.
+pub const SAME_FAULT: &str = "opsdeck.io/same-fault";
 /// Annotation of an Issue with the correction by a person.
 pub const CORRECTION: &str = "opsdeck.io/correction";
 /// Annotation of an Issue with the signal that must show its recovery.

@@ -84,14 +84,17 @@ impl<'a> Case<'a> {
         self.all(Bearing::Old).find(|it| self.is_own(it) || self.is_victim(it))
     }
 
-    /// Returns a new failure of a caller, which nothing connects with the write.
-    pub(super) fn failure_of_caller(&self, known: Option<&Problems>) -> Option<&'a Finding> {
+    /// Returns a new failure of a caller or of another client of a store, which nothing connects
+    /// with the write.
+    pub(super) fn failure_nearby(&self, known: Option<&Problems>) -> Option<&'a Finding> {
         self.all(Bearing::Unrelated).find(|finding| {
             // A caller that only lacks a replica still serves.
             let is_failure =
                 finding.cause.is_measured() || matches!(finding.severity, Severity::Critical | Severity::High);
             is_failure
-                && finding.concerns().any(|it| self.reach.callers.contains(it))
+                && finding
+                    .concerns()
+                    .any(|it| self.reach.callers.contains(it) || self.reach.store_users.contains(it))
                 && finding.expected.is_none()
                 && !self.is_old(finding, known, false)
                 && !self.has_ended(finding)

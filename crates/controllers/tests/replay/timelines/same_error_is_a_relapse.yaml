@@ -1,0 +1,20 @@
+start:
+  - node: node-1
+  - deployment: maps/tiles
+  - {log: maps/tiles, every: 1s, lines: [GET /tiles 200 8.412 ms - 148]}
+at 1m:
+  - log: maps/tiles
+    every: 1s
+    instead: true
+    for: 90s
+    lines: ["ERROR cannot draw the layer: the index is being rebuilt", GET /tiles 500 8.412 ms - 148]
+at 6m:
+  - log: maps/tiles
+    every: 1s
+    instead: true
+    lines: ["ERROR cannot draw the layer: the index is being rebuilt", GET /tiles 500 8.412 ms - 148]
+end: 7m20s
+expect:
+  incidents: [{object: maps/tiles, began: 55s..1m5s, stage: Broken}]
+  pages: [{object: maps/tiles}]
+  proposals: []
