@@ -10,7 +10,7 @@ from .play import PACE, Record, play, save
 from .stand_ins import Pager
 from .table import table
 
-MIN_RIGHT = 0
+MIN_RIGHT = 7
 BASELINE = Event("baseline", lambda _: None, seconds=60, pause=0)
 MAX_HARMLESS_SECONDS = 30
 

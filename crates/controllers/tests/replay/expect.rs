@@ -84,7 +84,7 @@ fn matches(expected: &Texts, thing: &Texts) -> Result<bool, String> {
             "text" => value.contains(wanted),
             "without" => wanted.split(", ").all(|word| !value.contains(word)),
             "object" => expand(wanted)?.contains(value),
-            "at" | "began" | "acknowledged" | "resolved" if wanted != "never" => {
+            "at" | "began" | "ended" | "acknowledged" | "resolved" if wanted != "never" => {
                 let (first, last) = wanted.split_once("..").unwrap_or((wanted, wanted));
                 let range = duration(first)?..=duration(last)?;
                 duration(value).is_ok_and(|time| range.contains(&time))

@@ -216,6 +216,7 @@ impl Outcome {
         fields([
             ("at", self.time(issue.created())),
             ("began", self.time(Some(status::outage(issue).began_at))),
+            ("ended", self.time(status::outage(issue).ended_at)),
             ("evidence", report::deciding_line(&stored).into()),
             ("suspects", suspects.join("; ")),
             ("kind", resource.kind.clone()),

@@ -64,7 +64,7 @@ pub(super) fn start(
         mode: timeline.mode,
         ..Settings::default()
     };
-    let fixes = Arc::new(FixStore::new(settings, Location::default()));
+    let fixes = Arc::new(FixStore::new(settings, Location::file(state.join("fixes.json"))));
     let watches = ObjectWatches::start(api.clone(), Vec::new(), ReadMode::Remember, harness.clock.clone());
     let journal = watches.journal();
     let (latest, diagnoses) = watch::channel(None);

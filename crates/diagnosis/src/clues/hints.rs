@@ -108,10 +108,8 @@ fn without_times(cluster: &Cluster, workload: &Workload<'_>) -> Vec<Fact> {
     {
         let [_, lines] = cluster.logs.runs(&container.reference()).unwrap_or_default();
         let log = Summary::of(lines, &[], |_| Novelty::Unknown);
-        let repeated = log
-            .distinct()
-            .filter(|it| it.count >= MIN_COUNT && it.last_time.is_none());
-        let open = repeated.filter(|it| it.traits.weight >= Weight::Error && log.ends_with(it));
+        let repeated = log.distinct().filter(|it| it.count >= MIN_COUNT);
+        let open = repeated.filter(|it| it.traits.weight >= Weight::Error && log.ends_with_undated(it));
         facts.extend(open.map(|fact| {
             Fact {
                 evidence: Evidence::log(ResourceRef::of(container.pod), shorten(&log.quote(fact)))

@@ -317,9 +317,11 @@ impl Summary {
         self.facts.iter().find(|fact| fact.pattern == pattern)
     }
 
-    /// Returns whether an error is among the last records, and no success has ended it.
-    pub(crate) fn ends_with(&self, fact: &LogFact) -> bool {
-        !fact.traits.has_ended && self.records.len() - fact.last_record <= 2 * LAST_RECORDS
+    /// Returns whether an error without any time is among the last records, and has not ended.
+    pub(crate) fn ends_with_undated(&self, fact: &LogFact) -> bool {
+        self.records[fact.last_record].line.clock.is_none()
+            && !fact.traits.has_ended
+            && self.records.len() - fact.last_record <= 2 * LAST_RECORDS
     }
 
     /// Returns whether the program has logged routine work after the last record of a fact.

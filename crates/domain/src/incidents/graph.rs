@@ -11,7 +11,8 @@ mod view;
 
 pub use self::view::blocks;
 pub(super) use self::view::with_views;
-use super::{report::resource, status};
+use super::{measure::MAX_RECOVERY_LAG, report::resource, status};
+use crate::storage::stored::keys;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     Number,
@@ -79,7 +80,14 @@ pub(super) fn is_due(issue: &Issue, stored: Option<&IncidentGraph>, now: Timesta
     };
     // The graph must not contradict a headline that tells of a recovery or a relapse.
     let outage = status::outage(issue);
-    let turns = [outage.relapsed_at(), outage.ended_at, status::closed_at(issue)];
+    // A measured recovery is noticed later than it is dated.
+    let lag = issue
+        .annotation(keys::MEASURE)
+        .map_or(SignedDuration::ZERO, |_| MAX_RECOVERY_LAG);
+    let noticed_at = outage
+        .ended_at
+        .and_then(|at| Some(at.checked_add(lag).ok()?.min(now.max(at))));
+    let turns = [outage.relapsed_at(), noticed_at, status::closed_at(issue)];
     let lacks_turn = (turns.into_iter().flatten()).any(|turn| until < turn.as_second() && turn <= now);
     let [least, most] = UPDATE_SECONDS;
     lacks_turn || (status::is_open(issue) && now.as_second() - until >= step.clamp(least, most))

@@ -25,7 +25,8 @@ use super::{
     changes,
     containment::is_contained,
     ending::{self, Ending},
-    graph, impact, manifest, measure,
+    graph, impact, manifest,
+    measure::{self, Measure},
     recovery::{self, State, recovered_at},
     signals::risk_score,
     status::{self, is_open},
@@ -293,7 +294,15 @@ impl IncidentTracker {
         if state == State::Failing || (!is_serving && stored.is_some()) {
             return relapse(issue, None, now).map(IncidentWrite::Update);
         }
-        let serving_since = stored.or(earlier.serving_since).unwrap_or(now).min(now);
+        let measured = || {
+            let began = Measure::of(issue, observation.cluster)?.successes_began(observation)?;
+            Some(began.max(status::opened_at(issue)))
+        };
+        let serving_since = stored
+            .or(earlier.serving_since)
+            .or_else(measured)
+            .unwrap_or(now)
+            .min(now);
         let gone_since = earlier
             .gone_since
             .filter(|_| earlier.serving_since.is_some() == is_serving);

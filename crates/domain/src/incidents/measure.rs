@@ -2,12 +2,14 @@
 
 use super::{lifecycle::Observation, recovery::is_deleted, status::is_open};
 use crate::storage::{object, stored::keys::MEASURE};
-use jiff::SignedDuration;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Finding, MetricsSource, ResourceRef, Series, Signal, Unit};
 use opsdeck_resources::{Issue, Typed as _};
 use serde::{Deserialize, Serialize};
 
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(3);
+/// The longest time by which a recovery is dated back.
+pub(super) const MAX_RECOVERY_LAG: SignedDuration = SignedDuration::from_secs(30);
 const RECENT_POINTS: usize = 3;
 /// A smaller share of failed requests, or a shorter delay in seconds, opens no incident.
 const HARMLESS: f64 = 0.1;
@@ -106,6 +108,15 @@ impl Measure {
             && present
                 .zip(self.harm)
                 .is_none_or(|(present, first)| present < HARMLESS.max(first.midpoint(self.usual.unwrap_or(0.0))))
+    }
+
+    /// Returns the time since which no requests have failed. A finding ends only some time later,
+    /// when the successes are no chance.
+    pub(super) fn successes_began(&self, observation: Observation<'_>) -> Option<Timestamp> {
+        let signal = Signal::named(&self.signal).filter(|it| *it == Signal::SuccessRatio)?;
+        let ratios = self.fresh(signal, observation);
+        let first = ratios.iter().rev().take_while(|it| 1.0 - it.value < HARMLESS).last()?;
+        Some(first.time.max(observation.time.checked_sub(MAX_RECOVERY_LAG).ok()?))
     }
 
     fn fresh(&self, signal: Signal, Observation { cluster, time, .. }: Observation<'_>) -> Series {

@@ -17,7 +17,11 @@ at 3m40s:
 end: 5m
 expect:
   incidents:
-    - {object: maps/tiles, began: 55s..1m5s, evidence: "ERROR cannot draw the layer: the index is being rebuilt", stage: Resolved}
+    - object: maps/tiles
+      began: 55s..1m5s
+      ended: 2m25s..2m35s
+      evidence: "ERROR cannot draw the layer: the index is being rebuilt"
+      stage: Resolved
     - {object: maps/tiles, began: 3m35s..3m45s, evidence: ERROR style terrain has no palette, stage: Broken}
   pages: [{object: maps/tiles, count: 2}]
   proposals: []
