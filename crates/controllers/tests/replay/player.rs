@@ -53,6 +53,8 @@ pub(super) struct Player {
     judge: Judge,
     /// The last time at which the server was stopped, or could not write.
     hindered_at: Option<Timestamp>,
+    /// A process has ended while it could not write, so it can have sent pages without a record.
+    has_lost_records: bool,
 }
 
 /// Fails for a step that cannot be applied, a controller that fails, and an untrue message.
@@ -74,6 +76,7 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 journal: Journal::default(),
                 judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
                 hindered_at: None,
+                has_lost_records: false,
                 timeline,
                 harness,
                 cluster,
@@ -165,7 +168,10 @@ impl Player {
                 return Err("at the end: invariant 4: an incident or an alert is still open".into());
             }
             let routes = self.directory.routes(&snapshot, now).await;
-            check_why(&snapshot, &routes, &self.outcome.pagers, now).map_err(|error| format!("at the end: {error}"))?;
+            if !self.has_lost_records {
+                check_why(&snapshot, &routes, &self.outcome.pagers, now)
+                    .map_err(|error| format!("at the end: {error}"))?;
+            }
         }
         check_verdicts(&self.journal, &snapshot)
     }
@@ -298,8 +304,15 @@ impl Player {
                         faults.is_flaky = target == "flaky";
                     });
                 }
-                Action::Stop {} if !is_setup => self.harness.stop(),
-                Action::Restart {} if !is_setup => self.start_server(),
+                Action::Stop {} | Action::Restart {} if !is_setup => {
+                    self.harness
+                        .set_faults(|faults| self.has_lost_records |= faults.is_down || faults.is_flaky);
+                    if matches!(step.action, Action::Stop {}) {
+                        self.harness.stop();
+                    } else {
+                        self.start_server();
+                    }
+                }
                 Action::Approve {} if !is_setup => self.vote(target, VoteChoice::Approved, now).await?,
                 action => {
                     lock(&self.cluster).apply(action, target, is_setup, now)?;
