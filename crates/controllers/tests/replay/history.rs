@@ -113,7 +113,7 @@ fn play(steps: Steps, end: i64) -> Outcome {
     outcome.unwrap_or_else(|error| panic!("{error}\n{timeline}"))
 }
 
-/// Returns the incidents and proposals since a second, and how much later the first incident begins.
+/// Returns the incidents and proposals since `start`, and the seconds until the first one begins.
 fn answer(outcome: &Outcome, start: i64) -> (Vec<String>, i64) {
     let second = |thing: &Texts, field: &str| duration(&thing[field]).unwrap().as_secs() - start;
     let line = |thing: &Texts, fields: &[&str]| {

@@ -1,4 +1,4 @@
-//! Dates the errors of ready pods by their episodes, because the status of such a pod tells nothing.
+//! Dates the errors of ready pods by their episodes. The status of such a pod has no start.
 
 use jiff::Timestamp;
 

@@ -139,7 +139,7 @@ impl Wordings {
         Timestamp::from_second(*first).ok()
     }
 
-    /// Returns the longest line that is repeated and has first come at about a time, with that time.
+    /// Returns the longest repeated line that first appeared near `start`, with its first time.
     pub(crate) fn repeated_since(&self, start: Timestamp) -> Option<(Timestamp, &str)> {
         const MIN_COUNT: u32 = 3;
         const MAX_DISTANCE_SECONDS: i64 = 20;

@@ -199,7 +199,7 @@ fn recorded(mut shop: Shop, name: &str, lines: impl Fn(i64) -> String) -> Shop {
 }
 
 #[test]
-fn error_of_ready_pod_has_its_own_start() {
+fn ready_pod_is_dated_by_its_error() {
     let full = |second| {
         if second > 200 {
             "stored a block"

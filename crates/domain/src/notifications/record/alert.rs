@@ -52,10 +52,10 @@ pub struct Outage {
 /// | `Unsent` | has not answered the first trigger | `Open` or `Refused` |
 /// | `Refused` | has no alert | `Unsent`, at `retry_at` or when the settings change |
 /// | `Open` | may ring, or somebody has acknowledged or resolved the alert there | `Acknowledged` |
-/// | `Acknowledged` | is quiet, unless another holder needs a person | none: a page gets a new key |
+/// | `Acknowledged` | is quiet, unless another holder needs a person | none |
 ///
-/// An alert is forgotten if a filter drops its first trigger. The incident can leave its alert in
-/// each state. The last holder of a key resolves it.
+/// A page after an acknowledgement gets a new key. An alert is forgotten if a filter drops its
+/// first trigger. The incident can leave its alert in each state. The last holder resolves the key.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum AlertState {
