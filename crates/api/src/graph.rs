@@ -40,8 +40,29 @@ pub struct IncidentSeries {
     /// For memory: the sum of the limits of all pods while they had the problem.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub limit: Option<Number>,
+    /// For `success_ratio`: the requests since the start of the outage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub totals: Option<RequestTotals>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub view: Option<SeriesView>,
+}
+
+/// The requests that Opsdeck has seen during an outage. It reads the logs of only some pods, so the
+/// share says more than the numbers.
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(default)]
+pub struct RequestTotals {
+    pub requests: Number,
+    pub failed: Number,
+    /// Time of the last counted request, in RFC 3339.
+    pub until: String,
+}
+
+impl RequestTotals {
+    /// Returns None without requests.
+    pub fn failed_share(&self) -> Option<f64> {
+        (self.requests.0 > 0.0).then(|| (self.failed.0 / self.requests.0).clamp(0.0, 1.0))
+    }
 }
 
 /// A series as it is shown. The numbers have their unit.
@@ -55,6 +76,9 @@ pub struct SeriesView {
     pub before: Option<String>,
     pub worst: Option<String>,
     pub latest: Option<String>,
+    /// The share of all requests since the start of the outage.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub overall: Option<String>,
     /// The line as an SVG path, in a view box of 1000 by 100 with the value 0 at the bottom.
     pub path: String,
     /// Labels at equal distances, from the top to the bottom. The series of a signal share them.
@@ -102,6 +126,7 @@ impl SeriesView {
         let numbers = [
             (&self.before, "before"),
             (&self.worst, "at worst"),
+            (&self.overall, "overall"),
             (&self.latest, "now"),
         ];
         let known = (numbers.iter()).filter_map(|(number, when)| Some(format!("{} {when}", number.as_ref()?)));

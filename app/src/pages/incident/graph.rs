@@ -192,6 +192,7 @@ fn numbers(series: &SeriesView, is_open: bool) -> String {
     };
     let mut parts = Vec::from_iter(series.before.iter().map(|it| tr_format!("{} before", it)));
     parts.extend(series.worst.iter().map(|it| tr_format!("{} at worst", it)));
+    parts.extend(series.overall.iter().map(|it| tr_format!("{} overall", it)));
     parts.push(match &series.latest {
         None => tr("no recent data").to_owned(),
         Some(latest) if is_open => tr_format!("{} now", latest),

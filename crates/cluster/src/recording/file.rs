@@ -120,7 +120,11 @@ impl<'a> FileReader<'a> {
 
     fn add_document(&mut self, fragment: Fragment<'_>) {
         let Some(object) = self.parse(fragment) else { return };
-        if object.is_list() {
+        if object.outline.internal_items.is_some() && object.identity.kind.is_none() {
+            let reason = "it has the internal field names of an old kubectl, such as `Items`. Dump the cluster \
+                          with a current kubectl, or use `kubectl get -o yaml`";
+            self.skip_rest(reason, None);
+        } else if object.is_list() {
             self.add_whole_list(object, fragment.line);
         } else {
             self.add_object(object, fragment.line);

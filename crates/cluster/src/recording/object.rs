@@ -41,6 +41,9 @@ pub(super) struct Outline {
     pub status: Value,
     #[serde(alias = "regarding")]
     involved_object: Option<IgnoredAny>,
+    /// Old versions of `kubectl cluster-info dump` print the names of Go's fields.
+    #[serde(rename = "Items")]
+    pub internal_items: Option<IgnoredAny>,
     // The times of an Event.
     pub event_time: Value,
     #[serde(alias = "deprecatedLastTimestamp")]

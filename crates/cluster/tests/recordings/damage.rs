@@ -142,6 +142,10 @@ fn recording_without_readable_object_is_refused() {
         (b"\x7fELF\0\0", "is damaged: it is neither text nor"),
         (b"\x1f\x8b\x08", "is damaged"),
         (b"PK\x03\x04", "is damaged"),
+        (
+            br#"{"selfLink": "/api/v1/nodes", "Items": [{"name": "a", "Spec": {}, "Status": {}}]}"#,
+            "internal field names of an old kubectl",
+        ),
         (b"cart is ready\n", "contains no recorded objects"),
     ] {
         let error = try_read(content).unwrap_err().to_string();

@@ -1,5 +1,5 @@
-//! Plays a fault alone, and then after another one, for longer, or with a restart of Opsdeck. Both
-//! runs must give the same incident and the same proposal.
+//! Plays a fault alone, and then after another one, for longer, with a restart of Opsdeck, or with
+//! uneven traffic. Both runs must give the same incident and the same proposal.
 
 use super::{
     outcome::Outcome,
@@ -28,15 +28,15 @@ type Steps = Vec<(i64, Value)>;
 
 #[test]
 fn first_seed_ignores_an_ended_fault() {
-    check(3..4);
+    check(4..5);
 }
 
 #[test]
 #[ignore = "slow: plays random timelines twice"]
 fn random_faults_keep_their_answer() {
     let number = |name| env::var(name).ok().map(|text| text.parse::<u64>().expect(name));
-    let first = number("OPSDECK_SEED").unwrap_or(4);
-    check(first..first + number("OPSDECK_TIMELINES").unwrap_or(6));
+    let first = number("OPSDECK_SEED").unwrap_or(5);
+    check(first..first + number("OPSDECK_TIMELINES").unwrap_or(8));
 }
 
 fn check(seeds: Range<u64>) {
@@ -44,13 +44,14 @@ fn check(seeds: Range<u64>) {
     for seed in seeds {
         let mut random = Rng::with_seed(seed);
         let (mut start, mut length, mut further) = (60, LENGTH, Steps::new());
-        match seed % 3 {
+        match seed % 4 {
             0 => {
-                let (lasts, distance) = (random.i64(60..180), [720, 60, 300][(seed / 3 % 3) as usize]);
+                let (lasts, distance) = (random.i64(60..180), [720, 60, 300][(seed / 4 % 3) as usize]);
                 further = fault(&mut random, EARLIER_ERROR, start, Some(lasts));
                 start += lasts + distance;
             }
             1 => length = pick(&mut random, [600, 1200]),
+            2 => length = 400,
             _ => {
                 length = pick(&mut random, [240, 1100]);
                 further.push((start + length - random.i64(60..200), json!({"restart": "opsdeck"})));
@@ -62,6 +63,9 @@ fn check(seeds: Range<u64>) {
             fault(&mut random, error, start, None)
         };
         let alone = play(steps(60), 60 + LENGTH);
+        if seed % 4 == 2 {
+            further = bursts(&mut Rng::with_seed(seed), &steps(start), length);
+        }
         let other = play([further, steps(start)].concat(), start + length);
         let ((expected, first), (actual, second)) = (answer(&alone, 60), answer(&other, start));
         if expected.is_empty() || expected != actual || (first - second).abs() > TOLERANCE_SECONDS {
@@ -92,6 +96,20 @@ fn fault(random: &mut Rng, error: &str, start: i64, length: Option<i64>) -> Step
             step["for"] = format!("{length}s").into();
         }
         steps.push((start, step));
+    }
+    steps
+}
+
+/// Repeats the lines of a fault several times as often, for some seconds at a time.
+fn bursts(random: &mut Rng, fault: &Steps, length: i64) -> Steps {
+    let mut steps = Steps::new();
+    for _ in 0..4 {
+        let (delay, seconds) = (random.i64(20..length - 30), random.i64(5..25));
+        let every = pick(random, ["200ms", "350ms", "700ms"]);
+        for (start, step) in fault.iter().filter(|(_, step)| step["log"].is_string()) {
+            let burst = json!({"log": step["log"], "lines": step["lines"], "every": every, "for": format!("{seconds}s")});
+            steps.push((start + delay, burst));
+        }
     }
     steps
 }

@@ -92,15 +92,13 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Symptom> {
 fn link_common_failures(symptoms: &mut [Symptom]) {
     let mut groups: BTreeMap<_, Vec<&mut Symptom>> = BTreeMap::new();
     for symptom in symptoms.iter_mut().filter(|symptom| symptom.is_relevant()) {
-        // A message that wraps an error has a colon of its own. Others fit many different causes.
-        if let Some(quote) = symptom
-            .evidence
-            .first()
-            .filter(|quote| quote.text.matches(": ").count() > 1)
-        {
-            let key = (symptom.resource.kind.clone(), quote.text.to_string());
-            groups.entry(key).or_default().push(symptom);
-        }
+        let Some(quote) = symptom.evidence.first() else { continue };
+        // A message that wraps an error has a colon of its own. Others fit many different causes,
+        // so they only join the copies of one object.
+        let is_specific = quote.text.matches(": ").count() > 1;
+        let name = (!is_specific).then(|| symptom.resource.name.clone());
+        let key = (symptom.resource.kind.clone(), name, quote.text.to_string());
+        groups.entry(key).or_default().push(symptom);
     }
     for mut group in groups.into_values().filter(|group| group.len() >= MIN_COMMON_FAILURES) {
         group.sort_by(|a, b| (a.since, &a.resource).cmp(&(b.since, &b.resource)));

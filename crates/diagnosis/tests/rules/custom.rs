@@ -408,3 +408,17 @@ fn columns_tell_kind_of_table() {
         assert_eq!(row.resource.kind, kind);
     }
 }
+
+#[test]
+fn copies_in_many_namespaces_are_one_problem() {
+    let count = |name: fn(u8) -> String| {
+        let copy = |number| {
+            let yaml = object("example.com/Queue", &name(number), "", &not_ready("Failed", ""));
+            yaml.replace("namespace: shop", &format!("namespace: team-{number}"))
+        };
+        let found = findings(&(0..65).map(copy).collect::<String>());
+        (found.len(), found[0].affected.len())
+    };
+    assert_eq!(count(|_| "orders".into()), (1, 64));
+    assert_eq!(count(|number| format!("orders-{number}")), (65, 0));
+}

@@ -7,6 +7,7 @@
 mod rates;
 #[cfg(test)]
 mod tests;
+mod totals;
 mod view;
 
 pub use self::view::blocks;
@@ -166,7 +167,18 @@ pub(super) fn updated(
     let until = stored.and_then(|graph| moment::parse(&graph.until));
     let mut points = trends.iter().flat_map(|trend| trend.series.iter());
     let has_news = points.any(|point| Some(point.time) > until && point.time <= now);
-    has_news.then(|| merge(stored, &trends, Course::of(&status::outage(issue)), now))?
+    if !has_news {
+        return None;
+    }
+    let outage = status::outage(issue);
+    let mut graph = merge(stored, &trends, Course::of(&outage), now)?;
+    for trend in trends.iter().filter(|it| it.signal == Signal::SuccessRatio) {
+        if let Some(series) = graph.series.iter_mut().find(|it| is_same(it, trend)) {
+            let requests = cluster.series(&trend.resource, Signal::Requests);
+            totals::add(&mut series.totals, &trend.series, &requests, &outage, now);
+        }
+    }
+    Some(graph)
 }
 
 /// Adds the API group, which the references of a report lack.
@@ -292,6 +304,7 @@ fn merge_series(
         worst: worst(trend.signal, during.chain(known.and_then(|series| series.worst))),
         latest,
         limit: trend.limit.map(Number).or(known.and_then(|series| series.limit)),
+        totals: known.and_then(|series| series.totals.clone()),
         view: None,
     }
 }

@@ -217,7 +217,13 @@ fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl It
         let (signal, name) = (Signal::named(&series.signal)?, &series.resource.name);
         let (before, worst) = (series.before?.0, series.worst?.0);
         let format = |value: f64| signal.unit().format(value);
+        let overall = series.totals.as_ref().and_then(|it| it.failed_share());
         match signal {
+            Signal::SuccessRatio if worst < before && let Some(overall) = overall => Some(format!(
+                " {} of the requests to {name} failed, and {} at worst.",
+                format(overall),
+                format(1.0 - worst)
+            )),
             Signal::SuccessRatio if worst < before => Some(format!(
                 " Up to {} of the requests to {name} failed.",
                 format(1.0 - worst)

@@ -276,7 +276,7 @@ impl Trial {
     }
 
     fn conclude(&self, case: &Case<'_>, unconnected: Option<String>) -> Judgement {
-        if let Some(finding) = case.all(Bearing::Followed).find(|it| !case.has_ended(it)) {
+        if let Some(finding) = case.all(Bearing::Followed).find(|it| !case.is_over(it)) {
             let text = "A problem has followed, but another cause can explain it.";
             return Judgement::unclear(UnclearReason::ProblemFollowed, text).about(Some(finding));
         }

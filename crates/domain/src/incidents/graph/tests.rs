@@ -75,6 +75,29 @@ fn long_incident_keeps_start_and_recovery() {
 }
 
 #[test]
+fn totals_outlast_signals_and_count_once() {
+    // Three times as many requests arrive while all fail as while half do.
+    let update = |stored: Option<&IncidentGraph>, now: i64| {
+        let times = || (now - 900..=now).step_by(30);
+        let ratios = trend("shop", times().map(|time| (time, if time < 1800 { 0.0 } else { 0.5 })));
+        let mut cluster = Cluster::default();
+        for time in times() {
+            let value = if time < 1800 { 3.0 } else { 1.0 };
+            let point = Point { time: at(time), value };
+            cluster.signals.add(&ratios.resource, Signal::Requests, point);
+        }
+        updated(&issue(), stored, &[ratios], &cluster, "opsdeck", at(now)).unwrap()
+    };
+    let mut graph = update(None, 30);
+    for now in (330..=3630).step_by(300) {
+        graph = update(Some(&graph), now);
+    }
+    let totals = graph.series[0].totals.clone().unwrap();
+    assert_eq!((totals.requests.0, totals.failed.0), (7200.0, 6300.0));
+    assert!(shown(graph).overall.is_some());
+}
+
+#[test]
 fn missing_measurements_are_a_gap() {
     let graph = found(None, trend("shop", [(-60, 1.0), (0, 0.5), (400, 0.5), (460, 0.0)]), 460);
     let line = blocks(&graph.series[0]);

@@ -49,12 +49,14 @@ fn view(series: &IncidentSeries, axis: Axis, top: f64, subject: &ResourceRef) ->
     // There is no half of a replica.
     let is_odd = matches!(signal, Signal::ReadyReplicas | Signal::Restarts) && top.round() % 2.0 != 0.0;
     let scale = [Some(top), (!is_odd).then_some(top / 2.0), Some(0.0)];
+    let failed = series.totals.as_ref().and_then(|it| it.failed_share());
     Some(SeriesView {
         title: signal.title().to_owned(),
         object: (object != subject).then(name),
         before: format(series.before),
         worst: format(series.worst),
         latest: format(series.latest),
+        overall: format(failed.map(|share| Number(1.0 - share))),
         path: path(series, axis, top),
         scale: scale.iter().filter_map(|value| format(value.map(Number))).collect(),
         limit: series.limit.map(|limit| LimitView {

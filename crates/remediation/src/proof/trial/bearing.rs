@@ -25,8 +25,6 @@ const CANARY_TIME: SignedDuration = SignedDuration::from_mins(2);
 pub(super) const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// A probe can get an error such as 404 from a program that is still starting.
 const PROBE_ERROR_TIME: SignedDuration = SignedDuration::from_mins(2);
-/// An error in a log has ended after this time without any.
-const QUIET_TIME: SignedDuration = SignedDuration::from_secs(25);
 /// After this time without a problem, only the suspects of a finding can blame a write.
 const PROVEN_TIME: SignedDuration = SignedDuration::from_mins(15);
 
@@ -97,28 +95,26 @@ impl<'a> Case<'a> {
                     .any(|it| self.reach.callers.contains(it) || self.reach.store_users.contains(it))
                 && finding.expected.is_none()
                 && !self.is_old(finding, known, false)
-                && !self.has_ended(finding)
+                && !self.is_over(finding)
         })
     }
 
     /// Returns a problem that can still end, or turn out to be an effect of the write.
     pub(super) fn suspicion(&self) -> Option<&'a Finding> {
         let young = self.all(Bearing::Followed).filter(|it| !self.has_settled(it));
-        self.all(Bearing::Caused).chain(young).find(|it| !self.has_ended(it))
+        self.all(Bearing::Caused).chain(young).find(|it| !self.is_over(it))
     }
 
     /// Returns whether a finding only tells of a crash or of errors that are over.
-    pub(super) fn has_ended(&self, finding: &Finding) -> bool {
+    pub(super) fn is_over(&self, finding: &Finding) -> bool {
         if finding.serving_since.is_some() {
             return true;
         }
-        let errors = self.diagnosed.cluster.series(&finding.resource, Signal::LogErrors);
-        let recent = errors.within(after(self.diagnosed.time, -QUIET_TIME)..).mean();
+        let counts = &self.diagnosed.cluster.log_counts;
         finding.evidence.first().is_some_and(Evidence::is_from_log)
             && !finding.cause.is_measured()
             && self.unfinished().is_none()
-            && errors.within(self.write.time..).mean() > Some(0.0)
-            && recent == Some(0.0)
+            && counts.have_errors_stopped(&finding.resource, self.write.time, self.diagnosed.time)
     }
 
     /// Returns whether a problem that the write has not caused concerns a workload.
@@ -189,7 +185,7 @@ impl<'a> Case<'a> {
         let is_from_log = finding.evidence.first().is_some_and(Evidence::is_from_log);
         let is_of_caller = self.reach.callers.contains(&finding.resource);
         let may_be_of_rollout = finding.cause.is_measured() || is_from_log || is_of_caller;
-        !may_be_of_rollout || (now >= self.calm_at(finding) && !self.has_ended(finding))
+        !may_be_of_rollout || (now >= self.calm_at(finding) && !self.is_over(finding))
     }
 
     /// Returns the time from which errors are no longer those of the replacement of pods.
