@@ -1,6 +1,6 @@
 """A bike rental on the node."""
 
-from collections.abc import Iterator
+from collections.abc import Callable, Iterator
 from contextlib import contextmanager
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,7 +11,6 @@ from .riders import Riders
 from .stand_ins import Provider
 
 NAMESPACE = "bikes"
-MANIFEST = Path(__file__).with_name("bikes.yaml")
 WORKLOADS = ["statefulset/db", "deployment/pricing", "deployment/rentals", "deployment/edge"]
 
 
@@ -25,6 +24,17 @@ def pod_logs() -> dict[str, str]:
     return {pod: log for pod in pods if (log := kubectl(f"logs --timestamps {pod} || true"))}
 
 
+def apply(file: str, **words: str) -> None:
+    manifest = Path(__file__).with_name(file).read_text()
+    for key, value in words.items():
+        manifest = manifest.replace(f"@{key}@", value)
+    kubectl(f"apply --filename - <<'MANIFEST'\n{manifest}MANIFEST")
+
+
+def apply_workloads() -> None:
+    apply("workloads.yaml", PROVIDER_IP=Provider.IP, PROVIDER_HOST=Provider.HOST)
+
+
 @dataclass
 class Bikes:
     riders: Riders
@@ -32,14 +42,12 @@ class Bikes:
 
 
 @contextmanager
-def running_bikes(data: Path) -> Iterator[Bikes]:
+def running_bikes(data: Path, install_workloads: Callable[[], None] = apply_workloads) -> Iterator[Bikes]:
     """Installs the application, and sends requests to it. The database keeps its files in `data`."""
     data.chmod(0o777)
-    manifest = MANIFEST.read_text()
-    for key, value in {"DATA": str(data), "PROVIDER_IP": Provider.IP, "PROVIDER_HOST": Provider.HOST}.items():
-        manifest = manifest.replace(f"@{key}@", value)
     create_namespace(NAMESPACE)
-    kubectl(f"apply --filename - <<'MANIFEST'\n{manifest}MANIFEST")
+    apply("bikes.yaml", DATA=str(data))
+    install_workloads()
     for workload in WORKLOADS:
         kubectl(f"rollout status {workload} --timeout {TIMEOUT}s")
     url = f"http://{kubectl('get service/edge --output jsonpath={.spec.clusterIP}')}"

@@ -64,11 +64,11 @@ def is_news(before: Object | None, now: Object) -> bool:
 
 
 class Opsdeck:
-    def __init__(self, pager: Pager) -> None:
+    def __init__(self, pager: Pager, *more_values: str) -> None:
         create_namespace("opsdeck")
         entries = f"--from-literal routing_key={'0' * 32} --from-literal base_url={pager.url}"
         run(f"kubectl --namespace opsdeck create secret generic pager {entries}")
-        values = ",".join([*VALUES, f"notifications.allowedNetworks[0]={pager.ip}"])
+        values = ",".join([*VALUES, *more_values, f"notifications.allowedNetworks[0]={pager.ip}"])
         self.release = Release("opsdeck", f"helm install opsdeck deploy/chart -n opsdeck --wait --set '{values}'")
         self.release.kubectl(f"apply --filename - <<END{POLICY}END")
         # The latest state of each incident, and the fixes that earlier looks have returned.
@@ -83,6 +83,13 @@ class Opsdeck:
 
     def detail(self, incident: Object, part: str) -> Object:
         return self.get(f"incidents/{incident['name']}/{part}", namespace=incident["namespace"])["spec"]
+
+    def approve(self, fix: Object) -> bool:
+        """Returns false if the vote is refused, as it is when the fix has changed since it was read."""
+        approval = fix["approval"]
+        url = f"{self.release.url}/api/v1/approvals/{approval['name']}/approve?namespace={fix['namespace']}"
+        options = {"headers": {"X-API-Key": self.release.key}, "timeout": REQUEST_TIMEOUT}
+        return requests.post(url, json={"planHash": approval["planHash"]}, **options).ok
 
     def look(self) -> list[Sighting]:
         """Returns the incidents that are active or news."""

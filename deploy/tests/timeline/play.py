@@ -17,6 +17,7 @@ from .stand_ins import Pager
 # A factor for all times. Below 1, a run only shows that the events work.
 PACE = float(os.environ.get("OPSDECK_PACE", "1"))
 LOOK_INTERVAL = 2
+MAX_HARMLESS_SECONDS = 30
 
 
 @dataclass
@@ -37,6 +38,12 @@ class Record:
     @property
     def outage_seconds(self) -> float:
         return self.failures[-1] - self.failures[0] if self.failures else 0
+
+    @property
+    def has_happened_as_planned(self) -> bool:
+        if self.event.wanted:
+            return self.outage_seconds >= PACE * self.event.seconds / 2
+        return self.outage_seconds <= MAX_HARMLESS_SECONDS
 
 
 def save(name: str, content: object) -> None:

@@ -33,6 +33,10 @@ def rows(verdicts: list[Verdict]) -> list[str]:
         failed = f"{len(record.failures)}/{len(record.requests)} in {record.outage_seconds:.0f} s"
         result = f"MISS: {', '.join(verdict.misses)}" if verdict.misses else "as wanted"
         cells.append([record.event.name, failed, wanted_text(record.event.wanted), seen_text(verdict), result])
+    return aligned(cells)
+
+
+def aligned(cells: list[list[str]]) -> list[str]:
     widths = [max(map(len, column)) for column in zip(*cells, strict=True)]
     return [" | ".join(map(str.ljust, row, widths)).rstrip() for row in cells]
 

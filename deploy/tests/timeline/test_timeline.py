@@ -6,19 +6,12 @@ from .bikes import running_bikes
 from .events import EVENTS, Event
 from .judge import judge
 from .opsdeck import Opsdeck
-from .play import PACE, Record, play, save
+from .play import play, save
 from .stand_ins import Pager
 from .table import table
 
 MIN_RIGHT = 7
 BASELINE = Event("baseline", lambda _: None, seconds=60, pause=0)
-MAX_HARMLESS_SECONDS = 30
-
-
-def has_happened_as_planned(record: Record) -> bool:
-    if record.event.wanted:
-        return record.outage_seconds >= PACE * record.event.seconds / 2
-    return record.outage_seconds <= MAX_HARMLESS_SECONDS
 
 
 def test_events_go_as_wanted(tmp_path):
@@ -36,5 +29,5 @@ def test_events_go_as_wanted(tmp_path):
     result = table(verdicts, opsdeck)
     print(f"\n{result}")
     save("table.txt", result)
-    assert [record.event.name for record in records if not has_happened_as_planned(record)] == []
+    assert [record.event.name for record in records if not record.has_happened_as_planned] == []
     assert sum(not verdict.misses for verdict in verdicts) >= MIN_RIGHT

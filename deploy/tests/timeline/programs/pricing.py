@@ -1,4 +1,4 @@
-"""The service that computes fares. It logs plain text, and needs about 60 MiB."""
+"""The service that computes fares. It logs plain text, and needs about 60 MiB. The image sets VERSION."""
 
 import json
 import os
@@ -9,6 +9,8 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 
 from logs import logger
 
+VERSION = os.environ["VERSION"]
+FARES_PATH = "/v2/fares" if VERSION >= "2" else "/fares"
 CENTS = {"city": 100, "electric": 250}
 EXCHANGE_RATES = {"EUR": 1.0, "CHF": 0.94, "DKK": 7.46}
 ZONE_MAP_BYTES = 48 << 20
@@ -21,11 +23,18 @@ def fare(ride: dict[str, object]) -> dict[str, object]:
     if currency not in EXCHANGE_RATES:
         raise ValueError(f"unsupported currency {currency!r}")
     discount = 0.9 if ride["rides"] else 1
+    if VERSION == "1.9.0":
+        discount -= ride.get("loyalty_points") / 1000
+    if VERSION == "2.0.0" and ride["type"] == "electric":
+        discount *= ride["minutes"] / 30
     return {"cents": round(CENTS[ride["type"]] * discount * EXCHANGE_RATES[currency]), "currency": currency}
 
 
 class Handler(BaseHTTPRequestHandler):
     def do_POST(self) -> None:
+        if self.path != FARES_PATH:
+            self.send_error(HTTPStatus.NOT_FOUND)
+            return
         try:
             status, body = HTTPStatus.OK, fare(json.loads(self.rfile.read(int(self.headers["Content-Length"]))))
         except Exception:

@@ -15,6 +15,10 @@ from logs import logger
 
 VERSION = os.environ["VERSION"]
 CALL_TIMEOUT = 4
+# manage.py renames the column for 3.5, so that earlier versions no longer work.
+RIDER = "rider_id" if VERSION >= "3.5" else "rider"
+# Only pricing 2 has the new path, and it lacks the old one.
+FARES_PATH = "/v2/fares" if VERSION >= "4" else "/fares"
 
 log = logger("rentals")
 
@@ -36,8 +40,10 @@ def post(url: str, body: dict[str, Any]) -> dict[str, Any]:
 
 
 def quote(ride: dict[str, Any]) -> dict[str, Any]:
-    rides = query("SELECT count(*) FROM rentals WHERE rider = %s", ride["rider"])
-    return post(f"{os.environ['PRICING_URL']}/fares", {"type": ride["type"], "rides": rides})
+    rides = query(f"SELECT count(*) FROM rentals WHERE {RIDER} = %s", ride["rider"])
+    if VERSION == "3.5.0" and ride["type"] == "city":
+        rides += ride["free_rides"]
+    return post(os.environ["PRICING_URL"] + FARES_PATH, {"type": ride["type"], "rides": rides})
 
 
 def rent(ride: dict[str, Any]) -> dict[str, Any]:
@@ -45,7 +51,7 @@ def rent(ride: dict[str, Any]) -> dict[str, Any]:
     if VERSION == "3.3.0" and ride["type"] == "electric":
         fare["range_km"] = ride["battery_level"] * 0.6
     post(f"{os.environ['DOCKS_URL']}/v2/releases", {"station": ride["station"]})
-    statement = "INSERT INTO rentals (rider, station, cents) VALUES (%s, %s, %s) RETURNING id"
+    statement = f"INSERT INTO rentals ({RIDER}, station, cents) VALUES (%s, %s, %s) RETURNING id"
     return fare | {"rental": query(statement, ride["rider"], ride["station"], fare["cents"])}
 
 
