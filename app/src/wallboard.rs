@@ -6,7 +6,7 @@ use crate::{
     access::limit_of,
     client::{ApiError, ServerApi},
     components::{
-        approval::{approval_count, title},
+        approval::{approval_count, cautions, title},
         badge::{StateLabel, severity_class},
         cluster_name::cluster_name,
         diagnosis::{failure, has_gaps, outside_cause},
@@ -300,6 +300,7 @@ fn approval_entry(approval: &ApprovalItem, now: i64) -> AnyView {
             <b>{title(approval)}</b>
             <span>{time_left}</span>
             <p>{tr_format!("{} in {}", approval_count(approval), approval.namespace)}</p>
+            {cautions(approval)}
         </li>
     }
 }

@@ -159,6 +159,9 @@ terms:
   deadEnd: [not found, not exist, doesn t exist, inactive, closed, maximum capacity, invalid]
   # One run holds these while the others wait.
   locks: [lock, mutex, semaphore]
+  # With a word of each list, an error speaks of the version of stored data.
+  versions: [version, format, schema, migration, incompatible, revision]
+  storedData: [data, database, schema, files, directory, stored, storage, index]
   # A lack of room, which is a queue only if other runs have that room.
   noRoom: [insufficient, too many pods, gang, pod group, podgroup, sibling pods]
   # An image lacks one of its parts, which every language words differently.

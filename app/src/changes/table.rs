@@ -52,6 +52,12 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
     let has_failed = fields.iter().any(|it| it.failed_before.is_some());
     let warning = has_failed
         .then(|| view! { <p class="health">{shape(WorkloadHealth::Affected)} {tr("Value failed before")}</p> });
+    let deploy = first.deploy.as_ref();
+    let is_in_failed_deploy = !is_harmful && deploy.is_some_and(|it| it.verdict == Some(VerdictState::Failed));
+    let of_deploy = is_in_failed_deploy.then(|| view! { <p class="dim">{tr("Part of a failed deploy")}</p> });
+    let release = deploy
+        .and_then(|it| it.release.clone())
+        .map(|name| view! { <p>{name}</p> });
     let kind = (object.kind != "Deployment").then(|| object.kind.clone());
     Some(view! {
         <tr class:harmful=is_harmful>
@@ -59,8 +65,8 @@ fn row(fields: &[ChangeItem]) -> Option<AnyView> {
             <td class="object">{name} " " <small>{kind}</small></td>
             <td class="c-wide dim">{object.namespace.clone()}</td>
             <td class="what">{what(first, fields)}</td>
-            <td class="c-wide dim">{first.manager.clone()}</td>
-            <td class="judged">{verdict.map(verdict_badge)} {warning}</td>
+            <td class="c-wide dim">{first.manager.clone()} {release}</td>
+            <td class="judged">{verdict.map(verdict_badge)} {of_deploy} {warning}</td>
             <td class="caused">{caused.map(incident_number).or_else(|| verdict_incident(verdict?))}</td>
         </tr>
     })

@@ -160,6 +160,12 @@ pub(crate) fn ApprovalTable(items: Vec<ApprovalItem>, caption: &'static str) -> 
     }
 }
 
+/// Marks a waiting fix that has remarks or loses data.
+pub(crate) fn cautions(item: &ApprovalItem) -> Option<AnyView> {
+    let texts: Vec<_> = item.cautions().into_iter().map(tr).collect();
+    (is_open(item) && !texts.is_empty()).then(|| view! { <p class="warn"><strong>{texts.join(" · ")}</strong></p> })
+}
+
 fn row(item: ApprovalItem) -> AnyView {
     let href = object_href(PATH, &item.namespace, &item.name);
     let policy: Vec<_> = [item.policy.clone(), item.rule.clone()].into_iter().flatten().collect();
@@ -183,6 +189,7 @@ fn row(item: ApprovalItem) -> AnyView {
             <td class="c-sev">{item.severity.as_deref().and_then(severity)}</td>
             <td class="c-name">
                 <a href=href>{title(&item)}</a>
+                {cautions(&item)}
                 <p>{if policy.is_empty() { tr("Fix").to_owned() } else { policy.join(" / ") }} {tr(" in ")} {item.namespace.clone()}</p>
             </td>
             <td class="c-for c-wide">

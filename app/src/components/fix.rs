@@ -6,7 +6,7 @@ mod buttons;
 mod details;
 mod state;
 
-pub(crate) use self::briefing::briefing;
+pub(crate) use self::briefing::{Remarks, briefing};
 
 use self::{buttons::buttons, details::details, state::state_label};
 use crate::{

@@ -7,7 +7,7 @@ pub use voter::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter
 use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use crate::{
     Number, ResourceRef,
-    remark::{FixEffect, FixRemark},
+    remark::{EffectKind, FixEffect, FixRemark, Stance},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -185,15 +185,34 @@ pub struct ApprovalItem {
     /// The change of a fix that Opsdeck runs. Other requests have theirs at `/diff`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub diff: Vec<DiffLine>,
-    /// At most five texts or pieces of work to read before a vote. Notes of people come first.
+    /// The first texts or pieces of work to read before a vote: five, or one of each kind.
     #[serde(default)]
     pub remarks: Vec<FixRemark>,
-    /// The number of further remarks.
+    /// The number of further remarks, without the routine.
     #[serde(default)]
     pub more_remarks: usize,
+    /// Those further remarks. A fix keeps the texts of 30 remarks at most.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_remarks: Vec<FixRemark>,
+    /// The remarks whose like came with earlier good deploys, or with unchanged neighbors.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub routine_remarks: Vec<FixRemark>,
     /// The costs of the fix besides its diff, the gravest first.
     #[serde(default)]
     pub effects: Vec<FixEffect>,
+}
+
+impl ApprovalItem {
+    /// Returns the warnings with which a list marks the fix.
+    pub fn cautions(&self) -> Vec<&'static str> {
+        let has_remarks = self.remarks.iter().any(|it| it.stance() != Some(Stance::Supports));
+        let loses_data = self.effects.iter().any(|it| it.kind == EffectKind::DataLoss);
+        let all = [(loses_data, "Loses data"), (has_remarks, "Has remarks")];
+        all.into_iter()
+            .filter(|(applies, _)| *applies)
+            .map(|(_, text)| text)
+            .collect()
+    }
 }
 
 /// A vote in the upstream format.

@@ -4,7 +4,7 @@ use crate::{
     ListMeta, Phrase, ResourceRef,
     approval::DiffLine,
     failed_value::EarlierFailure,
-    verdict::{ChangeVerdict, VerdictIncident},
+    verdict::{ChangeVerdict, VerdictIncident, VerdictState},
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -53,12 +53,27 @@ pub struct ChangeItem {
     /// Absent if the change concerns no workload, or if no server has watched it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub verdict: Option<ChangeVerdict>,
+    /// The deploy that has made the change. Absent for a fix of Opsdeck, and for an autoscaler.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub deploy: Option<ChangeDeploy>,
     /// The incident that the change has caused, by its evidence. Only in `GET /changes`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub incident: Option<VerdictIncident>,
     /// Present if the change has brought back a value that has caused an incident.
     #[serde(rename = "failedBefore", default, skip_serializing_if = "Option::is_none")]
     pub failed_before: Option<EarlierFailure>,
+}
+
+/// One Helm revision, one sync, or one burst of writes by one field manager in one namespace.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ChangeDeploy {
+    #[schema(format = DateTime)]
+    pub start: String,
+    /// The name of the Helm release, with the number of its revision.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub release: Option<String>,
+    /// The worst verdict on its writes.
+    pub verdict: Option<VerdictState>,
 }
 
 /// Tells which changes a list can lack.

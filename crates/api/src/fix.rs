@@ -78,12 +78,18 @@ pub struct Fix {
     pub risk: String,
     /// Tells how many replicas keep serving.
     pub availability: Option<String>,
-    /// At most five texts or pieces of work to read before a vote. Notes of people come first.
+    /// The first texts or pieces of work to read before a vote: five, or one of each kind.
     #[serde(default)]
     pub remarks: Vec<FixRemark>,
-    /// The number of further remarks.
+    /// The number of further remarks, without the routine.
     #[serde(default)]
     pub more_remarks: usize,
+    /// Those further remarks. A fix keeps the texts of 30 remarks at most.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub further_remarks: Vec<FixRemark>,
+    /// The remarks whose like came with earlier good deploys, or with unchanged neighbors.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub routine_remarks: Vec<FixRemark>,
     /// The costs of the fix besides its diff, the gravest first.
     #[serde(default)]
     pub effects: Vec<FixEffect>,

@@ -57,6 +57,9 @@ pub enum RemarkKind {
     /// A text by a person: an annotation, a comment, a note or the description of a Helm release.
     Note,
     Model,
+    /// Callers or callees that have changed in the same deploy. The quote can be the command that
+    /// undoes all of it.
+    Deploy,
     Event,
     Job,
     InitContainer,

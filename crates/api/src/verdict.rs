@@ -48,6 +48,19 @@ crate::words! {
     }
 }
 
+impl VerdictState {
+    /// Returns the verdict on a deploy, given those on its writes.
+    pub fn of_all(states: impl IntoIterator<Item = Self>) -> Option<Self> {
+        states.into_iter().min_by_key(|state| match state {
+            Self::Failed => 0,
+            Self::RollingOut => 1,
+            Self::Watching => 2,
+            Self::Unclear => 3,
+            Self::Healthy => 4,
+        })
+    }
+}
+
 /// The replicas of the workloads that a change concerns.
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct RolloutProgress {

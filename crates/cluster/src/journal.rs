@@ -2,6 +2,7 @@
 
 mod budget;
 mod failures;
+mod past;
 mod record;
 mod segments;
 mod shards;
@@ -55,6 +56,7 @@ impl Journal {
                 // After a restart, an open trial begins again.
                 if verdict.state.is_decided() {
                     state.unsaved.add(&write.object);
+                    state.inputs = None;
                 }
             }
         });

@@ -173,7 +173,7 @@ impl Diagnoser {
         cluster.log_rules = self.rules.borrow().and(&self.saved_rules);
         cluster.owner_label.clone_from(&self.owner_label);
         if self.watches.remembers() && !self.is_early {
-            self.watches.journal().share_failed_revisions(&mut self.past);
+            self.watches.journal().share_past(&mut self.past);
         }
         cluster.past = self.past.clone();
         let mut part = self.part(&cluster, now);

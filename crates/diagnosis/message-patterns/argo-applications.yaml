@@ -26,9 +26,13 @@
 
 - id: immutable-field
   any: ["field is immutable"]
-  advice: Revert the change of the immutable field, or sync with Replace.
+  advice: >-
+    Revert the change of the immutable field. Or sync with both Replace and Force, which deletes the
+    object and creates it again.
   pt-BR:
-    advice: Reverta a alteração do campo imutável ou sincronize com Replace.
+    advice: >-
+      Reverta a alteração do campo imutável. Ou sincronize com Replace e Force juntos, o que exclui
+      o objeto e o cria de novo.
   matches:
     - 'Deployment.apps "shop" is invalid: spec.selector: Invalid value: field is immutable'
 

@@ -5,6 +5,7 @@
 
 pub(crate) mod declared;
 mod defaults;
+pub(crate) mod deploys;
 pub(crate) mod diff;
 pub(crate) mod differences;
 pub(crate) mod edit;
@@ -15,6 +16,7 @@ pub(crate) mod objects;
 pub(crate) mod observed;
 pub(crate) mod recent;
 pub(crate) mod releases;
+pub(crate) mod stamps;
 pub(crate) mod timeline;
 pub(crate) mod topics;
 pub(crate) mod weight;

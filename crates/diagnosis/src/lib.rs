@@ -60,6 +60,7 @@ pub use crate::facts::sources::is_output;
 pub use crate::{
     changes::{
         declared::{LiveObjects, NamespacedKind, Release},
+        deploys::{Deploy, DeploySource, MAX_UPGRADE_TIME, deploys},
         edit::Edit,
         failed::{FailureText, failed_fields, lowers_failed_limit, repair_of, sets_failed_value},
         listing::list_changes,
@@ -77,9 +78,11 @@ pub use crate::{
         table::{Row, Table},
     },
     facts::{
+        annotations::HOLD_ANNOTATION,
         cluster::{BuiltInKind, Cluster, MetadataList, ObjectList, Visitor, visit_kinds},
         credentials::{ConfigCredentials, CredentialCache},
         dynamic::{DynamicObject, SummarizedObject, WELL_KNOWN_GROUPS},
+        history::DeployHistory,
         logs::Logs,
         metadata::{IGNORE_ANNOTATION, REPOSITORY_ANNOTATION, REVISION_ANNOTATION},
         old_revision::OldRevision,

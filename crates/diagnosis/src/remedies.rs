@@ -4,6 +4,7 @@ mod advice;
 mod choice;
 mod commands;
 mod creation;
+mod data_access;
 pub(crate) mod holds;
 mod kubectl;
 mod last_resort;

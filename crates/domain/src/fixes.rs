@@ -14,6 +14,7 @@ pub mod earlier;
 mod execution;
 pub mod failed_deploy;
 pub mod failed_values;
+pub mod gate;
 pub mod incident;
 mod masked_diff;
 mod matching;
@@ -71,7 +72,7 @@ pub fn outline(plan: &RemediationPlan) -> Option<FixRecord> {
 /// Returns the state of a fix, or the closest one for a plan without an [`outline`].
 pub fn state(plan: &RemediationPlan) -> FixState {
     match (outline(plan), plan.status.as_ref().map(|status| &status.state)) {
-        (Some(record), _) => record.state,
+        (Some(record), _) => record.state(),
         (None, Some(PlanState::WaitingApproval)) => FixState::WaitingForApproval,
         (None, Some(PlanState::Executing)) => FixState::Applying,
         (None, Some(PlanState::Verifying)) => FixState::Verifying,

@@ -65,15 +65,16 @@ impl Prompt {
     }
 
     fn stance(&self, given: &Value) -> Option<FixStance> {
-        let opposes = match given["waitingFix"].as_str()?.trim().to_lowercase().as_str() {
-            "opposes" | "oppose" => true,
-            "supports" | "support" => false,
-            _ => return None,
-        };
+        let word = given["waitingFix"].as_str().unwrap_or_default().trim().to_lowercase();
+        let reason = paragraph(&given["waitingFixReason"]);
+        if reason.is_empty() && !word.starts_with("oppos") && !word.starts_with("support") {
+            return None;
+        }
         Some(FixStance {
             fix: self.waiting.as_ref()?.name.clone(),
-            opposes,
-            reason: paragraph(&given["waitingFixReason"]),
+            // A reason with any other word can be an objection, which must not get lost.
+            opposes: !["support", "supports", "supported"].contains(&word.as_str()),
+            reason,
         })
     }
 }

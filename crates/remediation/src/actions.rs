@@ -18,6 +18,7 @@ mod pods;
 mod present;
 mod privileges;
 mod table;
+mod titles;
 mod whole_object;
 mod workloads;
 
@@ -36,7 +37,7 @@ pub use opsdeck_api::fix::ParamError;
 use self::params::Input;
 use crate::{
     Refusal, Request, Rights, Risk, Wait,
-    draft::{Builder, Draft, FixContext, join_titles},
+    draft::{Builder, Draft, FixContext},
     object::Object as _,
     reads::{Objects, Stop, refuse},
 };
@@ -172,26 +173,12 @@ pub fn resolve(
     access::assess(&mut builder);
     workloads::warn_of_autoscaler(&mut builder)?;
     crate::owner::describe(&mut builder)?;
-    let title = if builder.steps.len() == 1 && builder.short_titles.len() == actions.len() {
-        join_titles(builder.short_titles.clone())
-    } else {
-        title(&builder)
-    };
+    let title = titles::of_fix(&builder, actions);
     builder.fix.title = builder.fix.phrases.add(title);
     builder.fix.actions = actions.to_vec();
     let draft = builder.finish()?;
     installation::require_allowed(&draft, context.own_namespace, objects)?;
     Ok(draft)
-}
-
-/// Joins the titles of the operations. A run of equal requests, such as evictions, is counted.
-fn title(builder: &Builder<'_>) -> Phrase {
-    let operations: Vec<_> = builder.steps.iter().map(|step| &step.operation).collect();
-    let runs = operations.chunk_by(|first, second| first.request == second.request);
-    join_titles(runs.map(|run| match run.len() {
-        1 => builder.fix.phrases.get(&run[0].title),
-        count => phrase!("{} and {} more", builder.fix.phrases.get(&run[0].title), count - 1),
-    }))
 }
 
 // === impl ActionSpec ===

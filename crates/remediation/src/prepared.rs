@@ -19,7 +19,7 @@ use sha2::{Digest as _, Sha256};
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
 pub struct PreparedFix {
-    /// For example "Roll back Deployment web to revision 4".
+    /// For example "Roll back web to 2.7.0".
     pub title: String,
     /// The object that the actions refer to.
     pub target: ResourceRef,
@@ -36,6 +36,9 @@ pub struct PreparedFix {
     /// The diff switches authentication off. Opsdeck does not propose such a fix by itself.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub ends_authentication: bool,
+    /// A changed object had the annotation `opsdeck.io/hold` at the dry run.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_held: bool,
     /// The rights that the operations need.
     pub rights: Rights,
     /// Tells how many replicas keep serving.
@@ -306,9 +309,14 @@ impl PreparedFix {
         let is_graver = current.caution > self.caution || current.risk > self.risk;
         let has_owner = |fix: &Self| fix.manager.is_some() || fix.owner.is_some();
         let may_have_migrated = |fix: &Self| fix.caution == Some(Caution::Migration);
-        let dangers: [fn(&Self) -> bool; 4] = [has_owner, may_have_migrated, Self::destroys_data, |fix| {
-            fix.ends_authentication
-        }];
+        let ends_authentication = |fix: &Self| fix.ends_authentication;
+        let dangers: [fn(&Self) -> bool; 5] = [
+            has_owner,
+            may_have_migrated,
+            Self::destroys_data,
+            ends_authentication,
+            |fix| fix.is_held,
+        ];
         if (is_automatic && is_graver) || dangers.iter().any(|has| has(current) && !has(self)) {
             return Some(phrase!("The fix has a new warning, so it needs a new approval."));
         }

@@ -161,6 +161,13 @@ pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Optio
                 phrase!("The log shows a leak, or a connection that is not renewed. New pods only treat the symptom.");
             Proposal::new(workload, equivalents::restart(built_in_kind(workload)?)?, [], reason)
         }
+        Remedy::ResetVolume { workload, pod, volume } => {
+            let reason = phrase!(
+                "The container fails on a file in the emptyDir {}, which only a new pod resets.",
+                volume
+            );
+            Proposal::new(workload, ActionType::DeletePod, [("pod", pod)], reason)
+        }
         Remedy::Uncordon { node } => {
             let reason = "Pods wait for a node, and this one only refuses them because it is cordoned.";
             Proposal::new(node, ActionType::UncordonNode, [("node", &node.name)], reason.into())

@@ -1,4 +1,4 @@
-//! Finds the remarks on a fix, whoever has proposed it.
+//! Compares the writes of a fix with the cluster and with other fixes, whoever has proposed it.
 
 use crate::{FieldChange, PreparedFix, Request, fields};
 use jiff::Timestamp;
@@ -15,6 +15,15 @@ impl PreparedFix {
         now: Timestamp,
     ) -> Vec<Remark> {
         self.intervention().remarks(cluster, finding, start, now)
+    }
+
+    /// Returns whether both fixes write the same value to a field, or make the same other change.
+    pub fn shares_change(&self, other: &Self) -> bool {
+        let [own, others] = [self, other].map(Self::intervention);
+        // Each fix of a paused Deployment resumes it.
+        let is_choice = |field: &str| !field.contains("emplate.metadata.annotations") && field != "spec.paused";
+        let mut writes = own.fields.iter().filter(|(_, field, _)| is_choice(field));
+        writes.any(|write| others.fields.contains(write)) || (!own.fields.is_empty() && self.is_same_change(other))
     }
 
     fn intervention(&self) -> Intervention {

@@ -17,6 +17,8 @@ use opsdeck_resources::{
     approval_request::{ApprovalDecision, ApprovalEvidence},
     service_level_objective::BurnRateAlert,
 };
+use serde::{Serialize, de::DeserializeOwned};
+use serde_json::json;
 use std::{ops::Deref, sync::Arc};
 
 /// Builder for a test object. Dereferences to the object.
@@ -439,4 +441,11 @@ fn condition(type_: &str, status: ConditionStatus, message: &str) -> Condition {
         message: message.into(),
         ..Condition::default()
     }
+}
+
+/// Puts the record of a fix into a state without the steps that lead there.
+pub fn force_state<T: Serialize + DeserializeOwned>(record: &mut T, state: impl Serialize) {
+    let mut json = json!(record);
+    json["state"] = json!(state);
+    *record = serde_json::from_value(json).expect("a record with a valid state");
 }

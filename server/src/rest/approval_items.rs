@@ -37,6 +37,8 @@ impl ApiRequest {
             fix_reason: Some(fix.reason),
             remarks: fix.remarks,
             more_remarks: fix.more_remarks,
+            further_remarks: fix.further_remarks,
+            routine_remarks: fix.routine_remarks,
             effects: fix.effects,
             ..serde_json::from_slice(item).ok()?
         }))

@@ -111,7 +111,8 @@ impl ApiRequest {
         let mut texts = vec![&mut fix.title, &mut fix.reason, &mut fix.message, &mut fix.undo];
         texts.extend(fix.availability.iter_mut().chain(&mut fix.history));
         texts.extend(fix.success.iter_mut().chain(&mut fix.warnings));
-        texts.extend(fix.remarks.iter_mut().map(|remark| &mut remark.source));
+        let remarks = [&mut fix.remarks, &mut fix.further_remarks, &mut fix.routine_remarks];
+        texts.extend(remarks.into_iter().flatten().map(|remark| &mut remark.source));
         texts.extend(fix.effects.iter_mut().map(|effect| &mut effect.text));
         let operations = fix.operations.iter_mut().chain(&mut fix.undo_operations);
         texts.extend(operations.map(|operation| &mut operation.title));

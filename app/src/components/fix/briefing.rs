@@ -10,8 +10,20 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::remark::{EffectKind, FixEffect, FixRemark, RemarkKind};
 
-pub(crate) fn briefing(remarks: &[FixRemark], more: usize, effects: &[FixEffect]) -> AnyView {
-    let others = (more > 0).then(|| view! { <li class="dim">{tr_format!("and {} more", more)}</li> });
+/// The remarks of a fix or of its approval request.
+#[derive(Clone, Copy)]
+pub(crate) struct Remarks<'a> {
+    pub first: &'a [FixRemark],
+    pub more: usize,
+    pub further: &'a [FixRemark],
+    pub routine: &'a [FixRemark],
+}
+
+pub(crate) fn briefing(all: Remarks<'_>, effects: &[FixEffect]) -> AnyView {
+    let remarks = all.first;
+    let others = (all.more > 0).then(|| view! { <li>{folded(tr_format!("and {} more", all.more), all.further)}</li> });
+    let summary = tr_format!("Routine, also seen with good deploys: {}", all.routine.len());
+    let routine = (!all.routine.is_empty()).then(|| folded(summary, all.routine));
     let remarks = (!remarks.is_empty()).then(|| {
         view! {
             <p class="briefing"><b>{tr("Read first")}</b> " " {tr("written or run with this change, or since")}</p>
@@ -24,7 +36,19 @@ pub(crate) fn briefing(remarks: &[FixRemark], more: usize, effects: &[FixEffect]
             <ul class="effects" aria-label=tr("It also")>{effects.iter().map(effect).collect_view()}</ul>
         }
     });
-    view! { {remarks} {effects} }
+    view! { {remarks} {routine} {effects} }
+}
+
+fn folded(summary: String, remarks: &[FixRemark]) -> AnyView {
+    if remarks.is_empty() {
+        return view! { <p class="dim">{summary}</p> };
+    }
+    view! {
+        <details class="folded-remarks">
+            <summary>{summary}</summary>
+            <ul class="remarks">{remarks.iter().map(remark).collect_view()}</ul>
+        </details>
+    }
 }
 
 fn remark(remark: &FixRemark) -> AnyView {
@@ -35,7 +59,7 @@ fn remark(remark: &FixRemark) -> AnyView {
     if quote.is_some()
         && !matches!(
             remark.kind,
-            RemarkKind::Model | RemarkKind::Job | RemarkKind::InitContainer
+            RemarkKind::Model | RemarkKind::Deploy | RemarkKind::Job | RemarkKind::InitContainer
         )
     {
         return view! { <li>{quote} <p class="dim">{source} {time.is_some().then_some(" · ")} {time}</p></li> };

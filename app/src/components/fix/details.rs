@@ -1,7 +1,7 @@
 //! The texts and the diff of a fix.
 
 use super::{
-    briefing::briefing,
+    briefing::{Remarks, briefing},
     state::{is_open, is_revert, track},
 };
 use crate::{
@@ -40,7 +40,13 @@ pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
     let (facts, more_facts) = facts(fix);
     let is_manual = matches!(fix.state, FixState::Suggested | FixState::Refused);
     let is_waiting = matches!(fix.state, FixState::WaitingForApproval | FixState::Approved);
-    let briefing = briefing(&fix.remarks, fix.more_remarks, &fix.effects);
+    let remarks = Remarks {
+        first: &fix.remarks,
+        more: fix.more_remarks,
+        further: &fix.further_remarks,
+        routine: &fix.routine_remarks,
+    };
+    let briefing = briefing(remarks, &fix.effects);
     let (briefing, past_briefing) = if fix.applied_at.is_none() && fix.ended_at.is_none() {
         (Some(briefing), None)
     } else {

@@ -8,7 +8,7 @@ use crate::{
         badge::{State, StateLabel},
         cluster_name::cluster_badge,
         copy::Command,
-        fix::briefing,
+        fix::{Remarks, briefing},
         format::plural,
         object_actions::{AllowedVotes, approval_actions},
         time::{Ago, DateTime},
@@ -59,7 +59,7 @@ pub(super) fn decision(details: &ApprovalDetails) -> AnyView {
                 {(is_open && will_never_run).then(|| view! { <p class="warn">{tr(NO_OPERATOR)}</p> })}
                 // The card of a fix that Opsdeck runs has its own buttons.
                 {details.fix.is_none().then(|| view! {
-                    {briefing(&approval.remarks, approval.more_remarks, &approval.effects)}
+                    {briefing(remarks(approval), &approval.effects)}
                     {cluster_badge().filter(|_| is_open)}
                     <div id=is_open.then_some("decision") tabindex="-1">{approval_actions(approval, allowed, will_never_run)}</div>
                 })}
@@ -182,5 +182,14 @@ fn kubectl_commands(approval: &ApprovalItem) -> AnyView {
         {approval.plan_hash.is_some().then(|| {
             view! { <p class="faint small">{tr("If the fix changes before you vote, your vote is not counted.")}</p> }
         })}
+    }
+}
+
+fn remarks(approval: &ApprovalItem) -> Remarks<'_> {
+    Remarks {
+        first: &approval.remarks,
+        more: approval.more_remarks,
+        further: &approval.further_remarks,
+        routine: &approval.routine_remarks,
     }
 }

@@ -97,12 +97,14 @@ impl Text {
         }
     }
 
-    /// Adds the remarks and the effects of a fix. `more` is the number of further remarks.
-    pub(crate) fn briefing(&mut self, remarks: &[FixRemark], more: usize, effects: &[FixEffect]) {
+    /// Adds the remarks and the effects of a fix. `more` and `routine` count the other remarks.
+    pub(crate) fn briefing(&mut self, remarks: &[FixRemark], more: usize, routine: usize, effects: &[FixEffect]) {
         self.entry(
             "Read first: ",
             remarks::lines(remarks, more).iter().map(|line| format!("- {line}")),
         );
+        let folded = (routine > 0).then(|| format!("{routine}, also seen with good deploys. -o json lists them."));
+        self.entry("Routine remarks: ", folded);
         self.entry("It also: ", effects.iter().map(|effect| &effect.text));
     }
 

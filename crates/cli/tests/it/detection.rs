@@ -301,6 +301,20 @@ async fn unreadable_kind_keeps_incident_open() {
 }
 
 #[tokio::test]
+async fn interrupted_watch_keeps_incident_open() {
+    let mut test = Test::new();
+    test.after(1, &missing_image("checkout", test.now)).await;
+    test.tracker.is_outdated = true;
+    test.after(1, &[]).await;
+    test.after(5, &[]).await;
+    assert_eq!(test.states(), [IssueState::Detected]);
+    test.tracker.is_outdated = false;
+    test.after(1, &[]).await;
+    test.after(5, &[]).await;
+    assert_eq!(test.states(), [IssueState::Resolved]);
+}
+
+#[tokio::test]
 async fn worse_cause_ends_acknowledgement() {
     for (first, is_kept) in [(Severity::Medium, false), (Severity::Critical, true)] {
         let mut test = Test::new();

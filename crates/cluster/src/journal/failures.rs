@@ -3,7 +3,7 @@
 use super::{Journal, record::Record};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::failed_value::FailedValue;
-use opsdeck_diagnosis::{Past, ResourceRef, Standing, sets_failed_value};
+use opsdeck_diagnosis::{ResourceRef, Standing, sets_failed_value};
 use opsdeck_resources::moment;
 use serde::{Deserialize, Deserializer, Serialize};
 use serde_json::Value;
@@ -17,8 +17,6 @@ const MAX_VALUES: usize = 10;
 /// Estimates the memory of a value without its fields, and of a revision.
 const VALUE_BYTES: usize = 1024;
 const REVISION_BYTES: usize = 128;
-/// Each diagnosis blames a failing revision anew. The stored time may lag by this much.
-const MAX_BLAME_LAG: SignedDuration = SignedDuration::from_mins(10);
 
 #[derive(Clone, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default)]
@@ -181,27 +179,5 @@ impl Journal {
         }
         found.sort_by_cached_key(|(_, value)| Reverse(proven_at(value)));
         found
-    }
-
-    /// Stores the failed revisions of the last diagnosis. After a restore, first adds the stored
-    /// ones to `past`.
-    pub fn share_failed_revisions(&self, past: &mut Arc<Past>) {
-        let state = &mut *self.lock();
-        let is_restored = mem::take(&mut state.has_restored_revisions);
-        for (object, record) in &mut state.records {
-            let stored = &mut record.failures.revisions;
-            if is_restored && !stored.is_empty() {
-                Arc::make_mut(past).add_failed_revisions(object.clone(), stored.clone());
-            }
-            let none = BTreeMap::new();
-            let known = past.failed_revisions().get(object).unwrap_or(&none);
-            let is_stored = |(name, blamed): (&String, &Timestamp)| {
-                (stored.get(name)).is_some_and(|time| blamed.duration_since(*time) <= MAX_BLAME_LAG)
-            };
-            if known.len() != stored.len() || !known.iter().all(is_stored) {
-                stored.clone_from(known);
-                state.unsaved.add(object);
-            }
-        }
     }
 }

@@ -5,8 +5,8 @@ use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{failed_value::FailedValue, verdict::ChangeVerdict};
 use opsdeck_diagnosis::{
-    Change, Drift, FIELD_MANAGER, GoodState, Note, ObjectVersion, ResourceRef, Standing, Standings, Write,
-    manifest_changes, overlaps,
+    Change, DeployHistory, Drift, FIELD_MANAGER, GoodState, Note, ObjectVersion, ResourceRef, Standing, Standings,
+    Write, manifest_changes, overlaps,
 };
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -25,6 +25,8 @@ const MAX_HISTORY_BYTES: usize = 512 * 1024;
 const OVERHEAD_BYTES: usize = 512;
 /// Faults that leave the pods ready show late.
 const PROOF_TIME: SignedDuration = SignedDuration::from_mins(5);
+/// A state that was healthy for this long when the next deploy came is the one to return to.
+const SERVING_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// Two replicas date one change differently by at most this time.
 const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(5);
 /// `kubectl annotate` states the reason in a write of its own, just before or after the change.
@@ -52,7 +54,7 @@ pub struct Entry {
     pub failed_before: Option<Arc<FailedValue>>,
 }
 
-#[derive(Clone, Deserialize, Serialize)]
+#[derive(Clone, Default, Deserialize, Serialize)]
 pub(super) struct Record {
     /// The cleaned manifest as JSON text. It stays after a deletion.
     manifest: Arc<str>,
@@ -66,6 +68,12 @@ pub(super) struct Record {
     pub(super) notes: Vec<Note>,
     /// The last healthy manifest, with the start of its health.
     pub(super) good: Option<(Arc<str>, Timestamp)>,
+    /// A later manifest that was healthy until the next deploy, but not for long enough to prove it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub(super) served: Option<(Arc<str>, Timestamp)>,
+    /// Only in the record that stands for the deploys of a namespace.
+    #[serde(default, skip_serializing_if = "DeployHistory::is_empty")]
+    pub(super) deploys: DeployHistory,
     #[serde(default, skip_serializing_if = "Failures::is_empty")]
     pub(super) failures: Failures,
     /// The start of the health of the present manifest.
@@ -127,6 +135,7 @@ impl Entry {
             earlier,
             long_texts: self.long_texts.clone().map(Arc::new),
             failed_before: self.failed_before.clone(),
+            verdict: self.verdict.as_ref().map(|it| it.state),
             ..self.change.clone()
         }
     }
@@ -165,15 +174,9 @@ impl Record {
             manifest: version.manifest.to_string().into(),
             uid: metadata.uid.clone(),
             written: version.last_write(),
-            is_deleted: false,
-            entries: Vec::new(),
-            notes: Vec::new(),
-            good: None,
-            failures: Failures::default(),
-            healthy_since: None,
             seen: now,
-            reason: None,
             first_metadata: may_be_stored.then(|| first().to_string().into()),
+            ..Self::default()
         }
     }
 
@@ -203,6 +206,14 @@ impl Record {
         let stated = version.reason_since(&old);
         let has_new_notes = self.update_notes(version, &old, now);
         let (was_good, has_changes) = (self.is_good(), !changes.is_empty());
+        if let Some(since) = self
+            .healthy_since
+            .filter(|since| now.duration_since(*since) >= SERVING_TIME)
+            && !self.is_deleted
+            && changes.iter().any(|it| it.field != "spec.replicas")
+        {
+            self.served = (!was_good).then(|| (self.manifest.clone(), since));
+        }
         (self.manifest, self.uid, self.is_deleted) = (manifest.into(), version.metadata.uid.clone(), false);
         if has_changes {
             self.written = version.last_write();
@@ -349,6 +360,10 @@ impl Record {
         if stored.good.is_some() && stored.good != self.good && !is_own_reliable {
             self.good = stored.good;
         }
+        if self.served.is_none() && !is_own_reliable {
+            self.served = stored.served;
+        }
+        self.deploys.merge(stored.deploys);
     }
 
     /// Adds edits that the last leader has stored after this process had first read the store. Only
@@ -399,12 +414,14 @@ impl Record {
             Some((good, _)) if !self.is_deleted && *good == self.manifest => {
                 // Equal texts share their memory.
                 *good = self.manifest.clone();
+                self.served = None;
                 false
             }
             Some(_) => self.is_proven(now) && !is_suspect(),
         };
         if replaces {
             self.good = (!self.is_deleted).then(|| (self.manifest.clone(), since));
+            self.served = None;
         }
         replaces
     }
@@ -419,8 +436,15 @@ impl Record {
         !self.is_deleted && self.good.as_ref().is_some_and(|(good, _)| is_present(good))
     }
 
-    pub(super) fn drift(&self) -> Option<Drift> {
-        let (good, since) = self.good.as_ref()?;
+    /// Returns the step since the last state that has served, and then all since the proven one.
+    pub(super) fn drifts(&self) -> impl Iterator<Item = Drift> {
+        self.served
+            .iter()
+            .chain(&self.good)
+            .filter_map(|state| self.drift(state))
+    }
+
+    fn drift(&self, (good, since): &(Arc<str>, Timestamp)) -> Option<Drift> {
         let present = (!self.is_deleted).then(|| parse(&self.manifest));
         let mut changes = manifest_changes(&parse(good), present.as_ref());
         for change in &mut changes {
@@ -439,8 +463,12 @@ impl Record {
 
     pub(super) fn state_bytes(&self) -> usize {
         let good = self.good.as_ref().filter(|_| !self.is_good()).map(|(good, _)| good);
-        let texts = [Some(&self.manifest), good, self.first_metadata.as_ref()];
-        OVERHEAD_BYTES + self.failures.bytes() + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()
+        let served = self.served.as_ref().map(|(manifest, _)| manifest);
+        let texts = [Some(&self.manifest), good, served, self.first_metadata.as_ref()];
+        OVERHEAD_BYTES
+            + self.failures.bytes()
+            + self.deploys.bytes()
+            + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()
     }
 
     pub(super) fn history_bytes(&self) -> usize {

@@ -39,8 +39,8 @@ pub(super) struct State {
     pub(super) unsaved: Unsaved,
     /// True once the stored records have been added.
     is_restored: bool,
-    /// True until the diagnosis has got the failed revisions of the stored records.
-    pub(super) has_restored_revisions: bool,
+    /// True until the diagnosis has got the failed revisions and deploys of the stored records.
+    pub(super) has_restored_past: bool,
     pub(super) is_stored: bool,
     pub(super) has_new_entries: bool,
     /// Cache of [`State::inputs`].
@@ -157,7 +157,7 @@ impl State {
                 self.note_change(&object, is_gone);
             }
         }
-        (self.is_restored, self.has_restored_revisions) = (true, true);
+        (self.is_restored, self.has_restored_past) = (true, true);
         self.records.values_mut().for_each(Record::shrink);
         self.clean_up(now);
     }
@@ -222,7 +222,7 @@ impl State {
         remove_excess(&mut drifted, MAX_INPUT_BYTES, |(object, record)| {
             (&object.namespace, record.state_bytes().max(MIN_INPUT_ITEM_BYTES))
         });
-        drifted.iter().rev().filter_map(|(_, record)| record.drift()).collect()
+        drifted.iter().rev().flat_map(|(_, record)| record.drifts()).collect()
     }
 
     pub(super) fn note_change(&mut self, object: &ResourceRef, was_deleted: bool) {
@@ -241,6 +241,7 @@ impl State {
             }
             self.unsaved.add(object);
             (record.entries, record.notes, record.good, record.failures) = Default::default();
+            record.served = None;
             !record.is_deleted && is_listed(&self.lists, object)
         });
     }
@@ -263,9 +264,11 @@ impl State {
                 .retain(|note| note.time.is_some_and(|time| now.duration_since(time) <= MAX_AGE));
             let has_expired = record.entries.len() < count;
             if has_expired && record.entries.is_empty() && !record.is_good() {
-                record.good = None;
+                (record.good, record.served) = (None, None);
             }
-            let is_known = is_listed(&self.lists, object) || now.duration_since(record.seen) <= MAX_UNLISTED_TIME;
+            let is_known = is_listed(&self.lists, object)
+                || !record.deploys.is_empty()
+                || now.duration_since(record.seen) <= MAX_UNLISTED_TIME;
             // The next installation of a chart can bring a failed value back.
             record.failures.expire(now);
             !record.entries.is_empty() || record.failures.has_values() || (!record.is_deleted && is_known)

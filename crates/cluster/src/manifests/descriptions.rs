@@ -10,7 +10,7 @@ use crate::ObjectWatches;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Client;
-use opsdeck_diagnosis::{Change, Cluster, Note, NotePlace, Release, first_words, shares::take_turns};
+use opsdeck_diagnosis::{Change, Cluster, MAX_UPGRADE_TIME, Note, NotePlace, Release, first_words, shares::take_turns};
 use opsdeck_macros::OpaqueDebug;
 use std::{
     cmp::Reverse,
@@ -23,8 +23,6 @@ use tokio::{
     time::{Instant, timeout, timeout_at},
 };
 
-/// Helm stores a revision before it runs the hooks, and writes the objects after them.
-const MAX_UPGRADE_TIME: SignedDuration = SignedDuration::from_mins(15);
 /// Further revisions wait for the next diagnosis.
 const MAX_READS: usize = 10;
 /// The time for the reads of one namespace in each `RETRY_INTERVAL`.

@@ -103,8 +103,21 @@ fn failed_revision_outlasts_restart() {
     let (journal, mut past) = (after_fix(), Past::default());
     past.add_failed_revisions(web(), [("web-5d8f".into(), at(1))].into());
     let mut past = Arc::new(past);
-    journal.share_failed_revisions(&mut past);
+    journal.share_past(&mut past);
     let mut next = Arc::default();
-    restarted(&journal, 2).share_failed_revisions(&mut next);
+    restarted(&journal, 2).share_past(&mut next);
     assert_eq!(next.failed_revisions(), past.failed_revisions());
+}
+
+#[test]
+fn deploy_history_outlasts_restart() {
+    let (journal, mut past) = (after_fix(), Past::default());
+    let traces = ["bank", "shop"].map(|namespace| json!({"namespace": namespace, "mark": 7, "time": at(1)}));
+    past.deploys = serde_json::from_value(json!({"traces": traces})).unwrap();
+    let mut past = Arc::new(past);
+    journal.share_past(&mut past);
+    let mut next = Arc::default();
+    restarted(&journal, 2).share_past(&mut next);
+    assert_eq!(next.deploys.by_namespace(), past.deploys.by_namespace());
+    assert!(!next.deploys.is_empty());
 }

@@ -78,7 +78,7 @@ fn is_due(issue: &Issue, waiting: &[&Plan], snapshot: &Snapshot, now: Timestamp)
     let is_own =
         |plan: &&Plan| plan.record.incident.name == issue.name() && plan.object.namespace() == issue.namespace();
     let fixes: Vec<_> = waiting.iter().copied().filter(is_own).collect();
-    let has_remark = fixes.iter().any(|plan| !plan.record.remarks.is_empty());
+    let has_remark = fixes.iter().any(|plan| plan.record.remarks.has_unfolded());
     let is_described = !fixes.is_empty() && snapshot.insight_of(issue).is_some();
     (has_remark || calls_for_person(issue, snapshot.silences(), now))
         && (is_described || now.duration_since(issue.created_or_zero()) >= RULES_TIMEOUT)

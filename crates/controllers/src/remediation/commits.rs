@@ -17,6 +17,7 @@ use opsdeck_cluster::{blocking, executor::FixCluster};
 use opsdeck_domain::{
     fixes::{
         incident::Incident,
+        pull_request::PullRequest,
         revert::{self, RevertOffer},
     },
     incidents::{
@@ -84,9 +85,15 @@ fn is_own(issue: &Issue) -> bool {
     issue.spec.resource.namespace == issue.namespace() && is_managed(issue) && !origin::problem(issue).has_parts()
 }
 
-/// Returns whether a pull request is open or in its proof. A search would blame its merge.
-fn is_in_git(incident: &Incident<'_>) -> bool {
-    (incident.plans()).any(|plan| plan.record.pull_request.is_some() && !plan.record.has_ended())
+fn pull_request<'a>(incident: &Incident<'a>) -> Option<&'a PullRequest> {
+    let mut open = incident.plans().filter(|plan| !plan.record.has_ended());
+    open.find_map(|plan| plan.record.pull_request.as_ref())
+}
+
+/// Returns whether a merged pull request is in its proof. A search would blame the merge. An open
+/// one must not end the search, because a person can open it before a slow search has a result.
+fn is_merged(incident: &Incident<'_>) -> bool {
+    pull_request(incident).is_some_and(|it| it.merged_at.is_some())
 }
 
 /// Returns the offer of a search, and the sentence about what it could not do.
@@ -123,7 +130,8 @@ impl Worker<'_> {
             let onset = outage.relapsed_at().unwrap_or(outage.began_at);
             let stored = commits::stored(insight).unwrap_or_default();
             let changes = clues::suspected_changes(issue);
-            (!is_in_git(incident) && !stored.explains(onset, changes))
+            let is_handled = is_merged(incident) || (pull_request(incident).is_some() && !stored.commits.is_empty());
+            (!is_handled && !stored.explains(onset, changes))
                 .then_some((issue, insight, onset, changes, stored))
         });
         let Some((issue, insight, onset, changes, stored)) = unexplained else {
@@ -167,6 +175,7 @@ impl Worker<'_> {
         incident: &Incident<'_>,
         snapshot: &Snapshot,
     ) -> Result<(), Interruption> {
+        let offer = offer.filter(|_| pull_request(incident).is_none());
         let Some(record) = offer.and_then(|offer| incident.offer_revert(offer)) else {
             return Ok(());
         };

@@ -39,7 +39,7 @@ impl Worker<'_> {
         if let Some(held) = approval::held_for_missing_key(&plan.record, &record, is_missing) {
             return self.save(plan, held).await.map(drop);
         }
-        let starts = record.state == FixState::Applying;
+        let starts = record.state() == FixState::Applying;
         let (check, interval) = match record.unsupported_since {
             Some(_) => (format!("urgent {}", uid(&*plan.object)), URGENT_CHECK_INTERVAL),
             None => (uid(&*plan.object).to_owned(), CHANGE_CHECK_INTERVAL),

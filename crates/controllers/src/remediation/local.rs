@@ -46,7 +46,10 @@ impl<'a> LocalFix<'a> {
         };
         if record.fix().is_some() {
             match machine.check_before_write(&mut record).await {
-                Ok(()) => record.set_state(FixState::Applying, "Applying the change."),
+                Ok(()) => match incident.clear(&record, true) {
+                    Ok(clearance) => record.start(clearance),
+                    Err(reason) => record.fail(reason, clock.now()),
+                },
                 Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, clock.now()),
                 Err(error) => record.fail(error.to_string(), clock.now()),
             }
@@ -72,7 +75,7 @@ impl<'a> LocalFix<'a> {
         if machine.step(&mut record).await {
             machine.send(&mut record).await;
         }
-        let limit = match before.state {
+        let limit = match before.state() {
             FixState::Verifying => MAX_PROOF_OUTAGE,
             _ => MAX_WRITE_OUTAGE,
         };
@@ -88,6 +91,6 @@ impl<'a> LocalFix<'a> {
 
 /// Waits and proofs record the times at which they see the cluster, so they advance, too.
 fn has_advanced(before: &FixRecord, after: &FixRecord) -> bool {
-    (before.state, before.steps.len(), before.sightings, &before.proof)
-        != (after.state, after.steps.len(), after.sightings, &after.proof)
+    (before.state(), before.steps.len(), before.sightings, &before.proof)
+        != (after.state(), after.steps.len(), after.sightings, &after.proof)
 }

@@ -22,7 +22,7 @@ impl<'a> Machine<'a> {
     /// Takes the next step that needs no write. Returns true if the record has the intent to send
     /// an operation, which the caller passes to [`Self::send`].
     pub(super) async fn step(&self, record: &mut FixRecord) -> bool {
-        if record.state == FixState::Verifying {
+        if record.state() == FixState::Verifying {
             self.prove(record).await;
         } else if record.is_sending() && !self.may_send_again(record).await {
             return false;

@@ -117,7 +117,7 @@ impl Worker<'_> {
             return true;
         }
         let is_repeated = match self.dry_run(proposal, "comparison", incident).await {
-            Ok(fix) => incident.is_change_ruled_out(&fix),
+            Ok(fix) => incident.is_change_ruled_out(proposal, &fix),
             Err(error) => !matches!(error, ExecutorError::Refused(_)),
         };
         if !is_repeated {

@@ -17,8 +17,10 @@ use opsdeck_domain::{
         remarks::Opinion,
         revert, standalone, waiting,
     },
-    incidents::status::is_open,
-    storage::object::uid,
+    incidents::{
+        impact,
+        status::{closed_at, is_open},
+    },
 };
 use opsdeck_resources::{Address, ApprovalPolicy, ApprovalRequest, Change, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
@@ -199,8 +201,8 @@ impl<'a> Worker<'a> {
 
     async fn advance(&self, inputs: &Inputs, key: &Address) -> Result<(), Interruption> {
         let (snapshot, mut incident) = (&*inputs.snapshot, inputs.incident(key, self.store));
-        let open_issues = open_issues(&incident, snapshot);
-        incident.open_issues = &open_issues;
+        let (open_issues, merged_issues) = neighbors(&incident, snapshot);
+        (incident.open_issues, incident.merged_issues) = (&open_issues, &merged_issues);
         let opinions = inputs.opinions(&incident);
         incident.opinions = &opinions;
         let (incident, mut result) = (&incident, Ok(()));
@@ -215,7 +217,7 @@ impl<'a> Worker<'a> {
         }
         for plan in incident.plans().collect::<Vec<_>>() {
             let step = async {
-                match plan.record.state {
+                match plan.record.state() {
                     _ if !plan.is_intact => self.save(plan, waiting::restored(plan, incident.now)).await.map(drop),
                     FixState::Preparing if plan.record.is_revert() => self
                         .save(
@@ -281,21 +283,10 @@ impl Inputs {
         let Some(open) = incident.plans().find(|plan| !plan.record.has_ended()) else {
             return Vec::new();
         };
-        // A shared change is investigated on its own incident, and not on those of its parts.
-        let root_uid = parts::root_uid(&open.record.incident);
-        let root = incident
-            .open_issues
-            .iter()
-            .copied()
-            .find(|it| Some(uid(*it)) == root_uid);
-        let Some(issue) = root
-            .or(incident.issue)
-            .filter(|it| it.namespace() == incident.namespace)
-        else {
-            return Vec::new();
-        };
-        let runs = runs(issue, &self.snapshot, &self.control.signer().run_cipher());
-        runs.iter()
+        let issues = incident.issue.into_iter().chain(incident.joined(&open.record.incident));
+        let own = issues.filter(|it| it.namespace() == incident.namespace);
+        let cipher = self.control.signer().run_cipher();
+        own.flat_map(|issue| runs(issue, &self.snapshot, &cipher))
             .flat_map(|it| it.run.opinions(it.object.name(), incident))
             .collect()
     }
@@ -353,17 +344,22 @@ impl Drop for Claim<'_> {
     }
 }
 
-/// Returns the incidents that the terms of a fix can depend on. There can be thousands.
-fn open_issues<'a>(incident: &Incident<'_>, snapshot: &'a Snapshot) -> Vec<&'a Issue> {
-    let needs_terms = |plan: &Plan| plan.record.state == FixState::Preparing || plan.record.is_waiting();
-    if !incident.plans().any(needs_terms) {
-        return Vec::new();
+/// Returns the open and the merged incidents that the terms and the notes of a fix can depend on.
+/// There can be thousands.
+fn neighbors<'a>(incident: &Incident<'_>, snapshot: &'a Snapshot) -> (Vec<&'a Issue>, Vec<&'a Issue>) {
+    if incident
+        .plans()
+        .all(|plan| plan.record.has_ended() || plan.record.is_running())
+    {
+        return Default::default();
     }
     let namespaces = Selection::default().filter("namespace", [incident.namespace, &incident.settings.own_namespace]);
     let issues = snapshot.table::<Issue>().matching(&namespaces).map(|row| &*row.object);
+    let since = incident.issue.and_then(|it| it.created());
+    let is_joined = |issue: &Issue| closed_at(issue) >= since && impact::is_merged(issue);
     issues
-        .filter(|issue| is_open(issue) && snapshot.believes(issue))
-        .collect()
+        .filter(|issue| (is_open(issue) || is_joined(issue)) && snapshot.believes(issue))
+        .partition(|issue| is_open(issue))
 }
 
 /// Returns the address of the next plan of an incident.

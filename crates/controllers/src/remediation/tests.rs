@@ -295,7 +295,7 @@ async fn check_cases(run: impl AsyncFn(&Arc<FakeCluster>) -> FixRecord) {
     for (writes, effects, state, message) in CASES {
         let cluster = Arc::new(FakeCluster::new(writes, Progress::Failed("It still fails.".into())));
         let record = run(&cluster).await;
-        assert_eq!((&*cluster.effects(), record.state), (effects, state), "{writes:?}");
+        assert_eq!((&*cluster.effects(), record.state()), (effects, state), "{writes:?}");
         assert!(record.message.ends_with(message), "{writes:?}: {}", record.message);
         assert_eq!(record.is_undone(), effects.contains("undo"), "{writes:?}");
     }
@@ -336,7 +336,10 @@ async fn vote_of_lost_key_starts_nothing() {
         })
         .await;
         let record = stored_plan(&harness, &store).record;
-        assert_eq!((&*cluster.effects(), record.state), ("", FixState::WaitingForApproval));
+        assert_eq!(
+            (&*cluster.effects(), record.state()),
+            ("", FixState::WaitingForApproval)
+        );
     }
 }
 
@@ -349,7 +352,7 @@ async fn command_reports_real_effect_of_writes() {
 async fn long_soak_is_no_outage() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     let record = run_locally(&cluster, |_| true).await;
-    assert_eq!((&*cluster.effects(), record.state), ("one, two", FixState::Fixed));
+    assert_eq!((&*cluster.effects(), record.state()), ("one, two", FixState::Fixed));
     assert!(record.message.contains("Only readiness"), "{}", record.message);
 }
 
@@ -369,7 +372,7 @@ async fn rising_errors_undo_the_fix() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     let record = run_observed(&cluster, |_| true, |now| with_errors(now, 120.0)).await;
     assert_eq!(
-        (&*cluster.effects(), record.state),
+        (&*cluster.effects(), record.state()),
         ("one, two, undo 2", FixState::Failed)
     );
     let ending = "checkout: errors in the log went from 6/min to 120/min. The change was undone.";
@@ -391,7 +394,7 @@ async fn changed_object_gets_no_write() {
         ..FakeCluster::new(&[], Progress::Done)
     });
     let record = run_locally(&cluster, |_| true).await;
-    assert_eq!((&*cluster.effects(), record.state), ("", FixState::Withdrawn));
+    assert_eq!((&*cluster.effects(), record.state()), ("", FixState::Withdrawn));
 }
 
 #[tokio::test(start_paused = true)]
@@ -404,7 +407,7 @@ async fn unanswered_exec_is_not_repeated() {
         ..FakeCluster::new(&[Write::Lost], Progress::Done)
     });
     let record = run_locally(&cluster, |_| true).await;
-    assert_eq!((&*cluster.effects(), record.state), ("two", FixState::Inconclusive));
+    assert_eq!((&*cluster.effects(), record.state()), ("two", FixState::Inconclusive));
 }
 
 #[tokio::test(start_paused = true)]
@@ -418,9 +421,9 @@ async fn outage_ends_command_as_inconclusive() {
         (&[], "The cluster could not be checked after the change.", 30),
     ] {
         let cluster = Arc::new(FakeCluster::new(writes, Progress::Done));
-        let record = run_locally(&cluster, |record| record.state == FixState::Applying).await;
+        let record = run_locally(&cluster, |record| record.state() == FixState::Applying).await;
         let duration = record.ended_at().unwrap().duration_since(noon());
-        assert_eq!((record.state, duration.as_mins()), (FixState::Inconclusive, minutes));
+        assert_eq!((record.state(), duration.as_mins()), (FixState::Inconclusive, minutes));
         assert!(record.message.starts_with(message), "{}", record.message);
     }
 }
@@ -435,7 +438,7 @@ async fn outdated_objects_prove_nothing() {
     };
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     let record = run_observed(&cluster, |_| true, observe).await;
-    assert_eq!(record.state, FixState::Fixed);
+    assert_eq!(record.state(), FixState::Fixed);
     assert!(record.ended_at() >= Some(noon() + OUTAGE + TIMES.soak), "{record:?}");
 }
 
@@ -445,7 +448,7 @@ async fn vote_needs_no_current_catalog() {
     // The workflow reads the real clock.
     let (harness, store) = propose(&cluster, Some(Clock::system())).await;
     let plan = || stored_plan(&harness, &store);
-    let is_waiting = || plan().record.state == FixState::WaitingForApproval;
+    let is_waiting = || plan().record.state() == FixState::WaitingForApproval;
     harness.wait_until(5, "the dry run", is_waiting).await;
     let outdated = plan();
     let edit = json!({"metadata": {"annotations": {"example.com/note": "edited"}}});
@@ -528,7 +531,7 @@ async fn expiry_survives_clock_jump_and_outage() {
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
     let (harness, store) = propose(&cluster, None).await;
     let plan = || stored_plan(&harness, &store);
-    let states = || (plan().record.state, harness.state());
+    let states = || (plan().record.state(), harness.state());
     harness.run_for(5).await;
     assert_eq!(states(), (FixState::WaitingForApproval, ControllerState::Running));
 

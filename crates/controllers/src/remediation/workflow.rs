@@ -102,7 +102,7 @@ impl Workflow<'_> {
         let is_of_part = |plan: &&Plan| parts::is_listed_by(&plan.record, issue, &merged);
         ordered.extend(plans.iter().rev().filter(is_of_part));
         ordered.sort_by_key(|Plan { record, .. }| {
-            let leads = record.is_revert() && (!record.has_ended() || record.state == FixState::Fixed);
+            let leads = record.is_revert() && (!record.has_ended() || record.state() == FixState::Fixed);
             (!record.is_running(), !leads)
         });
         let mut phrases = Phrases::default();
@@ -122,6 +122,8 @@ impl Workflow<'_> {
         let mut fix = view::fix(plan, self.caller);
         fix.remarks = plan.record.remarks.shown(&self.scope, &self.quotes);
         fix.more_remarks = plan.record.remarks.more();
+        fix.further_remarks = plan.record.remarks.further(&self.scope, &self.quotes);
+        fix.routine_remarks = plan.record.remarks.routine(&self.scope, &self.quotes);
         let proof = view::proof_condition(&plan.record, self.store.settings.times.soak);
         fix.success.extend(proof.map(|proof| fix.phrases.add(proof)));
         if let Some(gitops) = &mut fix.gitops {
@@ -287,7 +289,7 @@ impl Workflow<'_> {
         // The status is the last thing that the controller writes, after the request.
         let prepared = |snapshot: &Snapshot| {
             let plan = self.store.plan(snapshot, issue.namespace(), created.object.name())?;
-            let is_ready = plan.record.state != FixState::Preparing && mirror::plan_write(&plan).is_none();
+            let is_ready = plan.record.state() != FixState::Preparing && mirror::plan_write(&plan).is_none();
             is_ready.then_some(plan)
         };
         Ok(self.wait_for(DRY_RUN_TIMEOUT, prepared).await.unwrap_or(created))

@@ -100,6 +100,13 @@ impl Request {
             return ok(&object);
         }
         let key = Key::of(&object);
+        if cluster
+            .objects
+            .get(&key)
+            .is_none_or(|old| old["spec"] != object["spec"])
+        {
+            cluster.written.push(format!("{}/{}", key.name.0, key.name.1));
+        }
         cluster.objects.put(object);
         cluster.is_changed = true;
         ok(cluster.objects.get(&key).unwrap())

@@ -33,6 +33,8 @@ pub(super) struct Cluster {
     pub metrics: Metrics,
     /// True after a step or a write, which can concern any Deployment.
     pub is_changed: bool,
+    /// The objects whose specification Opsdeck has written in this second.
+    pub written: Vec<String>,
     /// The Deployments of the step `deployment`, by `namespace/name`. Others get no pods.
     deployments: BTreeMap<String, Deployment>,
     /// By target, in the order of the steps.
@@ -176,7 +178,8 @@ impl Cluster {
             Action::Prometheus {} => return Err("use up or down".into()),
             Action::Behave(behavior, limits) => self.behave(target, behavior, *limits, is_setup, now)?,
             Action::Rule { .. } => return Err("save a rule after the start".into()),
-            Action::Restart {} | Action::Stop {} => return Err("restart Opsdeck after the start".into()),
+            Action::Restart { .. } | Action::Stop {} => return Err("restart Opsdeck after the start".into()),
+            Action::Freeze {} => return Err("freeze fixes after the start".into()),
             Action::Pagers {} | Action::Writes {} => return Err("nothing can fail before the start".into()),
             Action::Silence { .. } => return Err("create a silence after the start".into()),
             Action::Acknowledge {} | Action::Person { .. } | Action::InPager { .. } => {

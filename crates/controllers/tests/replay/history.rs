@@ -107,7 +107,8 @@ fn bursts(random: &mut Rng, fault: &Steps, length: i64) -> Steps {
         let (delay, seconds) = (random.i64(20..length - 30), random.i64(5..25));
         let every = pick(random, ["200ms", "350ms", "700ms"]);
         for (start, step) in fault.iter().filter(|(_, step)| step["log"].is_string()) {
-            let burst = json!({"log": step["log"], "lines": step["lines"], "every": every, "for": format!("{seconds}s")});
+            let burst =
+                json!({"log": step["log"], "lines": step["lines"], "every": every, "for": format!("{seconds}s")});
             steps.push((start + delay, burst));
         }
     }

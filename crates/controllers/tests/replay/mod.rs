@@ -7,6 +7,7 @@ mod cluster;
 mod decisions;
 mod deployments;
 mod expect;
+mod fix_judge;
 mod history;
 mod judge;
 mod logs;
@@ -180,6 +181,7 @@ replays! {
     refusing_egress_proxy_pages_once,
     registry_denying_all_teams_pages_once,
     registry_in_the_cluster_pages_once,
+    rejection_covers_wider_fix,
     relapse_after_the_alert_pages,
     relapse_resumes_escalation,
     release_beside_moving_broker_does_not_fail,
@@ -225,6 +227,7 @@ replays! {
     silenced_root_pages_for_other_namespace,
     silent_hosts_of_one_team_hide_no_outage,
     silent_outside_hosts_page_once,
+    single_kill_gets_no_proposal,
     slow_noisy_release_is_healthy,
     slow_start_from_zero_is_quiet,
     slow_start_hides_no_new_outage,
@@ -233,11 +236,13 @@ replays! {
     spot_nodes_in_turn_are_quiet,
     spot_nodes_in_turn_without_return_page,
     spot_zone_with_lost_service_pages,
+    stale_file_gets_a_new_pod,
     status_in_client_text_is_quiet,
     stopped_server_of_degraded_clients_pages,
     stopped_server_of_one_other_team_stays_quiet,
     stopped_server_of_two_other_teams_pages_once,
     stopped_workload_has_no_successes,
+    suspect_is_the_last_deploy,
     switch_to_ready_green_is_quiet,
     switch_to_unready_green_pages,
     switchover_by_selector_is_quiet,

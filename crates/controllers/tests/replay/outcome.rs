@@ -193,7 +193,7 @@ impl Outcome {
         let own = plans
             .iter()
             .filter(|plan| Some(&plan.record.incident.uid) == issue.metadata.uid.as_ref());
-        let stage = status::of(issue, own.map(|plan| plan.record.state)).stage;
+        let stage = status::of(issue, own.map(|plan| plan.record.state())).stage;
         let report = snapshot.insight_of(issue).and_then(|insight| insight.status.as_ref());
         let report = report.map(|it| format!("{} {} {}", it.analysis, it.log_analysis, it.recommendations.join(" ")));
         let fact = snapshot
@@ -246,7 +246,7 @@ impl Outcome {
             ("at", self.time(Some(record.proposed_at))),
             ("object", object_name(&proposal.target.namespace, &proposal.target.name)),
             ("actions", actions.join(" ")),
-            ("state", format!("{:?}", record.state)),
+            ("state", format!("{:?}", record.state())),
             ("remarks", remarks.len().to_string()),
             (
                 "text",

@@ -18,6 +18,7 @@ use serde_json::json;
 use std::sync::Arc;
 
 pub(super) const SNOOZE_TIME: SignedDuration = SignedDuration::from_mins(4);
+pub(super) const NOTE: &str = "The cache was converted";
 const PERSON: &str = "on-call";
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
@@ -31,6 +32,7 @@ pub(super) enum Does {
     Delete,
     Approve,
     Reject,
+    Comment,
 }
 
 /// A change that a person has made to an incident.
@@ -81,7 +83,7 @@ impl Player {
     pub(super) async fn vote(&self, object: &str, choice: VoteChoice, now: Timestamp) -> Result<(), String> {
         let waits = |Plan { record, .. }: &&Plan| {
             let target = &record.proposal.target;
-            record.state == FixState::WaitingForApproval && object_name(&target.namespace, &target.name) == object
+            record.state() == FixState::WaitingForApproval && object_name(&target.namespace, &target.name) == object
         };
         let plans = self.fixes.plans(&self.harness.catalog.snapshot());
         let plan = plans
@@ -112,6 +114,7 @@ impl Player {
             Does::Snooze => Triage::Snooze(SNOOZE_TIME),
             Does::Resolve => Triage::Resolve(String::new()),
             Does::Reopen => Triage::Reopen("It is not over".into()),
+            Does::Comment => Triage::Comment(NOTE.into()),
             Does::Approve => {
                 return self
                     .vote(&deed.object, VoteChoice::Approved, now)

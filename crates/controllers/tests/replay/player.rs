@@ -3,6 +3,7 @@
 use super::{
     api,
     cluster::Shared,
+    fix_judge::FixJudge,
     judge::{Judge, Moment},
     objects::text,
     outcome::{Outcome, STEP},
@@ -16,8 +17,8 @@ use super::{
 use crate::{notifications::Directory, testing::Harness};
 use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{access::Scope, controller::ControllerState};
-use opsdeck_cluster::journal::Journal;
+use opsdeck_api::{access::Scope, controller::ControllerState, fix::Freeze};
+use opsdeck_cluster::journal::{Journal, SHARDS, Shard};
 use opsdeck_domain::{incidents::status::is_open, notifications::silences::request::requested};
 use opsdeck_resources::{GROUP, Issue, moment, vocabulary::VoteChoice};
 use opsdeck_store::{fixes::FixStore, lock};
@@ -51,6 +52,7 @@ pub(super) struct Player {
     journal: Journal,
     outcome: Outcome,
     judge: Judge,
+    fix_judge: FixJudge,
     /// The last time at which the server was stopped, or could not write.
     hindered_at: Option<Timestamp>,
     /// A process has ended while it could not write, so it can have sent pages without a record.
@@ -75,6 +77,7 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 state: TempDir::new().unwrap(),
                 journal: Journal::default(),
                 judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
+                fix_judge: FixJudge::default(),
                 hindered_at: None,
                 has_lost_records: false,
                 timeline,
@@ -178,6 +181,11 @@ impl Player {
 
     fn check_invariants(&mut self, now: Timestamp) -> Result<(), String> {
         let snapshot = self.harness.catalog.snapshot();
+        if self.hindered_at == Some(now) {
+            self.fix_judge.disturb(now);
+        }
+        self.fix_judge
+            .check(&self.fixes.plans(&snapshot), &mut lock(&self.cluster), now)?;
         self.judge.check(&Moment {
             now: self.second(now),
             pods: lock(&self.cluster).pods(),
@@ -279,6 +287,9 @@ impl Player {
                 Action::Person { does, rights } if !is_setup => {
                     let rights = rights.clone().map_or(Scope::Cluster, |it| Scope::Namespaces(vec![it]));
                     match self.act(target, *does, rights, now).await {
+                        Some(deed) if *does == Does::Comment => {
+                            self.fix_judge.add_note(&deed.object, &self.harness.catalog.snapshot())
+                        }
                         Some(deed) => self.judge.add_deed(deed, second),
                         None => self.outcome.note(now, STEP, format!("{does:?} has no effect")),
                     }
@@ -304,14 +315,26 @@ impl Player {
                         faults.is_flaky = target == "flaky";
                     });
                 }
-                Action::Stop {} | Action::Restart {} if !is_setup => {
+                Action::Stop {} | Action::Restart { .. } if !is_setup => {
                     self.harness
                         .set_faults(|faults| self.has_lost_records |= faults.is_down || faults.is_flaky);
                     if matches!(step.action, Action::Stop {}) {
                         self.harness.stop();
                     } else {
+                        let shards = (0..SHARDS).filter_map(|it| Shard::decode(&self.journal.shard(it).encode().ok()?));
+                        let shards = shards.collect();
                         self.start_server();
+                        self.fix_judge.disturb(now);
+                        if matches!(step.action, Action::Restart { journal: true }) {
+                            self.journal.restore(shards, now);
+                        }
                     }
+                }
+                Action::Freeze {} if !is_setup => {
+                    let freezes = Vec::from_iter((target == "start").then(Freeze::default));
+                    let changed = self.fixes.change_control(|it| it.freezes.clone_from(&freezes)).await;
+                    changed.map_err(|error| error.to_string())?;
+                    self.fix_judge.is_frozen = target == "start";
                 }
                 Action::Approve {} if !is_setup => self.vote(target, VoteChoice::Approved, now).await?,
                 action => {

@@ -116,8 +116,10 @@ impl Story {
             parts: Vec::new(),
             faults: Vec::new(),
         };
-        for _ in 0..story.random.usize(1..3) {
-            story.add_fault();
+        if seed.is_multiple_of(4) {
+            story.add_bad_deploy();
+        } else {
+            (0..story.random.usize(1..3)).for_each(|_| story.add_fault());
         }
         // An acknowledgement can hide the most, so it has two chances.
         let kinds: [fn(&mut Self); 7] = [
@@ -175,6 +177,33 @@ impl Story {
             // Long enough for a repetition.
             6 if self.random.u8(..3) == 0 => self.crash(workload, &own_error, start..start + 1250),
             _ => self.crash(workload, &own_error, start..start + length),
+        }
+    }
+
+    /// Adds a deploy with two changes, so that it has two fixes, and the people who decide on them.
+    fn add_bad_deploy(&mut self) {
+        let (start, workload) = (self.random.i64(5..60), self.pick(&WORKLOADS));
+        let release = json!({"rollout": workload, "image": "registry.example.com/app:2.0", "env": {"PLAN": "gold"}});
+        let mut crash = json!({"crash": workload, "lines": ["panic: PLAN is invalid"], "for": "600s"});
+        // Otherwise no fix helps.
+        if self.random.u8(..3) > 0 {
+            crash["revision"] = 2.into();
+        }
+        self.parts.push(vec![(start, release), (start, crash)]);
+        self.faults.push((workload, start..start + 600));
+        for _ in 0..self.random.usize(1..6) {
+            let (second, length) = (start + self.random.i64(15..200), self.random.i64(1..90));
+            let object = format!("Deployment/{workload}");
+            let hold = |text: Value| json!({"patch": object, "with": {"metadata": {"annotations": {"opsdeck.io/hold": text}}}});
+            let part = match self.pick(&["approve", "approve", "approve", "reject", "comment", "hold", "freeze"]) {
+                "hold" => vec![(second, hold("Pinned".into())), (second + length, hold(Value::Null))],
+                "freeze" => vec![
+                    (second, json!({"freeze": "start"})),
+                    (second + length, json!({"freeze": "end"})),
+                ],
+                does => vec![(second, json!({"person": workload, "does": does}))],
+            };
+            self.parts.push(part);
         }
     }
 

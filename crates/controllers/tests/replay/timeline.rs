@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 21] = [
+const ACTIONS: [&str; 22] = [
     "node",
     "deployment",
     "silence",
@@ -32,6 +32,7 @@ const ACTIONS: [&str; 21] = [
     "in-pager",
     "pagers",
     "writes",
+    "freeze",
 ];
 
 pub(super) type Texts = BTreeMap<String, String>;
@@ -95,7 +96,12 @@ pub(super) enum Action {
         title: String,
         text: String,
     },
-    Restart {},
+    Restart {
+        /// The new process reads the stored journal.
+        #[serde(default)]
+        journal: bool,
+    },
+    Freeze {},
     Stop {},
     Person {
         does: Does,

@@ -18,7 +18,7 @@ use crate::{
 };
 
 /// Annotation that keeps Opsdeck from proposing a change of its object. The value is the reason.
-pub(crate) const HOLD_ANNOTATION: &str = "opsdeck.io/hold";
+pub const HOLD_ANNOTATION: &str = "opsdeck.io/hold";
 /// Start of the annotation of a trimmed object that has the time of another annotation. The space
 /// makes the key invalid, so no real object has it.
 const TIME_PREFIX: &str = "time of ";

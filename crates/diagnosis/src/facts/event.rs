@@ -4,7 +4,37 @@ use jiff::Timestamp;
 use k8s_openapi::api::core::v1::Event;
 use opsdeck_api::{diagnosis::EvidenceOrigin, phrase};
 
-use crate::model::{Evidence, ResourceRef};
+use crate::{
+    logs::programs::Role,
+    model::{Evidence, ResourceRef, remedy::FIELD_MANAGER},
+};
+
+/// The components of Kubernetes that report Events, without a final `-controller`.
+const KUBERNETES: [&str; 23] = [
+    "attachdetach",
+    "controllermanager",
+    "cronjob",
+    "daemonset",
+    "default-scheduler",
+    "deployment",
+    "endpoint",
+    "endpoint-slice",
+    "endpoint-slice-mirroring",
+    "ephemeral_volume",
+    "horizontal-pod-autoscaler",
+    "ipallocator-repair",
+    "job",
+    "kube-proxy",
+    "kubelet",
+    "node",
+    "persistentvolume",
+    "replicaset",
+    "replication",
+    "service",
+    "statefulset",
+    "taint-eviction",
+    "volume_expand",
+];
 
 /// Returns the last time at which an event happened.
 pub(crate) fn event_time(event: &Event) -> Option<Timestamp> {
@@ -41,6 +71,14 @@ pub(crate) fn reporter(event: &Event) -> &str {
     let source = event.source.as_ref().and_then(|it| it.component.as_deref());
     let mut names = [event.reporting_component.as_deref(), source].into_iter().flatten();
     names.find(|name| !name.is_empty()).unwrap_or_default()
+}
+
+/// Returns false for the Events of Kubernetes and Opsdeck, and for the normal ones of deploy tools.
+pub(crate) fn is_of_third_party(event: &Event) -> bool {
+    let reporter = reporter(event);
+    !KUBERNETES.contains(&reporter.trim_end_matches("-controller"))
+        && reporter != FIELD_MANAGER
+        && (is_warning(event) || !Role::DeployTool.is_named_in(reporter))
 }
 
 pub(crate) fn is_warning(event: &Event) -> bool {

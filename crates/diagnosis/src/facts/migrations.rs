@@ -4,15 +4,17 @@ use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::api::core::v1::Pod;
+use serde::{Deserialize, Serialize};
 
 use super::{
     Cluster, Workload,
     metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, name, namespace},
     pod::{ContainerView, containers, runs_to_completion},
+    runs::Run,
 };
 use crate::{
     logs::{lines::split_time, messages::Messages, programs::Role, records::Record},
-    model::{ContainerRef, ResourceRef, shares, text::contains_any},
+    model::{ContainerRef, ResourceRef, shares, text::contains_any, time::TIME_TOLERANCE},
 };
 
 pub(crate) const RELEASE_LABEL: &str = "app.kubernetes.io/instance";
@@ -26,7 +28,7 @@ const MAX_KEPT: usize = 500;
 const MAX_LINE_BYTES: usize = 2000;
 
 /// The last line of a container about a step of a migration.
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 pub(crate) struct Migration {
     pub container: ContainerRef,
     pub image: String,
@@ -36,7 +38,7 @@ pub(crate) struct Migration {
     pub release: Option<String>,
     /// The creation of the pod.
     pub time: Timestamp,
-    /// Not masked.
+    /// Masked, because the credentials of a Job are unknown after its deletion.
     pub line: String,
 }
 
@@ -48,7 +50,7 @@ impl Migration {
             job: job_of(pod).map(Into::into),
             release: label(&pod.metadata, RELEASE_LABEL).map(Into::into),
             time: created(&pod.metadata).unwrap_or_default(),
-            line: line.to_owned(),
+            line: cluster.credentials(&container.namespace).mask(line),
             container,
         })
     }
@@ -62,6 +64,16 @@ impl Migration {
             .pods
             .iter()
             .any(|pod| name(&pod.metadata) == self.container.pod)
+    }
+
+    /// The next run of a hook has the same name, but later pods.
+    pub(crate) fn run<'r>(&self, runs: &'r [Run]) -> Option<&'r Run> {
+        let (namespace, job) = (&self.container.namespace, self.job.as_ref()?);
+        let same_name = runs
+            .iter()
+            .filter(|it| it.resource.namespace == *namespace && it.resource.name == *job);
+        let earlier = same_name.filter(|it| it.started.duration_since(self.time) <= TIME_TOLERANCE);
+        earlier.max_by_key(|it| it.started)
     }
 
     pub(crate) fn logged_at(&self) -> Option<Timestamp> {
@@ -105,7 +117,7 @@ pub(crate) fn is_named_like_migration(name: &str) -> bool {
 
 /// Returns the migrations of the selected namespaces: those of the present logs, and earlier ones.
 pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&str) -> bool) -> Vec<Migration> {
-    let earlier = cluster.past.migrations.iter();
+    let earlier = cluster.past.deploys.migrations.iter();
     let mut found: Vec<_> = earlier
         .filter(|it| is_selected(&it.container.namespace))
         .cloned()

@@ -8,7 +8,7 @@ use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
 
 use self::faults::Faults;
-use super::{entrances::History, migrations::Migration, runs::Run};
+use super::{entrances::History, history::DeployHistory};
 use crate::model::{Cause, Expectation, ResourceRef, Symptom};
 
 /// A container without a readiness probe is ready for moments before it crashes.
@@ -27,8 +27,7 @@ pub struct Past {
     /// The period in which each node has been not ready, with short breaks.
     pub(crate) stops: HashMap<String, Range<Timestamp>>,
     pub(crate) faults: Faults,
-    pub(crate) migrations: Vec<Migration>,
-    pub(crate) runs: Vec<Run>,
+    pub deploys: DeployHistory,
     /// The earliest known start of the problems of each object. Each crash gives a loop a new one.
     pub(crate) starts: HashMap<ResourceRef, Timestamp>,
     /// The shared change of which each workload was a part, and the revision that it had.

@@ -4,15 +4,21 @@
 use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::{
-    batch::v1::Job,
-    core::v1::{Pod, PodSpec},
+use k8s_openapi::{
+    api::{
+        batch::v1::Job,
+        core::v1::{Pod, PodSpec},
+    },
+    apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
+use opsdeck_resources::built_in::Json;
+use serde::{Deserialize, Serialize};
+use serde_json::{Value, json};
 
 use super::{
     Cluster,
     job::condition,
-    metadata::{controller, created, name, owner},
+    metadata::{HOOK_ANNOTATIONS, annotation, controller, created, name, owner},
     pod::{containers, finished_at, is_finished, phase, runs_to_completion},
 };
 use crate::{
@@ -21,21 +27,26 @@ use crate::{
 };
 
 const RETENTION: SignedDuration = SignedDuration::from_hours(24);
+const START_DELAY: SignedDuration = SignedDuration::from_secs(3);
 const MAX_KEPT: usize = 200;
 /// The last line of a log often says only "done".
 const QUOTED_LINES: usize = 3;
 
-#[derive(Clone, Debug)]
+#[derive(Clone, Debug, Deserialize, Serialize)]
 pub(crate) struct Run {
     pub resource: ResourceRef,
     pub started: Timestamp,
     pub state: RunState,
     /// Masked, because the credentials of a Job are unknown after its deletion.
     pub log_end: Arc<str>,
+    /// Helm or Argo CD has started it as a part of a deploy.
+    pub is_hook: bool,
+    #[serde(rename = "spec")]
     object: Object,
 }
 
-#[derive(Clone, Copy, Debug, PartialEq)]
+#[derive(Clone, Copy, Debug, Deserialize, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
 pub(crate) enum RunState {
     Running,
     Completed(Option<Timestamp>),
@@ -44,10 +55,39 @@ pub(crate) enum RunState {
     Deleted,
 }
 
-#[derive(Clone, Debug)]
+/// Only the specification of the pod is stored.
+#[derive(Clone, Debug, Deserialize, Serialize)]
+#[serde(from = "Value", into = "Value")]
 enum Object {
     Job(Arc<Job>),
     Pod(Arc<Pod>),
+}
+
+impl Object {
+    fn spec(&self) -> Option<&PodSpec> {
+        match self {
+            Self::Job(job) => job.spec.as_ref()?.template.spec.as_ref(),
+            Self::Pod(pod) => pod.spec.as_ref(),
+        }
+    }
+}
+
+impl From<Value> for Object {
+    fn from(spec: Value) -> Self {
+        Self::Pod(Arc::new(Pod::from_value(&json!({"spec": spec})).unwrap_or_default()))
+    }
+}
+
+impl From<Object> for Value {
+    fn from(object: Object) -> Self {
+        object.spec().map(Json::to_value).unwrap_or_default()
+    }
+}
+
+impl PartialEq for Run {
+    fn eq(&self, other: &Self) -> bool {
+        self.is_same(other) && self.state == other.state && self.log_end == other.log_end
+    }
 }
 
 impl Run {
@@ -65,6 +105,7 @@ impl Run {
             started: started.map(|time| time.0).or(created(&job.metadata))?,
             state,
             log_end: Arc::default(),
+            is_hook: is_hook(&job.metadata),
             object: Object::Job(job.clone()),
         })
     }
@@ -84,14 +125,25 @@ impl Run {
             started: created(&pod.metadata)?,
             state,
             log_end: Arc::default(),
+            is_hook: is_hook(&pod.metadata),
             object: Object::Pod(pod.clone()),
         })
     }
 
     pub(crate) fn spec(&self) -> Option<&PodSpec> {
-        match &self.object {
-            Object::Job(job) => job.spec.as_ref()?.template.spec.as_ref(),
-            Object::Pod(pod) => pod.spec.as_ref(),
+        self.object.spec()
+    }
+
+    /// A hook keeps its name from one deploy to the next. A Job starts a moment after its creation.
+    pub(crate) fn is_same(&self, other: &Self) -> bool {
+        self.resource == other.resource && self.started.duration_since(other.started).abs() <= START_DELAY
+    }
+
+    /// Returns the last time at which the run is known to have been there.
+    pub(crate) fn end(&self) -> Timestamp {
+        match self.state {
+            RunState::Completed(Some(end)) | RunState::Failed(Some(end)) => end,
+            _ => self.started,
         }
     }
 
@@ -101,6 +153,10 @@ impl Run {
         let cron_job = controller(&job.metadata).filter(|it| it.kind == "CronJob")?;
         is_scheduled(name(&job.metadata)).then(|| ResourceRef::new("CronJob", &self.resource.namespace, &cron_job.name))
     }
+}
+
+fn is_hook(metadata: &ObjectMeta) -> bool {
+    HOOK_ANNOTATIONS.iter().any(|key| annotation(metadata, key).is_some())
 }
 
 /// A CronJob ends the name of each run with its minute since 1970.
@@ -127,19 +183,20 @@ pub(crate) fn find(cluster: &Cluster, is_selected: impl Fn(&Run) -> bool) -> Vec
             run.log_end = log_end(cluster, container).into();
         }
     }
-    for earlier in &cluster.past.runs {
-        let run = runs.entry(earlier.resource.clone()).or_insert_with(|| {
-            let mut gone = earlier.clone();
-            if gone.state == RunState::Running && cluster.covers(&gone.resource.namespace) {
-                gone.state = RunState::Deleted;
-            }
-            gone
-        });
-        if run.log_end.is_empty() && run.started == earlier.started {
-            run.log_end = earlier.log_end.clone();
+    let mut gone = Vec::new();
+    for earlier in &cluster.past.deploys.runs {
+        match runs.get_mut(&earlier.resource).filter(|run| run.is_same(earlier)) {
+            Some(run) if run.log_end.is_empty() => run.log_end = earlier.log_end.clone(),
+            Some(_) => {}
+            None => gone.push(earlier.clone()),
         }
     }
-    runs.into_values().filter(is_selected).collect()
+    for run in &mut gone {
+        if run.state == RunState::Running && cluster.covers(&run.resource.namespace) {
+            run.state = RunState::Deleted;
+        }
+    }
+    runs.into_values().chain(gone).filter(is_selected).collect()
 }
 
 /// Returns the last lines of a container. Earlier lines can begin a credential, so all are masked.
@@ -155,7 +212,7 @@ pub(crate) fn to_keep(cluster: &Cluster, now: Timestamp) -> Vec<Run> {
     let mut runs = find(cluster, |run| {
         now.duration_since(run.started) < RETENTION && run.schedule().is_none()
     });
-    runs.sort_by_key(|run| Reverse(run.started));
+    runs.sort_by(|a, b| (Reverse(a.started), &a.resource).cmp(&(Reverse(b.started), &b.resource)));
     shares::remove_excess(&mut runs, MAX_KEPT, |run| (&run.resource.namespace, 1));
     runs
 }

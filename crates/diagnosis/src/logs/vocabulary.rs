@@ -76,6 +76,8 @@ pub(crate) struct TermLists {
     pub queued: Terms,
     pub dead_end: Terms,
     pub locks: Terms,
+    pub versions: Terms,
+    pub stored_data: Terms,
     pub no_room: Terms,
     pub parts_of_image: Vec<Terms>,
     pub code_errors: Terms,

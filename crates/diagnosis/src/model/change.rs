@@ -6,7 +6,7 @@ pub(crate) mod drift;
 use std::sync::Arc;
 
 use jiff::Timestamp;
-use opsdeck_api::{diagnosis::Blame, failed_value::FailedValue};
+use opsdeck_api::{diagnosis::Blame, failed_value::FailedValue, verdict::VerdictState};
 use opsdeck_fields::FieldPath;
 use serde::{Deserialize, Serialize};
 
@@ -80,6 +80,12 @@ pub struct Change {
     /// The annotations and the Helm description that came with the change. Findings lack them.
     #[serde(skip)]
     pub notes: Vec<Note>,
+    /// The verdict on the write of the change, if a journal has one. Findings lack it.
+    #[serde(skip)]
+    pub verdict: Option<VerdictState>,
+    /// The field has changed with each earlier image too, as a build number does.
+    #[serde(skip)]
+    pub is_stamp: bool,
 }
 
 /// Returns whether one field is the other, or lies in it.
@@ -166,6 +172,8 @@ impl Change {
             long_texts: None,
             failed_before: None,
             notes: Vec::new(),
+            verdict: None,
+            is_stamp: false,
             ..self
         }
     }
@@ -173,6 +181,10 @@ impl Change {
     pub(crate) fn is_of_template(&self) -> bool {
         let is_template = self.field.starts_with("spec.template") || self.field.starts_with("spec.jobTemplate");
         is_template && self.resource.group.is_empty()
+    }
+
+    pub(crate) fn is_of_template_metadata(&self) -> bool {
+        self.is_of_template() && self.field.contains("emplate.metadata")
     }
 
     pub(crate) fn is_of_image(&self) -> bool {

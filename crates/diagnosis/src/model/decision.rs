@@ -68,6 +68,7 @@ opsdeck_api::words! {
         Hold = "something speaks against each remedy, and the advice quotes it",
         RollbackRuledOut = "an earlier pod template would not help, or could do harm",
         AwaitsError = "several changes are suspected by their time alone, and no log has named the error yet",
+        AwaitsNextRun = "a container has ended only once, and its next run can succeed",
         AwaitsRevision = "the new labels of the workload are in no revision yet",
         CannotWork = "the API server would refuse the change, or a controller would undo it",
         CreatedByOwner = "Helm or a controller probably creates the missing object",

@@ -1,6 +1,8 @@
 //! Tells a text for people from a value by its form, in any language.
 
-use std::hash::{DefaultHasher, Hash as _, Hasher as _};
+use std::hash::Hasher as _;
+
+use fnv::FnvHasher;
 
 /// A setting such as `max connections 50` has fewer words.
 const MIN_SENTENCE_WORDS: usize = 4;
@@ -75,17 +77,19 @@ pub(crate) fn comment(line: &str) -> Option<&str> {
     Some(text.trim_matches(|c: char| c.is_whitespace() || "#/*".contains(c)))
 }
 
-/// Returns a hash that is equal for texts which differ only in values with a digit.
+/// Returns a hash that is equal for texts which differ only in values with a digit. It is the same
+/// in every build, so it can be stored.
 pub(crate) fn wording(text: &str) -> u64 {
-    let mut hasher = DefaultHasher::new();
+    let mut hasher = FnvHasher::default();
     for token in text.split(|c: char| c.is_whitespace() || c == '"') {
         if token.contains(|c: char| c.is_ascii_digit()) {
             token
                 .chars()
                 .filter(|c| has_no_case(*c))
-                .for_each(|c| c.hash(&mut hasher));
+                .for_each(|c| hasher.write(&u32::from(c).to_le_bytes()));
         } else if !token.is_empty() {
-            token.hash(&mut hasher);
+            hasher.write(token.as_bytes());
+            hasher.write_u8(0xff);
         }
     }
     hasher.finish()

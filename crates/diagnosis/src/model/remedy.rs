@@ -83,6 +83,12 @@ pub enum Remedy {
     ReplacePods {
         workload: ResourceRef,
     },
+    /// Deletes a pod whose container fails on a file in an `emptyDir`.
+    ResetVolume {
+        workload: ResourceRef,
+        pod: String,
+        volume: String,
+    },
     Uncordon {
         node: ResourceRef,
     },
@@ -130,6 +136,7 @@ impl Remedy {
             | Self::Restart { workload, .. }
             | Self::ReplacePods { workload, .. }
             | Self::DeleteOutdatedPod { workload, .. }
+            | Self::ResetVolume { workload, .. }
             | Self::RaiseMemoryLimit { workload, .. } => workload,
             Self::RestoreJob { cron_job, .. } => cron_job,
             Self::Revert { resource, .. }

@@ -8,14 +8,14 @@ use jiff::{SignedDuration, Timestamp};
 use crate::{
     facts::{
         Cluster, Index, Workload, entrances,
+        history::DeployHistory,
         metadata::{created, name},
-        migrations, node,
+        node,
         past::{
             MIN_SERVING_TIME, Past, Resumption, Served,
             faults::{Faults, MAX_GAP, Sighting},
         },
         pod::{ready_since, revision, start_duration},
-        runs,
     },
     model::{
         Cause, Expectation, Reason, ResourceRef,
@@ -81,8 +81,7 @@ impl Past {
             roots: roots(diagnosis),
             clients: diagnosis.clients.clone(),
             resumption,
-            migrations: migrations::to_keep(cluster, now),
-            runs: runs::to_keep(cluster, now),
+            deploys: DeployHistory::after(cluster, now),
             starts: relevant.filter_map(start_of).collect(),
             node_waits: node_waits(diagnosis, now),
             stops: stops(cluster, now),

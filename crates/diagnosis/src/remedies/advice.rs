@@ -187,6 +187,9 @@ impl<'s, 'a> Advisor<'s, 'a> {
                 restart(restarts),
             ]),
             Remedy::Restart { workload, .. } => phrase!("Restart {workload}. That treats the symptom."),
+            Remedy::ResetVolume { pod, volume, .. } => {
+                phrase!("Delete the pod {pod}. Its replacement starts without the files in {volume}.")
+            }
             Remedy::SuspendJob { job } => phrase!("Suspend {job}, unless it must finish."),
             Remedy::Delete { resource } => {
                 phrase!("Delete {resource}, unless it is intended. The problem began after its creation.")

@@ -7,8 +7,14 @@ use super::{
 };
 use crate::{
     changes::Blame,
-    facts::Index,
-    model::{Cause, NoRemedyReason, Remedy, Symptom, time::MARGIN},
+    facts::{
+        Index,
+        pod::{containers, finished_at, is_active},
+    },
+    model::{
+        Cause, NoRemedyReason, Remedy, Symptom,
+        time::{EVIDENCE_WAIT, MARGIN},
+    },
     suspects::{Suspects, Suspicion},
 };
 
@@ -95,6 +101,12 @@ fn decide(
     suspects: &Suspects,
     suggested: &[Remedy],
 ) -> Result<Vec<Remedy>, NoRemedyReason> {
+    if !suggested.is_empty()
+        && suspects.blamed.iter().all(|(_, it)| it.changes.is_empty())
+        && awaits_next_run(index, symptom)
+    {
+        return Err(NoRemedyReason::AwaitsNextRun);
+    }
     let mut remedies = in_order(index, symptom, suspects, suggested);
     if let Some(Suspicion::OutdatedPod(deletion)) = &suspects.suspicion {
         remedies.insert(0, deletion.clone());
@@ -104,6 +116,9 @@ fn decide(
     }
     if suspects.protection.is_some() {
         return Err(NoRemedyReason::Protection);
+    }
+    if let Some(remedy) = last_resort::reset_volume(index, symptom, suspects) {
+        return Ok(vec![remedy]);
     }
     if symptom.rules_out_rollback() {
         return Err(NoRemedyReason::RollbackRuledOut);
@@ -166,4 +181,23 @@ fn awaits_error(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> bo
         && suspects.topic.is_none()
         && !symptom.evidence.iter().any(|fact| fact.is_from_log())
         && symptom.since.is_some_and(|since| index.age(since) < MARGIN)
+}
+
+/// Returns whether the only failure of a workload's containers was a moment ago.
+fn awaits_next_run(index: &Index<'_>, symptom: &Symptom) -> bool {
+    let Some(workload) = index.workload(&symptom.resource).filter(|it| !it.is_batch()) else {
+        return false;
+    };
+    let all = workload
+        .pods
+        .iter()
+        .filter(|pod| is_active(pod))
+        .flat_map(|pod| containers(pod));
+    let ended: Vec<_> = all
+        .filter(|it| !it.has_completed() && it.terminated().is_some())
+        .collect();
+    let [container] = &ended[..] else { return false };
+    let failures = container.status.restart_count + i32::from(!container.is_running());
+    let end = container.terminated().and_then(finished_at);
+    failures == 1 && end.is_some_and(|time| index.age(time) < EVIDENCE_WAIT && !index.may_be_older(time))
 }

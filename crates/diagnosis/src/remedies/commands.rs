@@ -22,7 +22,10 @@ pub(super) fn can_work(index: &Index<'_>, remedy: &Remedy) -> bool {
     }
     let needs_no_edit = matches!(
         remedy,
-        Remedy::DeleteOutdatedPod { .. } | Remedy::RetryJob { .. } | Remedy::SuspendJob { .. }
+        Remedy::DeleteOutdatedPod { .. }
+            | Remedy::ResetVolume { .. }
+            | Remedy::RetryJob { .. }
+            | Remedy::SuspendJob { .. }
     );
     let Some(workload) = index.workload(resource).filter(|_| !needs_no_edit) else {
         return true;

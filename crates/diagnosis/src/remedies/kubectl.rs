@@ -42,7 +42,7 @@ impl Remedy {
             Self::Restart { .. } | Self::ReplacePods { .. } => Some(Verb::Restart.of(resource)),
             Self::SuspendJob { .. } => Some(Verb::Patch.of(resource).with(&["-p", r#"{"spec":{"suspend":true}}"#])),
             Self::Delete { .. } => Some(Verb::Delete.of(resource)),
-            Self::DeleteOutdatedPod { pod, .. } => {
+            Self::DeleteOutdatedPod { pod, .. } | Self::ResetVolume { pod, .. } => {
                 Some(Verb::Delete.of(&ResourceRef::new("Pod", &resource.namespace, pod)))
             }
             Self::Scale { replicas, .. } => Some(Verb::Scale.of(resource).with(&[&format!("--replicas={replicas}")])),

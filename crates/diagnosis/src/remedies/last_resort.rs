@@ -1,6 +1,8 @@
-//! The restart of a workload whose log shows that its processes are worn out.
+//! The restart of a workload whose log shows that its processes or files are worn out.
 
 use std::path::Path;
+
+use k8s_openapi::api::core::v1::VolumeMount;
 
 use super::shared_store;
 use crate::{
@@ -8,14 +10,15 @@ use crate::{
     facts::{
         Index, Workload,
         config::used_config,
-        pod::{is_active, started_at},
+        past::MIN_SERVING_TIME,
+        pod::{containers, is_active, started_at},
         stores::is_store,
     },
     graph::{Relation, errors::is_host},
     logs::{
         built_in::{self, BUILT_IN},
         pattern::Pattern,
-        vocabulary::TERMS,
+        vocabulary::{TERMS, TEXTS},
     },
     model::{Cause, Evidence, Remedy, ResourceRef, Symptom, settings::words, text::has_any, time::EVIDENCE_WAIT},
     suspects::{Suspects, stale::MIN_WORKING_TIME},
@@ -46,6 +49,28 @@ pub(super) fn replace_pods(index: &Index<'_>, symptom: &Symptom, suspects: &Susp
         pods.any(|pod| started_at(pod).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_WORKING_TIME));
     (is_stateless && has_worked && own.namespace == symptom.resource.namespace)
         .then(|| Remedy::ReplacePods { workload: own.clone() })
+}
+
+/// Returns the deletion of a pod that has worked, and now fails on a file that its earlier run has
+/// left in an emptyDir.
+pub(super) fn reset_volume(index: &Index<'_>, symptom: &Symptom, suspects: &Suspects) -> Option<Remedy> {
+    let workload = index
+        .workload(&symptom.resource)
+        .filter(|it| it.resource.has_rollouts())?;
+    let line = symptom.evidence.iter().find(|fact| fact.is_from_log())?;
+    let pod = *workload.pods.iter().find(|pod| ResourceRef::of(**pod) == line.object)?;
+    let keeps_failing = containers(pod).any(|it| !it.status.ready && it.status.restart_count > 1);
+    let has_worked = started_at(pod).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_SERVING_TIME);
+    // A new pod lacks the same file, and has the same rights and limits.
+    let is_of_setup = TEXTS.missing_file.occur_in(&line.text) || built_in::cause(&line.text).is_some();
+    if !keeps_failing || !has_worked || is_of_setup || suspects.suspicion.is_some() {
+        return None;
+    }
+    Some(Remedy::ResetVolume {
+        workload: workload.resource.clone(),
+        pod: line.object.name.clone(),
+        volume: empty_dirs(workload, &line.text).next()?.name.clone(),
+    })
 }
 
 /// Returns the workload whose restart would end the error in a line.
@@ -100,21 +125,24 @@ fn waits_for_pool(line: &str) -> bool {
 
 /// Returns whether a line tells that an emptyDir for temporary files is full.
 fn fills_temporary_volume(workload: &Workload<'_>, line: &str) -> bool {
-    let volumes = || workload.spec().into_iter().flat_map(|it| it.volumes.iter().flatten());
+    // The medium tells nothing: a volume in memory can hold the only copy of a queue.
+    let is_temporary = |it: &VolumeMount| has_any(&words(&format!("{} {}", it.name, it.mount_path)), TEMPORARY);
+    built_in::cause(line) == Some(Cause::DiskFull) && empty_dirs(workload, line).any(is_temporary)
+}
+
+/// Returns the mounts of the emptyDir volumes that have the paths in a line.
+fn empty_dirs<'w>(workload: &'w Workload<'_>, line: &'w str) -> impl Iterator<Item = &'w VolumeMount> {
     let paths = line.split(|c: char| !c.is_alphanumeric() && !"/._-".contains(c));
-    let mut named = paths.filter_map(|path| {
+    let named = paths.filter_map(|path| {
         let mounts = workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
-        // Another volume can be mounted within the temporary one.
+        // Another volume can be mounted within the emptyDir.
         let above = mounts.filter(|it| Path::new(path).starts_with(&it.mount_path));
         above.max_by_key(|it| it.mount_path.len())
     });
-    built_in::cause(line) == Some(Cause::DiskFull)
-        && named.any(|mount| {
-            let volume = volumes().find(|it| it.name == mount.name);
-            // The medium tells nothing: a volume in memory can hold the only copy of a queue.
-            let names = words(&format!("{} {}", mount.name, mount.mount_path));
-            volume.is_some_and(|it| it.empty_dir.is_some()) && has_any(&names, TEMPORARY)
-        })
+    named.filter(|mount| {
+        let mut volumes = workload.spec().into_iter().flat_map(|it| it.volumes.iter().flatten());
+        volumes.any(|it| it.name == mount.name && it.empty_dir.is_some())
+    })
 }
 
 /// Returns the client that holds the connections of a full server. Among several, the one that is

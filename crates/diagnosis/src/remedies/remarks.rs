@@ -2,20 +2,25 @@
 //!
 //! Remarks are found by structure and time. Their meaning is left to the person who approves.
 
+mod deploy;
 mod events;
 mod logs;
 pub(super) mod notes;
+mod routine;
 mod work;
 
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
 
 use jiff::Timestamp;
+use opsdeck_api::remark::RemarkKind;
 use opsdeck_masking::Credentials;
 use serde_json::json;
 
+use self::routine::Routine;
 use super::surroundings::{Intervention, Surroundings};
 use crate::{
     facts::{Cluster, Index},
+    logs::{messages::Messages, prohibitions::forbidden_by},
     model::{Change, remark::Remark},
 };
 
@@ -31,25 +36,34 @@ pub(crate) struct Occasion<'a> {
     pub errors: Vec<&'a str>,
 }
 
-/// Returns the remarks by their kind, and then the newest first. Other namespaces come last.
+/// Returns the remarks by their kind, and then the newest first. Other namespaces and routine come
+/// last.
 pub(crate) fn find(cluster: &Cluster, fix: &Intervention, occasion: &Occasion<'_>, now: Timestamp) -> Vec<Remark> {
     // Many fixes can wait at once, and an index of a large cluster is slow.
     let part = cluster.objects_in(&fix.objects.iter().map(|it| it.namespace.as_str()).collect());
     let index = Index::new(&part, now);
     let around = Surroundings::new(cluster, &index, fix, &occasion.suspects, occasion.start);
+    let routine = Routine::new(&around);
     let mut remarks = [
-        notes::remarks(&around),
-        events::remarks(&around, &occasion.errors),
-        work::jobs(&around),
-        work::init_containers(&around),
+        notes::remarks(&around, &routine),
+        deploy::remark(&around).into_iter().collect(),
+        events::remarks(&around, &routine, &occasion.errors),
+        work::jobs(&around, &routine),
+        work::init_containers(&around, &routine),
         logs::remarks(&around, &occasion.errors),
     ]
     .concat();
+    for remark in &mut remarks {
+        remark.is_routine &= forbidden_by(&remark.quote).is_empty() && !Messages::Migrations.matches(&remark.quote);
+    }
+    // One Event can be about several pods, and is routine if it is for any of them.
+    remarks.sort_by_key(|it| (it.kind == RemarkKind::Event) != it.is_routine);
     let mut ids = BTreeSet::new();
     remarks.retain(|it| ids.insert(it.id.clone()));
     let is_foreign = |namespace: &str| !namespace.is_empty() && fix.objects.iter().all(|it| it.namespace != namespace);
     remarks.sort_by_key(|it| {
         (
+            it.is_routine,
             is_foreign(&it.object.namespace),
             it.kind,
             !around.related.contains(&it.object),

@@ -1,7 +1,7 @@
 //! The objects and the period in which the holds and the remarks of a fix are searched.
 
 use std::{
-    cell::RefCell,
+    cell::{OnceCell, RefCell},
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
 };
@@ -13,8 +13,11 @@ use opsdeck_masking::Credentials;
 use serde_json::Value;
 
 use crate::{
-    changes::listing::rollouts,
-    facts::{Cluster, Index, Workload, config::used_config, metadata::created, revisions},
+    changes::{
+        deploys::{Deploy, Deploys},
+        listing::rollouts,
+    },
+    facts::{Cluster, Index, Workload, config::used_config, metadata::created, revisions, runs::Run},
     graph::Relation,
     model::{
         Change, ResourceRef,
@@ -23,6 +26,9 @@ use crate::{
         time::{MARGIN, RELEASE_TIME, SAME_STEP, after},
     },
 };
+
+/// Bounds the work for each fix in a namespace with many workloads.
+const MAX_NEIGHBORS: usize = 50;
 
 /// The writes of a fix, whoever has proposed it.
 #[derive(Clone, Debug, Default)]
@@ -54,6 +60,7 @@ pub(super) struct Surroundings<'r, 'a> {
     pub since: Timestamp,
     /// The credentials of the namespaces that have been quoted.
     pub credentials: RefCell<BTreeMap<String, Arc<Credentials>>>,
+    deploys: OnceCell<Deploys>,
 }
 
 impl<'r, 'a> Surroundings<'r, 'a> {
@@ -84,7 +91,64 @@ impl<'r, 'a> Surroundings<'r, 'a> {
             changed: changed.unwrap_or(after(start, -SAME_STEP).max(since)),
             since,
             credentials: RefCell::default(),
+            deploys: OnceCell::new(),
         }
+    }
+
+    pub(super) fn deploys(&self) -> &Deploys {
+        self.deploys.get_or_init(|| {
+            let mut workloads = self.workloads.clone();
+            let others = self.namespaces().into_iter().flat_map(|it| self.index.workloads_in(it));
+            for other in self.partners().into_iter().chain(others).take(MAX_NEIGHBORS) {
+                if workloads.iter().all(|it| it.resource != other.resource) {
+                    workloads.push(other);
+                }
+            }
+            Deploys::new(self.cluster, self.index, &workloads)
+        })
+    }
+
+    /// Returns the deploys whose changes the fix undoes, oldest first.
+    pub(super) fn crossed(&self) -> impl DoubleEndedIterator<Item = &Deploy> {
+        self.deploys()
+            .iter()
+            .filter(|deploy| self.undone.iter().any(|it| deploy.includes(it)))
+    }
+
+    /// Returns whether a run is known to belong to a deploy before the one with a change.
+    pub(super) fn is_of_earlier_deploy(&self, run: &Run, change: &Change) -> bool {
+        let deploys = self.deploys().of_run(run).zip(self.deploys().of_change(change));
+        deploys.is_some_and(|(of_run, of_change)| of_run.end() < of_change.start)
+    }
+
+    pub(super) fn first_undone(&self) -> Option<&Change> {
+        self.undone
+            .iter()
+            .filter(|it| it.time.is_some())
+            .min_by_key(|it| it.time)
+    }
+
+    /// Returns the callers and callees of the workloads, and the other clients of their stores.
+    /// They are in the same namespace, because a deploy is.
+    pub(super) fn partners(&self) -> Vec<&'r Workload<'a>> {
+        let (index, mut found) = (self.index, BTreeSet::new());
+        for workload in &self.workloads {
+            let mut near = index.callees(workload);
+            for called in index.data_of(workload).iter().chain([&workload.resource]) {
+                near.extend(index.callers(called).into_iter().cloned());
+            }
+            found.extend(
+                near.into_iter()
+                    .filter(|it| it.namespace == workload.resource.namespace),
+            );
+        }
+        let others = found
+            .iter()
+            .filter(|it| self.workloads.iter().all(|own| own.resource != **it));
+        others
+            .filter_map(|it| index.workload(it))
+            .filter(|it| !it.is_batch())
+            .collect()
     }
 
     /// An unknown time can be any.

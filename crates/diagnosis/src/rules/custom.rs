@@ -92,7 +92,9 @@ fn check_renewal(index: &Index<'_>, object: &Object<'_>) -> Option<Symptom> {
 fn link_common_failures(symptoms: &mut [Symptom]) {
     let mut groups: BTreeMap<_, Vec<&mut Symptom>> = BTreeMap::new();
     for symptom in symptoms.iter_mut().filter(|symptom| symptom.is_relevant()) {
-        let Some(quote) = symptom.evidence.first() else { continue };
+        let Some(quote) = symptom.evidence.first() else {
+            continue;
+        };
         // A message that wraps an error has a colon of its own. Others fit many different causes,
         // so they only join the copies of one object.
         let is_specific = quote.text.matches(": ").count() > 1;

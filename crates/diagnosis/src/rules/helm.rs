@@ -1,10 +1,8 @@
 //! Helm releases that have failed or do not finish.
-//!
-//! Helm stores each revision in a Secret or ConfigMap, and repeats its status in the labels.
 
 use std::collections::BTreeMap;
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::SignedDuration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::phrase;
 
@@ -12,12 +10,12 @@ use crate::{
     facts::{
         Cluster, Index,
         dynamic::HelmRelease,
-        metadata::{created, label, name, namespace},
+        helm::{self, Revision},
+        metadata::{label, name, namespace},
     },
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 
-const NAME_PREFIX: &str = "sh.helm.release.v1.";
 /// A release that has failed for this long is one that people live with.
 const MAX_FAILURE_AGE: SignedDuration = SignedDuration::from_hours(24);
 /// Labels with which charts name their release.
@@ -31,48 +29,6 @@ pub(super) struct Release<'a> {
     latest: Revision<'a>,
     /// The last revision before it that was deployed.
     last_good: Option<u32>,
-}
-
-#[derive(Clone, Copy, Debug)]
-struct Revision<'a> {
-    /// Secret or ConfigMap.
-    kind: &'a str,
-    metadata: &'a ObjectMeta,
-    release: &'a str,
-    number: u32,
-    status: &'a str,
-}
-
-impl<'a> Revision<'a> {
-    fn parse(kind: &'a str, metadata: &'a ObjectMeta) -> Option<Self> {
-        let (release, number) = name(metadata).strip_prefix(NAME_PREFIX)?.rsplit_once(".v")?;
-        Some(Self {
-            kind,
-            metadata,
-            release,
-            number: number.parse().ok()?,
-            status: label(metadata, "status")?,
-        })
-    }
-
-    fn resource(&self) -> ResourceRef {
-        ResourceRef::new(self.kind, namespace(self.metadata), name(self.metadata))
-    }
-
-    fn is_pending(&self) -> bool {
-        self.status.starts_with("pending-") || self.status == "uninstalling"
-    }
-
-    fn is_unfinished(&self) -> bool {
-        self.is_pending() || self.status == "failed"
-    }
-
-    /// Returns the time at which the revision got its status.
-    fn since(&self) -> Option<Timestamp> {
-        let modified = label(self.metadata, "modifiedAt").and_then(|seconds| seconds.parse().ok());
-        let modified = modified.and_then(|seconds| Timestamp::from_second(seconds).ok());
-        modified.or_else(|| created(self.metadata))
-    }
 }
 
 /// The latest revision of a release.
@@ -107,17 +63,15 @@ pub(super) fn unfinished_releases<'a>(index: &Index<'a>) -> Releases<'a> {
 
 fn releases(cluster: &Cluster) -> Releases<'_> {
     let mut histories: BTreeMap<_, Vec<Revision<'_>>> = BTreeMap::new();
-    for (kind, list) in [("Secret", &cluster.secrets), ("ConfigMap", &cluster.config_maps)] {
-        for revision in list.iter().filter_map(|metadata| Revision::parse(kind, metadata)) {
-            let key = (namespace(revision.metadata), revision.release);
-            histories.entry(key).or_default().push(revision);
-        }
+    for revision in helm::revisions(cluster) {
+        let key = (namespace(revision.metadata), revision.release);
+        histories.entry(key).or_default().push(revision);
     }
     let releases = histories.into_iter().filter_map(|((namespace, name), history)| {
         let latest = *history.iter().max_by_key(|revision| revision.number)?;
         let good = history
             .iter()
-            .filter(|revision| revision.number < latest.number && matches!(revision.status, "deployed" | "superseded"));
+            .filter(|revision| revision.number < latest.number && revision.has_succeeded());
         // A rollback also marks the failed revision as superseded.
         let last_good = good.max_by_key(|revision| (revision.status == "deployed", revision.number));
         let last_good = last_good.map(|revision| revision.number);

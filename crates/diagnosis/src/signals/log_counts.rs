@@ -174,9 +174,12 @@ impl LogCounts {
     /// Returns whether a workload has logged errors since a time, and each has ended or paused. An
     /// episode ends only after a longer healthy time, for which a verdict must not fail a deploy.
     pub fn have_errors_stopped(&self, workload: &ResourceRef, since: Timestamp, now: Timestamp) -> bool {
-        let errors = self.containers(workload).flat_map(|(_, counts)| counts.errors_since(since));
+        let errors = self
+            .containers(workload)
+            .flat_map(|(_, counts)| counts.errors_since(since));
         let mut errors = errors.peekable();
-        let is_present = |it: Message<'_>| it.is_open() && now.duration_since(it.latest.last) <= super::episodes::MIN_EPISODE_TIME;
+        let is_present =
+            |it: Message<'_>| it.is_open() && now.duration_since(it.latest.last) <= super::episodes::MIN_EPISODE_TIME;
         errors.peek().is_some() && !errors.any(is_present)
     }
 

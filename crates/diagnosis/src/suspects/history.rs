@@ -12,6 +12,7 @@ use crate::{
     changes::{
         Distance, Facts, Fit,
         diff::diff,
+        stamps::Stamps,
         timeline::{Rollout, Timeline},
         weigh,
         weight::MAX_DELAY,
@@ -128,15 +129,18 @@ impl<'a> History<'_, 'a> {
         let mut steps: Vec<Change> = Vec::new();
         let mut is_restart = None;
         let mut nearest = None;
+        let stamps = Stamps::of(self.workload, self.revisions);
         for (position, revision) in self.revisions.iter().enumerate().skip(1) {
             let older = revision.template()?;
-            let (rollout, step) = self.timeline.step(position - 1, &older, &newer);
+            let (rollout, mut step) = self.timeline.step(position - 1, &older, &newer);
+            stamps.mark(&mut step);
             if working.is_none() && rollout.time.is_some_and(|time| time < self.onset.minus(MAX_DELAY)) {
                 break;
             }
             is_restart.get_or_insert(!step.is_empty() && step.iter().all(Change::is_restart));
             steps.extend(step);
-            let changes = with_origins(self.timeline.diff(&older, &template), &steps);
+            let mut changes = with_origins(self.timeline.diff(&older, &template), &steps);
+            stamps.mark(&mut changes);
             newer = older;
             if working.is_some_and(|working| position < working) {
                 continue;

@@ -16,6 +16,8 @@ use crate::{
     changes::{
         Distance, Facts, Fit,
         differences::Difference,
+        stamps::Stamps,
+        weigh,
         weight::{MAX_CHANGE_AGE, PROVEN_AFTER},
     },
     facts::{
@@ -72,7 +74,7 @@ impl<'a> Search<'_, 'a> {
 
     /// Returns the suspect for the selected fields of an object that was edited before the problem.
     pub(super) fn edited(&self, resource: &ResourceRef, is_selected: impl Fn(&Change) -> bool) -> Option<Suspect> {
-        self.differences.of(resource).iter().find_map(|difference| {
+        latest_step(self.differences.of(resource), |difference| {
             let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
             changes.retain(|change| is_selected(change) && difference.deletion().is_none());
             self.of_fields(difference, changes, &[])
@@ -157,10 +159,8 @@ impl<'a> Search<'_, 'a> {
                 writes.filter(|it| !it.is_by_opsdeck() && !it.time.is_some_and(|time| self.onset.is_before(time)));
             earlier.next().unwrap_or(change).clone()
         };
-        let mut facts = self.facts(fit, &Vec::from_iter(changes.iter().map(before_problem)));
-        // The present state would be the healthy one, if it had worked for longer.
-        facts.healthy_time = facts.healthy_time.map(|time| time.min(PROVEN_AFTER));
-        facts
+        let steps: Vec<_> = changes.iter().map(before_problem).collect();
+        self.facts(fit, &steps)
     }
 
     /// Returns the time from which a change can have had an effect.
@@ -194,23 +194,30 @@ impl<'a> Search<'_, 'a> {
                 .get(1)
                 .is_some_and(|it| it.was_at_fault || !it.failing_pods.is_empty())
         };
-        let differences = self.differences.of(&workload.resource).iter();
-        differences
-            .filter(|it| it.healthy_since.is_some() || !follows_fault())
-            .find_map(|difference| {
-                let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
-                changes.retain(Change::is_of_template);
-                let parts = smallest::of_template(symptom, &changes);
-                let best = parts.first()?.first().filter(|change| can_explain(symptom, change))?;
-                let revert = |part: &Vec<&Change>| smallest::revert(&[part.as_slice(), &strategy].concat(), Vec::new());
-                let shown: Vec<_> = parts[0].iter().map(|&change| change.clone()).collect();
-                let facts = self.facts_of(difference, relevance(symptom, best).max(Fit::Possible), &changes);
-                let suspect = Suspect::new(facts, shown, parts.iter().filter_map(revert).collect());
-                Some(Suspect {
-                    also_undone: changes,
-                    ..suspect
-                })
+        let differences = self.differences.of(&workload.resource);
+        if differences.is_empty() {
+            return None;
+        }
+        let stamps = Stamps::of(workload, &revisions::of(self.index, workload));
+        latest_step(differences, |difference| {
+            if difference.healthy_since.is_none() && follows_fault() {
+                return None;
+            }
+            let mut changes = self.timely(difference, |time| self.is_shortly_before(time));
+            changes.retain(Change::is_of_template);
+            stamps.mark(&mut changes);
+            let parts = smallest::of_template(symptom, &changes);
+            let best = parts.first()?.first().filter(|change| can_explain(symptom, change))?;
+            let revert = |part: &Vec<&Change>| smallest::revert(&[part.as_slice(), &strategy].concat(), Vec::new());
+            let edits = parts[0].iter().filter(|it| !it.is_stamp || can_explain(symptom, it));
+            let shown: Vec<_> = edits.map(|&change| change.clone()).collect();
+            let facts = self.facts_of(difference, relevance(symptom, best).max(Fit::Possible), &changes);
+            let suspect = Suspect::new(facts, shown, parts.iter().filter_map(revert).collect());
+            Some(Suspect {
+                also_undone: changes,
+                ..suspect
             })
+        })
     }
 
     fn configuration(&self, workload: &Workload<'a>) -> Vec<Suspect> {
@@ -229,10 +236,8 @@ impl<'a> Search<'_, 'a> {
             self.of_fields(difference, changes, &restarts)
                 .filter(|_| is_relevant && !is_unread)
         };
-        let suspects = config_maps(workload).filter_map(|config_map| {
-            let mut differences = self.differences.of(&config_map).iter();
-            differences.find_map(|difference| suspect(&config_map, difference))
-        });
+        let suspects = config_maps(workload)
+            .filter_map(|config_map| latest_step(self.differences.of(&config_map), |it| suspect(&config_map, it)));
         suspects.collect()
     }
 
@@ -271,6 +276,28 @@ impl<'a> Search<'_, 'a> {
         });
         suspects.collect()
     }
+}
+
+/// Returns the suspect of the first difference that has one, which is the step of the last deploy.
+/// If its fix does not help, that to the state which has worked for longer can follow.
+fn latest_step<'a>(
+    differences: &[Difference<'a>],
+    suspect_of: impl Fn(&Difference<'a>) -> Option<Suspect>,
+) -> Option<Suspect> {
+    let mut suspects = differences
+        .iter()
+        .filter_map(|it| Some((it.healthy_since, suspect_of(it)?)));
+    let (healthy_since, mut first) = suspects.next()?;
+    if healthy_since.is_some()
+        && let Some((Some(_), mut wider)) = suspects.next()
+    {
+        if weigh(&first.facts).is_none() {
+            return Some(wider);
+        }
+        let widest = wider.remedies.pop().filter(|it| !first.remedies.contains(it));
+        first.remedies.extend(widest);
+    }
+    Some(first)
 }
 
 /// Returns whether a workload serves with a proxy that by default looks names up only at its start.

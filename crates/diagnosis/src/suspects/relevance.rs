@@ -71,7 +71,7 @@ pub(super) fn depends_on_config(symptom: &Symptom) -> bool {
 }
 
 pub(super) fn relevance(symptom: &Symptom, change: &Change) -> Fit {
-    if change.is_restart() || is_remedy(symptom.cause, change) {
+    if change.is_restart() || is_remedy(symptom.cause, change) || is_mere_stamp(symptom, change) {
         return Fit::Unrelated;
     }
     let dependencies = symptom.cause.info().changes;
@@ -89,6 +89,11 @@ pub(super) fn relevance(symptom: &Symptom, change: &Change) -> Fit {
     } else {
         by_topic(symptom, change)
     }
+}
+
+/// Services and policies select by labels, and an error can name a variable.
+fn is_mere_stamp(symptom: &Symptom, change: &Change) -> bool {
+    change.is_stamp && !change.field.touches(&["labels"]) && !is_in_evidence(symptom, change)
 }
 
 /// Rates a change that the evidence does not name.
@@ -147,7 +152,7 @@ pub(super) fn can_explain(symptom: &Symptom, change: &Change) -> bool {
     let rollout = symptom.cause.info().changes.rollout;
     relevance(symptom, change) > Fit::Unrelated
         || rollout
-            .filter(|_| !is_harmless(symptom, change))
+            .filter(|_| !is_harmless(symptom, change) && !change.is_stamp)
             .is_some_and(|rollout| match rollout {
                 Rollout::Anything => true,
                 Rollout::Image => matches!(last, "image" | "imagePullPolicy" | "containers" | "initContainers"),

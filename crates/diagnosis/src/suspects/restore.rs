@@ -13,6 +13,7 @@ use super::{
 use crate::{
     changes::{
         diff::diff,
+        stamps::Stamps,
         weight::{MAX_CHANGE_AGE, PROVEN_AFTER},
     },
     facts::{
@@ -33,6 +34,7 @@ pub(super) struct Revisions<'r, 'a> {
     /// Newest first. Never empty.
     list: Vec<Revision<'a>>,
     current: Value,
+    stamps: Stamps,
 }
 
 impl<'r, 'a> Revisions<'r, 'a> {
@@ -48,6 +50,7 @@ impl<'r, 'a> Revisions<'r, 'a> {
             index,
             symptom,
             workload,
+            stamps: Stamps::of(workload, &list),
             list,
             current,
         })
@@ -179,12 +182,16 @@ impl<'r, 'a> Revisions<'r, 'a> {
         };
         let mut changes = diff(&self.workload.resource, "spec.template", &earlier, template);
         changes.retain(|change| !change.is_restart());
+        self.stamps.mark(&mut changes);
         changes
     }
 
     fn rollback(&self, position: usize) -> Option<Remedy> {
         let changes = self.changes(position, &self.current);
-        let rank = |change: &&Change| (relevance(self.symptom, change), can_explain(self.symptom, change));
+        let rank = |change: &&Change| {
+            let fit = (relevance(self.symptom, change), can_explain(self.symptom, change));
+            (fit, !change.is_stamp)
+        };
         let change = changes.iter().rev().max_by_key(rank)?;
         // The template of a CronJob or a paused Deployment can be corrected without a new revision.
         if self.later_changes()?.iter().any(|later| later.field == change.field) {

@@ -111,7 +111,11 @@ impl<'a> Search<'_, 'a> {
             let is_suspected = comparison.verdict != Verdict::Unlikely;
             let is_earlier =
                 move |change: &Change| is_suspected || !change.time.is_some_and(|time| self.onset.is_before(time));
-            comparison.changes.into_iter().filter(is_earlier)
+            comparison
+                .changes
+                .into_iter()
+                .filter(|it| !it.is_stamp)
+                .filter(is_earlier)
         });
         let changes = template.chain(config.changes).map(|change| self.rate(change)).collect();
         Found {
@@ -180,6 +184,7 @@ impl<'a> Search<'_, 'a> {
             suspect.remedies.clear();
         } else if suspect.is_doubtful {
             suspect.changes.clone_from(&suspect.also_undone);
+            suspect.changes.retain(|change| !change.is_stamp);
         }
         (suspected.is_some() || !suspect.remedies.is_empty()).then_some(suspect)
     }

@@ -63,12 +63,28 @@ pub(super) fn of_template<'c>(symptom: &Symptom, changes: &'c [Change]) -> Vec<V
     {
         suspects.clear();
     }
-    distinct([
+    let mut parts = [
         with_coupled(&all, is_blamed),
         with_coupled(&all, is_topical),
         suspects,
         all,
-    ])
+    ];
+    if parts[3].iter().any(|it| it.is_of_image()) {
+        for part in parts.iter_mut().filter(|part| starves_new_image(part)) {
+            part.clear();
+        }
+    }
+    distinct(parts)
+}
+
+/// Returns whether a part takes away a Secret or a ConfigMap that came with an image which stays.
+fn starves_new_image(part: &[&Change]) -> bool {
+    const REFERENCES: [&str; 4] = ["configMap", "secretKeyRef", "secretName", "secretRef"];
+    let adds_reference = |change: &&Change| {
+        let [from, to] = change.texts();
+        from.is_none() && to.is_some_and(|value| REFERENCES.iter().any(|name| value.contains(name)))
+    };
+    part.iter().any(adds_reference) && !part.iter().any(|it| it.is_of_image())
 }
 
 /// Returns the parts of the changes of another object: those that the evidence names, or else those
@@ -121,7 +137,12 @@ fn is_short_value_logged(symptom: &Symptom, value: &str) -> bool {
 /// Names each edit, so that nobody undoes one without knowing.
 fn subjects(changes: &[&Change]) -> Phrase {
     let mut subjects = Vec::new();
-    for subject in changes.iter().map(|change| change.subject()) {
+    let has_edits = changes.iter().any(|it| !it.is_stamp);
+    for subject in changes
+        .iter()
+        .filter(|it| !(has_edits && it.is_stamp))
+        .map(|it| it.subject())
+    {
         if !subjects.contains(&subject) {
             subjects.push(subject);
         }

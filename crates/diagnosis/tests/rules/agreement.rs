@@ -70,7 +70,7 @@ fn check_advice(finding: &Finding) {
         Some(Remedy::Restart { workload, .. }) => format!("Restart {workload}"),
         Some(Remedy::SuspendJob { job }) => format!("Suspend {job}"),
         Some(Remedy::ReplacePods { .. }) => "can end the symptom".into(),
-        Some(Remedy::Correct { .. } | Remedy::RetryJob { .. }) | None => return,
+        Some(Remedy::Correct { .. } | Remedy::RetryJob { .. } | Remedy::ResetVolume { .. }) | None => return,
     };
     assert!(text.contains(&words), "{text} beside {command}");
 }

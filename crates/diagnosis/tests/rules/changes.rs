@@ -1,5 +1,6 @@
 //! Tests of the changes before a problem, and of the rollback as its fix.
 
+mod deploys;
 mod failed_values;
 mod holds;
 mod inspection;

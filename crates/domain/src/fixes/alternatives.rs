@@ -31,7 +31,7 @@ impl<'a> Incident<'a> {
     /// the object or the problem has changed.
     pub(super) fn alternatives(&self) -> &'a [Proposed] {
         let mut records = self.plans().map(|plan| &*plan.record);
-        let last = records.rfind(|record| record.is_attempt() || record.state == FixState::Withdrawn);
+        let last = records.rfind(|record| record.is_attempt() || record.state() == FixState::Withdrawn);
         let last = last.filter(|record| record.is_undone() && !record.is_reverted() && self.is_open(record));
         let max = self.aiops.map_or(MAX_OFFERS, |aiops| max_attempts(Some(aiops)));
         let last = last.filter(|_| self.finding().is_some() && self.attempts() < max);

@@ -71,7 +71,7 @@ pub fn why_not_shown(plan: &Plan, shown: &ApprovalRequest) -> Option<String> {
 /// Returns the record with one more vote.
 pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Result<FixRecord, VoteError> {
     let mut record = FixRecord::clone(&plan.record);
-    let is_withdrawn = matches!(record.state, FixState::Withdrawn | FixState::WaitingForMerge);
+    let is_withdrawn = matches!(record.state(), FixState::Withdrawn | FixState::WaitingForMerge);
     let (request, approval) = match mirror::request(plan).zip(plan.record.approval.as_ref()) {
         _ if !plan.is_intact => return Err(VoteError::Withdrawn(super::waiting::CHANGED_BY_OTHERS.into())),
         Some(found) if !is_withdrawn => found,
@@ -131,13 +131,13 @@ pub fn held_for_missing_key(
     next: &FixRecord,
     is_missing: impl Fn(&str) -> bool,
 ) -> Option<FixRecord> {
-    let goes_ahead = matches!(next.state, FixState::Approved | FixState::Applying) && next.state != stored.state;
+    let goes_ahead = matches!(next.state(), FixState::Approved | FixState::Applying) && next.state() != stored.state();
     if !goes_ahead || !stored.approval.as_ref()?.keys.iter().any(|(_, key)| is_missing(key)) {
         return None;
     }
     let mut record = stored.clone();
     record.set_state(
-        stored.state,
+        stored.state(),
         "The fix waits, because an API key that has approved it is not in the list of keys.",
     );
     Some(record)

@@ -6,7 +6,7 @@ use super::{
     view::reference,
 };
 use opsdeck_api::{self as api, Phrase, finding::SuggestedFix, phrase};
-use opsdeck_diagnosis::{Cluster, Finding, ResourceRef};
+use opsdeck_diagnosis::{Cluster, Finding, Hold, ResourceRef};
 use opsdeck_remediation::{
     actions,
     propose::{Proposal, of_remedy, proposals},
@@ -60,7 +60,7 @@ impl Incident<'_> {
         };
         let is_spent = |proposal: &Proposed| {
             let mut same = records().filter(|record| record.proposal.is_same(proposal));
-            same.any(|record| record.is_attempt() || matches!(record.state, FixState::Rejected | FixState::Refused))
+            same.any(|record| record.is_attempt() || matches!(record.state(), FixState::Rejected | FixState::Refused))
         };
         let all = [&latest.proposal].into_iter().chain(&latest.alternatives);
         let mut choices = in_namespace(all.filter(|it| !is_spent(it)).cloned(), self.namespace);
@@ -121,15 +121,23 @@ pub fn hold_on(proposal: &Proposed, finding: Option<&Finding>, cluster: &Cluster
         .iter()
         .all(|it| it.action == ActionType::ExecDiagnostic);
     if !only_reads && cluster.is_held(&proposal.target) {
-        return Some(phrase!(
-            "{} has the annotation opsdeck.io/hold, so a model cannot propose to change it.",
-            proposal.target.name
-        ));
+        return Some(annotated_hold(&proposal.target));
     }
     let finding = finding?;
     let mut holds = finding.holds.iter().filter(|hold| hold.does_harm);
-    let hold = holds.find(|hold| of_remedy(&hold.remedy, finding, cluster).is_some_and(|it| overlaps(&it, proposal)));
+    let hold = holds.find(|hold| is_held_by(proposal, hold, finding, cluster));
     hold.map(|hold| hold.text.clone())
+}
+
+pub(super) fn annotated_hold(target: &ResourceRef) -> Phrase {
+    phrase!(
+        "{} has the annotation opsdeck.io/hold, so only a person can propose to change it.",
+        target.name
+    )
+}
+
+pub(super) fn is_held_by(proposal: &Proposed, hold: &Hold, finding: &Finding, cluster: &Cluster) -> bool {
+    of_remedy(&hold.remedy, finding, cluster).is_some_and(|it| overlaps(&it, proposal))
 }
 
 /// Ignores the values, because a model can leave out a parameter or spell it differently.

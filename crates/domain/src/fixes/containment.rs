@@ -25,7 +25,7 @@ impl FixRecord {
 
     /// Returns whether the fix has ended with a stopped workload, and is not undone.
     pub fn is_contained(&self) -> bool {
-        self.has_contained && self.state == FixState::Inconclusive
+        self.has_contained && self.state() == FixState::Inconclusive
     }
 
     fn changes_replicas(&self) -> bool {
@@ -40,11 +40,11 @@ impl Incident<'_> {
     pub fn containment(&self) -> Option<ResourceRef> {
         let issue = self.issue.filter(|_| self.has_say())?;
         let mut records = self.plans().map(|plan| &*plan.record).filter(|it| self.is_open(it));
-        let is_applied = |it: &FixRecord| it.is_attempt() || it.has_contained || it.state == FixState::Verifying;
+        let is_applied = |it: &FixRecord| it.is_attempt() || it.has_contained || it.state() == FixState::Verifying;
         let last = records.rfind(|it| it.is_containment() && is_applied(it));
         let workload = match last {
             // The diagnosis need not have seen the change yet.
-            Some(record) if record.state == FixState::Verifying => return Some(record.proposal.target.clone()),
+            Some(record) if record.state() == FixState::Verifying => return Some(record.proposal.target.clone()),
             Some(record) if record.is_contained() || is_contained(issue) => record.proposal.target.clone(),
             // The ChatCLI operator has stopped the workload, or the plan is deleted.
             None if is_contained(issue) => origin::problem(issue),
@@ -63,7 +63,7 @@ impl Incident<'_> {
     /// Returns whether a fix of any incident has stopped the target, which still has no replicas.
     pub(super) fn is_stopped_on_purpose(&self, Proposed { target, .. }: &Proposed) -> bool {
         let stands = |it: &FixRecord| {
-            it.is_contained() || (it.stops_target() && (it.is_running() || it.state == FixState::Fixed))
+            it.is_contained() || (it.stops_target() && (it.is_running() || it.state() == FixState::Fixed))
         };
         let mut records = self.all_plans.iter().map(|plan| &*plan.record);
         records.any(|it| it.proposal.target == *target && stands(it)) && self.is_stopped(target) != Some(false)

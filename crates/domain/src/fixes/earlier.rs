@@ -15,7 +15,7 @@ pub fn proven_restart<'a>(
 ) -> Option<ResourceRef> {
     let last = records.rfind(|it| it.is_attempt() && it.incident.name == earlier.name)?;
     let target = &last.proposal.target;
-    let has_helped = last.state == FixState::Fixed && treats_symptom(&last.proposal.actions);
+    let has_helped = last.state() == FixState::Fixed && treats_symptom(&last.proposal.actions);
     (has_helped && is_open(issue) && target.namespace == issue.namespace())
         .then(|| ResourceRef::new(&target.kind, &target.namespace, &target.name))
 }

@@ -18,7 +18,7 @@ const NOT_DIAGNOSED: &str = "The change is applied, and has broken nothing. The 
 impl FixRecord {
     /// Returns the operations in progress: those of the automatic undo, or else of the fix.
     pub fn execution(&self) -> Option<&Execution> {
-        match self.state {
+        match self.state() {
             FixState::Undoing => self.undo.as_ref(),
             _ => self.change.as_ref(),
         }
@@ -55,7 +55,7 @@ impl FixRecord {
     pub fn hold_back(&mut self, reason: Phrase) {
         self.set_sending(false);
         let is_untouched = self.change.as_ref().is_some_and(|change| change.applied() == 0);
-        self.set_state(if is_untouched { FixState::Approved } else { self.state }, reason);
+        self.set_state(if is_untouched { FixState::Approved } else { self.state() }, reason);
     }
 
     /// Waits for the condition of the next operation, and fails after `timeout`. The time between
@@ -105,7 +105,7 @@ impl FixRecord {
     /// Records that the cluster has the effect of the next operation.
     pub fn finish_operation(&mut self, output: Option<&str>, now: Timestamp) {
         let title = self.next_operation().map(|operation| operation.title.clone());
-        let is_undoing = self.state == FixState::Undoing;
+        let is_undoing = self.state() == FixState::Undoing;
         if let Some(execution) = self.execution_mut() {
             let output = output.map(|output| view::masked(output).chars().take(MAX_OUTPUT_CHARS).collect());
             execution.results.push(output);
@@ -152,7 +152,7 @@ impl FixRecord {
         self.set_sending(false);
         match self.execution().map(Execution::applied) {
             // The undo is computed again, for the values that still stand.
-            Some(0) if self.state == FixState::Undoing => self.undo = None,
+            Some(0) if self.state() == FixState::Undoing => self.undo = None,
             Some(0) => withdraw_outdated(self, reason, now),
             _ => self.fail(reason, now),
         }
@@ -162,7 +162,7 @@ impl FixRecord {
     pub fn fail(&mut self, reason: impl Into<Phrase>, now: Timestamp) {
         self.set_sending(false);
         let reason = reason.into().into_sentence();
-        if self.state == FixState::Undoing {
+        if self.state() == FixState::Undoing {
             return self.end_after_undo(&phrase!("The change was not undone: {}", reason), now);
         }
         match &self.change {
@@ -190,7 +190,7 @@ impl FixRecord {
 
     /// Ends the present wait, because the cluster has not been seen for too long.
     pub fn give_up(&mut self, now: Timestamp) {
-        if self.state == FixState::Verifying {
+        if self.state() == FixState::Verifying {
             self.end(
                 FixState::Inconclusive,
                 "The cluster could not be checked after the change.",
@@ -245,14 +245,16 @@ impl FixRecord {
 
     /// Returns whether a person can request the undo of this fix.
     pub fn can_undo(&self) -> bool {
-        matches!(self.state, FixState::Fixed | FixState::Inconclusive | FixState::Failed)
-            && self.is_attempt()
+        matches!(
+            self.state(),
+            FixState::Fixed | FixState::Inconclusive | FixState::Failed
+        ) && self.is_attempt()
             && !self.is_undone()
             && self.fix().is_some_and(|fix| fix.is_reversible)
     }
 
     fn execution_mut(&mut self) -> Option<&mut Execution> {
-        match self.state {
+        match self.state() {
             FixState::Undoing => self.undo.as_mut(),
             _ => self.change.as_mut(),
         }

@@ -79,7 +79,7 @@ pub fn lesson(plan: &Plan, issue: &Issue, cluster: &Cluster, now: Timestamp) -> 
     let is_local = problem.namespace == namespace && !record.is_outside();
     let is_recent = now.duration_since(proven_at) < LEARNING_TIME;
     let is_own_issue = issue.metadata.uid.as_ref() == Some(&record.incident.uid);
-    if record.state != FixState::Fixed || !is_recent || !is_local || !is_own_issue {
+    if record.state() != FixState::Fixed || !is_recent || !is_local || !is_own_issue {
         return None;
     }
     let mut patches = fix.operations.iter().filter_map(|operation| {

@@ -3,7 +3,7 @@
 mod history;
 
 use super::{
-    AutomaticFixes, FixRecord, FixState, IncidentRef, NoFix, Observed, Origin, Plan, Proposed, Settings, choices,
+    AutomaticFixes, FixRecord, FixState, IncidentRef, NoFix, Observed, Origin, Plan, Proposed, Settings,
     names::plan_name, remarks::Opinion,
 };
 use crate::{
@@ -16,11 +16,11 @@ use crate::{
     storage::object::uid,
 };
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, fix::Freeze, phrase};
+use opsdeck_api::{fix::Freeze, phrase};
 use opsdeck_diagnosis::{Finding, Remedy, ResourceRef};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{
-    ActionType, ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
+    ApprovalPolicy, Issue, PlanState, RemediationPlan, Runbook, Typed as _, instance_pipeline::Aiops,
 };
 
 /// Bounds the plans of an incident whose object changes all the time.
@@ -39,8 +39,10 @@ pub struct Incident<'a> {
     pub all_plans: &'a [Plan],
     /// The policies of the namespace, and those of Opsdeck's.
     pub policies: Vec<&'a ApprovalPolicy>,
-    /// The open incidents of the same namespaces. Only the terms of a fix depend on them.
+    /// The open incidents of the same namespaces. The terms and notes of a fix depend on them.
     pub open_issues: &'a [&'a Issue],
+    /// The incidents of those namespaces that have joined another one.
+    pub merged_issues: &'a [&'a Issue],
     /// The runbooks of any namespace. Only the next proposals depend on them.
     pub runbooks: &'a [&'a Runbook],
     /// The limits of the Instance that an admin has named.
@@ -79,6 +81,7 @@ impl<'a> Incident<'a> {
             all_plans: &[],
             policies: Vec::new(),
             open_issues: &[],
+            merged_issues: &[],
             runbooks: &[],
             aiops: None,
             is_silenced: false,
@@ -147,7 +150,7 @@ impl<'a> Incident<'a> {
         for candidate in candidates {
             if !self.is_in_scope(&candidate) {
                 reasons.push(NoFix::OutOfScope);
-            } else if self.hold_on(&candidate).is_some() {
+            } else if self.stop(&candidate, None).is_some() {
                 reasons.push(NoFix::Hold);
             } else if let Some(reason) = self.why_ruled_out(&candidate) {
                 reasons.push(reason);
@@ -156,7 +159,7 @@ impl<'a> Incident<'a> {
             }
         }
         let of_runbooks = self.runbook_proposals().into_iter();
-        proposals.extend(of_runbooks.filter(|it| self.hold_on(it).is_none()));
+        proposals.extend(of_runbooks.filter(|it| self.stop(it, None).is_none()));
         match reasons.into_iter().next() {
             Some(reason) if proposals.is_empty() => Err(reason),
             _ => Ok(proposals),
@@ -250,7 +253,7 @@ impl<'a> Incident<'a> {
     pub fn after_undo(&self, plan: &Plan) -> FixRecord {
         let mut record = FixRecord::clone(&plan.record);
         let is_undo = |other: &&Plan| {
-            other.record.state == FixState::Undone
+            other.record.state() == FixState::Undone
                 && other.record.proposal.undoes.as_deref() == Some(plan.object.name())
         };
         if let Some(undo) = self.plans().find(is_undo).filter(|_| record.can_undo()) {
@@ -340,28 +343,6 @@ impl<'a> Incident<'a> {
         } else {
             Presence::Absent
         }
-    }
-
-    /// Returns the fact that holds back a proposal of the rules, a matching runbook or a run.
-    pub(super) fn hold_on(&self, proposal: &Proposed) -> Option<Phrase> {
-        if proposal.run.is_some() {
-            return choices::hold_on(proposal, self.finding(), &self.observed?.cluster);
-        }
-        let (finding, cluster) = (self.finding()?, &self.observed?.cluster);
-        if proposal.runbook.is_some() {
-            // Other actions can do the same harm: more memory also replaces the pods.
-            let hold = finding.holds.iter().find(|it| it.does_harm)?;
-            let only_reads = (proposal.actions.iter()).all(|it| it.action == ActionType::ExecDiagnostic);
-            return (!only_reads).then(|| hold.text.clone());
-        }
-        let hold = finding.holds.iter().find(|hold| {
-            // A revert in Git takes back whole commits, so it includes each smaller undo.
-            let is_undo = !matches!(hold.remedy, Remedy::ReplacePods { .. } | Remedy::SuspendJob { .. });
-            let is_same = |other: Proposal| from_rules(&other).is_same(proposal);
-            (proposal.revert.is_some() && hold.does_harm && is_undo)
-                || propose::of_remedy(&hold.remedy, finding, cluster).is_some_and(is_same)
-        })?;
-        (proposal.origin == Origin::Rules).then(|| hold.text.clone())
     }
 
     /// Returns whether the fix restarts pods whose problem has no known cause.

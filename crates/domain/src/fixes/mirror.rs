@@ -179,7 +179,7 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     let (old, attempts) = (issue.status.clone().unwrap_or_default(), incident.attempts());
     let own = || incident.plans().filter(|plan| incident.is_open(&plan.record));
     let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
-    let proven = own().find(|plan| plan.record.state == FixState::Fixed && is_unsettled(plan) && !is_reopened);
+    let proven = own().find(|plan| plan.record.state() == FixState::Fixed && is_unsettled(plan) && !is_reopened);
     // The controller `incidents` resolves the incident when its alerts have ended, too.
     let proven = proven.filter(|_| !is_firing(issue));
     let stopped = incident.containment().filter(|_| proven.is_none());
@@ -272,7 +272,7 @@ fn is_unsettled(plan: &Plan) -> bool {
 fn plan_status(record: &FixRecord) -> RemediationPlanStatus {
     use FixState as F;
     let is_undone = record.undo.as_ref().is_some_and(|undo| undo.applied() > 0);
-    let state = match record.state {
+    let state = match record.state() {
         // Never Pending: the ChatCLI operator would run such a plan if it took over.
         F::Preparing | F::Suggested | F::WaitingForMerge | F::WaitingForApproval | F::Approved => {
             PlanState::WaitingApproval

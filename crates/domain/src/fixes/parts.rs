@@ -9,7 +9,7 @@ use crate::{
     incidents::{
         changes,
         ending::{self, Ending},
-        impact::Impact,
+        impact::{self, Impact},
         manifest::issue_name,
         origin,
         status::{closed_at, is_open},
@@ -121,7 +121,20 @@ impl<'a> Parts<'a> {
     }
 }
 
-impl Incident<'_> {
+impl<'a> Incident<'a> {
+    /// Returns the root of an incident or a part, and the incidents that have joined it.
+    pub fn joined(&self, incident: &IncidentRef) -> Vec<&'a Issue> {
+        let Some(own) = self.issue else { return Vec::new() };
+        let is_root = |it: &&Issue| is_part_of(incident, it) || impact::has_joined(own, it);
+        let roots = self.open_issues.iter().copied().filter(is_root);
+        let members = self
+            .merged_issues
+            .iter()
+            .copied()
+            .filter(|it| impact::has_joined(it, own));
+        roots.chain(members).collect()
+    }
+
     /// Returns whether the incident of a fix has joined another one, and the outage may last.
     pub(super) fn continues_elsewhere(&self, record: &FixRecord) -> bool {
         let has_joined = match self.issue_of(record) {
@@ -147,7 +160,7 @@ impl Incident<'_> {
         let suspects = part.changes.iter().filter(|change| change.blame.is_some());
         let changed_at = suspects.filter_map(|change| change.time).max();
         let mut records = self.plans().map(|plan| &plan.record);
-        records.any(|it| it.is_revert() && it.state != FixState::Withdrawn && Some(it.proposed_at) >= changed_at)
+        records.any(|it| it.is_revert() && it.state() != FixState::Withdrawn && Some(it.proposed_at) >= changed_at)
     }
 }
 

@@ -156,8 +156,8 @@ fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
         let record = &plan.record;
         let is_by_person = !record.proposal.is_by_opsdeck() && !is_by_agent(plan);
         let has_votes = (record.approval.as_ref()).is_some_and(|approval| !approval.votes.is_empty());
-        let can_run = !record.has_ended() && record.state != FixState::Suggested;
-        can_run && (is_by_person || has_votes || record.state == FixState::WaitingForMerge)
+        let can_run = !record.has_ended() && record.state() != FixState::Suggested;
+        can_run && (is_by_person || has_votes || record.state() == FixState::WaitingForMerge)
     };
     if let Some(plan) = incident.plans().find(is_backed_by_person) {
         return Some(format!(

@@ -213,7 +213,7 @@ pub fn next(plan: &Plan, review: Option<Review>, synced: Option<PreparedFix>, in
 pub fn is_needless(plan: &Plan, incident: &Incident<'_>) -> bool {
     let is_direct_repair = |other: &Plan| {
         let record = &other.record;
-        let stays = !matches!(record.state, FixState::Failed | FixState::Undone);
+        let stays = !matches!(record.state(), FixState::Failed | FixState::Undone);
         stays
             && record.is_attempt()
             && record.pull_request.is_none()

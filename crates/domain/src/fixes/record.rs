@@ -1,6 +1,7 @@
 //! The record of a fix, which is stored as JSON in its RemediationPlan.
 
 mod proposed;
+mod transitions;
 
 pub use proposed::{IncidentRef, Origin, Proposed};
 
@@ -40,7 +41,7 @@ pub struct FixRecord {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub alternatives: Vec<Proposed>,
     pub proposed_at: Timestamp,
-    pub state: FixState,
+    state: FixState,
     /// The present step, the result, or the reason of a refusal.
     pub message: String,
     /// End of the present wait.
@@ -312,20 +313,9 @@ impl FixRecord {
         &mut self.steps[index]
     }
 
-    /// Sets a state that is not final.
-    pub fn set_state(&mut self, state: FixState, message: impl Into<Phrase>) {
-        (self.state, self.until, self.sightings) = (state, None, None);
-        self.set_message(message);
-    }
-
     pub fn set_message(&mut self, message: impl Into<Phrase>) {
         self.message = self.phrases.add(message.into());
         self.drop_unused_phrases();
-    }
-
-    pub fn end(&mut self, state: FixState, message: impl Into<Phrase>, now: Timestamp) {
-        self.set_state(state, message);
-        self.log(StepKind::Ended(state), self.message.clone(), now);
     }
 }
 

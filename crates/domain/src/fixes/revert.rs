@@ -85,7 +85,7 @@ impl Incident<'_> {
             ..Proposed::new(Origin::Rules, offer.target.clone(), Vec::new(), reason)
         };
         let is_merged = (self.plans()).any(|plan| plan.record.is_attempt() && plan.record.proposal.is_same(&proposal));
-        let is_unwanted = self.hold_on(&proposal).is_some() || meant_to_stay(&offer.revert.commits).is_some();
+        let is_unwanted = self.stop(&proposal, None).is_some() || meant_to_stay(&offer.revert.commits).is_some();
         if offer.diff.is_empty()
             || is_merged
             || is_unwanted

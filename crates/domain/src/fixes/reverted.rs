@@ -53,10 +53,12 @@ impl Incident<'_> {
     pub fn pull_request_offer(&self) -> Option<FixRecord> {
         let last = &self.plans().next_back()?.record;
         let is_idle = self.plans().all(|plan| plan.record.has_ended());
-        (last.needs_pull_request() && is_idle && self.is_open(last)).then(|| FixRecord {
-            repeats_reverted: true,
-            ..FixRecord::new(last.incident.clone(), last.proposal.clone(), self.now)
-        })
+        if !(last.needs_pull_request() && is_idle && self.is_open(last)) {
+            return None;
+        }
+        let mut offer = FixRecord::new(last.incident.clone(), last.proposal.clone(), self.now);
+        offer.repeats_reverted = true;
+        Some(offer)
     }
 
     /// Gives an offer the change of the reverted fix. A new dry run cannot repeat that change,

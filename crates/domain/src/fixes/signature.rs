@@ -55,7 +55,7 @@ impl Signer {
     /// Returns the write that creates a plan. Its record has neither votes nor operations, so a
     /// copy of it is a mere proposal, too.
     pub fn create(&self, address: Address, attempt: usize, record: &FixRecord) -> Result<Change, WriteError> {
-        debug_assert_eq!(record.state, FixState::Preparing);
+        debug_assert_eq!(record.state(), FixState::Preparing);
         let mut manifest = self.content(&address, None, 1, record, None)?;
         let incident = &record.incident;
         let owner = json!({"apiVersion": API_VERSION, "kind": "Issue", "name": incident.name, "uid": incident.uid});

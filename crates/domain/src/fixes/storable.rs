@@ -69,11 +69,12 @@ impl FixRecord {
 
 /// The steps that make a record smaller, the most harmless first. None of them removes what is
 /// needed to approve, apply or undo the fix.
-pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 5] = [
+pub(super) const SHRINKING_STEPS: [fn(&mut FixRecord); 6] = [
     drop_commands_and_phrases,
     shorten_history,
     drop_applied_diff,
     drop_past_remarks,
+    |record| record.remarks.drop_folded(),
     |record| record.alternatives.clear(),
 ];
 

@@ -35,7 +35,7 @@ pub fn fix(plan: &Plan, caller: &Principal) -> Fix {
     let mut fix = Fix {
         name: plan.object.name().to_owned(),
         namespace: plan.object.namespace().to_owned(),
-        state: record.state,
+        state: record.state(),
         contained: record.is_contained(),
         title: record.title(),
         reason: proposal.reason.clone(),
@@ -283,7 +283,7 @@ fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
     let is_pending = approval.state == ApprovalState::Pending && record.is_waiting();
     let approvals = evaluation.seats().into_iter();
     let has_voted = earlier_vote(&request, &evaluation, &caller).is_some();
-    let vote_refusal = match record.state {
+    let vote_refusal = match record.state() {
         FixState::WaitingForApproval if has_voted => Some("You have voted. Another person must approve the fix."),
         FixState::WaitingForApproval => own_proposal_refusal(record, &caller).map(|refusal| match refusal {
             VoteError::AgentCredentials => {

@@ -1,27 +1,30 @@
 //! A fix before its first write: the result of the dry run, the approval, and the withdrawal.
 
 use super::{
-    Approval, Execution, FixRecord, FixState, Origin, Plan, StepKind,
+    Approval, Execution, FixRecord, FixState, Origin, Plan, StepKind, gate,
     incident::{Incident, OUT_OF_SCOPE, Presence},
+    view,
 };
 use crate::{
     approvals::{
         evaluate::{Outcome, rejecters},
         vote::automatic_approval,
     },
+    formats::text::{shorten, typed_line},
     incidents::ending::{self, Ending},
-    storage::{object::uid, stored::keys},
+    storage::stored::keys,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, fix::Suggester, phrase};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
-use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, StringMap, Typed as _};
+use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, StringMap, Typed as _, vocabulary::VoteChoice};
 use serde_json::json;
 
 /// A crashing container looks healthy for some seconds after each start.
 const WITHDRAWAL_DELAY: SignedDuration = SignedDuration::from_secs(15);
 /// The annotations of an object may have 256 KiB, and a record also holds the undo and the proof.
 const MAX_FIX_BYTES: usize = 96 * 1024;
+const MAX_REASON_CHARS: usize = 300;
 const HASH_DIGITS: usize = 16;
 const MAX_UNFINISHED_DRY_RUNS: u32 = 3;
 
@@ -63,9 +66,9 @@ pub fn prepared(
     let is_trusted = is_of_admin && incident.finding().is_some();
     let is_by_hand = record.proposal.origin == Origin::Manifest && !is_trusted;
     let is_own = record.proposal.is_by_opsdeck() || record.proposal.suggested_by == Some(Suggester::Model);
-    // A withdrawal would come after the proposal of a run has replaced the waiting one.
-    let result = match incident.hold_on(&record.proposal) {
-        Some(hold) if record.proposal.run.is_some() => Err(Refusal::new(hold.as_str())),
+    // A withdrawal would come after the proposal of a run or an agent has replaced the waiting one.
+    let result = match incident.stop(&record.proposal, result.as_ref().ok()) {
+        Some(reason) if !record.proposal.is_by_opsdeck() => Err(Refusal::new(reason.as_str())),
         _ => result,
     };
     let refusal = match result {
@@ -119,7 +122,7 @@ const WAITS_FOR_APPROVAL: &str = "Nothing changes until this fix is approved.";
 
 /// Tells why a fix waits for a person, although its terms allow an automatic approval.
 pub(super) fn why_not_automatic(record: &FixRecord) -> Option<&str> {
-    let has_reason = record.state == FixState::WaitingForApproval && record.approval.as_ref()?.is_suspended;
+    let has_reason = record.state() == FixState::WaitingForApproval && record.approval.as_ref()?.is_suspended;
     has_reason.then_some(&record.message)
 }
 
@@ -140,7 +143,7 @@ pub fn next(plan: &Plan, incident: &Incident<'_>) -> FixRecord {
         withdraw_outdated(&mut record, "The rights or the mode of Opsdeck have changed.", now);
     } else {
         record = incident.with_remarks(record);
-        if record.state != FixState::Suggested {
+        if record.state() != FixState::Suggested {
             decide(&mut record, plan, incident);
         }
     }
@@ -202,14 +205,14 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
     } else if incident.have_alerts_ended() {
         Some("The alert has ended.".into())
     } else if is_certain_revert && incident.continues_elsewhere(record) {
-        incident.hold_on(&record.proposal)
+        incident.stop(&record.proposal, record.fix())
     } else if incident.issue_of(record).and_then(ending::of) == Some(Ending::Superseded) {
         Some("Another incident has replaced this one.".into())
     } else if !incident.is_open(record) {
         Some("The incident is resolved.".into())
     } else if !incident.is_in_scope(&record.proposal) {
         Some(OUT_OF_SCOPE.into())
-    } else if let Some(hold) = incident.hold_on(&record.proposal) {
+    } else if let Some(hold) = incident.stop(&record.proposal, record.fix()) {
         Some(hold)
     } else if record.unsupported_since.is_some_and(is_unsupported) {
         Some(match incident.presence(record) {
@@ -258,14 +261,11 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
         let reason = "The policy no longer has the change window of this request.";
         return withdraw_outdated(record, reason, now);
     }
-    let hold = hold(record, of_people.is_window_open(now), incident);
-    let obstacle = record
-        .why_person_must_read()
-        .or_else(|| automatic_refusal(plan, incident))
-        .or(hold.clone());
+    let clearance = incident.clear(record, of_people.is_window_open(now));
+    let obstacle = gate::automatic_refusal(plan, record, incident).or(clearance.as_ref().err().cloned());
     let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
         Outcome::Rejected => {
-            let message = phrase!("Rejected by {}.", rejecters(&approval.votes));
+            let message = rejection(approval);
             set_decision(record, ApprovalState::Rejected, now);
             return record.end(FixState::Rejected, message, now);
         }
@@ -292,59 +292,27 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
         }
     };
     set_decision(record, state, now);
-    match hold {
-        Some(reason) => {
+    match clearance {
+        Err(reason) => {
             record.set_state(FixState::Approved, reason);
             record.until = of_people.window_opens_at(now);
         }
-        None => record.set_state(FixState::Applying, "Applying the change."),
+        Ok(clearance) => record.start(clearance),
     }
 }
 
-/// Tells why an approved fix cannot start yet.
-fn hold(record: &FixRecord, is_window_open: bool, incident: &Incident<'_>) -> Option<Phrase> {
-    if let Some(freeze) = record.freeze(&incident.freezes, incident.namespace) {
-        Some(freeze)
-    } else if !is_window_open {
-        Some("The fix waits for the change window of the policy.".into())
-    } else if let Some(other) = incident.running_on_objects_of(record) {
-        Some(phrase!(
-            "The fix waits for {}, which changes the same object.",
-            other.object.name()
-        ))
-    } else if incident.observed.is_none() {
-        Some("The fix waits until Opsdeck can read the cluster.".into())
-    } else if record.unsupported_since.is_some() {
-        Some("The fix waits, because the diagnosis does not call for it at present.".into())
-    } else {
-        None
-    }
-}
-
-/// Tells why a fix that its terms would let run needs a person.
-fn automatic_refusal(plan: &Plan, incident: &Incident<'_>) -> Option<Phrase> {
-    let (namespace, settings) = (incident.namespace, incident.settings);
-    let over_limit = (incident.automatic).refusal(namespace, uid(&*plan.object), settings, incident.now);
-    if incident.is_silenced {
-        Some(phrase!("The incident is silenced, so a person must approve the fix."))
-    } else if incident.is_escalated() {
-        Some(phrase!(
-            "Earlier fixes had no lasting effect, so a person must approve this one."
-        ))
-    } else if let Some(reason) = incident.too_many_failures() {
-        Some(reason)
-    } else if incident.is_stopped_on_purpose(&plan.record.proposal) {
-        Some(phrase!(
-            "An earlier fix has stopped the workload, so a person must approve this one."
-        ))
-    } else if incident.lacks_plan_before(plan) {
-        Some("An earlier plan is missing or invalid, so a person must approve this one.".into())
-    } else if over_limit.is_some() {
-        over_limit
-    } else if incident.presence(&plan.record) != Presence::Confirmed {
-        Some("The diagnosis does not confirm the problem at present, so a person must approve the fix.".into())
-    } else {
-        None
+fn rejection(approval: &Approval) -> Phrase {
+    let by = rejecters(&approval.votes);
+    let mut rejections = approval
+        .votes
+        .iter()
+        .filter(|it| it.decision == VoteChoice::Rejected.as_str());
+    match rejections.find(|it| !it.reason.trim().is_empty()) {
+        Some(vote) => {
+            let reason = shorten(&typed_line(&view::masked(&vote.reason)), MAX_REASON_CHARS);
+            phrase!("Rejected by {}: “{}”", by, reason)
+        }
+        None => phrase!("Rejected by {}.", by),
     }
 }
 

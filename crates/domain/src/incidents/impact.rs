@@ -115,6 +115,17 @@ impl Impact {
     }
 }
 
+/// Returns whether the outage of an incident continues in another one.
+pub fn has_joined(issue: &Issue, root: &Issue) -> bool {
+    let merge = Impact::of(issue).merge.filter(|it| it.ended_at.is_none());
+    merge.is_some_and(|merge| Impact::of(root).spread.is_some_and(|it| it.root == merge.root))
+}
+
+/// Returns whether an incident has joined any other one.
+pub fn is_merged(issue: &Issue) -> bool {
+    Impact::of(issue).is_merged()
+}
+
 /// Returns whether a problem is older than the installation, and has not become worse.
 pub(crate) fn is_old(issue: &Issue) -> bool {
     // Severities are ordered from critical to low.

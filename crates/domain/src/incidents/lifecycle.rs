@@ -110,6 +110,8 @@ pub enum IncidentWrite {
 pub struct IncidentTracker {
     /// Also continue the Issues of the ChatCLI operator and of people.
     pub adopts: bool,
+    /// Whether a watch is interrupted. Outdated objects can show a problem, but not its end.
+    pub is_outdated: bool,
     /// None until the time of the installation is known.
     pub old_problems: Option<OldProblems>,
     watched: BTreeMap<Address, Watch>,
@@ -244,6 +246,10 @@ impl IncidentTracker {
         writes.extend(reports.into_iter().map(IncidentWrite::Update));
         for issue in absent.into_values().chain(foreign.into_verifiable()) {
             let watch = earlier.get(&issue.address()).copied().unwrap_or_default();
+            if self.is_outdated {
+                self.watched.insert(issue.address(), watch);
+                continue;
+            }
             writes.extend(self.recover(issue, watch, roots.may_merge(issue), observation));
         }
         roots.store_owners(&mut writes, &believed, self.adopts);

@@ -31,8 +31,8 @@ impl Run {
         let fix = show(plan);
         // After a change of its object, the newest proposal is made again with a new diff.
         let is_renewed = record.is_outdated && position + 1 == plans.len();
-        if (record.has_ended() && !is_renewed) || record.state == FixState::Suggested {
-            self.set_outcome(&fix, record.state == FixState::Fixed);
+        if (record.has_ended() && !is_renewed) || record.state() == FixState::Suggested {
+            self.set_outcome(&fix, record.state() == FixState::Fixed);
         } else if let Some(step) = self.steps.last_mut() {
             step.fix = Some(fix.name);
         }

@@ -46,6 +46,8 @@ pub(crate) const AFTER_SILENCE: &str = "silence";
 pub(crate) const BEYOND_SILENCE: &str = "spread";
 /// The subject of the escalation that tells of an outage for which no acknowledgement counts.
 pub(crate) const BEYOND_ACKNOWLEDGEMENT: &str = "unacknowledged";
+/// Starts the subject of the note on a rejected fix, which the name of its plan ends.
+pub(super) const REJECTION: &str = "rejected ";
 /// The subject of the edit that adds a remark to a message with buttons. It is no kind of event,
 /// because earlier releases could not read a record with a new kind.
 pub(crate) const NEW_REMARK: &str = "new remark";
@@ -346,7 +348,18 @@ impl Comparison<'_> {
     }
 
     fn add_fix(&mut self, plan: &RemediationPlan) {
-        let (kinds, at) = match signature::unverified(plan) {
+        let record = signature::unverified(plan);
+        if let Some(record) = record
+            .as_ref()
+            .filter(|it| it.state() == FixState::Rejected && is_open(self.issue))
+        {
+            self.add_once(
+                EventKind::Commented,
+                &format!("{REJECTION}{}", plan.name()),
+                record.ended_at(),
+            );
+        }
+        let (kinds, at) = match record {
             Some(record) => (results_of_fix(&record), record.steps.last().map(|step| step.at)),
             None => results_of_plan(plan),
         };
@@ -361,7 +374,7 @@ impl Comparison<'_> {
             return;
         };
         let additions = record.remarks.later_additions.min(MAX_REMARK_EDITS);
-        if record.state != FixState::WaitingForApproval {
+        if record.state() != FixState::WaitingForApproval {
             self.add_repeated(EventKind::ApprovalEnded, plan.name(), record.repeated_requests(), None);
         } else if additions > 0 {
             let key = format!("{}/{NEW_REMARK}/{additions}", plan.name());
@@ -380,7 +393,7 @@ impl Comparison<'_> {
         let (mut repetition, mut requested_at) = (0, request.created());
         if object::is_managed(request) {
             let record = context.fix_record(request);
-            let record = record.filter(|record| record.state == FixState::WaitingForApproval);
+            let record = record.filter(|record| record.state() == FixState::WaitingForApproval);
             repetition = record.as_ref().map_or(0, FixRecord::repeated_requests);
             let Some(approval) = record.and_then(|record| record.approval) else {
                 return;
@@ -491,7 +504,7 @@ impl Comparison<'_> {
 fn results_of_fix(record: &FixRecord) -> &'static [EventKind] {
     let is_undone = (record.undo.as_ref()).is_some_and(|undo| undo.applied() == undo.fix.operations.len());
     let was_approved = (record.approval.as_ref()).is_some_and(|approval| approval.state == ApprovalState::Approved);
-    match record.state {
+    match record.state() {
         FixState::Fixed => &[EventKind::FixSucceeded],
         FixState::Failed if is_undone => &[EventKind::FixFailed, EventKind::FixUndone],
         FixState::Failed | FixState::Undoing => &[EventKind::FixFailed],

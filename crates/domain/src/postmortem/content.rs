@@ -164,7 +164,7 @@ fn describe_fix(record: &FixRecord) -> String {
     let approval = approvers
         .map(|names| format!(" Approved by {names}."))
         .unwrap_or_default();
-    match record.state {
+    match record.state() {
         FixState::Undone => format!("Undone fix: {}.{approval} {}", record.title(), record.message),
         _ => format!("Fix: {}.{approval}", record.title()),
     }
@@ -219,11 +219,16 @@ fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl It
         let format = |value: f64| signal.unit().format(value);
         let overall = series.totals.as_ref().and_then(|it| it.failed_share());
         match signal {
-            Signal::SuccessRatio if worst < before && let Some(overall) = overall => Some(format!(
-                " {} of the requests to {name} failed, and {} at worst.",
-                format(overall),
-                format(1.0 - worst)
-            )),
+            Signal::SuccessRatio
+                if worst < before
+                    && let Some(overall) = overall =>
+            {
+                Some(format!(
+                    " {} of the requests to {name} failed, and {} at worst.",
+                    format(overall),
+                    format(1.0 - worst)
+                ))
+            }
             Signal::SuccessRatio if worst < before => Some(format!(
                 " Up to {} of the requests to {name} failed.",
                 format(1.0 - worst)
@@ -301,10 +306,15 @@ fn timeline(
     }
     let proposals = facts.plans.iter().filter(|plan| is_only_proposed(plan));
     for fix in proposals.filter_map(|plan| fixes::outline(plan)) {
+        let result = if fix.state() == FixState::Rejected {
+            &fix.message
+        } else {
+            "It was not applied."
+        };
         add(
             Some(whole_second(fix.proposed_at)),
             "fix_proposed",
-            format!("{}. It was not applied.", fix.title()),
+            format!("{}. {result}", fix.title()),
         );
     }
     for (recovered_at, relapsed_at) in &outage.served {

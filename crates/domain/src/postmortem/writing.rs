@@ -131,7 +131,7 @@ fn next_edition(
 /// its cause afterwards.
 fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
     // The plan of an undo ends before its fix is marked as undone.
-    let is_undone = facts.proven_fix().is_some_and(|fix| fix.state == FixState::Undone);
+    let is_undone = facts.proven_fix().is_some_and(|fix| fix.state() == FixState::Undone);
     let undone = if is_undone { "/undone" } else { "" };
     let stated =
         correction::of(facts.issue).filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));

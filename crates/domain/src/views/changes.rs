@@ -3,7 +3,7 @@
 mod culprits;
 
 pub use culprits::Culprits;
-pub use opsdeck_diagnosis::Change;
+pub use opsdeck_diagnosis::{Change, MAX_UPGRADE_TIME};
 
 use crate::{
     fixes::{failed_values::has_secret, view::masked_diff},
@@ -15,8 +15,12 @@ use crate::{
     masking::Credentials,
 };
 use jiff::SignedDuration;
-use opsdeck_api::{change::ChangeItem, failed_value::EarlierFailure, overview::ChangeMark};
-use opsdeck_diagnosis::{Cluster, FailureText};
+use opsdeck_api::{
+    change::{ChangeDeploy, ChangeItem},
+    failed_value::EarlierFailure,
+    overview::ChangeMark,
+};
+use opsdeck_diagnosis::{Cluster, Deploy, DeploySource, FailureText, deploys};
 use opsdeck_remediation::{DiffLine, LineChange, diff};
 use opsdeck_resources::moment;
 use serde_json::{Value, json};
@@ -51,6 +55,22 @@ pub fn items_with_history(changes: &[Change], history: &[Change], cluster: &Clus
         items.extend(shown.map(|(at, change)| (at, item(change, &in_files))));
     }
     items.into_values().collect()
+}
+
+/// Returns the deploy of each change. `all` has the changes around them, with their verdicts.
+pub fn deploys_of(changes: &[Change], all: &[Change], cluster: &Cluster) -> Vec<Option<ChangeDeploy>> {
+    let deploys = deploys(cluster, all);
+    let show = |deploy: &Deploy| ChangeDeploy {
+        start: moment::format(deploy.start),
+        release: match &deploy.source {
+            DeploySource::Helm { release, revision } => Some(line(&format!("{release} {revision}"))),
+            DeploySource::Sync(_) | DeploySource::Manager(_) => None,
+        },
+        verdict: deploy.verdict,
+    };
+    let has_made = |deploy: &Deploy, change: &Change| deploy.writes.iter().any(|it| it.includes(change));
+    let of_change = |change: &Change| deploys.iter().find(|it| has_made(it, change)).map(show);
+    changes.iter().map(of_change).collect()
 }
 
 /// Merges the changes, oldest first, that are closer than `distance`. The fields of one write
@@ -103,6 +123,7 @@ fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
         to: change.to,
         diff,
         verdict: None,
+        deploy: None,
         incident: None,
         failed_before,
     }

@@ -82,7 +82,7 @@ pub fn of_workload<'a>(view: &View<'a>, row: &Row<'_>, notice: &str) -> (Option<
 /// Returns None if the question does not arise, because a fix is open or has worked.
 pub fn no_fix(incident: &Incident<'_>, reason: &NoFix) -> Option<WhyAnswer> {
     let latest = incident.plans().next_back();
-    let is_fixed = latest.is_some_and(|plan| plan.record.state == FixState::Fixed);
+    let is_fixed = latest.is_some_and(|plan| plan.record.state() == FixState::Fixed);
     let setting = match reason {
         NoFix::Busy | NoFix::AlreadyOpen | NoFix::NotOpen => return None,
         _ if is_fixed && incident.finding().is_none() => return None,

@@ -5,6 +5,7 @@ mod analytics;
 mod commits;
 mod containment;
 mod endings;
+mod gate;
 mod investigations;
 mod limits;
 mod matching;
@@ -100,6 +101,7 @@ fn waited(first: &Settings, then: &Settings, later: Timestamp) -> [FixRecord; 2]
         issue: Some(&issue),
         all_plans: &[],
         open_issues: &[],
+        merged_issues: &[],
         runbooks: &[],
         aiops: None,
         is_silenced: false,
@@ -129,9 +131,9 @@ fn missing_rights_only_suggest() {
         (settings(Rights::All, Mode::Observe), "remediation.mode"),
     ] {
         let [suggested, upgraded] = waited(&first, &allowed, noon());
-        assert_eq!((suggested.state, &suggested.approval), (FixState::Suggested, &None));
+        assert_eq!((suggested.state(), &suggested.approval), (FixState::Suggested, &None));
         assert!(suggested.message.contains(hint), "{}", suggested.message);
-        assert_eq!((upgraded.state, upgraded.is_outdated), (FixState::Withdrawn, true));
+        assert_eq!((upgraded.state(), upgraded.is_outdated), (FixState::Withdrawn, true));
     }
 }
 
@@ -140,7 +142,7 @@ fn request_expires_after_one_day() {
     let allowed = settings(Rights::Workloads, Mode::Auto);
     for (hours, state) in [(23, FixState::WaitingForApproval), (24, FixState::Expired)] {
         let [_, later] = waited(&allowed, &allowed, noon() + SignedDuration::from_hours(hours));
-        assert_eq!(later.state, state);
+        assert_eq!(later.state(), state);
     }
 }
 
@@ -278,6 +280,7 @@ fn wait_for_merge_always_ends() {
             issue: is_open.then_some(&*issue),
             all_plans: &[],
             open_issues: &[],
+            merged_issues: &[],
             runbooks: &[],
             aiops: None,
             is_silenced: false,
@@ -326,7 +329,7 @@ fn wait_for_merge_always_ends() {
             FixState::Inconclusive,
         ),
     ] {
-        assert_eq!(record.state, expected, "{}", record.message);
+        assert_eq!(record.state(), expected, "{}", record.message);
     }
 }
 
@@ -345,7 +348,7 @@ fn direct_repair_keeps_pull_request_open() {
         phrases: Default::default(),
     });
     for (state, expected) in [(FixState::Fixed, false), (FixState::Failed, true)] {
-        direct.state = state;
+        fixtures::force_state(&mut direct, state);
         let plans = [stored(opened.clone(), 1), stored(direct.clone(), 2)];
         with_incident(&[], |open| {
             assert!(!pull_request::is_needless(&plans[0], &open));
@@ -380,6 +383,7 @@ fn with_incident<T>(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>) -
         issue: Some(&issue),
         all_plans: &[],
         open_issues: &[],
+        merged_issues: &[],
         runbooks: &[],
         aiops: None,
         is_silenced: false,
@@ -410,6 +414,7 @@ fn applied(mut record: FixRecord, state: FixState, minutes_ago: i64) -> Plan {
     let at = noon() - SignedDuration::from_mins(minutes_ago);
     record.change = Some(opsdeck_domain::fixes::Execution::new(fix(Risk::Low)));
     record.finish_operation(None, at);
+    fixtures::force_state(&mut record, state);
     record.end(state, "", at);
     stored(record, 1)
 }
@@ -434,9 +439,9 @@ fn every_change_window_holds() {
     ] {
         with_incident(&policies, |mut incident| {
             let plan = approved(fix(Risk::Low), &incident);
-            assert_eq!(waiting::next(&plan, &incident).state, state);
+            assert_eq!(waiting::next(&plan, &incident).state(), state);
             incident.policies.clear();
-            assert_eq!(waiting::next(&plan, &incident).state, FixState::Withdrawn);
+            assert_eq!(waiting::next(&plan, &incident).state(), FixState::Withdrawn);
         });
     }
 }
@@ -467,7 +472,7 @@ fn frozen_namespace_holds_back_drain() {
             namespace: Some("payments".into()),
             ..Freeze::default()
         });
-        assert_eq!(waiting::next(&plan, &incident).state, FixState::Approved);
+        assert_eq!(waiting::next(&plan, &incident).state(), FixState::Approved);
     });
 }
 
@@ -489,7 +494,7 @@ fn diagnostic_command_replaces_no_proposal() {
                 freezes: Vec::new(),
                 ..incident
             };
-            assert_eq!(waiting::next(&all_plans[0], &incident).state, state);
+            assert_eq!(waiting::next(&all_plans[0], &incident).state(), state);
         }
     });
 }
@@ -515,7 +520,7 @@ fn suggestion_replaces_only_suggestion() {
                 freezes: Vec::new(),
                 ..incident
             };
-            assert_eq!(waiting::next(&all_plans[0], &incident).state, state);
+            assert_eq!(waiting::next(&all_plans[0], &incident).state(), state);
         }
     });
 }
@@ -540,7 +545,7 @@ fn hand_made_plan_reveals_no_variables() {
         };
         rollback.operations[0].diff = vec![line("  env:"), line("    DSN: hunter2")];
         let refused = waiting::prepared(&record(Origin::Manifest), Ok(rollback), "a".into(), &incident);
-        assert_eq!((refused.state, refused.change), (FixState::Refused, None));
+        assert_eq!((refused.state(), refused.change), (FixState::Refused, None));
     });
 }
 
@@ -550,6 +555,6 @@ fn undiagnosed_problem_is_never_fixed() {
         let mut record = record(Origin::Manifest);
         record.incident.cause = cause.map(str::to_owned);
         record.set_verdict(Verdict::Fixed("Gone.".into()), noon());
-        assert_eq!(record.state, state);
+        assert_eq!(record.state(), state);
     }
 }

@@ -175,6 +175,20 @@ async fn only_a_run_gets_the_surroundings() {
 }
 
 #[tokio::test]
+async fn reason_with_unknown_stance_is_an_objection() {
+    let setup = Setup::start();
+    for (word, opposes) in [
+        (json!("against"), true),
+        (json!(null), true),
+        (json!("Supports"), false),
+    ] {
+        let mode = conclusion(json!({"cause": "A mode.", "waitingFix": word, "waitingFixReason": "Data."}));
+        let stance = setup.finding(mode, &[]).await.stance.unwrap();
+        assert_eq!((stance.opposes, &*stance.reason), (opposes, "Data."));
+    }
+}
+
+#[tokio::test]
 async fn later_fix_follows_the_frozen_question() {
     let setup = Setup::start();
     let call = json!({"id": "call00000", "type": "function", "function": {"name": "read_logs", "arguments": "{}"}});

@@ -164,14 +164,10 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     let value = input
         .verbatim("value")
         .and_then(|text| parse_value(text, &path, &before));
-    let describe = |name: Phrase| match value {
-        Some(_) => phrase!("Set {} of {}", name, before.label()),
-        None => phrase!("Remove {} of {}", name, before.label()),
+    let title = match value {
+        Some(_) => phrase!("Set {} of {}", Phrase::verbatim(&field), before.label()),
+        None => phrase!("Remove {} of {}", Phrase::verbatim(&field), before.label()),
     };
-    let title = describe(Phrase::verbatim(&field));
-    builder
-        .short_titles
-        .push(describe(opsdeck_diagnosis::Change::name_of_field(&field)));
     let mut after = before.clone();
     if !fields::set(&mut after, &path, value) {
         return refuse(format!("{} has no {field}.", before.label()));

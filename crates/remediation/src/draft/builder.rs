@@ -30,8 +30,6 @@ pub(crate) struct Builder<'a> {
     pub(crate) wait: Wait,
     /// The reason why the steps of the present action cannot be undone.
     pub(crate) no_undo: Option<&'static str>,
-    /// For the title of the fix. Those of the operations are hashed, so their words cannot change.
-    pub(crate) short_titles: Vec<Phrase>,
 }
 
 impl<'a> Builder<'a> {
@@ -49,7 +47,6 @@ impl<'a> Builder<'a> {
             steps: Vec::new(),
             wait: Wait::Nothing,
             no_undo: None,
-            short_titles: Vec::new(),
         }
     }
 
@@ -292,6 +289,13 @@ impl<'a> Builder<'a> {
                 self.delete_stuck_pods(&set)?;
             }
         }
+        let is_held =
+            |step: &Step| step.before["metadata"]["annotations"][opsdeck_diagnosis::HOLD_ANNOTATION].is_string();
+        let mut changes = self
+            .steps
+            .iter()
+            .filter(|it| !matches!(it.operation.request, Request::Exec { .. }));
+        self.fix.is_held = changes.any(is_held);
         let mut specs = self.fix.actions.iter().filter_map(|it| actions::find(&it.action));
         let is_rollback = specs.any(|spec| spec.is_rollback());
         for (kind, text) in effects::of(&self.steps, is_rollback, self.objects)? {

@@ -20,7 +20,7 @@ pub(super) struct LostPlans(Vec<(Plan, Instant)>);
 impl LostPlans {
     /// A fix that is still being applied is not kept: its last state could repeat a step.
     pub(super) fn update(&mut self, before: &[Plan], after: &[Plan]) {
-        let is_kept = |plan: &&Plan| matches!(plan.record.state, FixState::Verifying | FixState::Undoing);
+        let is_kept = |plan: &&Plan| matches!(plan.record.state(), FixState::Verifying | FixState::Undoing);
         (self.0).extend(before.iter().filter(is_kept).map(|plan| (plan.clone(), Instant::now())));
         let is_back = |lost: &Plan| after.iter().any(|plan| first_uid(plan) == first_uid(lost));
         self.0.retain(|(plan, at)| at.elapsed() < MAX_AGE && !is_back(plan));
@@ -46,10 +46,8 @@ impl FixStore {
         let manifest = json!({"metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}}, "spec": spec});
         let creation = Change::unconditional(address, Verb::Create(manifest));
         let created = Object::parse(Kind::RemediationPlan, write(writer, creation).await?)?;
-        let record = FixRecord {
-            original_uid: Some(first_uid(lost).to_owned()),
-            ..FixRecord::clone(&lost.record)
-        };
+        let mut record = FixRecord::clone(&lost.record);
+        record.original_uid = Some(first_uid(lost).to_owned());
         let plan = RemediationPlan::of(&created).expect("parsed as this kind");
         self.store(writer, plan, record).await?;
         lock(&self.verified)

@@ -16,6 +16,7 @@ use opsdeck_domain::{
     formats::duration::parse_typed,
     incidents::{owners::Owners, status::is_open},
     views::changes::{Change, Culprits, items_with_history},
+    views::changes::{MAX_UPGRADE_TIME, deploys_of},
 };
 use opsdeck_resources::{Typed as _, moment};
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};
@@ -162,15 +163,31 @@ impl ApiRequest {
         let objects: BTreeSet<_> = shown.iter().map(|change| &change.resource).collect();
         let history = self.journal_entries(|change| objects.contains(&change.resource));
         let history: Vec<_> = history.iter().chain(others).map(|entry| entry.change.clone()).collect();
-        let mut items = match self.app.observed() {
-            Some(observed) => items_with_history(&shown, &history, &observed.cluster),
-            None => items_with_history(&shown, &history, &Default::default()),
-        };
-        for (item, entry) in items.iter_mut().zip(entries) {
+        let (observed, unknown) = (self.app.observed(), Default::default());
+        let cluster = observed.as_ref().map_or(&unknown, |it| &it.cluster);
+        let mut items = items_with_history(&shown, &history, cluster);
+        let deploys = deploys_of(&shown, &self.changes_around(&shown), cluster);
+        for ((item, entry), deploy) in items.iter_mut().zip(entries).zip(deploys) {
+            item.deploy = deploy;
             item.verdict = entry.verdict.as_deref().cloned();
         }
         self.translate_changes(&mut items);
         items
+    }
+
+    /// Returns the changes that can belong to the deploys of some others, with their verdicts.
+    fn changes_around(&self, shown: &[Change]) -> Vec<Change> {
+        let namespaces: BTreeSet<_> = shown.iter().map(|it| &it.resource.namespace).collect();
+        let times = || shown.iter().filter_map(|it| it.time);
+        let first = times().min().and_then(|time| time.checked_sub(MAX_UPGRADE_TIME).ok());
+        let last = times().max().and_then(|time| time.checked_add(MAX_UPGRADE_TIME).ok());
+        let entries =
+            self.journal_entries(|it| namespaces.contains(&it.resource.namespace) && (first..=last).contains(&it.time));
+        let with_verdict = |entry: &Arc<Entry>| Change {
+            verdict: entry.verdict.as_ref().map(|it| it.state),
+            ..entry.change.clone()
+        };
+        entries.iter().map(with_verdict).collect()
     }
 
     pub(super) fn change_coverage(&self) -> ChangeCoverage {

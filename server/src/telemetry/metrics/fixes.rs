@@ -23,7 +23,7 @@ impl FixMetrics {
     }
 
     pub fn set(&self, plans: &[Plan], freezes: usize) {
-        let mut states: Vec<_> = plans.iter().map(|plan| format!("{:?}", plan.record.state)).collect();
+        let mut states: Vec<_> = plans.iter().map(|plan| format!("{:?}", plan.record.state())).collect();
         states.sort();
         let count = |number: usize| i64::try_from(number).unwrap_or(i64::MAX);
         self.states.clear();

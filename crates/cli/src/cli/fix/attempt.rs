@@ -71,7 +71,10 @@ impl Runner {
         let mut running = LocalFix::start(record, &before, &self.executor, self.times, Clock::system()).await;
         let (mut observed, mut waits, mut shown) = (Some(before), false, String::new());
         while running.record.is_running() {
-            let (is_proof, logged) = (running.record.state == FixState::Verifying, running.record.steps.len());
+            let (is_proof, logged) = (
+                running.record.state() == FixState::Verifying,
+                running.record.steps.len(),
+            );
             let step = async {
                 if waits {
                     observed = self.observer.next().await;
@@ -90,7 +93,7 @@ impl Runner {
                     self.output.step(&fix.target, &format!("Applied: {}", step.text));
                 }
             }
-            if !is_proof && record.state == FixState::Verifying {
+            if !is_proof && record.state() == FixState::Verifying {
                 on_applied().await;
             }
             waits = record.steps.len() == logged;

@@ -73,7 +73,7 @@ impl Output {
             text.entry("Success: ", &fix.success);
             text.entry("Undo: ", [&fix.undo]);
             text.entry("Warning: ", &fix.warnings);
-            text.briefing(&fix.remarks, fix.more_remarks, &fix.effects);
+            text.briefing(&fix.remarks, fix.more_remarks, fix.routine_remarks.len(), &fix.effects);
         });
     }
 

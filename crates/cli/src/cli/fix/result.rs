@@ -71,7 +71,7 @@ pub(super) enum Outcome {
 impl Outcome {
     /// Returns the result of a fix that has ended, with its message.
     pub(super) fn of(record: &FixRecord) -> (Self, String) {
-        let outcome = match record.state {
+        let outcome = match record.state() {
             FixState::Withdrawn => Self::Outdated,
             FixState::Refused => Self::Refused,
             FixState::Fixed => Self::Fixed,
@@ -139,6 +139,10 @@ pub(super) struct ShownFix {
     pub availability: Option<String>,
     pub remarks: Vec<FixRemark>,
     pub more_remarks: usize,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub further_remarks: Vec<FixRemark>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub routine_remarks: Vec<FixRemark>,
     pub effects: Vec<FixEffect>,
     pub success: Vec<String>,
     pub warnings: Vec<String>,
@@ -168,6 +172,8 @@ impl ShownFix {
             availability: fix.availability.clone(),
             remarks: Vec::new(),
             more_remarks: 0,
+            further_remarks: Vec::new(),
+            routine_remarks: Vec::new(),
             effects: view::effects(fix),
             success: masked(&fix.success),
             warnings: masked(&warnings),
@@ -181,5 +187,7 @@ impl ShownFix {
     pub(super) fn set_remarks(&mut self, remarks: &Remarks) {
         self.remarks = remarks.shown(&Scope::Cluster, &QuoteRights::ALL);
         self.more_remarks = remarks.more();
+        self.further_remarks = remarks.further(&Scope::Cluster, &QuoteRights::ALL);
+        self.routine_remarks = remarks.routine(&Scope::Cluster, &QuoteRights::ALL);
     }
 }

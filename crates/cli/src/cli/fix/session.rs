@@ -364,7 +364,7 @@ impl<'a> Session<'a> {
                 "--yes does not apply to a fix that destroys data. To apply it, run the command without --yes.",
             );
         }
-        if !remarks.is_empty() {
+        if remarks.need_person() {
             return skip("--yes does not apply to a fix with remarks. To apply it, run the command without --yes.");
         }
         let (object, is_alternative) = (&problem.finding.resource, problem.offers > 1);

@@ -107,13 +107,20 @@ pub(super) async fn list(args: &IncidentsArgs) -> Result<(), BoxError> {
     // The stage "Fix ready" also covers fixes that are only suggested, or approved already.
     let query = pending_approvals(common.namespace.as_deref().unwrap_or_default());
     let approvals: Vec<ApprovalItem> = client.list("/approvals", query).await.unwrap_or_default();
-    let needs_vote = |incident: &&IncidentItem| {
-        let mut issues = approvals.iter().filter_map(|approval| approval.issue.as_ref());
-        issues.any(|IssueName { namespace, name }| *namespace == incident.namespace && *name == incident.name)
+    let approvals_of = |incident: &IncidentItem| -> Vec<&ApprovalItem> {
+        let is_own =
+            |IssueName { namespace, name }: &IssueName| *namespace == incident.namespace && *name == incident.name;
+        approvals
+            .iter()
+            .filter(|it| it.issue.as_ref().is_some_and(is_own))
+            .collect()
     };
+    let needs_vote = |incident: &&IncidentItem| !approvals_of(incident).is_empty();
     common.print(&list, |text| {
         for incident in &list.items {
             write_incident(text, incident);
+            let cautions = approvals_of(incident).into_iter().map(|it| it.cautions().join(". "));
+            text.entry("Waiting fix: ", cautions.filter(|it| !it.is_empty()));
             text.line("");
         }
         let count = args.describe(list.items.len(), list.metadata.total_count);

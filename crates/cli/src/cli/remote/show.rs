@@ -115,7 +115,7 @@ fn write_fix(text: &mut Text, fix: &Fix) {
     let state = format!("{}. {}", fix.state.label(), fix.message);
     text.entry(label, [title, state.trim_end()]);
     if fix.applied_at.is_none() && fix.ended_at.is_none() {
-        text.briefing(&fix.remarks, fix.more_remarks, &fix.effects);
+        text.briefing(&fix.remarks, fix.more_remarks, fix.routine_remarks.len(), &fix.effects);
     }
 }
 

@@ -114,6 +114,10 @@ struct Waiting {
     diff: Vec<DiffLine>,
     remarks: Vec<FixRemark>,
     more_remarks: usize,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    further_remarks: Vec<FixRemark>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    routine_remarks: Vec<FixRemark>,
     effects: Vec<FixEffect>,
     risk: Option<String>,
     availability: Option<String>,
@@ -347,6 +351,8 @@ impl Waiting {
             diff: fix.diff(),
             remarks: fix.remarks.clone(),
             more_remarks: fix.more_remarks,
+            further_remarks: fix.further_remarks.clone(),
+            routine_remarks: fix.routine_remarks.clone(),
             effects: fix.effects.clone(),
             risk: Some(fix.risk.clone()),
             availability: fix.availability.clone(),
@@ -380,6 +386,8 @@ impl Waiting {
             diff: diff.lines,
             remarks: request.remarks,
             more_remarks: request.more_remarks,
+            further_remarks: request.further_remarks,
+            routine_remarks: request.routine_remarks,
             effects: request.effects,
             risk: request.blast_radius.map(|radius| radius.risk_level),
             availability: diff.availability,
@@ -395,7 +403,12 @@ impl Waiting {
         text.entry("Risk: ", self.risk.iter().chain(&self.availability));
         text.entry("Undo: ", [&self.undo]);
         text.entry("Warning: ", self.warnings.iter().chain(&self.notice));
-        text.briefing(&self.remarks, self.more_remarks, &self.effects);
+        text.briefing(
+            &self.remarks,
+            self.more_remarks,
+            self.routine_remarks.len(),
+            &self.effects,
+        );
         text.entry("Hash: ", [&self.hash]);
     }
 }

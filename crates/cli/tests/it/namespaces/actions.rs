@@ -130,7 +130,7 @@ async fn proven_fix_is_saved_as_runbook() {
     let plans = app.fixes.plans(&world.app.catalog().snapshot());
     for plan in plans.iter().filter(|plan| plan.record.has_ended()) {
         let mut record = (*plan.record).clone();
-        record.state = FixState::Fixed;
+        opsdeck_testkit::fixtures::force_state(&mut record, FixState::Fixed);
         app.fixes.store(&app.writer, &plan.object, record).await.unwrap();
     }
     (post(&world, &save, "viewer", json!({})).await).assert_error(403, "forbidden");

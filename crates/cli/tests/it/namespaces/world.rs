@@ -174,7 +174,7 @@ impl World {
         let App { fixes, writer, .. } = &*self.app.state;
         for plan in fixes.plans(&self.app.catalog().snapshot()).iter() {
             let mut plan = plan.clone();
-            if plan.record.state == FixState::Preparing {
+            if plan.record.state() == FixState::Preparing {
                 plan = fixes.store(writer, &plan.object, prepared(&plan)).await.unwrap();
             }
             while let Some(change) = mirror::request(&plan).and_then(|wanted| {
@@ -235,7 +235,7 @@ impl World {
                 let plan = fixes.create(writer, address, 1, record).await.unwrap();
                 let mut record = prepared(&plan);
                 if incident == RESOLVED_INCIDENT {
-                    record.state = FixState::Applying;
+                    opsdeck_testkit::fixtures::force_state(&mut record, FixState::Applying);
                     record.finish_operation(None, now);
                     let message = format!("A new problem has appeared: Deployment {FOREIGN}/{MARKER}: crashes.");
                     record.end(FixState::Failed, message, now);
@@ -279,6 +279,7 @@ fn prepared(plan: &Plan) -> FixRecord {
         all_plans: &[],
         policies: Vec::new(),
         open_issues: &[],
+        merged_issues: &[],
         runbooks: &[],
         aiops: None,
         is_silenced: false,

@@ -230,7 +230,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
     let mut record = FixRecord::new(incident, proposal, now);
     fixes.refresh().await.unwrap();
     let plan = fixes.create(writer, address, 1, record.clone()).await.unwrap();
-    record.state = FixState::WaitingForApproval;
+    opsdeck_testkit::fixtures::force_state(&mut record, FixState::WaitingForApproval);
     record.approval = Some(fixes::Approval {
         request: "restart".into(),
         hash: String::new(),

@@ -272,7 +272,7 @@ impl World {
 
     pub(super) fn plan_in(&self, states: &[FixState]) -> Option<Plan> {
         let plans = self.app.state.fixes.plans(&self.snapshot());
-        plans.iter().find(|plan| states.contains(&plan.record.state)).cloned()
+        plans.iter().find(|plan| states.contains(&plan.record.state())).cloned()
     }
 
     fn with_incident<T>(&self, issue: &Issue, decide: impl FnOnce(&Incident<'_>) -> T) -> T {
@@ -284,6 +284,7 @@ impl World {
             all_plans: &self.app.state.fixes.plans(&self.snapshot()),
             policies: Vec::new(),
             open_issues: &[],
+            merged_issues: &[],
             runbooks: &[],
             aiops: None,
             is_silenced: false,
@@ -366,7 +367,7 @@ impl World {
         let writes = self.with_incident(issue, |incident| {
             let mut writes = Vec::new();
             for plan in incident.plans() {
-                let record = match plan.record.state {
+                let record = match plan.record.state() {
                     FixState::Preparing => {
                         let request = request_name(plan.object.name());
                         waiting::prepared(&plan.record, Ok(dry_run(plan)), request, incident)

@@ -1,7 +1,7 @@
 //! The search for a workload whose incident is a shared one. It starts from the finding, because a
 //! part has no stored report.
 
-use super::{clues, is_in_git, offer_and_notice, search::Question};
+use super::{clues, is_merged, offer_and_notice, search::Question};
 use crate::remediation::reconcile::{Interruption, Worker};
 use opsdeck_diagnosis::Finding;
 use opsdeck_domain::{
@@ -27,7 +27,7 @@ impl Worker<'_> {
         let Some(observed) = incident.observed else {
             return Ok(());
         };
-        let outcome = if is_in_git(incident) || incident.has_revert_for(finding) {
+        let outcome = if is_merged(incident) || incident.has_revert_for(finding) {
             lock(&self.searches.by_incident).remove(&issue.address());
             None
         } else {

@@ -73,7 +73,7 @@ fn marked(incident: &Incident<'_>, mark: &str) -> Option<Plan> {
     latest
         .filter(|plan| {
             !matches!(
-                plan.record.state,
+                plan.record.state(),
                 FixState::Withdrawn | FixState::Expired | FixState::Refused
             )
         })

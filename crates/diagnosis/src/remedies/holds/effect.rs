@@ -43,6 +43,7 @@ impl<'r, 'a> Effect<'r, 'a> {
                 Remedy::Restart { .. }
                     | Remedy::ReplacePods { .. }
                     | Remedy::DeleteOutdatedPod { .. }
+                    | Remedy::ResetVolume { .. }
                     | Remedy::RaiseMemoryLimit { .. }
             );
         let others: &[ResourceRef] = match remedy {
@@ -125,6 +126,7 @@ fn written_fields(review: &Review<'_, '_>, remedy: &Remedy) -> Vec<(FieldPath, V
         Remedy::RaiseMaximum { .. } => "spec.maxReplicas",
         Remedy::RaiseMemoryLimit { .. }
         | Remedy::DeleteOutdatedPod { .. }
+        | Remedy::ResetVolume { .. }
         | Remedy::Restart { .. }
         | Remedy::ReplacePods { .. }
         | Remedy::SuspendJob { .. }

@@ -11,28 +11,55 @@ use crate::{
         metadata::label,
         migrations::{self, Migration, RELEASE_LABEL},
         revisions,
+        runs::{self, Run},
     },
-    model::{ResourceRef, text::has_word, time::RELEASE_TIME},
-    remedies::surroundings::Surroundings,
+    model::{Change, text::has_word, time::RELEASE_TIME},
+    remedies::{
+        data_access::{access_of_spec, as_workload, data_access, store_addresses},
+        surroundings::Surroundings,
+    },
 };
 
 impl<'a> Review<'_, 'a> {
-    /// Looks for a migration that came with an image which would be replaced.
+    /// Looks for a migration of the workload's data in the deploys that an earlier image crosses.
     pub(super) fn migration(&self, effect: &Effect<'_, 'a>, around: &Surroundings<'_, '_>) -> Option<Phrase> {
-        let images = effect.replaced_images();
+        let mut images = effect.replaced_images();
         let Some(workload) = effect.workload.filter(|_| !images.is_empty()) else {
             return self.migration_by_setting(effect, around);
         };
         let (cluster, own) = (self.index.cluster, &workload.resource);
-        let of_images = || effect.undone().filter(|it| it.is_of_image());
-        let earlier_images = || of_images().filter_map(|it| it.from.as_deref());
-        let changed = of_images().filter_map(|it| it.time);
-        let rollout = (changed.min()).or_else(|| revisions::of(self.index, workload).first()?.rolled_out());
         let all = migrations::find(cluster, |namespace| namespace == own.namespace);
+        if all.is_empty() {
+            return None;
+        }
+        let crossed: Vec<&Change> = around.undone.iter().filter(|it| it.is_of_image()).collect();
+        let restored: Vec<_> = around
+            .fix
+            .fields
+            .iter()
+            .filter_map(|(.., value)| value.as_str())
+            .collect();
+        images.extend(
+            crossed
+                .iter()
+                .filter_map(|it| it.to.as_deref())
+                .filter(|it| !restored.contains(it)),
+        );
+        let first = crossed.iter().filter(|it| it.time.is_some()).min_by_key(|it| it.time);
+        let rollout = first.and_then(|it| it.time);
+        let rollout = rollout.or_else(|| revisions::of(self.index, workload).first()?.rolled_out());
+        let runs = runs::find(cluster, |run| run.resource.namespace == own.namespace);
         let is_of_release = |it: &Migration| {
-            let has_image = images.iter().any(|image| it.is_by(image));
-            // The hook of the last release can have run only minutes ago.
-            has_image || (!earlier_images().any(|image| it.is_by(image)) && self.came_with(it, workload, rollout))
+            if images.iter().any(|image| it.is_by(image)) {
+                return true;
+            }
+            let run = it.run(&runs);
+            let is_earlier = run
+                .zip(first)
+                .is_some_and(|(run, change)| around.is_of_earlier_deploy(run, change));
+            // The image that returns knows its own schema.
+            let is_known = restored.iter().any(|image| it.is_by(image));
+            !is_earlier && !is_known && rollout.is_some_and(|time| self.concerns(it, run, workload, time))
         };
         // A program that builds its database anew at each start has logged the same before.
         let is_usual = |it: &Migration| {
@@ -73,31 +100,38 @@ impl<'a> Review<'_, 'a> {
         ))
     }
 
-    /// Returns whether a migration by another image belongs to the rollout of a workload.
-    fn came_with(&self, migration: &Migration, workload: &Workload<'a>, rollout: Option<Timestamp>) -> bool {
-        let (own, Some(rollout)) = (&workload.resource, rollout) else {
-            return false;
-        };
-        let stores = self.index.possible_stores(workload);
+    /// Returns whether a migration by another image came with a rollout or since, and has changed
+    /// data that the workload can use.
+    fn concerns(&self, migration: &Migration, run: Option<&Run>, workload: &Workload<'a>, rollout: Timestamp) -> bool {
+        let (index, own) = (self.index, &workload.resource);
         let Some(job) = &migration.job else {
             let is_of = |it: &Workload<'_>| migration.is_of(it);
             // A database can log the statements of a migration by hand.
-            let is_of_store = stores.iter().filter_map(|it| self.index.workload(it)).any(is_of);
+            let stores = index.possible_stores(workload);
+            let is_of_store = stores.iter().filter_map(|it| index.workload(it)).any(is_of);
             let is_recent = |time: Timestamp| rollout.duration_since(time) <= RELEASE_TIME;
             return (is_of(workload) && rollout.duration_since(migration.time) < SignedDuration::from_secs(5))
                 || (is_of_store && migration.logged_at().is_some_and(is_recent));
         };
+        let shares_data = |other: &Workload<'a>| run.is_some_and(|run| self.shares_data(run, other));
+        // If the Job shows no data of any workload, all of its release can use what it has changed.
         let release = workload.metadata.and_then(|it| label(it, RELEASE_LABEL));
-        let shares_input = |job: &Workload<'a>| {
-            !self.index.data_of(job).is_disjoint(&self.index.data_of(workload))
-                || stores.iter().any(|store| self.index.callees(job).contains(store))
-                || used_config(job).any(|config| used_config(workload).any(|it| it == config))
+        let is_of_release = || {
+            let mut neighbors = index.workloads_in(&own.namespace).filter(|it| !it.is_batch());
+            release.is_some() && release == migration.release.as_deref() && !neighbors.any(shares_data)
         };
-        let is_related = has_word(&job.replace('-', " "), &own.name.replace('-', " "))
-            || (release.is_some() && release == migration.release.as_deref())
-            || (["Job", "Pod"].iter())
-                .filter_map(|kind| self.index.workload(&ResourceRef::new(kind, &own.namespace, job)))
-                .any(shares_input);
-        is_related && rollout.duration_since(migration.time) <= RELEASE_TIME
+        let is_named = has_word(&job.replace('-', " "), &own.name.replace('-', " "));
+        rollout.duration_since(run.map_or(migration.time, Run::end)) <= RELEASE_TIME
+            && (is_named || shares_data(workload) || is_of_release())
+    }
+
+    fn shares_data(&self, run: &Run, workload: &Workload<'a>) -> bool {
+        let (index, spec) = (self.index, run.spec().cloned().unwrap_or_default());
+        let shared = &access_of_spec(index, &run.resource, spec.clone()) & &data_access(index, workload);
+        let stores = store_addresses(index, workload);
+        let reads_same =
+            |job: &Workload<'_>| used_config(job).any(|config| used_config(workload).any(|it| it == config));
+        shared.iter().any(|it| it.kind != "Service" || stores.contains(it))
+            || as_workload(&run.resource, spec, reads_same)
     }
 }

@@ -1,46 +1,18 @@
 //! The Events of third parties, such as a scanner, an operator or a person.
 
-use k8s_openapi::api::core::v1::Event;
 use opsdeck_api::{phrase, remark::RemarkKind};
 
+use super::routine::Routine;
 use crate::{
     facts::{
-        event::{event_evidence, event_message, event_time, first_time, is_warning, reporter},
+        event::{event_evidence, event_message, event_time, first_time, is_of_third_party, is_warning, reporter},
         revisions,
     },
-    logs::programs::Role,
-    model::{ResourceRef, prose::wording, remark::Remark, remedy::FIELD_MANAGER},
+    model::{ResourceRef, prose::wording, remark::Remark},
     remedies::surroundings::Surroundings,
 };
 
-/// The components of Kubernetes that report Events, without a final `-controller`.
-const KUBERNETES: [&str; 23] = [
-    "attachdetach",
-    "controllermanager",
-    "cronjob",
-    "daemonset",
-    "default-scheduler",
-    "deployment",
-    "endpoint",
-    "endpoint-slice",
-    "endpoint-slice-mirroring",
-    "ephemeral_volume",
-    "horizontal-pod-autoscaler",
-    "ipallocator-repair",
-    "job",
-    "kube-proxy",
-    "kubelet",
-    "node",
-    "persistentvolume",
-    "replicaset",
-    "replication",
-    "service",
-    "statefulset",
-    "taint-eviction",
-    "volume_expand",
-];
-
-pub(super) fn remarks(around: &Surroundings<'_, '_>, errors: &[&str]) -> Vec<Remark> {
+pub(super) fn remarks(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>, errors: &[&str]) -> Vec<Remark> {
     let cluster = around.cluster;
     // Older recordings have lost the sources of all their Events.
     if cluster.events.iter().all(|event| reporter(event).is_empty()) {
@@ -53,7 +25,7 @@ pub(super) fn remarks(around: &Surroundings<'_, '_>, errors: &[&str]) -> Vec<Rem
         objects.extend(names.map(|name| ResourceRef::new("ReplicaSet", &workload.resource.namespace, name)));
     }
     let mut remarks = Vec::new();
-    for event in cluster.trusted_events().filter(|event| !is_routine(event)) {
+    for event in cluster.trusted_events().filter(|event| is_of_third_party(event)) {
         if remarks.len() == super::MAX_REMARKS {
             break;
         }
@@ -82,19 +54,14 @@ pub(super) fn remarks(around: &Surroundings<'_, '_>, errors: &[&str]) -> Vec<Rem
         remarks.push(Remark {
             id: format!("event {:x}", wording(&around.quote(written_in, message))),
             kind: RemarkKind::Event,
+            reporter,
             object,
             source,
             quote: message.into(),
             quotes_config_map: false,
             time: event_time(event),
+            is_routine: !around.names_restored_image(message) && routine.is_routine_event(event),
         });
     }
     remarks
-}
-
-fn is_routine(event: &Event) -> bool {
-    let reporter = reporter(event);
-    KUBERNETES.contains(&reporter.trim_end_matches("-controller"))
-        || reporter == FIELD_MANAGER
-        || (!is_warning(event) && Role::DeployTool.is_named_in(reporter))
 }

@@ -10,14 +10,20 @@ use crate::{
         Workload,
         metadata::{created, name},
         pod::{ContainerView, containers, is_active},
+        sources::is_output,
     },
     logs::{
+        built_in,
         lines::split_time,
+        messages::Messages,
+        pattern::Adviser,
         records::{Record, records},
         requests::Request,
         sampled::{Problem, problem},
+        stacks::is_stack_frame,
+        vocabulary::TERMS,
     },
-    model::{ResourceRef, remark::Remark},
+    model::{ResourceRef, remark::Remark, settings::words, time::TIME_TOLERANCE},
     remedies::surroundings::Surroundings,
     signals::log_counts::wordings::{Example, is_message, wording_of},
 };
@@ -94,24 +100,48 @@ fn newest(
             .entry(example.wording)
             .or_insert((sampled.unwrap_or(example.time), position));
     }
-    let is_remark = |example: &Example| {
-        let Some(container) = replicas.iter().find(|it| name(&it.pod.metadata) == example.pod) else {
+    let own_errors: Vec<_> = examples.iter().filter(|it| is_shown(it, errors)).collect();
+    // A program logs one failure in several lines, of which the incident quotes one.
+    let is_of_own_error = |example: &Example| {
+        let is_beside =
+            |own: &&Example| own.pod == example.pod && own.time.duration_since(example.time).abs().as_secs() < 1;
+        last_words.contains(&example.wording)
+            || own_errors.iter().any(|it| it.wording == example.wording)
+            || (is_error(example) && own_errors.iter().any(is_beside))
+    };
+    let container_of = |example: &Example| replicas.iter().find(|it| name(&it.pod.metadata) == example.pod);
+    let is_remark = |example: &&Example| {
+        let Some(container) = container_of(example) else {
             return false;
         };
         let was_running = baseline.is_read && container.started_at().is_some_and(|time| time < changed);
         let is_unusual = baseline.has_start || (was_running && !is_varied) || example.count >= MIN_REPEATS;
-        is_unusual
+        let is_news = if is_of_own_error(example) {
+            tells_version_of_data(&example.line)
+        } else {
+            is_unusual
+        };
+        is_news
             && around.ends(workload, container.pod)
             && example.line.contains(char::is_alphabetic)
+            && is_output(&example.line)
+            && !is_stack_frame(&example.line)
             && !baseline.wordings.contains(&example.wording)
-            && !last_words.contains(&example.wording)
-            && !(is_error(example) && is_shown(example, errors))
     };
-    let example = examples
-        .into_iter()
-        .filter(is_remark)
-        .max_by_key(|it| (first_lines[&it.wording], it.time))?;
-    let source = if baseline.is_read {
+    // Without an earlier start to compare, a series that ends with the start is that of its workers.
+    let is_of_start = |example: &Example| {
+        let start = container_of(example).and_then(ContainerView::started_at);
+        let is_early = |start: Timestamp| example.time > start && example.time.duration_since(start) <= TIME_TOLERANCE;
+        !baseline.has_start
+            && !is_of_own_error(example)
+            && !Messages::Migrations.matches(&example.line)
+            && start.is_some_and(|start| is_early(start) && around.index.age(start) > 3 * TIME_TOLERANCE)
+    };
+    let candidates = examples.iter().filter(is_remark);
+    let example = candidates.max_by_key(|it| (!is_of_start(it), first_lines[&it.wording], it.time))?;
+    let source = if is_of_own_error(example) {
+        phrase!("The error of pod {} speaks of the version of the data", example.pod)
+    } else if baseline.is_read {
         phrase!("New in the log of pod {}, which this fix ends", example.pod)
     } else {
         phrase!("Repeated in the log of pod {}, which this fix ends", example.pod)
@@ -119,9 +149,11 @@ fn newest(
     Some(Remark {
         id: format!("log of {container_name} of {own}"),
         kind: RemarkKind::Log,
+        reporter: String::new(),
         object: ResourceRef::new("Pod", &own.namespace, &example.pod),
         source,
-        quote: example.line,
+        is_routine: is_of_start(example),
+        quote: example.line.clone(),
         quotes_config_map: false,
         time: Some(example.time),
     })
@@ -173,6 +205,13 @@ fn start_of_crash(run: &[Example], errors: &[&str]) -> usize {
     let has_last_words = run.last().is_some_and(|it| it.count == 1);
     let end = own_error.unwrap_or(run.len() - usize::from(has_last_words));
     end - run[..end].iter().rev().take_while(|it| is_error(it)).count()
+}
+
+/// An earlier version can be as unable to read the data as the present one.
+fn tells_version_of_data(line: &str) -> bool {
+    let all = words(line);
+    built_in::known(line).is_some_and(|it| matches!(it.adviser, Some(Adviser::NewerImage)))
+        || (TERMS.versions.occur_in(&all) && TERMS.stored_data.occur_in(&all))
 }
 
 fn is_error(example: &Example) -> bool {

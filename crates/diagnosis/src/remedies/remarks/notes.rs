@@ -5,10 +5,10 @@ use std::collections::BTreeSet;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{Phrase, phrase, remark::RemarkKind};
 
-use super::MAX_REMARKS;
+use super::{MAX_REMARKS, routine::Routine};
 use crate::{
     facts::{
-        annotations::{self, HOLD_ANNOTATION, annotated_at, is_new_note, repeats, says_more_than_version},
+        annotations::{self, HOLD_ANNOTATION, annotated_at, is_new_note, says_more_than_version},
         config::used_config,
         managers::last_write,
         metadata::{CHANGE_CAUSE_ANNOTATION, annotation, created, name, namespace},
@@ -26,7 +26,7 @@ use crate::{
     remedies::surroundings::Surroundings,
 };
 
-pub(super) fn remarks(around: &Surroundings<'_, '_>) -> Vec<Remark> {
+pub(super) fn remarks(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>) -> Vec<Remark> {
     let mut notes = around.new_notes();
     notes.truncate(MAX_REMARKS);
     // A person can request a held fix, and its approver must learn why it was held.
@@ -36,8 +36,10 @@ pub(super) fn remarks(around: &Surroundings<'_, '_>) -> Vec<Remark> {
         // Helm gives one description to all objects, and a pipeline can repeat an annotation.
         id: format!("note {:x}", wording(&around.quote(&note.object.namespace, &note.text))),
         kind: RemarkKind::Note,
+        reporter: String::new(),
         source: source(&note),
         quotes_config_map: around.is_restricted(&note),
+        is_routine: !can_hold(&note) && routine.is_routine_note(&note),
         object: note.object,
         quote: note.text,
         time: note.time,
@@ -186,13 +188,6 @@ impl Surroundings<'_, '_> {
         notes
     }
 
-    /// Returns whether an earlier release was described in the same words.
-    fn repeats_description(&self, note: &Note) -> bool {
-        let all = self.cluster.observed_changes.iter().flat_map(|it| &it.notes);
-        let mut earlier = all.filter(|it| it.object == note.object && !self.is_recent(it.time));
-        earlier.any(|it| repeats(&note.text, &it.text))
-    }
-
     /// Leaves out the settings in a file, and what is written about other workloads.
     fn relevant_part(&self, mut note: Note) -> Option<Note> {
         let object = &note.object;
@@ -204,9 +199,7 @@ impl Surroundings<'_, '_> {
         // A ConfigMap that no workload reads can be there for people.
         let is_for_everybody = object.kind == "Namespace" || (object.kind == "ConfigMap" && !is_related && !is_read());
         match note.place {
-            NotePlace::Release(_) if !says_more_than_version(&note.text) || self.repeats_description(&note) => {
-                return None;
-            }
+            NotePlace::Release(_) if !says_more_than_version(&note.text) => return None,
             NotePlace::Value(_) if is_for_everybody => {
                 let is_for_people = self.is_named_in(&note.text) || note.text.lines().any(is_prose);
                 return is_for_people.then_some(note);

@@ -1,29 +1,35 @@
 //! The Jobs and init containers that have run with access to the data of a workload.
 
-use std::collections::BTreeSet;
+use std::{cmp::Reverse, collections::BTreeSet};
 
-use k8s_openapi::api::core::v1::{Container, PodSpec, PodTemplateSpec};
 use opsdeck_api::{Phrase, phrase, remark::RemarkKind};
 
+use super::routine::Routine;
 use crate::{
+    changes::listing::rollouts,
     facts::{
-        Index, Workload,
-        config::used_config,
+        Workload,
         event::{event_evidence, first_time, has_reason},
-        managers::last_write,
         metadata::created,
+        migrations,
         pod::containers,
         runs::{self, Run, RunState, is_scheduled, log_end},
-        stores::is_store,
+        traces::Mark,
     },
-    graph::{Relation, data::shared_paths, errors::is_host},
-    model::{ResourceRef, remark::Remark},
-    remedies::surroundings::Surroundings,
+    model::{
+        Change, ResourceRef,
+        remark::Remark,
+        time::{MARGIN, TIME_TOLERANCE},
+    },
+    remedies::{
+        data_access::{access_of_containers, access_of_spec, data_access, store_addresses},
+        surroundings::Surroundings,
+    },
 };
 
 const MAX_NAMED_OBJECTS: usize = 3;
 
-pub(super) fn jobs(around: &Surroundings<'_, '_>) -> Vec<Remark> {
+pub(super) fn jobs(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>) -> Vec<Remark> {
     let index = around.index;
     let own: BTreeSet<_> = around.workloads.iter().flat_map(|it| data_access(index, it)).collect();
     if own.is_empty() {
@@ -39,68 +45,89 @@ pub(super) fn jobs(around: &Surroundings<'_, '_>) -> Vec<Remark> {
         }
         shared
     };
-    let runs = runs::find(around.cluster, |run| {
+    let mut runs = runs::find(around.cluster, |run| {
         is_new(around, run) && !shared_with(run).is_empty()
     });
-    let remark = |run: &Run| Remark {
-        source: Phrase::join(
-            [outcome(run), also_uses(&shared_with(run), &run.resource.namespace)],
-            " ",
-        ),
-        quote: run.log_end.to_string(),
-        time: Some(run.started),
-        ..job_remark(&run.resource)
+    runs.sort_by_key(|run| Reverse(run.started));
+    // Of the runs of a schedule, the last one stands for all.
+    let mut schedules = BTreeSet::new();
+    runs.retain(|run| run.schedule().is_none_or(|it| schedules.insert(it)));
+    let migrations = migrations::find(around.cluster, |it| runs.iter().any(|run| run.resource.namespace == it));
+    let remark = |run: &Run| {
+        let has_migrated = migrations
+            .iter()
+            .any(|it| it.run(&runs).is_some_and(|other| other.is_same(run)));
+        let (id, is_usual) = match run.schedule() {
+            Some(cron_job) => (cron_job.to_string(), is_usual_schedule(around, &cron_job)),
+            None => {
+                let has_like = Mark::of_run(run).is_some_and(|mark| routine.has_seen(mark, run.started));
+                (format!("{} {}", run.resource, run.started.as_second() / 10), has_like)
+            }
+        };
+        let facts = [outcome(run), also_uses(&shared_with(run), &run.resource.namespace)];
+        Remark {
+            quote: run.log_end.to_string(),
+            time: Some(run.started),
+            is_routine: is_usual && !has_migrated,
+            ..Remark::new(id, RemarkKind::Job, run.resource.clone(), Phrase::join(facts, " "))
+        }
     };
     runs.iter().map(remark).chain(unseen_jobs(around)).collect()
 }
 
-/// A run by an unchanged schedule is routine, and the runs of a failing Job are the problem itself.
+/// The runs of a failing Job are the problem itself.
 fn is_new(around: &Surroundings<'_, '_>, run: &Run) -> bool {
-    let is_routine = run.schedule().is_some_and(|cron_job| {
-        let metadata = around.cluster.find_metadata(&cron_job);
-        let written = metadata.and_then(|it| last_write("CronJob", it).or(created(it)));
-        around.related.contains(&cron_job) || !around.is_recent(written)
-    });
-    let has_run_since = match run.state {
-        RunState::Running => true,
-        RunState::Completed(end) | RunState::Failed(end) => end.unwrap_or(run.started) >= around.since,
-        RunState::Deleted => run.started >= around.since,
-    };
-    has_run_since && !is_routine && !around.related.contains(&run.resource)
+    let is_related = |object: &ResourceRef| around.related.contains(object);
+    let has_run_since = run.state == RunState::Running || run.end() >= around.since;
+    if !has_run_since || is_related(&run.resource) || run.schedule().is_some_and(|it| is_related(&it)) {
+        return false;
+    }
+    let first = around.first_undone().filter(|it| it.time > Some(run.end()));
+    run.state == RunState::Running || first.is_none_or(|change| !around.is_of_earlier_deploy(run, change))
 }
 
-/// Only its Events tell of a Job that was deleted before any diagnosis.
+/// Returns whether a CronJob is older than the change, and has since got at most a new image.
+fn is_usual_schedule(around: &Surroundings<'_, '_>, cron_job: &ResourceRef) -> bool {
+    let is_old = around
+        .cluster
+        .find_metadata(cron_job)
+        .is_some_and(|it| !around.is_recent(created(it)));
+    let of_jobs = around.index.workload(cron_job).map(|it| rollouts(around.index, it));
+    let mut changes = around.cluster.observed_changes.iter().chain(of_jobs.iter().flatten());
+    let is_edit = |it: &Change| !it.is_of_image() && !it.is_of_template_metadata();
+    is_old && !changes.any(|it| it.resource == *cron_job && around.is_recent(it.time) && is_edit(it))
+}
+
+/// Only its Events tell of a Job that was deleted or replaced before any diagnosis.
 fn unseen_jobs(around: &Surroundings<'_, '_>) -> Vec<Remark> {
-    let seen = &around.cluster.past.runs;
+    let namespaces = around.namespaces();
+    let seen = runs::find(around.cluster, |run| {
+        namespaces.contains(run.resource.namespace.as_str())
+    });
     let mut remarks = Vec::new();
     for event in around.index.cluster.trusted_events() {
         if !has_reason(event, &["SuccessfulCreate"]) || !around.is_recent(first_time(event)) {
             continue;
         }
-        let job = event_evidence(event).object;
-        let is_known = around.cluster.jobs.find(&job).is_some() || seen.iter().any(|run| run.resource == job);
-        if job.kind == "Job" && !is_known && !is_scheduled(&job.name) {
+        let (job, time) = (event_evidence(event).object, first_time(event));
+        let has_begun = |run: &Run| time.is_none_or(|time| run.started.duration_since(time) <= TIME_TOLERANCE);
+        let is_known = seen.iter().any(|run| run.resource == job && has_begun(run));
+        let is_suspended = around.cluster.jobs.find(&job).is_some() && seen.iter().all(|run| run.resource != job);
+        let deploy = time.and_then(|time| around.deploys().near(&job.namespace, time));
+        let first = around.crossed().next();
+        let is_earlier = deploy.zip(first).is_some_and(|(own, first)| {
+            own.end() < first.start && time.is_some_and(|time| own.end().duration_since(time) >= -MARGIN)
+        });
+        if job.kind == "Job" && !is_known && !is_suspended && !is_earlier && !is_scheduled(&job.name) {
             let name = around.quote(&job.namespace, &job.name);
+            let source = phrase!("Job {name} has run. Opsdeck has not seen what it used.");
             remarks.push(Remark {
-                source: phrase!("Job {name} has run. Opsdeck has not seen what it used."),
-                time: first_time(event),
-                ..job_remark(&job)
+                time,
+                ..Remark::new(job.to_string(), RemarkKind::Job, job, source)
             });
         }
     }
     remarks
-}
-
-fn job_remark(job: &ResourceRef) -> Remark {
-    Remark {
-        id: job.to_string(),
-        kind: RemarkKind::Job,
-        object: job.clone(),
-        source: Phrase::default(),
-        quote: String::new(),
-        quotes_config_map: false,
-        time: None,
-    }
 }
 
 fn outcome(run: &Run) -> Phrase {
@@ -132,7 +159,7 @@ fn also_uses(shared: &BTreeSet<ResourceRef>, namespace: &str) -> Phrase {
     phrase!("It also uses {names}.")
 }
 
-pub(super) fn init_containers(around: &Surroundings<'_, '_>) -> Vec<Remark> {
+pub(super) fn init_containers(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>) -> Vec<Remark> {
     let mut remarks = Vec::new();
     for workload in &around.workloads {
         let changes = around.rolled_out.iter().chain(&around.undone);
@@ -141,13 +168,18 @@ pub(super) fn init_containers(around: &Surroundings<'_, '_>) -> Vec<Remark> {
         remarks.extend(
             names
                 .into_iter()
-                .filter_map(|name| init_container(around, workload, name)),
+                .filter_map(|name| init_container(around, routine, workload, name)),
         );
     }
     remarks
 }
 
-fn init_container(around: &Surroundings<'_, '_>, workload: &Workload<'_>, name: &str) -> Option<Remark> {
+fn init_container(
+    around: &Surroundings<'_, '_>,
+    routine: &Routine<'_, '_, '_>,
+    workload: &Workload<'_>,
+    name: &str,
+) -> Option<Remark> {
     let (index, own, spec) = (around.index, &workload.resource, workload.spec()?);
     let mut steps = spec
         .init_containers
@@ -175,89 +207,25 @@ fn init_container(around: &Surroundings<'_, '_>, workload: &Workload<'_>, name: 
         own.kind,
         own.name
     );
-    Some(Remark {
-        id: format!("init container {name} of {own}"),
-        kind: RemarkKind::InitContainer,
-        object: own.clone(),
-        source: Phrase::join([fact, also_uses(&shared, &own.namespace)], " "),
-        quote: log_end(around.cluster, &first.reference()),
-        quotes_config_map: false,
-        time: created(&first.pod.metadata),
-    })
-}
-
-/// Returns all that leads to the data of a workload.
-fn data_access(index: &Index<'_>, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
-    let mut all = &access(index, workload) | &store_addresses(index, workload);
-    all.extend(index.data_of(workload));
-    all
-}
-
-fn store_addresses(index: &Index<'_>, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
-    let mut stores = index.possible_stores(workload);
-    if is_store(workload) {
-        stores.push(workload.resource.clone());
-    }
-    let services = stores
-        .iter()
-        .filter_map(|it| index.workload(it))
-        .flat_map(|it| &it.services);
-    services.map(|it| ResourceRef::of(*it)).collect()
-}
-
-/// Returns the Secrets, claims, paths, Services and hosts in the pod template of a workload.
-fn access(index: &Index<'_>, workload: &Workload<'_>) -> BTreeSet<ResourceRef> {
-    let namespace = &workload.resource.namespace;
-    let mut all: BTreeSet<_> = used_config(workload).filter(|it| it.kind == "Secret").collect();
-    let called = index
-        .needs_of(workload, Relation::Calls)
-        .into_iter()
-        .map(|edge| edge.to);
-    all.extend(called.filter(|it| it.kind == "Service" || is_host(it)));
-    all.extend(shared_paths(workload).map(|path| ResourceRef::new("path", namespace, path)));
-    let volumes = workload.spec().and_then(|it| it.volumes.as_deref()).unwrap_or_default();
-    let claims = volumes
-        .iter()
-        .filter_map(|it| Some(&it.persistent_volume_claim.as_ref()?.claim_name));
-    // A mount without a volume is that of a claim template.
-    let mounts = workload.containers().flat_map(|it| it.volume_mounts.iter().flatten());
-    let templates = mounts
-        .map(|it| &it.name)
-        .filter(|name| volumes.iter().all(|it| it.name != **name));
-    all.extend(
-        claims
-            .chain(templates)
-            .map(|name| ResourceRef::new("PersistentVolumeClaim", namespace, name)),
+    let (quote, time) = (
+        log_end(around.cluster, &first.reference()),
+        created(&first.pod.metadata),
     );
-    all
-}
-
-fn access_of_spec(index: &Index<'_>, object: &ResourceRef, spec: PodSpec) -> BTreeSet<ResourceRef> {
-    let template = PodTemplateSpec {
-        metadata: None,
-        spec: Some(spec),
-    };
-    let workload = Workload {
-        resource: object.clone(),
-        template: Some(&template),
-        ..Workload::default()
-    };
-    access(index, &workload)
-}
-
-fn access_of_containers(
-    index: &Index<'_>,
-    object: &ResourceRef,
-    pod: &PodSpec,
-    containers: &[Container],
-) -> BTreeSet<ResourceRef> {
-    let mounts = containers.iter().flat_map(|it| it.volume_mounts.iter().flatten());
-    let mounted: BTreeSet<_> = mounts.map(|it| &it.name).collect();
-    let volumes = pod.volumes.iter().flatten().filter(|it| mounted.contains(&it.name));
-    let spec = PodSpec {
-        containers: containers.to_vec(),
-        volumes: Some(volumes.cloned().collect()),
-        ..PodSpec::default()
-    };
-    access_of_spec(index, object, spec)
+    let has_like = Mark::of_log(name, &quote)
+        .zip(time)
+        .is_some_and(|(mark, time)| routine.has_seen(mark, time));
+    let migrations = migrations::find(around.cluster, |it| it == own.namespace);
+    let has_migrated = migrations.iter().any(|it| it.container == first.reference());
+    let source = Phrase::join([fact, also_uses(&shared, &own.namespace)], " ");
+    Some(Remark {
+        quote,
+        time,
+        is_routine: has_like && !has_migrated,
+        ..Remark::new(
+            format!("init container {name} of {own}"),
+            RemarkKind::InitContainer,
+            own.clone(),
+            source,
+        )
+    })
 }

@@ -91,7 +91,10 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
                 with_fact(fact.map(|fact| (fact, edit_workload(pod, &pattern.advice)))),
             )
         }
-        Some(Adviser::NewerImage) => (reason(), written_or(state::run_newer_image(pod, container))),
+        Some(Adviser::NewerImage) => match state::refused_upgrade(pod, container) {
+            Some(advice) => return (reason(), fix(advice)),
+            None => (reason(), written_or(state::run_newer_image(pod, container))),
+        },
         Some(Adviser::Path) => forbidden_path(pod, line).unwrap_or_else(|| (reason(), written_or(None))),
         Some(Adviser::Port) => {
             let remedies = sidecars::free_port(pod, &container.status.name, line).unwrap_or_default();

@@ -3,7 +3,14 @@
 use opsdeck_api::{Phrase, phrase};
 
 use super::advice::template;
-use crate::facts::{PodContext, pod::ContainerView, revisions::earlier_specs};
+use crate::{
+    facts::{
+        PodContext,
+        pod::{ContainerView, revision, run_time},
+        revisions::earlier_specs,
+    },
+    model::time::WORKING_TIME,
+};
 
 /// Returns the advice for a locked file if another pod can hold the lock.
 pub(super) fn stop_rival(pod: &PodContext<'_, '_>) -> Option<Phrase> {
@@ -18,6 +25,27 @@ pub(super) fn run_newer_image(pod: &PodContext<'_, '_>, container: &ContainerVie
     Some(phrase!(
         "The data or the schema is newer than this image. Run {image} again, as an earlier revision did, or restore \
          a backup from before that version."
+    ))
+}
+
+/// Returns the advice if the image is newer than all before it, and has never started. It has then
+/// written nothing that the earlier one could not read.
+pub(super) fn refused_upgrade(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Phrase> {
+    let (repository, present) = version(template(pod, container)?.image.as_ref()?)?;
+    let earlier = earlier_specs(pod.index, pod.workload).next()?.containers;
+    let image = earlier.into_iter().find(|it| it.name == container.status.name)?.image?;
+    let is_upgrade = version(&image).is_some_and(|(other, numbers)| other == repository && numbers < present);
+    let served = pod.index.cluster.past.served.get(&pod.workload.resource);
+    let has_served = served.is_some_and(|it| it.revision.is_some() && it.revision.as_deref() == revision(pod.pod));
+    let has_run = container
+        .terminated()
+        .and_then(run_time)
+        .is_some_and(|time| time >= WORKING_TIME);
+    if !is_upgrade || has_served || has_run || newer_image(pod, container).is_some() {
+        return None;
+    }
+    Some(phrase!(
+        "This version refuses the data that {image} has written. Run that version again, or upgrade the data first."
     ))
 }
 

@@ -80,11 +80,12 @@ fn remarks(cluster: &Cluster) -> Vec<Remark> {
     remarks
 }
 
-/// Returns the source and the quote of each remark.
+/// Returns the source and the quote of each remark that is not folded.
 #[track_caller]
 fn shown(cluster: &Cluster) -> String {
     let lines: Vec<_> = remarks(cluster)
         .iter()
+        .filter(|it| !it.is_routine)
         .map(|it| format!("{}: {}", it.source, it.quote))
         .collect();
     lines.join("\n")

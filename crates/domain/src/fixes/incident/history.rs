@@ -32,7 +32,7 @@ impl<'a> Incident<'a> {
             let is_found = self.finding().is_some() && self.observed.is_some_and(|observed| observed.time > ended_at);
             is_found || state == Some(&IssueState::Escalated) || self.rests_on_firing_alert()
         };
-        let without_effect = self.earlier().filter(|record| match record.state {
+        let without_effect = self.earlier().filter(|record| match record.state() {
             _ if !record.is_attempt() || record.has_contained => false,
             FixState::Failed => true,
             FixState::Fixed | FixState::Inconclusive => record.ended_at().is_some_and(is_present_after),
@@ -44,20 +44,29 @@ impl<'a> Incident<'a> {
     /// Returns whether an earlier fix can rule out a proposal by having the same effect.
     pub fn needs_comparison(&self, proposal: &Proposed) -> bool {
         let is_new_runbook = proposal.runbook.is_some() && self.runbook_attempts(proposal) == Some(0);
-        (proposal.origin == Origin::Rules || is_new_runbook) && self.earlier().any(is_turned_down)
+        let has_rejection = self
+            .rejected()
+            .any(|it| it.record.proposal.target.namespace == proposal.target.namespace);
+        (proposal.is_by_opsdeck() && has_rejection)
+            || ((proposal.origin == Origin::Rules || is_new_runbook) && self.earlier().any(is_turned_down))
     }
 
-    /// Returns whether the same change was rejected or has not helped.
-    pub fn is_change_ruled_out(&self, fix: &PreparedFix) -> bool {
-        let mut earlier = self.earlier().filter(|record| is_turned_down(record));
+    /// Returns whether the same change has not helped, or any part of it was rejected.
+    pub fn is_change_ruled_out(&self, proposal: &Proposed, fix: &PreparedFix) -> bool {
+        // A runbook may run again after it has not helped.
+        let is_repeated_runbook = proposal.runbook.is_some() && self.runbook_attempts(proposal) != Some(0);
+        let mut earlier = self
+            .earlier()
+            .filter(|record| is_turned_down(record) && !is_repeated_runbook);
         earlier.any(|record| record.fix().is_some_and(|other| other.is_same_change(fix)))
+            || self.rejection_of(fix).is_some()
     }
 
     /// Returns the share of the fixes with the same types of actions that helped in this namespace.
     pub(crate) fn success_rate(&self, proposal: &Proposed) -> f64 {
         let in_namespace = |plan: &&Plan| plan.object.namespace() == self.namespace;
         let similar = self.attempts_like(proposal).filter(in_namespace);
-        let states: Vec<_> = similar.map(|plan| plan.record.state).collect();
+        let states: Vec<_> = similar.map(|plan| plan.record.state()).collect();
         let fixed = states.iter().filter(|state| **state == FixState::Fixed).count();
         fixed as f64 / states.len().max(1) as f64
     }
@@ -70,7 +79,7 @@ impl<'a> Incident<'a> {
             .filter(|record| record.proposal.target == proposal.target && !record.is_containment())
             .collect();
         let last = same.last()?;
-        let helped = same.iter().filter(|record| record.state == FixState::Fixed).count();
+        let helped = same.iter().filter(|record| record.state() == FixState::Fixed).count();
         Some(phrase!(
             "This fix has helped {} of {} times on this object. Last time, on {}: {}",
             helped,
@@ -131,7 +140,7 @@ impl<'a> Incident<'a> {
                 || self
                     .earlier()
                     .filter(is_alike)
-                    .any(|it| it.is_attempt() || it.state == FixState::Rejected))
+                    .any(|it| it.is_attempt() || it.state() == FixState::Rejected))
     }
 
     fn why_ruled_out_by(&self, proposal: &Proposed, is_final: impl Fn(&FixRecord) -> bool) -> Option<NoFix> {
@@ -139,7 +148,7 @@ impl<'a> Incident<'a> {
         let mut open = self.all_plans.iter().filter(|plan| !plan.record.has_ended());
         if same().any(is_final) {
             Some(NoFix::TurnedDown)
-        } else if same().filter(|record| record.state == FixState::Expired).count() >= MAX_EXPIRED {
+        } else if same().filter(|record| record.state() == FixState::Expired).count() >= MAX_EXPIRED {
             Some(NoFix::Expired)
         } else if open.any(|plan| plan.record.proposal.is_same(proposal)) {
             Some(NoFix::AlreadyOpen)
@@ -151,7 +160,7 @@ impl<'a> Incident<'a> {
     /// Returns how often the steps of a runbook have been applied, or None if they are ruled out.
     /// Unlike a proposal of the rules, a runbook may run again after it has not helped.
     pub(crate) fn runbook_attempts(&self, proposal: &Proposed) -> Option<usize> {
-        let is_final = |record: &FixRecord| match record.state {
+        let is_final = |record: &FixRecord| match record.state() {
             FixState::Failed => record.is_reverted(),
             FixState::Fixed => self.finding().is_none(),
             _ => is_turned_down(record),
@@ -179,5 +188,5 @@ impl<'a> Incident<'a> {
 
 fn is_turned_down(record: &FixRecord) -> bool {
     use FixState::{Failed, Inconclusive, Refused, Rejected, Undone};
-    matches!(record.state, Rejected | Refused | Failed | Inconclusive | Undone) && record.proposal.undoes.is_none()
+    matches!(record.state(), Rejected | Refused | Failed | Inconclusive | Undone) && record.proposal.undoes.is_none()
 }

@@ -2,7 +2,7 @@
 
 use super::Remarks;
 use crate::{
-    fixes::{FixRecord, Plan, incident::Incident},
+    fixes::{FixRecord, incident::Incident},
     formats::text::typed_line,
     masking::cut,
 };
@@ -83,18 +83,30 @@ impl Remarks {
 
 impl Incident<'_> {
     /// Returns the opinions on all plans with the change of a fix. So a fix that is planned again
-    /// keeps them, even if the run is deleted.
+    /// keeps them, even if the run is deleted. An objection also covers each fix that includes the
+    /// change, and outlasts a join of its incident.
     pub(super) fn opinions_on(&self, record: &FixRecord) -> Vec<Opinion> {
-        let is_alike = |plan: &&Plan| {
-            let other = &plan.record;
-            let has_same_change = || other.fix().zip(record.fix()).is_some_and(|(a, b)| a.is_same_change(b));
-            other.incident.uid == record.incident.uid && (other.proposal.is_same(&record.proposal) || has_same_change())
-        };
         let mut found = Vec::new();
-        for plan in self.plans().filter(is_alike) {
+        for plan in self
+            .all_plans
+            .iter()
+            .filter(|it| it.object.namespace() == self.namespace)
+        {
+            let (other, is_own) = (&plan.record, plan.record.incident.uid == record.incident.uid);
             let of_runs = self.opinions.iter().filter(|(name, _)| name == plan.object.name());
-            found.extend(of_runs.map(|(_, opinion)| opinion.clone()));
-            found.extend(plan.record.remarks.opinions.iter().cloned());
+            let mut opinions = of_runs
+                .map(|(_, opinion)| opinion)
+                .chain(&other.remarks.opinions)
+                .peekable();
+            if opinions.peek().is_none() || !(is_own || self.is_recent(other)) {
+                continue;
+            }
+            let fixes = other.fix().zip(record.fix());
+            if is_own && (other.proposal.is_same(&record.proposal) || fixes.is_some_and(|(a, b)| a.is_same_change(b))) {
+                found.extend(opinions.cloned());
+            } else if fixes.is_some_and(|(a, b)| a.shares_change(b)) {
+                found.extend(opinions.filter(|it| it.public.stance == Stance::Opposes).cloned());
+            }
         }
         found
     }

@@ -5,7 +5,6 @@ use crate::{
     fixes::{FixRecord, FixState, StepKind, incident::Incident, parts},
     formats::text::clean,
     incidents::{status::outage, triage},
-    storage::object::uid,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -32,7 +31,13 @@ impl Incident<'_> {
         if !record.is_before_start() {
             return record;
         }
-        let mut found = self.notes(&record);
+        let mut found: Vec<_> = self.overruled_stop(&record).into_iter().collect();
+        found.extend(
+            self.issue
+                .into_iter()
+                .chain(self.joined(&record.incident))
+                .flat_map(|it| self.notes_of(it)),
+        );
         if let Some(observed) = self.observed {
             let start = self.start_of_problem(&record);
             found.extend(observed.remarks(&record, self.finding(), start));
@@ -52,19 +57,6 @@ impl Incident<'_> {
         since.map_or(began_at, |since| since.min(began_at))
     }
 
-    /// People discuss a shared change on its own incident, and not on those of its parts.
-    fn notes(&self, record: &FixRecord) -> Vec<Remark> {
-        let root_uid = parts::root_uid(&record.incident);
-        let root = self
-            .open_issues
-            .iter()
-            .copied()
-            .find(|issue| Some(uid(*issue)) == root_uid);
-        root.or(self.issue)
-            .map(|issue| self.notes_of(issue))
-            .unwrap_or_default()
-    }
-
     fn notes_of(&self, issue: &Issue) -> Vec<Remark> {
         // An incident of several namespaces is only for the readers of the whole cluster.
         let namespace = if issue.namespace() == self.namespace {
@@ -74,14 +66,15 @@ impl Incident<'_> {
         };
         let latest = triage::comments(issue).into_iter().rev().take(MAX_COMMENTS);
         latest
-            .map(|comment| Remark {
-                id: format!("comment {} {} {}", comment.at, comment.by, comment.text),
-                kind: RemarkKind::Note,
-                object: ResourceRef::new(INCIDENT_KIND, namespace, issue.name()),
-                source: phrase!("Note by {} on the incident", clean(&comment.by)),
-                quote: clean(&comment.text),
-                quotes_config_map: false,
-                time: moment::parse(&comment.at),
+            .map(|comment| {
+                let id = format!("comment {} {} {}", comment.at, comment.by, comment.text);
+                let object = ResourceRef::new(INCIDENT_KIND, namespace, issue.name());
+                let source = phrase!("Note by {} on the incident", clean(&comment.by));
+                Remark {
+                    quote: clean(&comment.text),
+                    time: moment::parse(&comment.at),
+                    ..Remark::new(id, RemarkKind::Note, object, source)
+                }
             })
             .collect()
     }
@@ -132,7 +125,7 @@ impl FixRecord {
 
     fn can_ask_again(&self) -> bool {
         let is_rejected = self.evaluation().is_some_and(|votes| votes.is_rejected());
-        self.is_before_start() && !is_rejected && self.state != FixState::WaitingForMerge
+        self.is_before_start() && !is_rejected && self.state() != FixState::WaitingForMerge
     }
 
     /// Tells why no policy and no mode may approve the fix.
@@ -143,7 +136,7 @@ impl FixRecord {
         if self.remarks.has_stance(Stance::Opposes) {
             return Some(objection_needs_votes());
         }
-        (!self.remarks.is_empty() || self.remarks.has_stance(Stance::Suggests)).then(remarks_need_person)
+        (self.remarks.need_person() || self.remarks.has_stance(Stance::Suggests)).then(remarks_need_person)
     }
 
     pub(crate) fn why_asked_again(&self) -> Option<Phrase> {

@@ -54,7 +54,7 @@ impl QuoteRights {
 
     fn allow(&self, remark: &StoredRemark) -> bool {
         // A kind of a later release can quote a log, too.
-        let quotes_log = !matches!(remark.kind, RemarkKind::Note | RemarkKind::Event);
+        let quotes_log = !matches!(remark.kind, RemarkKind::Note | RemarkKind::Deploy | RemarkKind::Event);
         let namespace = &remark.object.namespace;
         (!quotes_log || self.logs.contains(namespace))
             && (!remark.quotes_config_map || self.config_maps.contains(namespace))
@@ -72,7 +72,17 @@ impl Remarks {
         remarks
     }
 
-    /// Returns the number of the remarks that are not shown.
+    pub fn further(&self, scope: &Scope, rights: &QuoteRights) -> Vec<FixRemark> {
+        let further = self.folded.iter().filter(|it| !it.is_routine);
+        further.map(|remark| show(remark, scope, rights)).collect()
+    }
+
+    pub fn routine(&self, scope: &Scope, rights: &QuoteRights) -> Vec<FixRemark> {
+        let routine = self.folded.iter().filter(|it| it.is_routine);
+        routine.map(|remark| show(remark, scope, rights)).collect()
+    }
+
+    /// Returns the number of the remarks that are neither shown nor routine.
     pub fn more(&self) -> usize {
         self.count.saturating_sub(self.shown.len())
     }
@@ -179,6 +189,6 @@ fn outside(kind: RemarkKind) -> Phrase {
         RemarkKind::Job => phrase!("A Job outside your namespaces"),
         RemarkKind::InitContainer => phrase!("An init container outside your namespaces"),
         RemarkKind::Log => phrase!("A log line outside your namespaces"),
-        RemarkKind::Model | RemarkKind::Other => phrase!("A remark outside your namespaces"),
+        RemarkKind::Model | RemarkKind::Deploy | RemarkKind::Other => phrase!("A remark outside your namespaces"),
     }
 }

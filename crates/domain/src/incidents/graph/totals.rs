@@ -33,7 +33,10 @@ pub(super) fn add(
 
 /// A recovery is noticed later than it is dated, so the last seconds of an open outage must wait.
 fn is_during(outage: &Outage, time: Timestamp, now: Timestamp) -> bool {
-    let has_served = outage.served.iter().any(|(from, until)| (*from..*until).contains(&time));
+    let has_served = outage
+        .served
+        .iter()
+        .any(|(from, until)| (*from..*until).contains(&time));
     let is_before_end = match outage.ended_at {
         Some(end) => time < end,
         None => now.duration_since(time) > MAX_RECOVERY_LAG,

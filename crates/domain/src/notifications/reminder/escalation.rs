@@ -175,8 +175,8 @@ pub(crate) fn advance(
 fn pause(escalation: &mut Escalation, issue: &Issue, inputs: &Inputs<'_>) -> Option<Outcome> {
     let now = inputs.now;
     let fixes = Vec::from_iter(inputs.plans.iter().filter_map(|plan| fixes::outline(plan)));
-    let has_fix = |state| fixes.iter().any(|fix| fix.state == state);
-    let approved = fixes.iter().filter(|fix| fix.state == FixState::Approved);
+    let has_fix = |state| fixes.iter().any(|fix| fix.state() == state);
+    let approved = fixes.iter().filter(|fix| fix.state() == FixState::Approved);
     let due = approved.filter_map(|fix| Some(duration::later(fix.steps.last()?.at, MAX_WAIT_FOR_START)));
     let due = due.max().filter(|due| now < *due);
     if due.is_some() || has_fix(FixState::Applying) || has_fix(FixState::Verifying) || outage(issue).ended_at.is_some()

@@ -68,8 +68,11 @@ impl Briefing {
             shown.push(remark);
         }
         let effects = record.fix().into_iter().flat_map(view::effects);
+        let mut lines = remarks::lines(&shown, record.remarks.more() + opinions.saturating_sub(MAX_OPINIONS));
+        let routine = record.remarks.routine(scope, &rights).len();
+        lines.extend((routine > 0).then(|| format!("Routine, also seen with good deploys: {routine}")));
         Self {
-            remarks: remarks::lines(&shown, record.remarks.more() + opinions.saturating_sub(MAX_OPINIONS)),
+            remarks: lines,
             effects: effects
                 .map(|effect| redaction::text(&effect.text, scope).into_owned())
                 .collect(),

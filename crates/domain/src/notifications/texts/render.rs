@@ -24,7 +24,9 @@ use crate::{
         triage,
     },
     notifications::{
-        events::{AFTER_SILENCE, BEYOND_ACKNOWLEDGEMENT, BEYOND_SILENCE, Incident, NEW_REMARK, Request, findings},
+        events::{
+            AFTER_SILENCE, BEYOND_ACKNOWLEDGEMENT, BEYOND_SILENCE, Incident, NEW_REMARK, REJECTION, Request, findings,
+        },
         record::{Entry, notes, page_key::PageKey},
         reminder::reminders,
         routing::route::Route,
@@ -91,6 +93,7 @@ pub(crate) fn headline(entry: &Entry) -> &'static str {
         EventKind::Escalated => "Incident escalated",
         EventKind::SlaWarning => "SLA at risk",
         EventKind::SlaBreached => "SLA breached",
+        EventKind::Commented if entry.subject.starts_with(REJECTION) => "Fix rejected",
         EventKind::Commented => findings::headline(entry).unwrap_or("Note on incident"),
         EventKind::Corrected => "Incident corrected",
         EventKind::CauseFound => "Cause found",
@@ -382,6 +385,10 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
         },
         E::CauseFound => Some("An incident of this alert has merged into the incident of its cause.".into()),
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
+        E::Commented if let Some(name) = entry.subject.strip_prefix(REJECTION) => {
+            let fix = fixes::outline(incident.plans.iter().find(|plan| plan.name() == name)?)?;
+            Some(format!("{}. {}", fix.title(), fix.message))
+        }
         E::Commented => {
             findings::text(&incident.findings, &entry.subject).or_else(|| notes::text(issue, &entry.subject))
         }

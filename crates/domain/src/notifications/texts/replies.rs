@@ -101,7 +101,7 @@ impl ButtonTarget {
 impl ShownFix {
     pub fn of(plan: &Plan, sends_model_words: bool) -> Result<Self, NoVote> {
         let record = &plan.record;
-        let is_waiting = plan.is_intact && record.state == FixState::WaitingForApproval;
+        let is_waiting = plan.is_intact && record.state() == FixState::WaitingForApproval;
         let (true, Some(approval), Some(fix), Some(shown)) =
             (is_waiting, &record.approval, record.fix(), view::approval_diff(record))
         else {

@@ -90,6 +90,7 @@ fn with<T>(issue: &Issue, minutes: i64, decide: impl FnOnce(Incident<'_>) -> T) 
         issue: Some(issue),
         all_plans: &[],
         open_issues: &[],
+        merged_issues: &[],
         runbooks: &[],
         aiops: None,
         is_silenced: false,
@@ -127,7 +128,7 @@ fn check(record: &mut FixRecord, issue: &Issue, minutes: RangeInclusive<i64>) ->
         let now = noon() + SignedDuration::from_secs(half_minutes * 30);
         let observed = Some(&observed(issue, now));
         with(issue, 0, |incident| {
-            if record.state == FixState::Verifying {
+            if record.state() == FixState::Verifying {
                 Incident {
                     observed,
                     now,
@@ -137,7 +138,7 @@ fn check(record: &mut FixRecord, issue: &Issue, minutes: RangeInclusive<i64>) ->
             }
         });
     }
-    record.state
+    record.state()
 }
 
 /// Stores the changes in the incident, and returns its first report.
@@ -242,7 +243,7 @@ fn rollback_always_needs_a_person() {
                 "The alert began 4 min after a rollout that changed the image. The change is suspected by its time";
             assert!(record.proposal.reason.starts_with(reason), "{record:?}");
             assert_eq!(
-                (record.state, record.unsupported_since),
+                (record.state(), record.unsupported_since),
                 (FixState::WaitingForApproval, None)
             );
             assert!(!record.approval.unwrap().terms.allows_automatic);
@@ -267,7 +268,7 @@ fn ended_alert_has_no_proposal() {
     let plan = with(&alerted(None), 0, |incident| proposed(&incident));
     with(&alerted(Some(0)), 1, |incident| {
         assert_eq!(incident.next_proposals().unwrap_or_default(), []);
-        assert_eq!(waiting::next(&plan, &incident).state, FixState::Withdrawn);
+        assert_eq!(waiting::next(&plan, &incident).state(), FixState::Withdrawn);
     });
 }
 
@@ -330,7 +331,7 @@ fn recovered_signals_prove_despite_silence() {
             }
             let (now, observed) = (observed.time, Some(&observed));
             with(&issue, 0, |incident| {
-                if record.state == FixState::Verifying {
+                if record.state() == FixState::Verifying {
                     Incident {
                         observed,
                         now,
@@ -340,7 +341,7 @@ fn recovered_signals_prove_despite_silence() {
                 }
             });
         }
-        assert_eq!(record.state, expected, "{before} -> {after}: {}", record.message);
+        assert_eq!(record.state(), expected, "{before} -> {after}: {}", record.message);
     }
 }
 
@@ -380,7 +381,8 @@ fn only_proven_restart_is_offered_again() {
         ("RestartDeployment", FixState::Failed, false),
         ("RollbackDeployment", FixState::Fixed, false),
     ] {
-        (record.proposal.actions[0].action, record.state) = (action.into(), state);
+        record.proposal.actions[0].action = action.into();
+        fixtures::force_state(&mut record, state);
         let offered = opsdeck_domain::fixes::earlier::proven_restart(&issue, &earlier, [&record].into_iter());
         assert_eq!(offered.is_some(), is_offered, "{action} {state:?}");
     }

@@ -71,7 +71,7 @@ fn containment_is_never_automatic() {
 
 #[test]
 fn containment_ends_after_soak_time() {
-    assert_eq!(stopped_for(1).state, FixState::Verifying);
+    assert_eq!(stopped_for(1).state(), FixState::Verifying);
     assert!(stopped_for(2).is_contained());
 }
 
@@ -121,7 +121,7 @@ fn repair_of_stopped_workload_stays() {
     let repair = with(Contained, Some(0), 0, Some(stopped_for(2)), |it| {
         checked(record(Origin::Manifest), &Progress::Done, &it)
     });
-    assert_eq!((repair.state, repair.has_contained), (FixState::Inconclusive, false));
+    assert_eq!((repair.state(), repair.has_contained), (FixState::Inconclusive, false));
 }
 
 #[test]

@@ -200,6 +200,7 @@ fn proven_fix_ends_incident_and_containment() {
     let mut proven = record(Origin::Rules);
     proven.change = Some(Execution::new(fix(Risk::Low)));
     proven.finish_operation(None, noon());
+    opsdeck_testkit::fixtures::force_state(&mut proven, FixState::Fixed);
     proven.end(FixState::Fixed, "", noon());
     let mut writes = with_incident(&[], |incident| {
         mirror::issue_writes(&Incident {

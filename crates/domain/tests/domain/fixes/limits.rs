@@ -41,6 +41,7 @@ fn deleted_plan_prevents_automatic_approval() {
 fn outage_does_not_end_waiting_undo() {
     with_incident(&[], |incident| {
         let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        opsdeck_testkit::fixtures::force_state(&mut record, FixState::Undoing);
         record.set_state(FixState::Undoing, "");
         let mut seconds = (0..=30).chain(5000..6000);
         let ended = seconds.find(|second| {
@@ -71,7 +72,7 @@ fn unreadable_kind_ends_proof_in_time() {
             later.check_proof(&mut record, Some(&Progress::Done));
             record.has_ended()
         });
-        assert_eq!((ended, record.state), (Some(300), FixState::Inconclusive));
+        assert_eq!((ended, record.state()), (Some(300), FixState::Inconclusive));
     });
 }
 
@@ -80,7 +81,7 @@ fn third_unfinished_dry_run_refuses_fix() {
     let records = std::iter::successors(Some(record(Origin::Manifest)), |record| {
         Some(waiting::before_dry_run(record, noon()))
     });
-    let states: Vec<_> = records.skip(3).take(2).map(|record| record.state).collect();
+    let states: Vec<_> = records.skip(3).take(2).map(|record| record.state()).collect();
     assert_eq!(states, [FixState::Preparing, FixState::Refused]);
 }
 

@@ -94,10 +94,7 @@ fn runbook_needs_person_in_mode_auto() {
         let proposal = incident.next_proposals().unwrap().remove(0);
         assert_eq!(proposal.reason, "Steps of the runbook restart.");
         assert_eq!(proposal.steps_of.as_deref(), Some("restart"));
-        let record = FixRecord {
-            proposal,
-            ..record(Origin::Rules)
-        };
+        let record = FixRecord::new(record(Origin::Rules).incident, proposal, noon());
         waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &incident)
     });
     assert!(!waits.approval.as_ref().unwrap().terms.allows_automatic);
@@ -191,5 +188,5 @@ fn reported_incident_gets_no_configuration_diff() {
     let record = with_runbooks(&[], &[], |it| {
         waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &it)
     });
-    assert_eq!((record.state, record.fix()), (FixState::Refused, None));
+    assert_eq!((record.state(), record.fix()), (FixState::Refused, None));
 }

@@ -27,13 +27,13 @@ fn indirect_revert_waits_for_its_effect() {
     let mut revert = opened();
     revert.proposal.revert = Some(Default::default());
     let synced = |is_direct| next(&revert, Some(Review::Synced { is_direct }), IssueState::Detected, 0);
-    assert_eq!(synced(true).state, FixState::Verifying);
+    assert_eq!(synced(true).state(), FixState::Verifying);
     for (state, minutes, expected) in [
         (IssueState::Detected, 9, FixState::WaitingForMerge),
         (IssueState::Detected, 10, FixState::Verifying),
         (IssueState::Resolved, 1, FixState::Verifying),
     ] {
-        assert_eq!(next(&synced(false), None, state, minutes).state, expected);
+        assert_eq!(next(&synced(false), None, state, minutes).state(), expected);
     }
 }
 

@@ -83,7 +83,7 @@ fn only_first_objection_voids_votes() {
     with_incident(&[], |incident| {
         let given = approved(fix(Risk::Low), &incident).record;
         let mut record = after(opinion("one", Opposes), &given, &incident);
-        assert_eq!(record.state, FixState::WaitingForApproval);
+        assert_eq!(record.state(), FixState::WaitingForApproval);
         assert!(record.message.contains("advises against"), "{}", record.message);
         assert_eq!(after(opinion("one", Opposes), &record, &incident), record);
 
@@ -91,7 +91,7 @@ fn only_first_objection_voids_votes() {
         assert!(approval.votes.is_empty() && approval.hash != before.hash);
         approval.votes = before.votes;
         assert_eq!(
-            after(opinion("two", Opposes), &record, &incident).state,
+            after(opinion("two", Opposes), &record, &incident).state(),
             FixState::Applying
         );
     });
@@ -104,7 +104,7 @@ fn objection_keeps_started_fix() {
         started.set_sending(true);
         let record = after(opinion("one", Opposes), &started, &incident);
         assert_eq!(quotes(&record.remarks), [WORDS]);
-        assert_eq!((record.state, record.approval), (started.state, started.approval));
+        assert_eq!((record.state(), record.approval), (started.state(), started.approval));
     });
 }
 
@@ -116,11 +116,11 @@ fn objection_stops_automatic_approval_despite_support() {
         |incident| {
             let waiting = of_rules(fix(Risk::Low), incident);
             let automatic = after(opinion("one", Supports), &waiting, incident);
-            assert_eq!(automatic.state, FixState::Applying);
+            assert_eq!(automatic.state(), FixState::Applying);
             for record in [waiting, automatic] {
                 let opposed = after(opinion("two", Opposes), &record, incident);
                 assert_eq!(
-                    after(opinion("three", Supports), &opposed, incident).state,
+                    after(opinion("three", Supports), &opposed, incident).state(),
                     FixState::WaitingForApproval
                 );
             }
@@ -136,7 +136,7 @@ fn support_approves_and_removes_nothing() {
         let record = after(opinion("one", Supports), &before, &incident);
         assert_eq!(quotes(&record.remarks), [WORDS, "line"]);
         assert_eq!(
-            (record.state, record.approval.unwrap().votes.len()),
+            (record.state(), record.approval.unwrap().votes.len()),
             (FixState::WaitingForApproval, 0)
         );
     });

@@ -140,12 +140,12 @@ fn pull_request_lasts_until_outage_ends() {
                 FixState::Withdrawn
             };
             assert_eq!(
-                pull_request::next(&opened, Some(review), None, incident).state,
+                pull_request::next(&opened, Some(review), None, incident).state(),
                 expected,
                 "case {number}"
             );
             let synced = pull_request::next(&opened, Some(Review::Synced { is_direct: true }), None, incident);
-            assert_eq!(synced.state, FixState::Verifying, "case {number}");
+            assert_eq!(synced.state(), FixState::Verifying, "case {number}");
         });
     }
 }

@@ -63,10 +63,10 @@ fn two_people_complete_quorum() {
         assert!(matches!(with_key, Err(VoteError::NamesakeVoted { .. })));
         let is_refused = |caller| view::fix(&plan, caller).approval.unwrap().vote_refusal.is_some();
         assert_eq!([&renamed, &namesake].map(is_refused), [true, false]);
-        assert_eq!(waiting::next(&plan, &incident).state, FixState::WaitingForApproval);
+        assert_eq!(waiting::next(&plan, &incident).state(), FixState::WaitingForApproval);
 
         let plan = approve(&plan, &namesake).unwrap();
-        assert_eq!(waiting::next(&plan, &incident).state, FixState::Applying);
+        assert_eq!(waiting::next(&plan, &incident).state(), FixState::Applying);
         let json = serde_json::to_string(&*plan.record).unwrap();
         assert_eq!(serde_json::from_str::<FixRecord>(&json).unwrap(), *plan.record);
         let people = mirror::audit_events(&plan).into_iter().map(|change| match change.verb {
@@ -90,7 +90,7 @@ fn slack_user_shares_seat_without_sign_in() {
             let plan = approve(&proposed(mira(), &incident), first).unwrap();
             assert!(matches!(approve(&plan, second), Err(VoteError::AlreadyVoted { .. })));
             let plan = approve(&plan, &person("Bo", "2")).unwrap();
-            assert_eq!(waiting::next(&plan, &incident).state, FixState::Applying);
+            assert_eq!(waiting::next(&plan, &incident).state(), FixState::Applying);
         }
         for proposer in [ana.clone(), Principal::key("ana")] {
             assert_eq!(
@@ -137,6 +137,7 @@ fn agent_replaces_only_undecided_proposals() {
         let (by_agent, by_rules) = (waiting(by_agent), waiting(record(Origin::Rules)));
         let by_person = proposed(mira(), &incident);
         let mut ended = FixRecord::clone(&by_person.record);
+        fixtures::force_state(&mut ended, FixState::Expired);
         ended.end(FixState::Expired, "", noon());
         for (plans, is_refused) in [
             (vec![by_rules.clone(), stored(ended, 2)], false),
@@ -194,14 +195,14 @@ fn later_sign_in_rule_discards_keys() {
         let shown = view::fix(&plan, &mira()).approval.unwrap();
         assert_eq!((shown.requires_sign_in, shown.approved_by), (true, Vec::new()));
         // The rule outlasts its policy.
-        assert_eq!(waiting::next(&plan, &lax).state, FixState::WaitingForApproval);
+        assert_eq!(waiting::next(&plan, &lax).state(), FixState::WaitingForApproval);
 
         let key = Principal::key("ci");
         assert_eq!(approve(&plan, &key).unwrap_err(), VoteError::SignInRequired);
         let rejected = vote(&plan, &key, VoteChoice::Rejected).unwrap();
-        assert_eq!(waiting::next(&rejected, &incident).state, FixState::Rejected);
+        assert_eq!(waiting::next(&rejected, &incident).state(), FixState::Rejected);
         let approved = approve(&plan, &person("Ana", "1")).unwrap();
-        assert_eq!(waiting::next(&approved, &incident).state, FixState::Applying);
+        assert_eq!(waiting::next(&approved, &incident).state(), FixState::Applying);
     });
 }
 
@@ -251,7 +252,7 @@ fn released_record_verifies_and_counts() {
     assert_eq!(serde_json::json!(*plan.record)["steps"][2]["by"], "pay-ines");
     let plan = approve(&plan, &person("Ana", "1")).unwrap();
     with_incident(&[], |incident| {
-        assert_eq!(waiting::next(&plan, &incident).state, FixState::Applying)
+        assert_eq!(waiting::next(&plan, &incident).state(), FixState::Applying)
     });
 }
 
@@ -282,7 +283,7 @@ fn proposal_of_key_counts_as_creators() {
             }
             for colleague in [person("Bo", "2"), created_key("ci", &person("Bo", "2"))] {
                 assert_eq!(
-                    waiting::next(&approve(&plan, &colleague).unwrap(), &incident).state,
+                    waiting::next(&approve(&plan, &colleague).unwrap(), &incident).state(),
                     FixState::Applying
                 );
             }
@@ -318,18 +319,18 @@ fn approval_ends_with_its_key() {
         let next = waiting::next(&plan, &incident);
         assert_eq!(approval::held_for_missing_key(&plan.record, &next, |_| false), None);
         let kept = approval::held_for_missing_key(&plan.record, &next, |_| true).unwrap();
-        assert_eq!(kept.state, FixState::WaitingForApproval);
-        assert_eq!(waiting::next(&stored(kept, 1), &incident).state, FixState::Applying);
+        assert_eq!(kept.state(), FixState::WaitingForApproval);
+        assert_eq!(waiting::next(&stored(kept, 1), &incident).state(), FixState::Applying);
         let revoked = stored(revoke(&plan.record, "ci:7f3a").unwrap(), 1);
         assert_eq!(revoked.record.approved_by(), "Bo");
-        assert_eq!(waiting::next(&revoked, &incident).state, FixState::WaitingForApproval);
+        assert_eq!(waiting::next(&revoked, &incident).state(), FixState::WaitingForApproval);
 
         let unseen = Incident {
             observed: None,
             ..incident
         };
         let held = waiting::next(&plan, &unseen);
-        assert_eq!(held.state, FixState::Approved);
-        assert_eq!(revoke(&held, "ci:7f3a").unwrap().state, FixState::Withdrawn);
+        assert_eq!(held.state(), FixState::Approved);
+        assert_eq!(revoke(&held, "ci:7f3a").unwrap().state(), FixState::Withdrawn);
     });
 }

@@ -154,7 +154,7 @@ fn encrypted_fix_opens_whole() {
     let plan: RemediationPlan = object("fix");
     let record = Signer::new(KEY).verify(&plan).unwrap();
     assert_whole(&object("fix-decrypted"), &record);
-    assert_eq!(record.state, FixState::Undoing);
+    assert_eq!(record.state(), FixState::Undoing);
     // Votes count only for this hash.
     let approved = &record.approval.as_ref().unwrap().hash;
     assert!(record.fix().unwrap().hash().starts_with(approved));

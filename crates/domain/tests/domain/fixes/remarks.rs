@@ -35,13 +35,14 @@ use serde_json::json;
 
 pub(crate) fn remark(kind: RemarkKind, text: &str) -> Remark {
     Remark {
-        id: text.into(),
-        kind,
-        object: ResourceRef::new("Deployment", "shop", "checkout"),
-        source: "Source".into(),
         quote: text.into(),
-        quotes_config_map: false,
         time: Some(noon()),
+        ..Remark::new(
+            text.into(),
+            kind,
+            ResourceRef::new("Deployment", "shop", "checkout"),
+            "Source".into(),
+        )
     }
 }
 
@@ -154,14 +155,14 @@ fn note_voids_votes_once() {
         let before = record.approval.clone().unwrap();
         record.add_remarks(&[remark(Note, "first")], "shop", noon());
         let mut record = next(&record, &incident);
-        assert_eq!(record.state, FixState::WaitingForApproval);
+        assert_eq!(record.state(), FixState::WaitingForApproval);
         assert!(record.message.contains("added a note"), "{}", record.message);
         let approval = record.approval.as_mut().unwrap();
         assert!(approval.votes.is_empty() && approval.hash != before.hash);
 
         approval.votes = before.votes;
         record.add_remarks(&[remark(Note, "second")], "shop", noon());
-        assert_eq!(next(&record, &incident).state, FixState::Applying);
+        assert_eq!(next(&record, &incident).state(), FixState::Applying);
     });
 }
 
@@ -199,7 +200,7 @@ fn other_remarks_keep_votes() {
         {
             let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
             record.add_remarks(&[found], "shop", noon());
-            assert_eq!(next(&record, &incident).state, FixState::Applying);
+            assert_eq!(next(&record, &incident).state(), FixState::Applying);
         }
     });
 }
@@ -227,11 +228,11 @@ fn any_remark_stops_automatic_approval() {
         |incident| {
             let waiting = of_rules(fix(Risk::Low), incident);
             let approved = next(&waiting, incident);
-            assert_eq!(approved.state, FixState::Applying);
+            assert_eq!(approved.state(), FixState::Applying);
             for mut record in [waiting, approved] {
                 record.add_remarks(&[foreign(Log)], "shop", noon());
                 let record = next(&record, incident);
-                assert_eq!(record.state, FixState::WaitingForApproval);
+                assert_eq!(record.state(), FixState::WaitingForApproval);
                 assert!(record.message.contains("has remarks"), "{}", record.message);
             }
         },
@@ -251,7 +252,7 @@ fn missing_diagnosis_stops_automatic_approval() {
                 ..*incident
             };
             assert_eq!(
-                next(&of_rules(fix(Risk::Low), incident), &blind).state,
+                next(&of_rules(fix(Risk::Low), incident), &blind).state(),
                 FixState::WaitingForApproval
             );
         },

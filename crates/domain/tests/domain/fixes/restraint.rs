@@ -105,7 +105,7 @@ fn repair_withdraws_all_but_undo() {
             let mut record = waiting::prepared(&record(origin), Ok(fix(Risk::Low)), "a".into(), incident);
             (record.proposed_at, record.proposal.undoes) = (ago(minutes_ago), is_undo.then(String::new));
             let next = waiting::next(&stored(record, 1), incident);
-            assert_eq!(next.state == FixState::Withdrawn, is_withdrawn);
+            assert_eq!(next.state() == FixState::Withdrawn, is_withdrawn);
             assert_eq!(next.message.contains("watches that repair"), is_withdrawn);
         }
         let mut finding = incident.finding().unwrap().clone();
@@ -140,7 +140,7 @@ fn only_requests_switch_authentication_off() {
         };
         with_incident(&[], |incident| {
             assert_eq!(
-                waiting::prepared(&record, Ok(fix.clone()), "a".into(), &incident).state,
+                waiting::prepared(&record, Ok(fix.clone()), "a".into(), &incident).state(),
                 state
             )
         });
@@ -269,9 +269,9 @@ fn hold_withdraws_only_plan_of_rules() {
             let record = waiting::prepared(&record(origin), Ok(fix(Risk::Low)), "a".into(), incident);
             waiting::next(&stored(record, 1), incident)
         });
-        assert_eq!(of_rules.state, FixState::Withdrawn);
+        assert_eq!(of_rules.state(), FixState::Withdrawn);
         assert!(of_rules.message.contains("unsaved data"), "{}", of_rules.message);
-        assert_eq!(of_person.state, FixState::WaitingForApproval);
+        assert_eq!(of_person.state(), FixState::WaitingForApproval);
     });
 }
 

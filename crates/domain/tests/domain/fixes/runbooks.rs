@@ -29,7 +29,7 @@ fn only_proven_fix_without_credentials_is_saved() {
     ] {
         let params = [("field", field), ("value", "\"fast\"")].map(|(name, value)| (name.into(), value.into()));
         let mut record = record(Origin::Rules);
-        record.state = state;
+        opsdeck_testkit::fixtures::force_state(&mut record, state);
         record.change = Some(Execution::new(fix(Risk::Low)));
         record.proposal.actions = vec![Action {
             action: ActionType::RevertField,

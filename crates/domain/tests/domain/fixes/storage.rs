@@ -72,6 +72,7 @@ fn released_values_are_encrypted_and_kept() {
         let rename = change_of_variables(("DB_PASSWORD", "swordfish"), ("NOTE", "swordfish"));
         let waiting = FixRecord::clone(&approved(rename.clone(), &incident).record);
         let mut ended = waiting.clone();
+        fixtures::force_state(&mut ended, FixState::Refused);
         ended.end(
             FixState::Refused,
             r#"patch: Invalid value: "{\"a\":\"tunafish\"}": no"#,
@@ -85,7 +86,7 @@ fn released_values_are_encrypted_and_kept() {
             let plan = stored(signer().verify(&object).unwrap(), 1);
             assert!(!plan.record.needs_rewrite);
             assert_eq!(plan.record.fix().unwrap().operations, rename.operations);
-            assert!(plan.record.has_ended() || waiting::next(&plan, &incident).state == next);
+            assert!(plan.record.has_ended() || waiting::next(&plan, &incident).state() == next);
             let shown = json!([object, view::fix(&plan, &mira()), mirror::request(&plan)]);
             let all = format!(
                 "{shown} {:?} {:?}",
@@ -93,7 +94,7 @@ fn released_values_are_encrypted_and_kept() {
                 mirror::plan_write(&plan)
             );
             assert!(!all.contains("swordfish") && !all.contains("tunafish"), "{all}");
-            assert_eq!(signature::unverified(&object).unwrap().state, record.state);
+            assert_eq!(signature::unverified(&object).unwrap().state(), record.state());
             // That release would apply the outline.
             let accepted = released_signature(&object, object.annotation(FIX).unwrap());
             assert_ne!(object.annotation(SIGNATURE).unwrap(), accepted);
@@ -147,6 +148,7 @@ fn largest_fix_has_room_for_undo() {
             vote.details.insert("reason".into(), "🧊".repeat(4096));
         }
         record.finish_operation(None, noon());
+        fixtures::force_state(&mut record, FixState::Undoing);
         record.set_state(FixState::Undoing, "x".repeat(300_000));
         record.undo = Some(Execution::new(undo.clone()));
         let plan = written(&signed(&json!(super::record(Origin::Rules))), &record);
@@ -165,7 +167,7 @@ fn oversized_hand_made_plan_is_refused() {
         (plan.metadata.uid, plan.metadata.generation) = (Some("a".into()), Some(1));
         plan.spec.actions = vec![action(ActionType::RestartDeployment, &[("note", &plan.spec.strategy)])];
         let adopted = written(&plan, &incident.adopt(&plan).unwrap());
-        assert_eq!(signer().verify(&adopted).unwrap().state, FixState::Refused);
+        assert_eq!(signer().verify(&adopted).unwrap().state(), FixState::Refused);
     });
 }
 

@@ -15,10 +15,7 @@ use serde_json::{Value, json};
 fn proposed(suggested: Value, incident: &Incident<'_>) -> Result<FixRecord, Invalid> {
     let suggested: SuggestedFix = serde_json::from_value(suggested).unwrap();
     let proposal = proposal::by_model(&suggested, "large", "mark", &mira(), incident)?;
-    Ok(FixRecord {
-        proposal,
-        ..record(Origin::Rules)
-    })
+    Ok(FixRecord::new(record(Origin::Rules).incident, proposal, noon()))
 }
 
 fn suspension(namespace: &str) -> Value {
@@ -71,7 +68,7 @@ fn held_remedy_is_refused() {
         ] {
             let record = proposed(suggested, incident).unwrap();
             assert_eq!(
-                waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), incident).state,
+                waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), incident).state(),
                 state
             );
         }
@@ -95,6 +92,7 @@ fn prepared_fix_keeps_its_value_hidden() {
         let shown = json!([choice.summary, view::fix(&stored(chosen, 2), &mira())]);
         assert!(!shown.to_string().contains("zebra"), "{shown}");
 
+        opsdeck_testkit::fixtures::force_state(&mut of_rules, FixState::Rejected);
         of_rules.end(FixState::Rejected, "", noon());
         assert!(proposed(suggested, &with_plans(&[stored(of_rules, 1)], &incident)).is_err());
     });
@@ -113,7 +111,7 @@ fn annotated_target_is_refused() {
         };
         let record = proposed(suspension("shop"), &incident).unwrap();
         let record = waiting::prepared(&record, Ok(fix(Risk::Low)), "a".into(), &incident);
-        assert_eq!(record.state, FixState::Refused);
+        assert_eq!(record.state(), FixState::Refused);
         assert!(record.message.contains("opsdeck.io/hold"), "{}", record.message);
     });
 }

@@ -373,7 +373,7 @@ fn tenant_cannot_choose_a_node() {
             assert_eq!(incident.adopt(&plan).is_some(), expected);
             // An earlier release has stored such fixes.
             let waiting = waiting::prepared(&case.record, Ok(case.fix()), "a".into(), incident);
-            let state = waiting::next(&stored(waiting, 1), incident).state;
+            let state = waiting::next(&stored(waiting, 1), incident).state();
             assert_eq!(state == FixState::Withdrawn, !expected);
         });
     }

@@ -91,7 +91,7 @@ fn postmortem_names_approvers_and_undo() {
             .as_mut()
             .unwrap()
             .started_at
-            .take_if(|_| record.state == FixState::Withdrawn);
+            .take_if(|_| record.state() == FixState::Withdrawn);
         let facts = Facts {
             events: Vec::new(),
             cluster: "prod",
@@ -125,6 +125,7 @@ fn postmortem_names_approvers_and_undo() {
         );
 
         record.change.as_mut().unwrap().results.push(None);
+        fixtures::force_state(&mut record, FixState::Fixed);
         record.end(FixState::Fixed, "It has helped.", noon());
         let fixed = content(&record);
         assert_eq!(
@@ -159,6 +160,7 @@ fn pull_request_withdraws_the_request() {
         let mut record = waiting::prepared(&record(Origin::Manifest), Ok(fix(Risk::Low)), "a".into(), &incident);
         assert!(!item(&record).withdrawn);
         record.add_pull_request(opened_at_noon(), &mira(), noon());
+        fixtures::force_state(&mut record, FixState::Fixed);
         record.end(
             FixState::Fixed,
             "It has helped.",

@@ -82,7 +82,7 @@ fn ended_approval_edits_only_open_buttons() {
         FixState::Withdrawn,
     ] {
         let mut record: FixRecord = serde_json::from_str(include_str!("../fixes/released_record.json")).unwrap();
-        record.state = state;
+        fixtures::force_state(&mut record, state);
         let plan = |name| {
             RemediationPlan::clone(
                 &fixtures::plan()
@@ -148,6 +148,7 @@ fn only_applied_fix_has_results() {
             phrases: Default::default(),
         };
         let mut record = FixRecord::new(incident, proposal, noon());
+        fixtures::force_state(&mut record, state);
         record.end(state, "", noon());
         let plan = fixtures::plan()
             .state(PlanState::Failed)

@@ -66,7 +66,7 @@ impl Project for ApprovalRequest {
         item.fix_state = context
             .plan
             .and_then(opsdeck_domain::fixes::outline)
-            .map(|record| record.state);
+            .map(|record| record.state());
         item.issue_title = catalog.issue_title(self, &self.spec.issue_ref.name);
         let is_undecided = item.state == ApprovalState::Pending.as_str() && !item.expired;
         let is_running = item.state == ApprovalState::Approved.as_str()

@@ -25,7 +25,7 @@ pub fn remediation_item(plan: &RemediationPlan) -> RemediationItem {
         attempt: spec.attempt,
         strategy: spec.strategy.clone(),
         state: status.state.to_string(),
-        fix_state: outline.as_ref().map(|record| record.state),
+        fix_state: outline.as_ref().map(|record| record.state()),
         title: outline.as_ref().map(|record| record.title()),
         undoes: outline.and_then(|record| record.proposal.undoes),
         started_at: status.started_at.map(moment::format),

@@ -70,11 +70,11 @@
   twist: Shared
 
 - service: accounts
-  summary: "One push: ConfigMap"
-  layouts: [chart, helm-application]
+  summary: "One push: plain ConfigMap"
+  layouts: [manifest, application]
   title: Let accounts choose its threads
-  bad: [[charts/accounts/values-production.yaml, "config:\n", "config:\n  THREADS: auto\n"]]
-  twist: Shared
+  bad: [[apps/accounts/production/app.yaml, '"4"', auto]]
+  twist: LateRestart
 
 - service: profile
   summary: "One push: ConfigMap"

@@ -63,3 +63,17 @@ fn heartbeat_hides_no_later_line() {
     let remarks = crashed_after(&START, &["tick 1", "412 Pakete umgepackt", "tick 2", ERROR]);
     assert!(remarks.ends_with(": 412 Pakete umgepackt"), "{remarks}");
 }
+
+#[test]
+fn stack_trace_and_kubelet_are_omitted() {
+    for line in [
+        "\tat java.base/java.lang.Thread.run(Thread.java:1583)",
+        "unable to retrieve container logs for containerd://4f2a",
+    ] {
+        assert_eq!(
+            crashed_after(&START, &[line, "listening on :8080", ERROR]),
+            "",
+            "{line}"
+        );
+    }
+}

@@ -40,7 +40,7 @@ fn job_shares_secret_claim_or_host() {
 }
 
 #[test]
-fn only_unchanged_schedule_is_routine() {
+fn only_earlier_schedule_is_folded() {
     let with = |name: &str, cron_job_age: i64| {
         let mut job = job_with_secret("login");
         (job["metadata"]["name"], job["metadata"]["ownerReferences"]) = (name.into(), owner("CronJob", "report"));
