@@ -20,8 +20,8 @@ impl PreparedFix {
     /// Returns whether both fixes write the same value to a field, or make the same other change.
     pub fn shares_change(&self, other: &Self) -> bool {
         let [own, others] = [self, other].map(Self::intervention);
-        // Each fix of a paused Deployment resumes it.
-        let is_choice = |field: &str| !field.contains("emplate.metadata.annotations") && field != "spec.paused";
+        // Each fix of a paused Deployment resumes it, and many restart the pods.
+        let is_choice = |field: &str| !field.contains("restartedAt") && field != "spec.paused";
         let mut writes = own.fields.iter().filter(|(_, field, _)| is_choice(field));
         writes.any(|write| others.fields.contains(write)) || (!own.fields.is_empty() && self.is_same_change(other))
     }

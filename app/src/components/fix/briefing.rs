@@ -22,7 +22,7 @@ pub(crate) struct Remarks<'a> {
 pub(crate) fn briefing(all: Remarks<'_>, effects: &[FixEffect]) -> AnyView {
     let remarks = all.first;
     let others = (all.more > 0).then(|| view! { <li>{folded(tr_format!("and {} more", all.more), all.further)}</li> });
-    let summary = tr_format!("Routine, also seen with good deploys: {}", all.routine.len());
+    let summary = tr_format!("Routine for a deploy: {}", all.routine.len());
     let routine = (!all.routine.is_empty()).then(|| folded(summary, all.routine));
     let remarks = (!remarks.is_empty()).then(|| {
         view! {

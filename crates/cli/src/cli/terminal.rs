@@ -103,7 +103,7 @@ impl Text {
             "Read first: ",
             remarks::lines(remarks, more).iter().map(|line| format!("- {line}")),
         );
-        let folded = (routine > 0).then(|| format!("{routine}, also seen with good deploys. -o json lists them."));
+        let folded = (routine > 0).then(|| format!("{routine}, as usual for a deploy. -o json lists them."));
         self.entry("Routine remarks: ", folded);
         self.entry("It also: ", effects.iter().map(|effect| &effect.text));
     }

@@ -131,8 +131,7 @@ impl Worker<'_> {
             let stored = commits::stored(insight).unwrap_or_default();
             let changes = clues::suspected_changes(issue);
             let is_handled = is_merged(incident) || (pull_request(incident).is_some() && !stored.commits.is_empty());
-            (!is_handled && !stored.explains(onset, changes))
-                .then_some((issue, insight, onset, changes, stored))
+            (!is_handled && !stored.explains(onset, changes)).then_some((issue, insight, onset, changes, stored))
         });
         let Some((issue, insight, onset, changes, stored)) = unexplained else {
             lock(&self.searches.by_incident).remove(key);

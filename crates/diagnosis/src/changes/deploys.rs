@@ -271,18 +271,13 @@ impl Deploys {
         self.iter().rfind(|it| it.includes(change))
     }
 
-    /// Returns None unless the run is a hook, or a deploy has waited for its end.
-    pub(crate) fn of_run(&self, run: &Run) -> Option<&Deploy> {
-        let all = || self.iter().filter(|it| it.namespace == run.resource.namespace);
-        let has_waited = |deploy: &&Deploy| {
-            let first = deploy.writes.first().map(|it| it.time);
-            first.is_some_and(|time| time >= run.started && time.duration_since(run.end()) <= SAME_STEP)
-        };
-        let is_upgrade = |deploy: &&Deploy| {
+    /// Returns the Helm revision that has started a run.
+    pub(crate) fn of_hook(&self, run: &Run) -> Option<&Deploy> {
+        let mut upgrades = self.iter().filter(|it| matches!(it.source, DeploySource::Helm { .. }));
+        upgrades.rfind(|deploy| {
             let has_begun = deploy.start <= run.started && deploy.distance(run.started) <= SAME_STEP;
-            run.is_hook && has_begun && matches!(deploy.source, DeploySource::Helm { .. })
-        };
-        all().rfind(is_upgrade).or_else(|| all().find(has_waited))
+            run.is_hook && has_begun && deploy.namespace == run.resource.namespace
+        })
     }
 
     /// Returns the deploy with which something at a time can have come.

@@ -35,8 +35,11 @@ impl Stamps {
     }
 
     pub(crate) fn mark(&self, changes: &mut [Change]) {
+        let releases: Vec<_> = changes.iter().filter(|it| it.is_of_image()).map(|it| it.time).collect();
         for change in changes {
-            change.is_stamp = self.0.contains(&change.field);
+            // A variable that changes without an image has been edited on purpose.
+            let is_by_pipeline = change.is_of_template_metadata() || releases.contains(&change.time);
+            change.is_stamp = is_by_pipeline && self.0.contains(&change.field);
         }
     }
 }

@@ -14,9 +14,6 @@ use super::{
 };
 use crate::model::ResourceRef;
 
-/// Estimates the memory of a run with its pod template, of a migration, and of a trace.
-const ITEM_BYTES: [usize; 3] = [4000, 1000, 100];
-
 /// The Jobs, migrations and routine of recent deploys, newest first.
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default)]
@@ -83,11 +80,13 @@ impl DeployHistory {
     }
 
     pub fn is_empty(&self) -> bool {
-        self.bytes() == 0
+        self.runs.is_empty() && self.migrations.is_empty() && self.traces.is_empty()
     }
 
     pub fn bytes(&self) -> usize {
-        let [run, migration, trace] = ITEM_BYTES;
-        self.runs.len() * run + self.migrations.len() * migration + self.traces.len() * trace
+        if self.is_empty() {
+            return 0;
+        }
+        serde_json::to_vec(self).map_or(0, |json| json.len())
     }
 }

@@ -29,6 +29,8 @@ use crate::{
 const RETENTION: SignedDuration = SignedDuration::from_hours(24);
 const START_DELAY: SignedDuration = SignedDuration::from_secs(3);
 const MAX_KEPT: usize = 200;
+/// A larger specification is not stored, so that one Job cannot fill the journal.
+const MAX_SPEC_BYTES: usize = 32 * 1024;
 /// The last line of a log often says only "done".
 const QUOTED_LINES: usize = 3;
 
@@ -55,7 +57,7 @@ pub(crate) enum RunState {
     Deleted,
 }
 
-/// Only the specification of the pod is stored.
+/// Only the masked specification of the pod is stored.
 #[derive(Clone, Debug, Deserialize, Serialize)]
 #[serde(from = "Value", into = "Value")]
 enum Object {
@@ -80,7 +82,12 @@ impl From<Value> for Object {
 
 impl From<Object> for Value {
     fn from(object: Object) -> Self {
-        object.spec().map(Json::to_value).unwrap_or_default()
+        let mut spec = object.spec().map(Json::to_value).unwrap_or_default();
+        if spec.to_string().len() > MAX_SPEC_BYTES {
+            return Self::Null;
+        }
+        opsdeck_masking::json_value(&mut spec);
+        spec
     }
 }
 

@@ -19,7 +19,7 @@ use super::{
     runs::{Run, RunState, log_end},
 };
 use crate::model::{
-    prose::wording,
+    prose::stable_wording,
     shares,
     time::{RELEASE_TIME, SAME_STEP, after},
 };
@@ -50,11 +50,17 @@ impl Mark {
     pub(crate) fn of_event(event: &Event) -> Self {
         let name = event.involved_object.name.as_deref().unwrap_or_default();
         let message = event_message(event).replace(name, "");
-        Self::of(("event", reporter(event), &event.type_, &event.reason, wording(&message)))
+        Self::of((
+            "event",
+            reporter(event),
+            &event.type_,
+            &event.reason,
+            stable_wording(&message),
+        ))
     }
 
     pub(crate) fn of_note(place: &str, text: &str) -> Self {
-        Self::of(("note", place, wording(text)))
+        Self::of(("note", place, stable_wording(text)))
     }
 
     /// Returns None without a log, which alone tells whether the run has done anything.
@@ -69,13 +75,16 @@ impl Mark {
 
     /// A wording ignores numbers, but "removed 0 rows" is not like "removed 9000 rows".
     pub(crate) fn of_log(container: &str, log_end: &str) -> Option<Self> {
-        let words = log_end.split_whitespace();
-        let zeros = words.filter(|word| {
-            word.rsplit('=')
-                .next()
-                .is_some_and(|it| it.trim_matches([',', '.']) == "0")
-        });
-        (!log_end.is_empty()).then(|| Self::of(("log", container, wording(log_end), zeros.count())))
+        // A dot, a colon or a hyphen after a digit continues a time or a version.
+        let mut last = ' ';
+        let is_separator = |c: char| {
+            let continues = c.is_alphanumeric() || (".:-".contains(c) && last.is_ascii_digit());
+            last = c;
+            !continues
+        };
+        let words = log_end.split(is_separator);
+        let zeros = words.filter(|word| word.trim_end_matches(['.', ':']) == "0");
+        (!log_end.is_empty()).then(|| Self::of(("log", container, stable_wording(log_end), zeros.count())))
     }
 }
 

@@ -1,6 +1,6 @@
 //! Tells a text for people from a value by its form, in any language.
 
-use std::hash::Hasher as _;
+use std::hash::{DefaultHasher, Hasher};
 
 use fnv::FnvHasher;
 
@@ -77,10 +77,18 @@ pub(crate) fn comment(line: &str) -> Option<&str> {
     Some(text.trim_matches(|c: char| c.is_whitespace() || "#/*".contains(c)))
 }
 
-/// Returns a hash that is equal for texts which differ only in values with a digit. It is the same
-/// in every build, so it can be stored.
+/// Returns a hash that is equal for texts which differ only in values with a digit. The ids of
+/// stored remarks contain it, so with another hasher they would count as new after an upgrade.
 pub(crate) fn wording(text: &str) -> u64 {
-    let mut hasher = FnvHasher::default();
+    hash_wording(text, DefaultHasher::new())
+}
+
+/// Like [`wording`], but the same with every version of Rust, for what is stored for weeks.
+pub(crate) fn stable_wording(text: &str) -> u64 {
+    hash_wording(text, FnvHasher::default())
+}
+
+fn hash_wording(text: &str, mut hasher: impl Hasher) -> u64 {
     for token in text.split(|c: char| c.is_whitespace() || c == '"') {
         if token.contains(|c: char| c.is_ascii_digit()) {
             token

@@ -16,6 +16,7 @@ use crate::{
     changes::{
         deploys::{Deploy, Deploys},
         listing::rollouts,
+        writes::{Write, WriteKind},
     },
     facts::{Cluster, Index, Workload, config::used_config, metadata::created, revisions, runs::Run},
     graph::Relation,
@@ -115,10 +116,17 @@ impl<'r, 'a> Surroundings<'r, 'a> {
             .filter(|deploy| self.undone.iter().any(|it| deploy.includes(it)))
     }
 
-    /// Returns whether a run is known to belong to a deploy before the one with a change.
+    /// Returns whether a run is known to belong to a deploy before the one with a change: as the
+    /// hook of an earlier upgrade, or because the changed object has had another rollout since.
     pub(super) fn is_of_earlier_deploy(&self, run: &Run, change: &Change) -> bool {
-        let deploys = self.deploys().of_run(run).zip(self.deploys().of_change(change));
-        deploys.is_some_and(|(of_run, of_change)| of_run.end() < of_change.start)
+        let Some(own) = self.deploys().of_change(change) else {
+            return false;
+        };
+        let is_later_rollout =
+            |it: &Write| it.object == change.resource && it.kind == WriteKind::Rollout && it.time >= run.started;
+        let mut earlier = self.deploys().iter().filter(|it| it.end() < own.start);
+        self.deploys().of_hook(run).is_some_and(|it| it.end() < own.start)
+            || earlier.any(|deploy| deploy.writes.iter().any(is_later_rollout))
     }
 
     pub(super) fn first_undone(&self) -> Option<&Change> {

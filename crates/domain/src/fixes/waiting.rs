@@ -67,8 +67,10 @@ pub fn prepared(
     let is_by_hand = record.proposal.origin == Origin::Manifest && !is_trusted;
     let is_own = record.proposal.is_by_opsdeck() || record.proposal.suggested_by == Some(Suggester::Model);
     // A withdrawal would come after the proposal of a run or an agent has replaced the waiting one.
+    // Opsdeck would propose a withdrawn fix again, because only the dry run shows each held object.
+    let is_final = !record.proposal.is_by_opsdeck() || result.as_ref().is_ok_and(|it| it.is_held);
     let result = match incident.stop(&record.proposal, result.as_ref().ok()) {
-        Some(reason) if !record.proposal.is_by_opsdeck() => Err(Refusal::new(reason.as_str())),
+        Some(reason) if is_final => Err(Refusal::new(reason.as_str())),
         _ => result,
     };
     let refusal = match result {

@@ -83,10 +83,7 @@ impl From<&Fix> for Briefing {
             remarks.push(format!("… and {} more", fix.more_remarks));
         }
         if !fix.routine_remarks.is_empty() {
-            remarks.push(format!(
-                "Routine, also seen with good deploys: {}",
-                fix.routine_remarks.len()
-            ));
+            remarks.push(format!("Routine for a deploy: {}", fix.routine_remarks.len()));
         }
         let effects = fix.effects.iter().map(|effect| text::short(&effect.text)).collect();
         Self { remarks, effects }

@@ -9,8 +9,16 @@ use crate::{
         deploys::{Deploy, DeploySource},
         listing::rollouts,
         stamps::Stamps,
+        writes::WriteKind,
     },
-    facts::{Workload, config::config_maps, helm, metadata::namespace, migrations, revisions},
+    facts::{
+        Index, Workload,
+        annotations::HOLD_ANNOTATION,
+        config::config_maps,
+        helm,
+        metadata::{annotation, namespace},
+        migrations, revisions,
+    },
     model::{Change, Command, Remedy, ResourceRef, Verb, remark::Remark, text::names},
     remedies::{holds::Review, surroundings::Surroundings},
 };
@@ -84,29 +92,39 @@ fn whole_undo(around: &Surroundings<'_, '_>, crossed: &[&Deploy]) -> Option<Stri
     let migrations = migrations::find(cluster, |it| it == first.namespace);
     let has_migrated = migrations.iter().any(|it| it.time >= around.since.min(first.start));
     let rollbacks: Vec<_> = objects.iter().filter_map(|it| rollback(around, it, first)).collect();
+    let is_written_later =
+        |deploy: &Deploy| deploy.start > last.end() && objects.iter().any(|it| deploy.has_written(it));
+    let is_held = |object: &&ResourceRef| {
+        let metadata = around.metadata(object);
+        metadata.is_some_and(|it| annotation(it, HOLD_ANNOTATION).is_some())
+    };
+    if has_migrated || around.deploys().iter().any(is_written_later) || objects.iter().any(is_held) {
+        return None;
+    }
+    // The index of the surroundings lacks the logs and the notes, which can hold a rollback.
+    let index = Index::new(cluster, around.index.now);
     let review = Review {
-        index: around.index,
+        index: &index,
         namespace: &first.namespace,
         start: Some(around.changed),
         evidence: &[],
         changes: Vec::new(),
     };
-    let is_written_later =
-        |deploy: &Deploy| deploy.start > last.end() && objects.iter().any(|it| deploy.has_written(it));
-    if has_migrated
-        || around.deploys().iter().any(is_written_later)
-        || objects.iter().any(|it| cluster.is_held(it))
-        || rollbacks.iter().any(|it| review.hold(it).is_some())
-    {
+    if rollbacks.iter().any(|it| review.hold(it).is_some()) {
         return None;
     }
     match &first.source {
         DeploySource::Helm { release, revision } => {
-            let mut all = helm::revisions(cluster);
-            let earlier = all.find(|it| {
-                (namespace(it.metadata), it.release, it.number.checked_add(1))
-                    == (&first.namespace, release, Some(*revision))
-            })?;
+            let of_release = helm::revisions(cluster)
+                .filter(|it| namespace(it.metadata) == first.namespace && it.release == release);
+            let (before, since): (Vec<_>, Vec<_>) = of_release.partition(|it| it.number < *revision);
+            // Helm takes back all later revisions, and nothing else.
+            let is_of_release =
+                |it: &&Deploy| matches!(&it.source, DeploySource::Helm { release: other, .. } if other == release);
+            if since.len() != crossed.len() || !crossed.iter().all(is_of_release) {
+                return None;
+            }
+            let earlier = before.iter().find(|it| it.number + 1 == *revision)?;
             let command = Verb::HelmRollback.within(&first.namespace, &[release]);
             let is_usable = earlier.has_succeeded() && earlier.kind == "Secret";
             is_usable.then(|| command.with(&[&earlier.number.to_string()]).to_string())
@@ -114,7 +132,9 @@ fn whole_undo(around: &Surroundings<'_, '_>, crossed: &[&Deploy]) -> Option<Stri
         DeploySource::Manager(name) if name.as_deref().is_none_or(|it| !it.starts_with("helm")) => {
             let commands: Vec<Command> = rollbacks.iter().filter_map(|it| it.command(around.index)).collect();
             let texts: Vec<_> = commands.iter().map(Command::to_string).collect();
-            let is_whole = commands.len() == objects.len() && commands.len() <= MAX_NAMED;
+            let mut writes = crossed.iter().flat_map(|it| &it.writes);
+            let has_only_rollouts = writes.all(|it| it.kind == WriteKind::Rollout);
+            let is_whole = has_only_rollouts && commands.len() == objects.len() && commands.len() <= MAX_NAMED;
             is_whole.then(|| texts.join(" && "))
         }
         DeploySource::Manager(_) | DeploySource::Sync(_) => None,

@@ -135,6 +135,7 @@ fn newest(
         !baseline.has_start
             && !is_of_own_error(example)
             && !Messages::Migrations.matches(&example.line)
+            && !tells_version_of_data(&example.line)
             && start.is_some_and(|start| is_early(start) && around.index.age(start) > 3 * TIME_TOLERANCE)
     };
     let candidates = examples.iter().filter(is_remark);

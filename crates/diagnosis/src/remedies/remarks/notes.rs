@@ -140,7 +140,7 @@ impl Surroundings<'_, '_> {
         note.is_in_config_map() && !matches!(&note.place, NotePlace::Comment(key) if is_in_diff(key))
     }
 
-    fn metadata(&self, object: &ResourceRef) -> Option<&ObjectMeta> {
+    pub(super) fn metadata(&self, object: &ResourceRef) -> Option<&ObjectMeta> {
         let cluster = self.cluster;
         let configs = match object.kind.as_str() {
             _ if !object.group.is_empty() => {

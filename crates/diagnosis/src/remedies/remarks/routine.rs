@@ -5,6 +5,7 @@ use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::verdict::VerdictState;
 
 use crate::{
+    changes::deploys::Deploy,
     facts::{
         annotations,
         event::{event_evidence, event_time, first_time, is_of_third_party, is_warning},
@@ -16,7 +17,7 @@ use crate::{
     model::{
         ResourceRef,
         note::{Note, NotePlace},
-        time::{MARGIN, WORKING_TIME, after},
+        time::{MARGIN, SAME_STEP, WORKING_TIME, after},
     },
     remedies::surroundings::Surroundings,
 };
@@ -33,6 +34,17 @@ pub(super) fn mark_of(note: &Note) -> Mark {
         NotePlace::Annotation(key) | NotePlace::Comment(key) | NotePlace::Value(key) => Mark::of_note(key, &note.text),
         NotePlace::Release(_) => Mark::of_note("", &note.text),
     }
+}
+
+/// Returns whether an Event has occurred after a change. One that repeats all the time also does
+/// while the old pods end.
+fn outlasts(event: &Event, changed: Timestamp) -> bool {
+    let Some((first, last)) = first_time(event).zip(event_time(event)) else {
+        return false;
+    };
+    let count = event.series.as_ref().and_then(|it| it.count).or(event.count);
+    let repeats = first < changed && count.is_some_and(|it| it > 1 && last.duration_since(first) / it < SAME_STEP);
+    last >= if repeats { after(changed, SAME_STEP) } else { changed }
 }
 
 impl<'s, 'r, 'a: 'r> Routine<'s, 'r, 'a> {
@@ -70,7 +82,9 @@ impl<'s, 'r, 'a: 'r> Routine<'s, 'r, 'a> {
         alike.any(|trace| {
             let deploy = around.deploys().near(&trace.namespace, trace.time);
             let start = around.crossed().next().map_or(around.changed, |it| it.start);
-            deploy.is_some_and(|it| it.end() < start && it.verdict != Some(VerdictState::Failed)) && trace.time < start
+            let is_own = |deploy: &Deploy| deploy.writes.iter().any(|it| around.related.contains(&it.object));
+            let is_good = |deploy: &Deploy| deploy.end() < start && deploy.verdict != Some(VerdictState::Failed);
+            trace.time < start && deploy.is_some_and(|it| is_own(it) && is_good(it))
         })
     }
 
@@ -82,7 +96,7 @@ impl<'s, 'r, 'a: 'r> Routine<'s, 'r, 'a> {
             .filter(|(other, _)| *other == mark)
             .map(|(_, it)| *it);
         // The deploy can have been made in order to end the warning.
-        let goes_on = |it: &Event| event_time(it) >= Some(around.changed) && !self.is_of_neighbor(it);
+        let goes_on = |it: &Event| outlasts(it, around.changed) && !self.is_of_neighbor(it);
         if is_warning(event) && !around.undone.is_empty() && !alike.clone().any(goes_on) {
             return false;
         }

@@ -49,16 +49,22 @@ pub(super) fn jobs(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>)
         is_new(around, run) && !shared_with(run).is_empty()
     });
     runs.sort_by_key(|run| Reverse(run.started));
-    // Of the runs of a schedule, the last one stands for all.
+    let migrations = migrations::find(around.cluster, |it| runs.iter().any(|run| run.resource.namespace == it));
+    let migrated: Vec<_> = migrations.iter().filter_map(|it| it.run(&runs)).cloned().collect();
+    let has_migrated = |run: &Run| migrated.iter().any(|it| it.is_same(run));
+    // Of the runs of a schedule, one that has migrated data stands for all, or else the last one.
+    runs.sort_by_key(|run| !has_migrated(run));
     let mut schedules = BTreeSet::new();
     runs.retain(|run| run.schedule().is_none_or(|it| schedules.insert(it)));
-    let migrations = migrations::find(around.cluster, |it| runs.iter().any(|run| run.resource.namespace == it));
     let remark = |run: &Run| {
-        let has_migrated = migrations
-            .iter()
-            .any(|it| it.run(&runs).is_some_and(|other| other.is_same(run)));
         let (id, is_usual) = match run.schedule() {
-            Some(cron_job) => (cron_job.to_string(), is_usual_schedule(around, &cron_job)),
+            Some(cron_job) => {
+                let has_failed = matches!(run.state, RunState::Failed(_));
+                (
+                    cron_job.to_string(),
+                    !has_failed && is_usual_schedule(around, &cron_job),
+                )
+            }
             None => {
                 let has_like = Mark::of_run(run).is_some_and(|mark| routine.has_seen(mark, run.started));
                 (format!("{} {}", run.resource, run.started.as_second() / 10), has_like)
@@ -68,7 +74,7 @@ pub(super) fn jobs(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '_>)
         Remark {
             quote: run.log_end.to_string(),
             time: Some(run.started),
-            is_routine: is_usual && !has_migrated,
+            is_routine: is_usual && !has_migrated(run),
             ..Remark::new(id, RemarkKind::Job, run.resource.clone(), Phrase::join(facts, " "))
         }
     };

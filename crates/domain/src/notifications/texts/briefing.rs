@@ -70,7 +70,7 @@ impl Briefing {
         let effects = record.fix().into_iter().flat_map(view::effects);
         let mut lines = remarks::lines(&shown, record.remarks.more() + opinions.saturating_sub(MAX_OPINIONS));
         let routine = record.remarks.routine(scope, &rights).len();
-        lines.extend((routine > 0).then(|| format!("Routine, also seen with good deploys: {routine}")));
+        lines.extend((routine > 0).then(|| format!("Routine for a deploy: {routine}")));
         Self {
             remarks: lines,
             effects: effects
