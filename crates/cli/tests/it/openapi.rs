@@ -164,8 +164,8 @@ async fn csv_has_a_column_per_member() {
             let repeated = ["action", "decisions", "reason", "requiredApprovers", "resource"];
             members.retain(|member| !repeated.contains(member));
             // The parts of a fix depend on the rights of the caller, and a file is passed on.
-            let of_fix = ["diff", "effects", "fixReason", "fixTitle", "moreRemarks", "remarks"];
-            members.retain(|member| !of_fix.contains(member));
+            let of_fix = ["diff", "effects", "fixReason", "fixTitle", "remarks"];
+            members.retain(|member| !of_fix.contains(member) && !member.ends_with("Remarks"));
         }
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));

@@ -433,7 +433,7 @@ async fn outdated_objects_prove_nothing() {
     const OUTAGE: SignedDuration = SignedDuration::from_mins(10);
     let observe = |now| {
         let mut observed = healthy(now);
-        observed.is_outdated = now < noon() + OUTAGE;
+        observed.is_outdated = noon() < now && now < noon() + OUTAGE;
         observed
     };
     let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
@@ -490,7 +490,7 @@ impl Controller for SaveResult {
         context.catalog = Arc::new(Catalog::new(1));
         Box::pin(async move {
             let mut record = FixRecord::clone(&self.plan.record);
-            record.fail("Forbidden.", noon());
+            record.end(FixState::Refused, "Forbidden.", noon());
             let worker = Worker::new(&self.remediation, context);
             let is_saved = worker.save_result(&self.plan, record).await.is_ok();
             *lock(&self.is_saved) = is_saved;

@@ -63,8 +63,9 @@ fn daemon_set(name: &str) -> String {
 
 #[test]
 fn stored_state_rules_out_rollback() {
-    let new = "{name: app, image: 'shop:2'}";
-    let yaml = checkout(new, &crashing("exitCode: 1")) + &revisions("{name: app, image: 'shop:1'}", new);
+    // These tags do not tell which image is the newer one.
+    let new = "{name: app, image: 'shop:b'}";
+    let yaml = checkout(new, &crashing("exitCode: 1")) + &revisions("{name: app, image: 'shop:a'}", new);
     let after_retry = |line| findings(&yaml, &["dial tcp 10.0.0.7:5432: connection refused", line]).remove(0);
     assert!(!findings(&yaml, &["panic: no shards"])[0].remedies.is_empty());
     for (line, advice) in [

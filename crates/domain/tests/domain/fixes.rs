@@ -413,6 +413,7 @@ fn approved(fix: PreparedFix, incident: &Incident<'_>) -> Plan {
 fn applied(mut record: FixRecord, state: FixState, minutes_ago: i64) -> Plan {
     let at = noon() - SignedDuration::from_mins(minutes_ago);
     record.change = Some(opsdeck_domain::fixes::Execution::new(fix(Risk::Low)));
+    fixtures::force_state(&mut record, FixState::Applying);
     record.finish_operation(None, at);
     fixtures::force_state(&mut record, state);
     record.end(state, "", at);
@@ -554,6 +555,7 @@ fn undiagnosed_problem_is_never_fixed() {
     for (cause, state) in [(Some("OutOfMemory"), FixState::Fixed), (None, FixState::Inconclusive)] {
         let mut record = record(Origin::Manifest);
         record.incident.cause = cause.map(str::to_owned);
+        fixtures::force_state(&mut record, FixState::Verifying);
         record.set_verdict(Verdict::Fixed("Gone.".into()), noon());
         assert_eq!(record.state(), state);
     }

@@ -80,13 +80,14 @@ fn newest(
         baseline.is_read = !baseline.wordings.is_empty() || counts.start().is_some_and(|time| time < changed);
         examples.clone_from(&counts.wordings.examples);
     }
-    let mut last_words = BTreeSet::new();
+    let (mut last_words, mut before_crash) = (BTreeSet::new(), BTreeSet::new());
     for container in replicas {
         for is_previous in [true, false] {
             let mut run = read_run(around, container, is_previous, changed, &mut baseline);
             let was_killed = container.terminated().is_some_and(|it| KILLED.contains(&it.exit_code));
             if (is_previous || !container.is_running()) && !was_killed {
                 last_words.extend(run.drain(start_of_crash(&run, errors)..).map(|it| it.wording));
+                before_crash.extend(run.iter().map(|it| it.wording));
             }
             examples.append(&mut run);
         }
@@ -100,7 +101,9 @@ fn newest(
             .entry(example.wording)
             .or_insert((sampled.unwrap_or(example.time), position));
     }
-    let own_errors: Vec<_> = examples.iter().filter(|it| is_shown(it, errors)).collect();
+    // Without an error, the incident quotes the last line, which can be one of a series.
+    let is_own = |it: &&Example| is_shown(it, errors) && (is_error(it) || !before_crash.contains(&it.wording));
+    let own_errors: Vec<_> = examples.iter().filter(is_own).collect();
     // A program logs one failure in several lines, of which the incident quotes one.
     let is_of_own_error = |example: &Example| {
         let is_beside =

@@ -147,10 +147,11 @@ fn unfolded(remarks: &[Remark]) -> Vec<RemarkKind> {
     remarks.iter().filter(|it| !it.is_routine).map(|it| it.kind).collect()
 }
 
-/// Returns the revisions to which the finding would return, and those that are held.
+/// Returns the tags of the images to which the finding would return, and those that are held.
 fn rollbacks(finding: &Finding) -> [Vec<i64>; 2] {
     let number = |remedy: &Remedy| match remedy {
-        Remedy::Rollback { revision, .. } => Some(*revision),
+        // The second revision has only added the volume.
+        Remedy::Rollback { revision, .. } => Some(revision - 1),
         _ => None,
     };
     let held = finding.holds.iter().map(|it| &it.remedy);
@@ -318,8 +319,11 @@ fn caller_of_the_same_deploy_is_named() {
         remarks.into_iter().find(|it| it.kind == RemarkKind::Deploy)
     };
     let remark = with(6, deploy(6), json!({})).unwrap();
-    assert!(remark.source.contains("also changed Deployment front"), "{remark:?}");
-    assert_eq!(remark.quote, "helm rollback shop 1 -n shop");
+    assert!(
+        remark.source.contains("also changed Deployment shop/front"),
+        "{remark:?}"
+    );
+    assert_eq!(remark.quote, "helm -n shop rollback shop 1");
     assert_eq!(with(40, deploy(6), json!({})), None);
     assert_eq!(with(6, with_hook(6, "files", MIGRATION), json!({})).unwrap().quote, "");
     assert_eq!(

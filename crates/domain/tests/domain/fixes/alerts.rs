@@ -118,6 +118,7 @@ fn proposed(incident: &Incident<'_>) -> Plan {
 fn applied(then: &Issue) -> FixRecord {
     let mut record = FixRecord::clone(&with(&alerted(None), 0, |incident| proposed(&incident)).record);
     with(then, 0, |incident| incident.start_proof(&mut record));
+    fixtures::force_state(&mut record, FixState::Applying);
     record.finish_operation(None, noon());
     record
 }

@@ -199,8 +199,8 @@ fn proven_fix_ends_incident_and_containment() {
     let mut issue = Issue::clone(&contained.with(|issue| issue.metadata.uid = Some(String::new())));
     let mut proven = record(Origin::Rules);
     proven.change = Some(Execution::new(fix(Risk::Low)));
+    opsdeck_testkit::fixtures::force_state(&mut proven, FixState::Applying);
     proven.finish_operation(None, noon());
-    opsdeck_testkit::fixtures::force_state(&mut proven, FixState::Fixed);
     proven.end(FixState::Fixed, "", noon());
     let mut writes = with_incident(&[], |incident| {
         mirror::issue_writes(&Incident {

@@ -89,7 +89,12 @@ fn rejection_covers_the_value_for_an_hour() {
             let plans = [stored(rejected, 1)];
             let incident = with_plans(&plans, &incident);
             for record in of_programs() {
-                assert_eq!(prepared(&record, setting(&fields), &incident).has_ended(), is_stopped);
+                let mut record = prepared(&record, setting(&fields), &incident);
+                if !record.has_ended() {
+                    record = waiting::next(&stored(record, 2), &incident);
+                }
+                let names_rejection = record.has_ended() && record.message.contains("by ines");
+                assert_eq!(names_rejection, is_stopped, "{}", record.message);
             }
             let requested = prepared(&record(Origin::Person(mira())), setting(&fields), &incident);
             let requested = waiting::next(&stored(requested, 2), &incident);

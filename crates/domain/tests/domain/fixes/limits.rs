@@ -58,6 +58,7 @@ fn unreadable_kind_ends_proof_in_time() {
     with_incident(&[], |incident| {
         let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
         incident.start_proof(&mut record);
+        opsdeck_testkit::fixtures::force_state(&mut record, FixState::Applying);
         record.finish_operation(None, noon());
         let ended = (0..900).step_by(10).find(|second| {
             let now = noon() + SignedDuration::from_secs(*second);

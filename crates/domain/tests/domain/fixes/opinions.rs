@@ -75,7 +75,7 @@ fn opinion_follows_notes_beyond_the_limit() {
     record.add_remarks(&[remark(Log, "line"), remark(Note, "note")], "shop", noon());
     assert_eq!(quotes(&record.remarks), ["note", WORDS, "line"]);
     record.add_remarks(&["a", "b", "c", "d", "e"].map(|it| remark(Note, it)), "shop", noon());
-    assert_eq!(quotes(&record.remarks), ["a", "b", "c", "d", "e", WORDS]);
+    assert_eq!(quotes(&record.remarks), ["a", "b", "c", "d", WORDS, "line"]);
 }
 
 #[test]

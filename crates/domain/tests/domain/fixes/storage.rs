@@ -147,6 +147,7 @@ fn largest_fix_has_room_for_undo() {
             let vote = record.log(StepKind::Voted, "", noon());
             vote.details.insert("reason".into(), "🧊".repeat(4096));
         }
+        fixtures::force_state(&mut record, FixState::Applying);
         record.finish_operation(None, noon());
         fixtures::force_state(&mut record, FixState::Undoing);
         record.set_state(FixState::Undoing, "x".repeat(300_000));

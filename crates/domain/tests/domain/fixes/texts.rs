@@ -201,6 +201,7 @@ fn success_names_the_soak_time() {
 fn stored_message_translates_all_but_names() {
     with_incident(&[], |incident| {
         let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        fixtures::force_state(&mut record, FixState::Applying);
         record.fail(phrase!("the pod {} is gone", "café-{}"), noon());
         let record: FixRecord = serde_json::from_value(serde_json::json!(record.storable())).unwrap();
         assert_eq!(record.message, "The pod café-{} is gone. Nothing was applied.");
@@ -216,6 +217,7 @@ fn stored_message_translates_all_but_names() {
 fn masked_message_leaves_no_phrase() {
     with_incident(&[], |incident| {
         let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        fixtures::force_state(&mut record, FixState::Applying);
         record.fail(phrase!("{} is down", "postgres://app:hunter2secret@db/shop"), noon());
         assert!(!serde_json::json!(record.storable()).to_string().contains("hunter2"));
     });

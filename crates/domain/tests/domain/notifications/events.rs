@@ -94,7 +94,8 @@ fn ended_approval_edits_only_open_buttons() {
         case.routes[0].has_buttons = true;
         case.send();
         case.plans.push(plan("first"));
-        assert_eq!(case.at(1).send_all(), [vec![ApprovalEnded], vec![]]);
+        let reason = Vec::from_iter((state == FixState::Rejected).then_some(Commented));
+        assert_eq!(case.at(1).send_all(), [[&[ApprovalEnded], &*reason].concat(), reason]);
         assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved, Resolved]);
         case.plans.push(plan("second"));
         assert_eq!(case.send(), []);
@@ -128,7 +129,7 @@ fn only_applied_fix_has_results() {
         (FixState::Undone, Some("plan-0".to_owned()), vec![Opened, FixUndone]),
         (FixState::Undone, None, vec![Opened]),
         (FixState::Withdrawn, None, vec![Opened]),
-        (FixState::Rejected, None, vec![Opened]),
+        (FixState::Rejected, None, vec![Opened, Commented]),
     ] {
         let mut case = Case::new(&[Webhook]);
         let incident = IncidentRef::of(&case.issue);

@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 #[test]
 fn rollback_restores_template_without_hash() {
     let fix = deployment().prepare("RollbackDeployment", &[]);
-    assert_eq!(fix.title, "Roll back Deployment web to revision 1");
+    assert_eq!(fix.title, "Roll back web to 1");
     assert_eq!(
         changed_lines(&fix),
         [

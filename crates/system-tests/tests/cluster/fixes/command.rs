@@ -90,7 +90,7 @@ async fn helpful_fix_is_proven(case: &Case<'_>) {
 
     let mut run = Run::spawn(case, &["--soak-time", "1s"]);
     run.assert_ends(0, "Fixed").await;
-    run.wait_for("Applied: Roll back Deployment web").await;
+    run.wait_for("Applied: Roll back").await;
     // Each of the two annotations has also raised the generation.
     assert_eq!(case.web().await, ("good".into(), 5));
 }
