@@ -7,10 +7,10 @@ use crate::{
     access::{has_role, read_only_reason},
     components::{
         format::plural,
-        incident_summary::headline,
         link::{cause_href, encode_segment, href, is_workload, object_path, use_object_name, use_query},
         page_form::{hidden, outcome, page_form},
         resource::{ApiResource, use_api_with},
+        title::headline,
     },
     tr, view,
 };

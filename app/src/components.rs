@@ -49,6 +49,7 @@ pub(crate) mod sort;
 pub(crate) mod state_history;
 pub(crate) mod time;
 pub(crate) mod timeline;
+pub(crate) mod title;
 pub(crate) mod tool_links;
 pub(crate) mod tree;
 pub(crate) mod verdict;

@@ -7,8 +7,8 @@ mod form;
 use crate::{
     client::{ApiError, ServerApi, convert},
     components::{
-        incident_summary::headline,
         link::{encode_segment, object_path},
+        title::headline,
     },
     tr,
 };

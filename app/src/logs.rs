@@ -8,11 +8,10 @@ use crate::{
         notice::ErrorNotice,
         resource::{transition, use_spec},
     },
-    pages::incident::subpage_head,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, diagnosis::IncidentDiagnosis, log::PodLog};
+use opsdeck_api::{Query, diagnosis::IncidentDiagnosis, incident::IncidentItem, log::PodLog};
 use std::time::Duration;
 
 const RELOAD_INTERVAL: Duration = Duration::from_secs(2);
@@ -28,6 +27,9 @@ pub(crate) fn logs() -> AnyView {
     let diagnosis = use_spec::<IncidentDiagnosis>(move || {
         object.with(|(namespace, name)| object_path("/incidents", namespace, name, "/diagnosis"))
     });
+    let incident = use_spec::<IncidentItem>(move || {
+        object.with(|(namespace, name)| object_path("/incidents", namespace, name, ""))
+    });
     let log = use_spec(move || {
         let (namespace, name) = object.get();
         let choice = query
@@ -37,14 +39,21 @@ pub(crate) fn logs() -> AnyView {
             .with("lines", "200");
         choice.on(&format!("/incidents/{}/logs", encode_segment(&name)))
     });
+    let has_pods = StoredValue::new(true);
     let log = log.reload_while(RELOAD_INTERVAL, move || {
-        query.with_untracked(follows) && !is_being_read()
+        has_pods.get_value() && query.with_untracked(follows) && !is_being_read()
     });
     let location = move || Location {
         path: object.with(|(namespace, name)| object_href("/incidents", namespace, name)) + "/logs",
         query: query.get(),
     };
     let content = transition(move || async move {
+        // The page of a shared incident links to the logs of its workloads instead.
+        let is_shared = incident.get().await.is_ok_and(|it| it.shared.is_some());
+        has_pods.try_set_value(!is_shared);
+        if is_shared {
+            return ().into_any();
+        }
         let mut pods = match diagnosis.get().await {
             Ok(diagnosis) => diagnosis.pods,
             Err(error) => return view! { <ErrorNotice what=tr("the log") error=error /> },
@@ -58,7 +67,6 @@ pub(crate) fn logs() -> AnyView {
         )
     });
     view! {
-        {subpage_head(tr("Logs"))}
         <div class="stack logs">
             {move || location().controls()}
             <div class="stack">{content}</div>

@@ -11,10 +11,19 @@ use crate::{
     hydration::with_cleanup,
     investigations::investigations,
     live::Live,
-    logs::logs,
     pages::{
-        analytics::analytics, approval::Approval, approvals::Approvals, fix::fix, incident::Incident, list::ListPage,
-        node::node, not_found::NotFound, object::ObjectPage, overview::Overview, reports::reports, sign_in::SignIn,
+        analytics::analytics,
+        approval::Approval,
+        approvals::Approvals,
+        fix::fix,
+        incident::{incident, incident_logs},
+        list::ListPage,
+        node::node,
+        not_found::NotFound,
+        object::ObjectPage,
+        overview::Overview,
+        reports::reports,
+        sign_in::SignIn,
         unavailable::Unavailable,
     },
     settings::{settings, share_installation},
@@ -77,10 +86,10 @@ fn pages() -> AnyView {
             <Route path=path!("/approvals") view=Approvals />
             <Route path=path!("/approvals/:namespace/:name") view=Approval />
             <Route path=path!("/remediations/:namespace/:name") view=fix />
-            <Route path=path!("/incidents/:namespace/:name") view=Incident />
+            <Route path=path!("/incidents/:namespace/:name") view=incident />
             <Route path=path!("/incidents/:namespace/:name/investigations") view=investigations />
             <Route path=path!("/incidents/:namespace/:name/cause") view=cause />
-            <Route path=path!("/incidents/:namespace/:name/logs") view=logs />
+            <Route path=path!("/incidents/:namespace/:name/logs") view=incident_logs />
             <Route path=path!("/incidents/:namespace/:name/issue") view=incident_issue />
             <Route path=path!("/postmortems/:namespace/:name/issue") view=follow_up_issue />
             <Route path=path!("/analytics") view=analytics />

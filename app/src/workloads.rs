@@ -14,7 +14,7 @@ pub(crate) use table::workloads;
 use crate::{
     client::{Api, ApiError},
     components::{
-        link::{encode_segment, href, object_href, use_object_name, use_query},
+        link::{encode_segment, href, object_href, object_path, use_object_name, use_query},
         resource::{ApiResource, POLL_INTERVAL, use_api_with},
     },
     hydration::with_cleanup,
@@ -26,7 +26,7 @@ use opsdeck_api::{
     List, Query,
     diagnosis::ReplicaCount,
     incident::{IncidentItem, unresolved},
-    workload::WorkloadDetail,
+    workload::{WorkloadDetail, WorkloadItem},
 };
 
 const PATH: &str = "/workloads";
@@ -164,6 +164,14 @@ async fn load(api: Api, query: Query) -> Result<Loaded, ApiError> {
             .await?;
         causes.items.retain(|it| it.resource == *root);
         incidents.items.splice(..0, causes.items);
+    }
+    // A team cannot see the cause in another namespace, but has its share of that incident.
+    if root.is_none() && detail.as_ref().is_some_and(|it| it.problem.is_some()) {
+        let rows: List<WorkloadItem> = api.get(&query.on(PATH)).await?;
+        if let Some(share) = rows.items.iter().find_map(|it| it.incident.as_ref()) {
+            let path = object_path("/incidents", &share.namespace, &share.name, "");
+            incidents.items.insert(0, api.spec(&path).await?);
+        }
     }
     // The HTML contains all loaded data, and the other tabs need the room for their own.
     if let Some(detail) = detail.as_mut().filter(|_| !is_overview) {

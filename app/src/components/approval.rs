@@ -19,9 +19,6 @@ pub(crate) const PATH: &str = "/approvals";
 pub(crate) const MANAGED_BY: &str = "app.kubernetes.io/managed-by";
 pub(crate) const MANAGER: &str = "opsdeck";
 
-/// Policy name of the requests that the chaos controller creates.
-pub(crate) const CHAOS_SAFETY: &str = "chaos-safety";
-
 /// Approver name of votes that a policy rule casts automatically.
 pub(crate) const AUTO_APPROVER: &str = "auto-policy";
 
@@ -36,7 +33,7 @@ pub(crate) fn title(item: &ApprovalItem) -> String {
     if item.actions.is_empty() && is_fix(item) {
         return tr_format!(
             "Undo the fix of {}",
-            super::incident_summary::translate_title(item.issue_title.as_ref().unwrap_or(&item.resource))
+            super::title::translate_title(item.issue_title.as_ref().unwrap_or(&item.resource))
         );
     }
     let steps = item.actions.iter().map(|action| {

@@ -1,10 +1,13 @@
 //! Badges for severities and states.
 
-use crate::components::{approval::CHAOS_SAFETY, format::signal_label, icon::Icon};
+use crate::components::{format::signal_label, icon::Icon};
 use crate::{tr, view};
 use leptos::prelude::*;
 use opsdeck_api::{approval::ApprovalItem, fix::FixState, incident::Stage, remediation::RemediationItem};
 use std::borrow::Cow;
+
+/// Policy name of the requests that the chaos controller creates.
+pub(crate) const CHAOS_SAFETY: &str = "chaos-safety";
 
 /// The color of a state.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]

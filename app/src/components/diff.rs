@@ -56,3 +56,37 @@ fn marked(text: &str, other: Option<&DiffLine>) -> AnyView {
 fn common_bytes(pairs: impl Iterator<Item = (char, char)>) -> usize {
     pairs.take_while(|(a, b)| a == b).map(|(a, _)| a.len_utf8()).sum()
 }
+
+/// Renders each changed value in one line. Only an unchanged start of a value is left out.
+pub(crate) fn changed_values(lines: &[DiffLine]) -> AnyView {
+    let indent = |line: &DiffLine| line.text.bytes().take_while(|byte| *byte == b' ').count();
+    let rows = lines.iter().enumerate().filter_map(|(index, line)| {
+        let neighbor = |at: usize, change| {
+            let other = lines.get(at).filter(|it| it.change == change && same_field(it, line))?;
+            Some(other.text.trim())
+        };
+        let text = line.text.trim();
+        let (old, new) = match line.change {
+            LineChange::Removed => (text, neighbor(index + 1, LineChange::Added).unwrap_or_default()),
+            LineChange::Added if neighbor(index.saturating_sub(1), LineChange::Removed).is_none() => ("", text),
+            _ => return None,
+        };
+        let common = &old[..common_bytes(old.chars().zip(new.chars()))];
+        let start = &common[..common.rfind([':', '/', ' ']).map_or(0, |at| at + 1)];
+        let short = match (start.split_once(' '), start.rfind('/')) {
+            (Some((field, _)), Some(at)) => format!("{field} …{}", &start[at..]),
+            _ => start.to_owned(),
+        };
+        let mut parents = lines[..index].iter().rev().filter(|it| indent(it) < indent(line));
+        let parent = parents.next().filter(|_| !text.contains("image: "));
+        let parent = parent.map(|it| format!("{} ", it.text.trim().trim_start_matches("- name: ").trim_end_matches(':')));
+        let [old, new] = [old, new].map(|text| plain(&text[start.len()..]));
+        let arrow = (old.is_some() && new.is_some()).then_some(" → ");
+        Some(view! { <p class="value">{parent} {short} {old.map(|it| view! { <del>{it}</del> })} {arrow} {new.map(|it| view! { <ins>{it}</ins> })}</p> })
+    });
+    rows.collect_view().into_any()
+}
+
+fn same_field(line: &DiffLine, other: &DiffLine) -> bool {
+    line.text.split(':').next() == other.text.split(':').next()
+}

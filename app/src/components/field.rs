@@ -59,7 +59,7 @@ pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) ->
         return view! { <a class="clip" href=super::link::workload_href(&workload)>{text}</a> };
     }
     let class = if title.is_some() { "clip" } else { "mono clip" };
-    let title = super::incident_summary::translate_title(title.unwrap_or(name));
+    let title = super::title::translate_title(title.unwrap_or(name));
     view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }.into_any()
 }
 

@@ -6,9 +6,16 @@ mod buttons;
 mod details;
 mod state;
 
-pub(crate) use self::briefing::{Remarks, briefing};
+pub(crate) use self::{
+    briefing::{Remarks, briefing},
+    details::preview,
+    state::state_label,
+};
 
-use self::{buttons::buttons, details::details, state::state_label};
+use self::{
+    buttons::buttons,
+    details::{details, further_details},
+};
 use crate::{
     Session,
     components::{
@@ -65,7 +72,7 @@ pub(crate) fn fix_card(
     let earlier: Vec<_> = others.map(earlier).collect();
     let body = view! {
         {containment.map(|fix| view! { <p class="body warn">{tr("The workload is still stopped. To start it, undo: ")} {fix.title.clone()}</p> })}
-        {current.map(|fix| view! { {details(fix, folded_links)} {buttons(fix, true, None)} })}
+        {current.map(|fix| view! { {details(fix)} {buttons(fix, true, None, further_details(fix, folded_links))} })}
         {stopped}
         <div class="body stack tight rest">
             {reported.map(|note| view! { <h3 class="what">{tr("Fix reported, not verified")}</h3> <p class="message">{note.to_owned()}</p> })}
@@ -96,7 +103,7 @@ pub(crate) fn single_card(fix: &Fix) -> AnyView {
     };
     card(
         Some(fix),
-        view! { {details(fix, None)} {buttons(fix, true, Some(reason))} },
+        view! { {details(fix)} {buttons(fix, true, Some(reason), further_details(fix, None))} },
     )
 }
 
@@ -104,7 +111,8 @@ fn card(fix: Option<&Fix>, body: AnyView) -> AnyView {
     view! {
         <section class="panel fix" id="fix" aria-label=tr("Fix")>
             <header>
-                <h2>{tr("Fix")} " " {(fix.is_some() && is_preview()).then(|| view! { <span class="tag">{tr("Simulated")}</span> })}</h2>
+                <h2 class="what">{fix.map_or(tr("Fix"), |it| &it.title).to_owned()}</h2>
+                {(fix.is_some() && is_preview()).then(|| view! { <span class="tag">{tr("Simulated")}</span> })}
                 <span role="status">{fix.map(|fix| view! { <State label=state_label(fix) /> })}</span>
             </header>
             {body}
@@ -113,7 +121,12 @@ fn card(fix: Option<&Fix>, body: AnyView) -> AnyView {
 }
 
 fn earlier(fix: &Fix) -> AnyView {
-    view! { <li><p class="body"><State label=state_label(fix) /></p> {details(fix, None)} {buttons(fix, false, None)}</li> }
+    view! {
+        <li>
+            <div class="body named"><h3 class="what">{fix.title.clone()}</h3> <State label=state_label(fix) /></div>
+            {details(fix)} {buttons(fix, false, None, further_details(fix, None))}
+        </li>
+    }
 }
 
 fn is_preview() -> bool {

@@ -270,15 +270,15 @@ pub(crate) fn operation_forms(
     permission: &'static str,
     operations: Vec<Option<Operation>>,
 ) -> AnyView {
-    operation_bar(object, permission, operations, &[], [None, None])
+    operation_bar(object, permission, operations, &|_| false, [None, None])
 }
 
-/// Like [`operation_forms`], with links. "More" shows the `folded` verbs and the second link.
+/// Like [`operation_forms`], with links. "More" shows the folded verbs and the second link.
 pub(crate) fn operation_bar(
     object: ObjectRef,
     permission: &'static str,
     operations: Vec<Option<Operation>>,
-    folded: &[&str],
+    is_folded: &dyn Fn(&str) -> bool,
     [link, folded_link]: [Option<AnyView>; 2],
 ) -> AnyView {
     let state = expect_context::<FormState>();
@@ -290,9 +290,9 @@ pub(crate) fn operation_bar(
         .map(|operation| operation.filter(|_| may_write))
         .collect();
     let offered = operations.iter().flatten().map(|operation| operation.verb).collect();
-    let has_more = (operations.iter().flatten()).any(|operation| folded.contains(&operation.verb));
+    let has_more = (operations.iter().flatten()).any(|operation| is_folded(operation.verb));
     let views = operations.into_iter().map(|operation| match operation {
-        Some(it) if folded.contains(&it.verb) => (None, Some(operation_view(state, &object, it))),
+        Some(it) if is_folded(it.verb) => (None, Some(operation_view(state, &object, it))),
         other => (other.map(|it| operation_view(state, &object, it)), None),
     });
     let (forms, others): (Vec<_>, Vec<_>) = views.unzip();

@@ -52,7 +52,7 @@ pub(crate) fn reason(item: &WorkloadItem) -> Option<String> {
 pub(crate) fn problem(problem: &WorkloadProblem, workload: &str) -> String {
     match &problem.resource {
         None => tr("Cause outside your namespaces").into(),
-        Some(root) if root.is_group() => super::incident_summary::translate_title(&problem.title),
+        Some(root) if root.is_group() => super::title::translate_title(&problem.title),
         Some(root) if root.name == workload => capitalize(tr(&problem.title)),
         Some(root) if problem.calls => tr_format!("Calls {}", root.name),
         Some(root) => format!("{}: {}", root.name, tr(&problem.title)),

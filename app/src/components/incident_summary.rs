@@ -2,7 +2,7 @@
 
 use crate::components::{
     approval::{is_open, title},
-    format::{plural, resource_label, signal_label, summarize_actions, uncapitalize},
+    format::{plural, resource_label, summarize_actions, uncapitalize},
     time::format_duration,
 };
 use crate::{tr, tr_format};
@@ -30,27 +30,6 @@ pub(crate) enum NextStep {
     /// A person has to do something else.
     Act(String),
     Wait(String),
-}
-
-/// Returns a title such as "checkout-api: image not found" or "OOM kill on checkout-api".
-pub(crate) fn headline(incident: &IncidentItem) -> String {
-    if incident.is_symptom() {
-        incident.description.clone()
-    } else if !incident.cause.is_empty() {
-        translate_title(&incident.description)
-    } else if incident.signal_type.is_empty() {
-        tr_format!("Incident on {}", incident.resource.name)
-    } else {
-        tr_format!("{} on {}", signal_label(&incident.signal_type), incident.resource.name)
-    }
-}
-
-/// Translates the title of a diagnosed incident, which is stored as `NAME: TITLE OF THE CAUSE`.
-pub(crate) fn translate_title(title: &str) -> String {
-    match title.split_once(": ") {
-        Some((name, cause)) => format!("{name}: {}", tr(cause)),
-        None => title.to_owned(),
-    }
 }
 
 /// Summarizes an incident that the ChatCLI operator works on.

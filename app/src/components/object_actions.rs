@@ -17,7 +17,11 @@ use opsdeck_api::{
     postmortem::PostMortemItem,
 };
 
-pub(crate) fn incident_actions(incident: &IncidentItem) -> AnyView {
+/// `links` join the menu "More". A share has no actions, because they would apply to other teams.
+pub(crate) fn incident_actions(incident: &IncidentItem, links: AnyView) -> AnyView {
+    if incident.is_share() {
+        return ().into_any();
+    }
     let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name);
     let (permission, mut operations) = match incident.status.stage {
         Stage::Resolved => ("", vec![reopen_operation(), comment_operation()]),
@@ -28,13 +32,12 @@ pub(crate) fn incident_actions(incident: &IncidentItem) -> AnyView {
         ),
     };
     // With a diagnosis, the fix is the main action.
-    let folded: &[_] = match incident.is_open() && !incident.cause.is_empty() {
-        true => &["snooze", "assign", "comment", "correct", "resolve"],
-        false => &["correct"],
-    };
+    let is_diagnosed = !incident.cause.is_empty();
+    let is_folded = |verb: &str| verb == "correct" || (is_diagnosed && !["acknowledge", "unsnooze"].contains(&verb));
     operations.extend(judgement::operations(incident));
-    let links = [false, true].map(|is_namespace| judgement::silence_link(incident, is_namespace));
-    operation_bar(object, permission, operations, folded, links)
+    let [mut silence, of_namespace] = [false, true].map(|is_namespace| judgement::silence_link(incident, is_namespace));
+    let links = view! { {silence.take_if(|_| is_diagnosed)} {of_namespace} {links} };
+    operation_bar(object, permission, operations, &is_folded, [silence, Some(links)])
 }
 
 fn reopen_operation() -> Option<Operation> {

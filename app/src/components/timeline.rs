@@ -25,6 +25,12 @@ pub(crate) struct TimelineEvent {
 #[derive(Clone, Debug, Default)]
 pub(crate) struct TimelineBuilder(Vec<TimelineEvent>);
 
+impl TimelineEvent {
+    pub(crate) fn at(&self) -> i64 {
+        self.at
+    }
+}
+
 // === impl TimelineBuilder ===
 
 impl TimelineBuilder {
@@ -37,16 +43,22 @@ impl TimelineBuilder {
         detail: impl Into<String>,
     ) {
         if let Some(at) = at.and_then(parse_time) {
-            // Events of the same second keep the order in which they were added.
-            let index = self.0.partition_point(|event| event.at <= at);
-            let event = TimelineEvent {
+            self.add_at(at, tone, title.into(), detail.into());
+        }
+    }
+
+    pub(crate) fn add_at(&mut self, at: i64, tone: EventTone, title: String, detail: String) {
+        // Events of the same second keep the order in which they were added.
+        let index = self.0.partition_point(|event| event.at <= at);
+        self.0.insert(
+            index,
+            TimelineEvent {
                 at,
                 tone,
-                title: title.into(),
-                detail: detail.into(),
-            };
-            self.0.insert(index, event);
-        }
+                title,
+                detail,
+            },
+        );
     }
 
     pub(crate) fn build(self) -> Vec<TimelineEvent> {

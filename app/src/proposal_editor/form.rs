@@ -7,11 +7,11 @@ use crate::{
     components::{
         comment::{newest_note, note_frame},
         format::{capitalize, resource_label},
-        incident_summary::headline,
         link::{href, workload_href, workload_tab_href},
         notice::ErrorNotice,
         page_form::{hidden, input},
         time::Ago,
+        title::headline,
     },
     editor_field::failure_notice,
     shell::set_status,

@@ -8,11 +8,11 @@ use crate::{
     components::{
         format::{capitalize, join_names, plural},
         health::shape,
-        incident_summary::{headline, translate_title},
         link::{encode_segment, href, object_path, use_query},
         page_form::{hidden, input, outcome, page_form, select},
         resource::{ApiResource, use_api_with, use_spec},
         time::{Clock, DAY, HOUR},
+        title::{headline, translate_title},
     },
     tr, tr_format, view,
 };

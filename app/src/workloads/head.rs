@@ -10,6 +10,7 @@ use crate::{
         link::{href, object_href},
         proposal_link::proposal_buttons,
         time::Ago,
+        title::headline,
         tool_links::tool_links,
     },
     silences::NEW_SILENCE_PAGE,
@@ -34,16 +35,12 @@ pub(super) fn status((detail, incidents): Loaded) -> AnyView {
         view! { <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{text}</a> }
     };
     let reason = match incidents.items.iter().find(|it| it.is_open()) {
+        Some(incident) if incident.is_share() => link(incident, Some(headline(incident))),
         Some(incident) if root == Some(&incident.resource) => link(incident, problem),
         // An alert or a person can have opened an incident about another problem.
         other => view! { {problem.map(|text| view! { <span>{text}</span> })} {other.map(|it| link(it, None))} },
     };
-    // A team that cannot see the shared incident still has its own fixes.
-    let fixes = (detail.problem.is_some() && root.is_none()).then(|| {
-        let own = Query::default().with("namespace", &detail.resource.namespace);
-        view! { <a class="go" href=href(&own.on("/remediations"))>{tr("Fixes")}</a> }
-    });
-    view! { {health::label(detail.health)} {reason} {fixes} }
+    view! { {health::label(detail.health)} {reason} }
 }
 
 pub(super) fn facts_and_actions((detail, _): Loaded) -> AnyView {

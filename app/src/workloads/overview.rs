@@ -6,10 +6,10 @@ use crate::{
     components::{
         badge::{State, StateLabel},
         format::resource_label,
-        incident_summary::headline,
         link::{href, object_href, state_href},
         resource::{POLL_INTERVAL, use_spec},
         time::{Ago, DateTime},
+        title::headline,
         why::why_panel,
     },
     pages::incident::{

@@ -7,7 +7,9 @@ use utoipa::ToSchema;
 
 /// API path of the bulk actions on incidents.
 pub const BULK_PATH: &str = "/incidents/bulk";
-/// Maximum number of incidents in one request.
+/// API path of the approval of several fixes.
+pub const BULK_APPROVAL_PATH: &str = "/approvals/bulk";
+/// Maximum number of incidents or approvals in one request.
 pub const MAX_BULK_ITEMS: usize = 500;
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -28,7 +30,7 @@ pub struct BulkMeta {
     pub failed: u64,
 }
 
-/// The response that the request for this incident alone would have returned.
+/// The response that the request for this object alone would have returned.
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct BulkItem {
     pub namespace: String,
@@ -59,7 +61,12 @@ impl BulkResult {
     }
 }
 
-/// Returns the request body for the fields of a form.
+/// Returns the value of the checkbox that selects an approval with the hash of its diff.
+pub fn approval_value(namespace: &str, name: &str, plan_hash: &str) -> String {
+    format!("{namespace}/{name}/{plan_hash}")
+}
+
+/// Returns the request body for the fields of a form. Each `approvals` is an [`approval_value`].
 ///
 /// Each `items` is a query string with namespaces and names, such as `shop=checkout-oom`. If there
 /// is a field `all`, the action applies to the list with the query string `filter` instead.
@@ -67,7 +74,11 @@ pub fn form_body<'a>(fields: impl Iterator<Item = (&'a str, &'a str)>) -> Value 
     let (mut body, mut items, mut filter, mut all) = (json!({}), Vec::new(), json!({}), false);
     for (field, value) in fields {
         match field {
-            "action" | "duration" | "resolution" => body[field] = value.into(),
+            "action" | "duration" | "resolution" | "approver" => body[field] = value.into(),
+            "approvals" => {
+                let mut parts = value.split('/');
+                items.push(json!({"namespace": parts.next(), "name": parts.next(), "planHash": parts.next()}));
+            }
             "items" => {
                 let query = Query::parse(value);
                 let names = query.pairs();

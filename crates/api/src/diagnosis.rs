@@ -290,6 +290,10 @@ pub struct IncidentDiagnosis {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(ignore, value_type = Option<Object>)]
     pub command_facts: Option<CommandFacts>,
+    /// Only stored. `/incidents/{name}/members` serves them.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    #[schema(ignore, value_type = Vec<Object>)]
+    pub members: Vec<crate::member::IncidentMember>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

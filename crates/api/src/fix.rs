@@ -3,7 +3,7 @@
 use crate::{
     Action, Phrases, ResourceRef, WorkloadKind,
     approval::{DiffLine, LineChange},
-    remark::{FixEffect, FixRemark, Stance},
+    remark::{EffectKind, FixEffect, FixRemark, Stance},
 };
 use serde::{Deserialize, Serialize};
 use std::fmt;
@@ -11,6 +11,9 @@ use utoipa::ToSchema;
 
 /// Starts the name under which a workload has its fixes without an incident.
 const STANDALONE_PREFIX: &str = "workload.";
+const MAX_PLAIN_VALUES: usize = 3;
+/// The message of a fix that only waits for its votes.
+pub const WAITS_FOR_APPROVAL: &str = "Nothing changes until this fix is approved.";
 
 /// Returns the name that a fix without an incident has instead of its incident's. No Issue is
 /// stored under that name.
@@ -128,6 +131,31 @@ impl Fix {
     /// Returns the first objection of a model.
     pub fn objection(&self) -> Option<&FixRemark> {
         self.remarks.iter().find(|it| it.stance() == Some(Stance::Opposes))
+    }
+
+    /// Returns the approval request while it waits for votes.
+    pub fn waiting_approval(&self) -> Option<&FixApproval> {
+        self.approval
+            .as_ref()
+            .filter(|_| self.state == FixState::WaitingForApproval)
+    }
+
+    /// Returns the number of values that the diff changes, adds or removes.
+    pub fn changed_values(&self) -> usize {
+        let lines = || self.operations.iter().flat_map(|operation| &operation.diff);
+        let count = |change| lines().filter(|line| line.change == change).count();
+        count(LineChange::Removed).max(count(LineChange::Added))
+    }
+
+    /// Returns whether one line of a table tells all that an approver must know. Any other fix is
+    /// never selected in bulk.
+    pub fn is_plain(&self) -> bool {
+        (1..=MAX_PLAIN_VALUES).contains(&self.changed_values())
+            && self.remarks.is_empty()
+            && self.effects.iter().all(|it| it.kind != EffectKind::DataLoss)
+            && self.suggested_by.is_none()
+            && self.risk != "high"
+            && self.gitops.as_ref().is_none_or(|it| it.tool == "Helm")
     }
 
     /// Returns the diffs of all operations, each below its title.

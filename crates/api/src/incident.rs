@@ -229,6 +229,22 @@ pub struct IncidentItem {
     /// The latest comments, oldest first. The audit log has all of them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub comments: Vec<Comment>,
+    /// Present if the cause is common to several workloads, and is none of them.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub shared: Option<crate::member::SharedExtent>,
+    /// Absent if the incident has no record of a page.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub paged: Option<Paged>,
+}
+
+/// The pages for an incident.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Paged {
+    /// Oldest first. Pages to several channels within a minute count once.
+    pub times: Vec<String>,
+    /// The type of the channel that has got the latest page, such as `pagerduty`.
+    #[serde(rename = "type")]
+    pub kind: String,
 }
 
 /// The stage of an incident and the times of its outage.
@@ -247,6 +263,9 @@ pub struct IncidentStatus {
     pub ended_at: Option<String>,
     /// The length of an outage that has ended, without the time between relapses.
     pub duration_seconds: Option<i64>,
+    /// The start and the end of each period between a recovery and a relapse, oldest first.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoveries: Vec<(String, String)>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
@@ -387,6 +406,10 @@ impl IncidentItem {
         !matches!(self.status.stage, Stage::Resolved | Stage::Closed)
     }
 
+    pub fn is_share(&self) -> bool {
+        crate::member::is_share(&self.name)
+    }
+
     /// Returns whether an alert, an SLO, a hub or a person has opened the incident without a cause.
     pub fn is_symptom(&self) -> bool {
         matches!(
@@ -404,7 +427,7 @@ impl IncidentItem {
         };
         selectors.push(("cause", &self.cause));
         selectors.retain(|(_, value)| !value.is_empty());
-        (self.cause != DECLARED_CAUSE).then_some(selectors)
+        (self.cause != DECLARED_CAUSE && !self.is_share()).then_some(selectors)
     }
 
     /// Returns a number that is unique in all namespaces. Only incidents of Opsdeck have a cause.

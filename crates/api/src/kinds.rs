@@ -55,6 +55,10 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
         &["Issue", "RemediationPlan", "ApprovalRequest", "Runbook", "AuditEvent"],
     ),
     (
+        "/incidents/{name}/members",
+        &["Issue", "AIInsight", "RemediationPlan", "ApprovalRequest"],
+    ),
+    (
         "/remediations/{name}/fix",
         &["RemediationPlan", "ApprovalRequest", "AuditEvent"],
     ),

@@ -39,6 +39,7 @@ pub mod kinds;
 pub mod link;
 pub mod log;
 pub mod log_rule;
+pub mod member;
 pub mod node;
 pub mod notification;
 pub mod on_call;

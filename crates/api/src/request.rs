@@ -138,6 +138,26 @@ pub struct VoteBody {
     pub plan_hash: Option<String>,
 }
 
+/// Several approvals, each with the hash of the diff that the voter has read.
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "items": [{ "namespace": "shop", "name": "approval-1", "planHash": "9f3c21aa00b7e412" }] }))]
+pub struct BulkApprovalBody {
+    pub items: Vec<ReadApproval>,
+    /// As for a single vote.
+    pub approver: Option<String>,
+    #[schema(max_length = 4096)]
+    pub reason: Option<String>,
+}
+
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
+pub struct ReadApproval {
+    pub namespace: String,
+    pub name: String,
+    pub plan_hash: String,
+}
+
 /// A runbook. An update replaces the description, trigger and steps.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(rename_all = "camelCase")]

@@ -58,6 +58,7 @@ pub const STORE_FILE: &str = "opsdeck.db";
 pub(crate) const PREVIEW_KEYS: &str = "
 - {key: preview, role: admin, name: preview}
 - {key: preview-operator, role: operator, name: preview-operator}
+- {key: preview-team, role: operator, name: preview-team, namespaces: [analytics]}
 - {key: preview-agent, role: agent, name: preview-agent}
 - {key: preview-viewer, role: viewer, name: preview-viewer}
 ";

@@ -20,7 +20,11 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::log_rule::LogRule;
 use opsdeck_domain::{
-    incidents::lifecycle::{IncidentTracker, Observation, update_graph},
+    incidents::{
+        lifecycle::{IncidentTracker, Observation, update_graph},
+        origin,
+        status::is_open,
+    },
     storage::object::{conditional, is_managed, whole_second},
 };
 use opsdeck_remediation::proof::Diagnosed;
@@ -33,7 +37,7 @@ use opsdeck_store::{
     source::{
         WriteError,
         embedded::Embedded,
-        sample::{RECORDED_NAMESPACE, Template},
+        sample::{RECORDED_NAMESPACE, Template, shop},
     },
 };
 use serde_json::{Value, json};
@@ -64,6 +68,7 @@ pub(crate) struct Simulator {
     /// The saved log rules that the cluster uses.
     rules: Vec<LogRule>,
     ticks: u32,
+    tracker: IncidentTracker,
     verdicts: Verdicts,
 }
 
@@ -75,6 +80,7 @@ impl Simulator {
             problems: None,
             rules: Vec::new(),
             ticks: 0,
+            tracker: IncidentTracker::default(),
             verdicts: Verdicts::default(),
         }
     }
@@ -108,11 +114,16 @@ impl Simulator {
             });
             inspect_incidents(&observed, &context.catalog, &context.writer).await?;
         }
-        if self.problems.replace(problems).is_none_or(|before| before == problems) && !has_new_rules {
+        let has_news = self.problems.replace(problems).is_some_and(|before| before != problems) || has_new_rules;
+        // No single fix ends a shared incident, so the tracker has to watch its workloads recover.
+        let is_recovering = |issue: &Issue| {
+            let parts = observed.diagnosis.findings.iter().filter(|it| it.part_of.is_some());
+            origin::problem(issue).has_parts() && is_open(issue) && parts.count() < shop::SHARED.len()
+        };
+        if !has_news && !snapshot.believed_issues().any(is_recovering) {
             return update_graphs(observation, context).await;
         }
-        let mut tracker = IncidentTracker::default();
-        write_incidents(&mut tracker, observation, &context.catalog, &context.writer).await
+        write_incidents(&mut self.tracker, observation, &context.catalog, &context.writer).await
     }
 }
 
@@ -147,7 +158,7 @@ impl Controller for Simulator {
 
 async fn update_graphs(observation: Observation<'_>, context: &Context) -> Result<(), WriteError> {
     let snapshot = context.catalog.snapshot();
-    let recorded = Selection::default().filter("namespace", [RECORDED_NAMESPACE]);
+    let recorded = Selection::default().filter("namespace", [RECORDED_NAMESPACE, snapshot.own_namespace()]);
     let mut changes = Vec::new();
     for row in snapshot.table::<Issue>().matching(&recorded) {
         let insight = snapshot.insight_of(&row.object);

@@ -155,6 +155,7 @@ pub use crate::{
         trends::{MAX_TRENDS, Trend},
         workload::{WorkloadPod, WorkloadVersion, used_objects, workload_events, workload_pods, workload_versions},
     },
+    roots::Effect,
     rules::{
         helm::{ReleaseState, release_state},
         next_run,

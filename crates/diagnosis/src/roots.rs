@@ -30,6 +30,7 @@ use std::{
 
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::Phrase;
 
 use self::fold::fold;
 use crate::{
@@ -41,7 +42,10 @@ use crate::{
         past::ClientSymptoms,
     },
     graph::errors::may_be_of_callee,
-    model::{Cause, Decision, Expectation, FoldReason, Infrastructure, Reason, ResourceRef, Symptom, WithholdReason},
+    model::{
+        Cause, Decision, Expectation, FoldReason, Infrastructure, Reason, ResourceRef, Severity, Symptom,
+        WithholdReason,
+    },
 };
 
 /// A problem that no other one explains, with the effects that it has absorbed.
@@ -59,10 +63,14 @@ pub(crate) struct Root {
 }
 
 /// A symptom that has become part of a root.
-#[derive(Debug)]
-pub(crate) struct Effect {
+#[derive(Clone, Debug, PartialEq)]
+pub struct Effect {
     pub resource: ResourceRef,
     pub cause: Cause,
+    pub severity: Severity,
+    pub detail: Phrase,
+    /// The log line, or else the first fact, that shows the symptom.
+    pub fact: Option<Phrase>,
     pub link: FoldReason,
     /// None if the failure is over, or is only recalled.
     pub failing_since: Option<Timestamp>,

@@ -27,6 +27,7 @@ pub mod log_rules;
 pub mod logs;
 pub mod manifest;
 pub mod measure;
+pub mod members;
 pub mod numbers;
 pub mod origin;
 pub mod owners;

@@ -4,5 +4,6 @@ pub mod analytics;
 pub mod changes;
 pub mod metrics;
 pub mod search;
+pub mod shares;
 pub mod why;
 pub mod workloads;

@@ -12,6 +12,7 @@ mod restriction;
 mod room;
 mod row;
 mod select;
+mod shares;
 mod snapshot;
 mod sort;
 mod table;
@@ -33,7 +34,7 @@ use crate::lock;
 use arc_swap::ArcSwap;
 use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
-use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
+use opsdeck_api::{access::Scope, incident::NUMBER_LABEL, member::is_share};
 use opsdeck_domain::{
     incidents::{log_rules::SavedRules, numbers::IncidentNumbers},
     instances::active::InstanceChoice,
@@ -157,7 +158,7 @@ impl Catalog {
             let kept: BTreeSet<_> = objects.iter().map(Object::address).collect();
             let deleted = (tables.any(kind).ids().into_iter())
                 .filter(|(namespace, _)| scope.is_none_or(|scope| **namespace == *scope))
-                .filter(|id| !kept.contains(&address(kind, id)))
+                .filter(|id| !kept.contains(&address(kind, id)) && !is_share(&id.1))
                 .collect::<Vec<_>>();
             for id in &deleted {
                 tables.any_mut(kind).remove(id);
@@ -256,13 +257,15 @@ impl Catalog {
     fn edit(&self, now: Timestamp, edit: impl FnOnce(&mut Tables) -> Edit) {
         let mut writer = lock(&self.writer);
         let before = self.snapshot();
-        let edit = edit(&mut writer.tables);
-        let changed = writer.project(&before, &edit, now);
+        let earlier = before.tables.with_all_rows();
+        let mut edit = edit(&mut writer.tables);
+        shares::update(&mut writer.tables, &earlier, &mut edit, now);
+        let changed = writer.project(&earlier, &edit, now);
         let revision = writer.revision;
         self.snapshot.store(Arc::new(Snapshot {
             epoch: before.epoch,
             revision,
-            tables: writer.tables.clone(),
+            tables: writer.tables.with_scope(Scope::Cluster),
         }));
         if revision != before.revision {
             let (all, restricted) = (changed.all, changed.restricted);

@@ -17,7 +17,7 @@ use http::{HeaderMap, Method, StatusCode, header};
 use jiff::Timestamp;
 use opsdeck_api::{
     StringMap,
-    bulk::{self, BULK_PATH},
+    bulk::{self, BULK_APPROVAL_PATH, BULK_PATH},
     doctor::DOCTOR_PATH,
     key::KEYS_PATH,
     notification::TEST_PATH,
@@ -129,7 +129,8 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
         .filter(is_body)
         .partition(|(_, value)| value.is_empty());
     let body: StringMap = empty.into_iter().chain(filled).cloned().collect();
-    let request_body = if path == BULK_PATH {
+    let is_bulk = [BULK_PATH, BULK_APPROVAL_PATH].contains(&path.as_str());
+    let request_body = if is_bulk {
         bulk::form_body(form.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())))
     } else {
         request::form_body(body.clone())
@@ -143,7 +144,7 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
     let (status, response_body) = form.send(&pages, method, &path, &request_body).await;
     let is_done = (200..300).contains(&status);
     // A new key belongs in no cookie, and another replica may still list a revoked one.
-    if is_done && !path.starts_with(KEYS_PATH) && ![BULK_PATH, DOCTOR_PATH, TEST_PATH].contains(&path.as_str()) {
+    if is_done && !is_bulk && !path.starts_with(KEYS_PATH) && ![DOCTOR_PATH, TEST_PATH].contains(&path.as_str()) {
         return with_cookies(see_other(&app.base_path, &next), [pages.completed_action_cookie(&path)]);
     }
     let submission = if is_done {

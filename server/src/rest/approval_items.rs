@@ -2,12 +2,16 @@
 //! is encrypted, and its remarks depend on the caller.
 
 use super::request::ApiRequest;
-use opsdeck_api::approval::ApprovalItem;
-use opsdeck_domain::{
-    fixes::{Plan, approval::plan_of},
-    storage::object::is_managed,
+use opsdeck_api::{
+    approval::{ApprovalItem, IssueName},
+    incident::UNRESOLVED,
+    member::is_share,
 };
-use opsdeck_resources::{ApprovalRequest, ApprovalState};
+use opsdeck_domain::{
+    fixes::{Plan, approval::plan_of, parts},
+    storage::object::{is_managed, uid},
+};
+use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};
 use opsdeck_store::{catalog::Selection, json};
 
 impl ApiRequest {
@@ -29,8 +33,10 @@ impl ApiRequest {
 
     /// Returns the masked JSON of an item with its fix. None if none of the plans has the request.
     pub(super) fn item_with_fix(&self, request: &ApprovalRequest, item: &[u8], plans: &[Plan]) -> Option<Vec<u8>> {
-        let mut fix = self.fixes().show(plan_of(request, plans)?);
+        let plan = plan_of(request, plans)?;
+        let (mut fix, mut item): (_, ApprovalItem) = (self.fixes().show(plan), serde_json::from_slice(item).ok()?);
         self.translate_fix(&mut fix);
+        self.add_shared_incident(&mut item, plan);
         Some(json::to_masked_bytes(&ApprovalItem {
             diff: fix.diff(),
             fix_title: Some(fix.title),
@@ -40,7 +46,25 @@ impl ApiRequest {
             further_remarks: fix.further_remarks,
             routine_remarks: fix.routine_remarks,
             effects: fix.effects,
-            ..serde_json::from_slice(item).ok()?
+            ..item
         }))
+    }
+
+    /// Names the open incident, or the caller's share of it, if the fix is for one of its workloads.
+    fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
+        let Some(root) = parts::root_uid(&plan.record.incident) else {
+            return;
+        };
+        let (snapshot, open) = (self.snapshot(), Selection::default().filter("state", UNRESOLVED));
+        let mut issues = snapshot.table::<Issue>().matching(&open).map(|row| &*row.object);
+        let is_root = |it: &&Issue| uid(*it) == root && (!is_share(it.name()) || it.namespace() == item.namespace);
+        if let Some(issue) = issues.find(is_root) {
+            item.severity = Some(issue.spec.severity.to_string());
+            item.issue_title = Some(issue.spec.description.clone());
+            item.issue = Some(IssueName {
+                namespace: issue.namespace().into(),
+                name: issue.name().into(),
+            });
+        }
     }
 }

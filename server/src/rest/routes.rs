@@ -31,6 +31,7 @@ pub(super) mod judgements;
 pub(super) mod keys;
 pub(super) mod log_rules;
 pub(super) mod logs;
+pub(super) mod members;
 pub(super) mod namespaces;
 pub(super) mod nodes;
 pub(super) mod notifications;
@@ -79,6 +80,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(incidents::get_incident_notifications)),
         (VIEWER, routes!(why::get_incident_why)),
         (VIEWER, routes!(diagnosis::get_incident_diagnosis)),
+        (VIEWER, routes!(members::list_members)),
         (VIEWER, routes!(logs::get_incident_logs)),
         (VIEWER, routes!(incidents::list_incident_remediations)),
         (OPERATOR, routes!(incidents::acknowledge_incident)),
@@ -142,6 +144,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, routes!(approvals::get_approval_diff)),
         (OPERATOR, routes!(approvals::approve_approval)),
         (OPERATOR, routes!(approvals::reject_approval)),
+        (OPERATOR, routes!(bulk::approve_several)),
         (VIEWER, routes!(instances::list_instances)),
         (VIEWER, routes!(instances::get_instance)),
         (OPERATOR, routes!(instances::reprobe_instance)),

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     Role,
     access::{Grants, Scope},
+    member::is_share,
 };
 use opsdeck_controllers::remediation::Workflow;
 use opsdeck_domain::{
@@ -18,6 +19,9 @@ use opsdeck_domain::{
 use opsdeck_resources::Typed as _;
 use opsdeck_store::catalog::{Catalog, Indexed, Snapshot};
 use std::sync::Arc;
+
+const ONLY_A_SHARE: &str = "insufficient permissions: this is your share of an incident that other namespaces have too. \
+                            You can approve and propose fixes for your own workloads";
 
 // === impl ApiRequest ===
 
@@ -124,6 +128,9 @@ impl ApiRequest {
         let (catalog, caller, role) = (self.app.catalog.clone(), self.caller.clone(), self.required_role);
         move |object: &K| {
             let grants = &caller.grants;
+            if is_share(object.name()) {
+                return Err(Error::forbidden(ONLY_A_SHARE));
+            }
             if grants.cluster_role() >= Some(role) {
                 return Ok(());
             }

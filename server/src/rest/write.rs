@@ -3,7 +3,7 @@
 use super::{
     Error,
     freshness::Freshness,
-    listing::{not_found, object_body},
+    listing::{find, not_found, object_body},
     request::ApiRequest,
     response::json_bytes,
 };
@@ -39,8 +39,12 @@ impl ApiRequest {
 
     /// Returns the stored object, if the caller may change it.
     pub(super) fn find_for_write<K: Writable>(&self, name: &str) -> Result<Arc<K>, Error> {
+        self.find_for_write_in(self.params.get("namespace"), name)
+    }
+
+    pub(super) fn find_for_write_in<K: Writable>(&self, namespace: Option<&str>, name: &str) -> Result<Arc<K>, Error> {
         self.require_synced::<K>()?;
-        let object = self.find::<K>(&self.snapshot(), name)?.stored().clone();
+        let object = find::<K>(&self.snapshot(), namespace, name)?.stored().clone();
         self.require_role_for(&*object)?;
         Ok(object)
     }

@@ -26,14 +26,18 @@ pub(crate) fn briefing(all: Remarks<'_>, effects: &[FixEffect]) -> AnyView {
     let routine = (!all.routine.is_empty()).then(|| folded(summary, all.routine));
     let remarks = (!remarks.is_empty()).then(|| {
         view! {
-            <p class="briefing"><b>{tr("Read first")}</b> " " {tr("written or run with this change, or since")}</p>
-            <ul class="remarks" aria-label=tr("Read first")>{remarks.iter().map(remark).collect_view()} {others}</ul>
+            <div class="briefing">
+                <b>{tr("Read first")}</b>
+                <ul class="remarks" aria-label=tr("Read first")>{remarks.iter().map(remark).collect_view()} {others}</ul>
+            </div>
         }
     });
     let effects = (!effects.is_empty()).then(|| {
         view! {
-            <p class="briefing"><b>{tr("It also")}</b></p>
-            <ul class="effects" aria-label=tr("It also")>{effects.iter().map(effect).collect_view()}</ul>
+            <div class="impact">
+                <span>{tr("Impact")}</span>
+                <ul class="effects" aria-label=tr("Impact")>{effects.iter().map(effect).collect_view()}</ul>
+            </div>
         }
     });
     view! { {remarks} {routine} {effects} }

@@ -20,8 +20,8 @@ use opsdeck_api::{
 };
 
 /// `is_current` makes the buttons of a waiting fix the target of the skip link. `reason` precedes
-/// the button that approves.
-pub(super) fn buttons(fix: &Fix, is_current: bool, reason: Option<FormField>) -> AnyView {
+/// the button that approves, and `details` follow the buttons.
+pub(super) fn buttons(fix: &Fix, is_current: bool, reason: Option<FormField>, details: AnyView) -> AnyView {
     let (namespace, name) = (fix.namespace.as_str(), fix.name.as_str());
     let is_proposal = matches!(fix.state, FixState::Suggested | FixState::WaitingForApproval);
     let gitops = fix.gitops.clone().unwrap_or_default();
@@ -46,6 +46,7 @@ pub(super) fn buttons(fix: &Fix, is_current: bool, reason: Option<FormField>) ->
             {patch}
             {operation_forms(ObjectRef::new("/remediations", namespace, name), "", operations)}
             {fix.approval.as_ref().map(|approval| vote_forms(fix, approval, is_reverted, reason))}
+            {details}
         </div>
     }
 }

@@ -2,7 +2,7 @@
 
 use super::{
     briefing::{Remarks, briefing},
-    state::{is_open, is_revert, track},
+    state::{is_open, is_revert},
 };
 use crate::{
     components::{
@@ -19,13 +19,33 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    fix::{Fix, FixApproval, FixOperation, FixState, Suggester},
+    fix::{Fix, FixApproval, FixOperation, FixState, Suggester, WAITS_FOR_APPROVAL},
     remark::EffectKind,
 };
 
-/// Shows the diff as it was approved, its consequences, and the progress. `links` join the details.
-pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
+/// Shows the diff as it was approved, its consequences, and the progress.
+pub(super) fn details(fix: &Fix) -> AnyView {
     let until = (fix.until.as_ref()).map(|at| view! { {tr(" Time left: ")} <Until at=at passed=tr("a moment") /> });
+    let is_manual = matches!(fix.state, FixState::Suggested | FixState::Refused);
+    let message = non_empty(&fix.message).filter(|text| *text != tr(WAITS_FOR_APPROVAL));
+    view! {
+        <div class="body stack tight">
+            {preview(fix)} {facts(fix).0} {is_manual.then(|| commands(fix))}
+            {message.map(|message| view! { <p class="message">{with_code(message)} {until}</p> })}
+        </div>
+    }
+}
+
+/// Renders what matters at another step, folded. `links` join it.
+pub(super) fn further_details(fix: &Fix, links: Option<AnyView>) -> AnyView {
+    let is_waiting = matches!(fix.state, FixState::WaitingForApproval | FixState::Approved);
+    let past_briefing = (!is_ahead(fix)).then(|| own_briefing(fix));
+    let more = view! { <div class="stack tight">{past_briefing} {facts(fix).1} {is_waiting.then(|| commands(fix))} {links}</div> };
+    collapsed(tr("Details and alternatives"), more)
+}
+
+/// Renders all that an approver must read: the diff, the warnings, the remarks and the impact.
+pub(crate) fn preview(fix: &Fix) -> AnyView {
     let suggested = fix.suggested_by.map(|suggester| match suggester {
         Suggester::Model => tr("A model suggested this fix. It can be wrong, or misled by a log: decide by the diff."),
         Suggester::Agent => {
@@ -37,36 +57,30 @@ pub(super) fn details(fix: &Fix, links: Option<AnyView>) -> AnyView {
     let warnings = fix.warnings.iter().chain(fix.gitops.iter().map(|it| &it.warning));
     let mut warnings: Vec<_> = warnings.filter(|warning| !warning.is_empty()).collect();
     warnings.dedup();
-    let (facts, more_facts) = facts(fix);
-    let is_manual = matches!(fix.state, FixState::Suggested | FixState::Refused);
-    let is_waiting = matches!(fix.state, FixState::WaitingForApproval | FixState::Approved);
+    view! {
+        {suggested.map(|text| view! { <p class="warn">{text}</p> })}
+        {(!is_from_rules(fix)).then(|| view! { <p class="dim pre reason">{fix.reason.clone()}</p> })}
+        {fix.operations.iter().map(|item| operation(item, fix.operations.len() > 1)).collect_view()}
+        {(!fix.undo_operations.is_empty()).then(|| view! { <h3 class="operation">{tr("Automatic undo")}</h3> })}
+        {fix.undo_operations.iter().map(|item| operation(item, true)).collect_view()}
+        {unchecked.map(|text| view! { <p class="faint small">{text}</p> })}
+        {warnings.into_iter().map(|text| view! { <p class="warn">{text.clone()}</p> }).collect_view()}
+        {is_ahead(fix).then(|| own_briefing(fix))}
+    }
+}
+
+fn is_ahead(fix: &Fix) -> bool {
+    fix.applied_at.is_none() && fix.ended_at.is_none()
+}
+
+fn own_briefing(fix: &Fix) -> AnyView {
     let remarks = Remarks {
         first: &fix.remarks,
         more: fix.more_remarks,
         further: &fix.further_remarks,
         routine: &fix.routine_remarks,
     };
-    let briefing = briefing(remarks, &fix.effects);
-    let (briefing, past_briefing) = if fix.applied_at.is_none() && fix.ended_at.is_none() {
-        (Some(briefing), None)
-    } else {
-        (None, Some(briefing))
-    };
-    let more = view! { <div class="stack tight">{past_briefing} {more_facts} {is_waiting.then(|| commands(fix))} {links}</div> };
-    view! {
-        <div class="body stack tight">
-            {suggested.map(|text| view! { <p class="warn">{text}</p> })}
-            <div><h3 class="what">{fix.title.clone()}</h3> <p class="dim pre">{(!is_from_rules(fix)).then(|| fix.reason.clone())}</p></div>
-            {fix.operations.iter().map(|item| operation(item, fix.operations.len() > 1)).collect_view()}
-            {(!fix.undo_operations.is_empty()).then(|| view! { <h4 class="operation">{tr("Automatic undo")}</h4> })}
-            {fix.undo_operations.iter().map(|item| operation(item, true)).collect_view()}
-            {unchecked.map(|text| view! { <p class="faint small">{text}</p> })}
-            {warnings.into_iter().map(|text| view! { <p class="warn">{text.clone()}</p> }).collect_view()}
-            {briefing}
-            {facts} {is_manual.then(|| commands(fix))} {collapsed(tr("Details and alternatives"), more)} {track(fix)}
-            {non_empty(&fix.message).map(|message| view! { <p class="message">{with_code(message)} {until}</p> })}
-        </div>
-    }
+    briefing(remarks, &fix.effects)
 }
 
 /// The reason for such a fix repeats the cause of its incident.
@@ -77,7 +91,7 @@ fn is_from_rules(fix: &Fix) -> bool {
 fn operation(operation: &FixOperation, has_title: bool) -> AnyView {
     let done = (operation.applied).then(|| view! { " " <span class="tag">{tr("done")}</span> });
     let title = (has_title || operation.diff.is_empty())
-        .then(|| view! { <h4 class="operation">{operation.title.clone()} {done}</h4> });
+        .then(|| view! { <h3 class="operation">{operation.title.clone()} {done}</h3> });
     let output = (operation.output.clone()).map(|output| view! { <pre class="diff"><span>{output}</span></pre> });
     view! { {title} {short_diff(&operation.diff)} {output} }
 }
@@ -101,6 +115,8 @@ fn facts(fix: &Fix) -> (AnyView, AnyView) {
     let is_undone = is_ahead && !stops_workload && is_open(fix) && fix.reversible && fix.gitops.is_none();
     // The last condition is about the problem itself.
     let proof = fix.success.split_last();
+    let undo = is_undone.then(|| tr("If the fix fails, Opsdeck undoes it."));
+    let next_steps = Vec::from_iter(proof.map(|it| it.0.as_str()).into_iter().chain(undo)).join(" ");
     let has_quorum = is_open(fix) && fix.approval.iter().any(|it| it.required_approvers > 1);
     let has_pod_effect = fix
         .effects
@@ -111,17 +127,8 @@ fn facts(fix: &Fix) -> (AnyView, AnyView) {
         (tr("Reason"), plain(&fix.reason).filter(|_| is_from_rules(fix)), false),
         (tr("Effect"), text(&fix.availability), is_ahead && !has_pod_effect),
         (tr("Risk"), plain(&capitalize(tr(&fix.risk))), fix.risk == "high"),
-        (
-            tr("Proof"),
-            proof.and_then(|it| plain(it.0)),
-            is_ahead || fix.state == Verifying,
-        ),
-        (tr("Further proof"), proof.and_then(|it| plain(&it.1.join(" "))), false),
-        (
-            tr("If it fails"),
-            plain(tr("Opsdeck undoes the fix.")).filter(|_| is_undone),
-            true,
-        ),
+        (tr("Then"), plain(&next_steps), is_ahead || fix.state == Verifying),
+        (tr("Further checks"), proof.and_then(|it| plain(&it.1.join(" "))), false),
         (tr("Undo"), plain(&fix.undo), is_ahead && !is_undone),
         (tr("History"), text(&fix.history), is_ahead),
         (tr("Pull request"), pull_request, true),
@@ -158,5 +165,5 @@ fn votes(fix: &Fix, approval: &FixApproval) -> AnyView {
 fn commands(fix: &Fix) -> Option<AnyView> {
     let commands = fix.commands.iter().map(|command| view! { <Command text=command /> });
     (!fix.commands.is_empty())
-        .then(|| view! { <h4 class="label">{tr("Run it yourself")}</h4> {commands.collect_view()} })
+        .then(|| view! { <h3 class="label">{tr("Run it yourself")}</h3> {commands.collect_view()} })
 }

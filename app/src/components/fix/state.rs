@@ -1,14 +1,14 @@
-//! The state of a fix as a label, and as steps.
+//! The state of a fix as a label.
 
-use crate::{components::badge::StateLabel, tr, view};
-use leptos::prelude::*;
+use crate::components::badge::StateLabel;
 use opsdeck_api::fix::{Fix, FixState::*};
-
-const STEPS: [&str; 4] = ["Proposal", "Approval", "Change", "Verification"];
 
 /// Returns whether the fix waits or runs.
 pub(super) fn is_open(fix: &Fix) -> bool {
-    position(fix).1 == "now"
+    matches!(
+        fix.state,
+        Preparing | WaitingForApproval | Approved | WaitingForMerge | Applying | Verifying | Undoing
+    )
 }
 
 /// Returns whether the fix reverts commits, which only a pull request can do.
@@ -30,35 +30,4 @@ pub(crate) fn state_label(fix: &Fix) -> StateLabel {
         true => StateLabel::incident_state("Contained"),
         false => StateLabel::fix(fix.state),
     }
-}
-
-/// Returns the index of the step that the fix has reached, and the CSS class of that step.
-fn position(fix: &Fix) -> (usize, &'static str) {
-    match fix.state {
-        Preparing => (0, "now"),
-        Suggested | Refused | Withdrawn => (0, "stopped"),
-        WaitingForApproval => (1, "now"),
-        Rejected | Expired => (1, "stopped"),
-        Approved | WaitingForMerge | Applying => (2, "now"),
-        Failed if fix.applied_at.is_none() => (2, "failed"),
-        Verifying | Undoing => (3, "now"),
-        Fixed | Undone => (3, "done"),
-        Inconclusive if fix.contained => (3, "done"),
-        Inconclusive => (3, "stopped"),
-        Failed => (3, "failed"),
-    }
-}
-
-/// Renders the steps. Empty for a fix that has stopped at its proposal.
-pub(super) fn track(fix: &Fix) -> Option<AnyView> {
-    let (reached, class) = Some(position(fix)).filter(|position| *position != (0, "stopped"))?;
-    let steps = STEPS.into_iter().enumerate().map(|(index, label)| {
-        let class = match index.cmp(&reached) {
-            std::cmp::Ordering::Less => "done",
-            std::cmp::Ordering::Equal => class,
-            std::cmp::Ordering::Greater => "",
-        };
-        view! { <li class=class aria-current=(class == "now").then_some("step")>{tr(label)}</li> }
-    });
-    Some(view! { <ol class="track">{steps.collect_view()}</ol> })
 }

@@ -1,5 +1,5 @@
-//! Actions on several incidents at once. Without JavaScript, the browser sends the checkboxes of
-//! the list as a part of the form.
+//! Actions on several incidents or fixes at once. Without JavaScript, the browser sends the
+//! checkboxes of the list as a part of the form.
 
 use super::{FormState, ObjectRef, api_form, result::result_view};
 use crate::{
@@ -14,8 +14,9 @@ use leptos::{
 use opsdeck_api::{
     Query, Role,
     approval::IssueName,
-    bulk::{BULK_PATH, form_body},
+    bulk::{BULK_APPROVAL_PATH, BULK_PATH, form_body},
     incident::{IncidentItem, unresolved},
+    member::is_share,
 };
 use wasm_bindgen::JsCast as _;
 use web_sys::HtmlInputElement;
@@ -37,7 +38,7 @@ pub(crate) fn page_checkbox(rows: &[Row]) -> Option<AnyView> {
 }
 
 fn may_change(item: &IssueName) -> bool {
-    has_role(Role::Operator, item.namespace.as_str())
+    has_role(Role::Operator, item.namespace.as_str()) && !is_share(&item.name)
 }
 
 /// Returns the value of the checkbox in a row, see [`form_body`].
@@ -193,4 +194,35 @@ fn bulk_form(fields: AnyView) -> AnyView {
     let form = api_form(state, &list, BULK_PATH.to_owned(), Box::new(values), fields);
     let result = state.render_once(list.page(), Box::new(move || result_view(state, list.clone())));
     view! { <div class="acts bulk">{form} {result}</div> }
+}
+
+/// Renders the form that approves the fixes of its ticked checkboxes, and the result for each.
+pub(crate) fn approval_form(content: AnyView) -> AnyView {
+    let state = expect_context::<FormState>();
+    let list = ObjectRef::new("/approvals", "", "");
+    let values = |event: &SubmitEvent| Some(form_body(form_query(event)?.pairs()));
+    let form = api_form(state, &list, BULK_APPROVAL_PATH.to_owned(), Box::new(values), content);
+    let result = state.render_once(list.page(), Box::new(move || result_view(state, list.clone())));
+    view! { <div class="acts">{form} {result}</div> }
+}
+
+/// A checkbox is rendered once for its value, so its tick never moves to another fix or diff.
+pub(crate) fn approval_checkbox(value: String, label: String, selected: RwSignal<Vec<String>>) -> AnyView {
+    let key = value.clone();
+    let checkbox = move || {
+        let (own, is_checked) = (value.clone(), selected.with_untracked(|all| all.contains(&value)));
+        let on_change = move |event| {
+            selected.update(|all| {
+                all.retain(|other| *other != own);
+                all.extend(event_target_checked(&event).then(|| own.clone()));
+            });
+        };
+        view! {
+            <label class="check">
+                <input type="checkbox" name="approvals" value=value.clone() checked=is_checked on:change=on_change />
+                <span>{label.clone()}</span>
+            </label>
+        }
+    };
+    expect_context::<FormState>().render_once(key, Box::new(checkbox))
 }

@@ -52,7 +52,7 @@ pub(super) fn result_id(object: &ObjectRef) -> String {
 
 pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
     let refresh = expect_context::<Refresh>();
-    let page = object.page();
+    let (page, list) = (object.page(), object.list);
     let id = result_id(&object);
     let results = Memo::new(move |_| {
         let submissions = state.submissions.get().into_iter();
@@ -69,7 +69,7 @@ pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
     let messages = move || {
         let messages = results.get().into_iter().map(|(verb, result)| match result {
             SubmitState::Sending => tr("Sending… ").into_any(),
-            SubmitState::Done(results) if verb == "bulk" => bulk_results(&results),
+            SubmitState::Done(results) if verb == "bulk" => bulk_results(list, &results),
             SubmitState::Done(_) => view! { {success_message(&verb)} " " },
             SubmitState::Failed(error) => {
                 let link = match error.status {
@@ -99,13 +99,14 @@ pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
     }
 }
 
-/// Shows the result for each incident, errors first.
-fn bulk_results(results: &[BulkItem]) -> AnyView {
+/// Shows the result for each object of a list, errors first.
+fn bulk_results(list: &str, results: &[BulkItem]) -> AnyView {
     let is_done = |result: &&BulkItem| result.code < 400;
     let done = results.iter().filter(is_done);
     let failed = results.iter().filter(|result| !is_done(result));
     let summary = match results.len() {
         0 => tr("No incidents selected.").to_owned(),
+        total if list == "/approvals" => tr_format!("{} of {} approvals recorded", done.clone().count(), total),
         total => tr_format!("{} of {} incidents updated", done.clone().count(), total),
     };
     let has_failed = failed.clone().next().is_some();
@@ -120,7 +121,7 @@ fn bulk_results(results: &[BulkItem]) -> AnyView {
         };
         view! {
             <li>
-                <a class="go" href=object_href("/incidents", result.namespace.as_str(), name)>
+                <a class="go" href=object_href(list, result.namespace.as_str(), name)>
                     {name.to_owned()}
                 </a>
                 " "

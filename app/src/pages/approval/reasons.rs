@@ -6,8 +6,8 @@ use crate::{
         approval::change_window,
         figures::collapsed,
         format::{format_certainty, format_percent, plural},
-        incident_summary::translate_title,
         panel::panel,
+        title::translate_title,
     },
     tr, tr_format, view,
 };

@@ -216,7 +216,7 @@ fn labelled(label: &'static str, text: &str) -> Option<AnyView> {
 fn quoted(run: &Investigation, quote: &FindingQuote, text: &str) -> AnyView {
     let target = match quote.step {
         Some(step) => format!("{}#step-{step}", run_href(run)),
-        None => object_href("/incidents", &run.namespace, &run.incident) + "#evidence",
+        None => object_href("/incidents", &run.namespace, &run.incident) + "?tab=evidence",
     };
     let is_log = matches!(quote.tool.as_deref(), Some("read_logs" | "search_logs"));
     let source = match (quote.step, &quote.subject) {

@@ -1,5 +1,6 @@
 //! The graph of an incident. The server has drawn its lines and formatted its numbers.
 
+use super::outages::outages;
 use crate::{
     components::{
         figures::collapsed,
@@ -20,6 +21,8 @@ use opsdeck_api::{
 use serde_json::json;
 
 const LOG_ERRORS: &str = "log_errors_per_minute";
+/// In percent of the width.
+const MIN_LABELED_GAP: i64 = 8;
 
 /// The class, the label and the time of a vertical line.
 pub(crate) type Mark = (&'static str, &'static str, i64);
@@ -73,9 +76,30 @@ fn is_mirrored(series: &IncidentSeries) -> bool {
     series.signal == "success_ratio" && series.view.as_ref().is_some_and(|it| it.unit.is_some())
 }
 
-/// A series can begin after the problem, and then has no earlier value.
-fn is_steady(series: &IncidentSeries) -> bool {
-    series.before == series.worst || (series.before.is_none() && series.worst == Some(Number(0.0)))
+/// Returns whether a series shows the problem. One that begins after its start has only bad values.
+fn has_moved(series: &IncidentSeries) -> bool {
+    let mut values = series.values.iter().flatten().map(|it| it.0);
+    let usual = match series.signal.as_str() {
+        "ready_replicas" if series.worst == Some(Number(0.0)) => return true,
+        _ if is_mirrored(series) => Some(0.0),
+        _ => series.before.map(|it| it.0).or(values.next()),
+    };
+    values.any(|value| Some(value) != usual)
+}
+
+/// Returns the periods in which no line has a value, as shares of the width in percent.
+fn gaps(lines: &[&IncidentSeries], (from, until): (i64, i64), step: u32) -> Vec<(i64, i64)> {
+    let percent = |index: usize| (index as i64 * i64::from(step) * 100 / (until - from).max(1)).min(100);
+    let count = lines.iter().map(|it| it.values.len()).max().unwrap_or_default();
+    let is_known = |index: &usize| lines.iter().any(|it| matches!(it.values.get(*index), Some(Some(_))));
+    // The latest value continues its line to the end.
+    let end = lines.iter().all(|it| it.latest.is_none()).then_some(count);
+    let (mut gaps, mut start) = (Vec::new(), 0);
+    for index in (0..count).filter(is_known).chain(end) {
+        gaps.extend((index > start).then(|| (percent(start), percent(index))));
+        start = index + 1;
+    }
+    gaps
 }
 
 /// Returns the data from which `app/js/readout.js` shows the values under the pointer.
@@ -104,8 +128,8 @@ pub(crate) fn graph(graph: &IncidentGraph, incident: Option<&IncidentItem>, mut 
             signals.push(series);
         }
     }
-    // A signal with a limit tells most, and one that has not moved least.
-    signals.sort_by_key(|it| (it.limit.is_none(), is_steady(it), it.signal == "ready_replicas"));
+    let is_steady = |signal: &str| !graph.series.iter().any(|it| it.signal == signal && has_moved(it));
+    signals.sort_by_key(|it| (is_steady(&it.signal), it.limit.is_none(), it.signal == "ready_replicas"));
     let location = use_location();
     let names = Vec::from_iter(signals.iter().map(|it| it.signal.clone()));
     let (page, query) = (location.pathname, move || Query::parse(&location.search.get()));
@@ -146,13 +170,23 @@ fn plot(
 ) -> AnyView {
     // A fix can be newer than the last update of the graph.
     let x = |at: i64| (at.min(until) - from).max(0) * WIDTH / (until - from).max(1);
-    let start = status.and_then(|it| parse_time(it.relapsed_at.as_ref().unwrap_or(&it.began_at)).map(x));
-    let end = status.and_then(|it| parse_time(it.ended_at.as_ref()?)).map_or(WIDTH, x);
+    let outages = status.map(outages).unwrap_or_default().into_iter();
+    let outages = Vec::from_iter(outages.map(|(start, end)| (x(start), end.map_or(WIDTH, x))));
+    let (start, end) = outages.last().copied().unwrap_or((0, WIDTH));
+    let bands = String::from_iter(
+        outages
+            .iter()
+            .map(|(start, end)| format!("M{start} 0H{end}V{HEIGHT}H{start}z")),
+    );
+    let missing = gaps(lines, (from, until), step).into_iter().map(|(start, end)| {
+        let label = (end - start >= MIN_LABELED_GAP).then(|| view! { <p>{tr("no data")}</p> });
+        view! { <foreignObject x=format!("{start}%") width=format!("{}%", end - start) height="100%">{label}</foreignObject> }
+    });
     let line = |class: &'static str, path: String| view! { <path class=class d=path /> };
-    let gaps = (first.scale.len() as i64 - 1).max(1);
-    let grid = (0..=gaps).map(|index| format!("M0 {}H{WIDTH}", index * HEIGHT / gaps));
+    let steps = (first.scale.len() as i64 - 1).max(1);
+    let grid = (0..=steps).map(|index| format!("M0 {}H{WIDTH}", index * HEIGHT / steps));
     // The limit is known only for the time of the problem.
-    let limit = (first.limit.as_ref()).map(|it| line("limit", format!("M{} {}H{end}", start.unwrap_or(0), it.y)));
+    let limit = (first.limit.as_ref()).map(|it| line("limit", format!("M{start} {}H{end}", it.y)));
     let names = lines.iter().map(|it| view! { <li>{it.resource.name.clone()}</li> });
     let mirror = lines
         .iter()
@@ -171,11 +205,12 @@ fn plot(
         <div class="flags">{labels.collect_view()}</div>
         <div class="scale">{first.scale.iter().map(|label| view! { <span>{decimals(label)}</span> }).collect_view()}</div>
         <svg viewBox=format!("0 0 {WIDTH} {HEIGHT}") preserveAspectRatio="none" aria-hidden="true" data-series=readout(lines, (from, until), step)>
-            {start.map(|start| line("outage", format!("M{start} 0H{end}V{HEIGHT}H{start}z")))}
+            {(!bands.is_empty()).then(|| line("outage", bands))}
             {line("rules", grid.collect())} {limit}
             {marks.iter().map(|(class, _, at)| line(class, format!("M{} 0V{HEIGHT}", x(*at)))).collect_view()}
             <g transform=mirror>{lines.iter().flat_map(|it| &it.view).map(|view| line("values", view.path.clone())).collect_view()}</g>
         </svg>
+        <svg class="gaps">{missing.collect_view()}</svg>
         <p class="axis">{short_time_view(from)} " " {short_time_view(from.midpoint(until))} " " {short_time_view(until)}</p>
         <ul class="lines">
             {names.collect_view()}

@@ -1,16 +1,19 @@
 //! The drawn path of an incident: change, cause, affected objects and routes. A dashed box is
 //! inferred.
 
-use super::graph::{fix_times, of_incident};
+use super::{
+    graph::{fix_times, of_incident},
+    sentence::duration,
+};
 use crate::{
     client::{Api, ApiError},
     components::{
-        format::{capitalize, format_certainty, format_percent, resource_label, resource_name},
-        incident_summary::headline,
+        format::{capitalize, format_certainty, format_percent, plural, resource_label, resource_name},
         link::{external_link, is_workload, object_path, resource_href, use_object_name},
         path::{are_callers, steps},
         resource::use_api_with,
         time::{MINUTE, parse_time, short_time_view},
+        title::headline,
     },
     tr, tr_format, view,
 };
@@ -42,10 +45,11 @@ pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Op
             _ if are_callers(&steps) => tr("Affected callers"),
             _ => tr("Affected objects"),
         };
-        (!boxes.is_empty()).then(|| column(title, boxes))
+        // A shared incident has a table of its workloads.
+        (!boxes.is_empty() && incident.shared.is_none()).then(|| column(title, boxes))
     });
     Some(view! {
-        <ol class="panel path" class:over=incident.status.ended_at.is_some() aria-label=tr("Path")>
+        <ol class="path" class:over=incident.status.ended_at.is_some() aria-label=tr("Path")>
             {change.map(|it| change_column(it, incident))} {cause_column(incident, diagnosis)} {Vec::from(effects)}
         </ol>
     })
@@ -71,9 +75,13 @@ fn column(title: &'static str, boxes: Vec<AnyView>) -> AnyView {
 fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
     let is_suspect = change.blame == Some(Blame::Time);
     let by = change.manager.as_ref().map(|manager| tr_format!(", by {}", manager));
+    let subject = match incident.shared.as_ref().filter(|_| incident.resource.is_group()) {
+        Some(shared) => view! { <b class="name">{plural(shared.count as u64, "workload", "workloads")}</b> },
+        None => name(&change.resource, incident),
+    };
     let stop = view! {
         <div class="stop is-change" class:inferred=is_suspect>
-            {name(&change.resource, incident)}
+            {subject}
             <p class="mono brief">{change.summary.clone()}</p>
             <p class="dim">{change.time.as_deref().and_then(parse_time).map(short_time_view)} {by}</p>
         </div>
@@ -104,13 +112,19 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
     let replicas = replicas.map(|it| it.ready.to_string() + &tr_format!("/{} ready", it.desired));
     let is_hidden = !diagnosis.path.is_empty() && steps(&diagnosis.path, PathRole::Cause).is_empty();
     let is_suspect = matches!(diagnosis.certainty, Some(Certainty::Likely | Certainty::Unknown));
+    let subject = if is_hidden {
+        view! { <b class="name">{tr("Cause outside your namespaces")}</b> }
+    } else if incident.resource.is_group() {
+        view! { <b class="name">{tr("Same failure")}</b> }
+    } else {
+        name(&incident.resource, incident)
+    };
+    let age =
+        (incident.status.ended_at.is_none()).then(|| view! { " · " {tr("failing")} {duration(incident, diagnosis)} });
     let stop = view! {
         <section class="stop is-cause" class:inferred=is_suspect aria-label=title>
-            {match is_hidden {
-                true => view! { <b class="name">{tr("Cause outside your namespaces")}</b> },
-                false => name(&incident.resource, incident),
-            }}
-            <span class="dim">{Vec::from_iter(certainty.into_iter().chain(replicas)).join(" · ")}</span>
+            {subject}
+            <span class="dim">{Vec::from_iter(certainty.into_iter().chain(replicas)).join(" · ")} {age}</span>
             <p class="pre">{text} {measured_at(incident, diagnosis)}</p>
             {diagnosis.evidence.first().map(|fact| view! { <pre class="quote" title=capitalize(&fact.source)><span class="brief">{fact.text.clone()}</span></pre> })}
             {diagnosis.link.as_ref().and_then(|url| external_link(url, tr("Open the runbook")))}

@@ -5,7 +5,7 @@ use crate::{
     components::{
         format::{join_names, resource_label},
         incident_summary,
-        path::{CREATED, DELETED, describe, steps},
+        path::{describe, steps},
         time::{Ago, Clock, format_age, parse_time, time_view},
     },
     tr, tr_format, view,
@@ -13,7 +13,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     dependency::PathRole,
-    diagnosis::{Blame, Certainty, IncidentDiagnosis},
+    diagnosis::IncidentDiagnosis,
     incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem, SLO_CAUSE, Stage},
 };
 
@@ -43,26 +43,7 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
     };
     let others = join_names(&Vec::from_iter(affected.iter().chain(&routes).map(String::as_str)));
     let others = (!others.is_empty()).then(|| view! { {tr(", and it affects ")} <b>{others}</b> });
-    view! { {fix} {origin(incident, diagnosis).unwrap_or_else(|| effect(incident, diagnosis))} {others} "." }
-}
-
-/// Names the change that has started the problem, if more than its time speaks for it.
-fn origin(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
-    let change = (diagnosis.changes.first()).filter(|it| it.blame == Some(Blame::Evidence))?;
-    let verb = match diagnosis.certainty? {
-        // Each workload of a group has a change of its own.
-        _ if incident.resource.is_group() => return None,
-        _ if incident.status.relapsed_at.is_some() || recorded_at(diagnosis).is_some() => return None,
-        Certainty::Shown => tr_format!(" broke {}", incident.resource.name),
-        Certainty::Likely => tr_format!(" probably broke {}", incident.resource.name),
-        Certainty::Unknown => return None,
-    };
-    let subject = match change.field.as_str() {
-        CREATED => tr_format!("The creation of the {}", change.resource.kind),
-        DELETED => tr_format!("The deletion of the {}", change.resource.kind),
-        _ => tr_format!("An edit of the {}", change.resource.kind),
-    };
-    Some(view! { <b>{subject}</b> {change.time.clone().map(|at| view! { " " <Ago at=at /> })} {verb} })
+    view! { {fix} {effect(incident, diagnosis)} {others} "." }
 }
 
 /// Returns "0 of 1 replicas ready for 6 min".
@@ -74,6 +55,11 @@ fn effect(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
         (_, SLO_CAUSE) => tr("The error budget has been at risk").to_owned(),
         _ => tr_format!("{} has had this problem", resource_label(&incident.resource)),
     };
+    view! { {effect} {duration(incident, diagnosis)} }
+}
+
+/// Returns " for 6 min", the length of the present outage.
+pub(super) fn duration(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let (clock, recorded_at, status) = (Clock::current(), recorded_at(diagnosis), &incident.status);
     let start = parse_time(status.relapsed_at.as_ref().unwrap_or(&status.began_at));
     // If the start is unknown, it is the time of the recording.
@@ -81,5 +67,5 @@ fn effect(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
         let length = move || format_age(recorded_at.unwrap_or_else(|| clock.now()) - start);
         view! { " " {time_view(start, move || tr_format!("for {}", length()))} }
     });
-    view! { {effect} {duration} {recorded_at.map(|_| tr(" at the time of the recording"))} }
+    view! { {duration} {recorded_at.map(|_| tr(" at the time of the recording"))} }
 }

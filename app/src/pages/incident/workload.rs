@@ -86,7 +86,7 @@ pub(super) fn panels(
     }
 }
 
-/// Renders the calls alone, for a page whose clues are folded.
+/// Renders the calls alone, for the evidence.
 pub(super) fn calls_panel(clues: Clues<'_>) -> Option<AnyView> {
     connected(clues).map(|workload| calls(workload, &clues.diagnosis.pods))
 }
@@ -131,7 +131,7 @@ fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyV
     }
 }
 
-pub(super) fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
+fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
     let workload = &incident.resource;
     let is_operator = has_role(Role::Operator, &workload.namespace);
     // Viewers get only the lines that the diagnosis has stored.

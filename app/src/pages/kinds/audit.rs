@@ -5,10 +5,10 @@ use crate::{
     components::{
         field::{date, plain, severity},
         format::{event_label, field_label, signal_label},
-        incident_summary::translate_title,
         link::{href, object_href},
         panel::panel,
         time::DateTime,
+        title::translate_title,
     },
     tr, tr_format, view,
 };

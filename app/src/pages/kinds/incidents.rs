@@ -4,12 +4,13 @@ use super::{Cell, HiddenFlag, KindView, convert};
 use crate::{
     components::{
         badge::StateLabel,
+        channels::type_label,
         diagnosis::{no_cluster_notice, origin},
-        field::plain,
+        field::{non_empty, plain},
         format::{person_name, short_description},
-        incident_summary::headline,
         search::Search,
-        time::Until,
+        time::{Ago, Until},
+        title::headline,
     },
     tr, tr_format, view,
 };
@@ -64,13 +65,28 @@ fn row(item: IncidentItem) -> Vec<Cell> {
     vec![
         Cell::severity("severity", &item.severity),
         Cell::link("Incident", plain(&headline(&item))).detail(identity(&item)),
-        Cell::resource(&item.resource),
+        resource(&item),
+        Cell::new("Paged", "", "c-fact c-wide", paged(&item)).only_if(item.paged.is_some()),
         Cell::new("Owner", "", "c-owner c-wide", item.owner.as_deref().and_then(plain)).only_if(item.owner.is_some()),
         Cell::state("state", StateLabel::incident(item.status.stage, &item.state)).detail(acknowledgement(&item)),
         risk.class("c-risk num").only_if(is_rated),
         Cell::new("Attempts", "remediationAttempts", "c-tries num", Some(attempts)).only_if(is_rated),
         Cell::since("Age", "detectedAt", &item.status.began_at),
     ]
+}
+
+fn resource(item: &IncidentItem) -> Cell {
+    let Some(shared) = item.shared.as_ref().filter(|_| item.resource.is_group()) else {
+        return Cell::resource(&item.resource);
+    };
+    let more = shared.count.saturating_sub(shared.workloads.len());
+    let more = (more > 0).then(|| tr_format!("{} more", more).into_any());
+    Cell::new("Resource", "resource", "c-res", plain(&shared.workloads.join(", "))).detail(more)
+}
+
+fn paged(item: &IncidentItem) -> Option<AnyView> {
+    let paged = item.paged.as_ref()?;
+    Some(view! { <Ago at=paged.times.last()?.clone() /> " · " {type_label(&paged.kind).to_owned()} })
 }
 
 /// Shows the number of an incident and its cause. The operator's incidents have a description
@@ -81,7 +97,7 @@ fn identity(item: &IncidentItem) -> Option<AnyView> {
         "" => (Some(item.name.clone()), item.description.as_str()),
         // The cause is in the present tense.
         _ if item.status.ended_at.is_some() => (None, ""),
-        _ => (None, item.cause_summary.as_str()),
+        _ => (None, summary(item)),
     };
     let is_experiment = item.chaos_induced;
     let separator = if name.is_none() && detail.is_empty() {
@@ -91,10 +107,17 @@ fn identity(item: &IncidentItem) -> Option<AnyView> {
     };
     Some(view! {
         {is_experiment.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
+        {item.shared.is_some().then(|| view! { <span class="tag">{tr("Shared")}</span> " " })}
         {number.map(|number| number + separator)}
         {name.map(|name| view! { <span class="mono">{name}</span> " " })}
         <span title=detail.to_owned()>{short_description(detail).to_owned()}</span>
     })
+}
+
+/// Returns the error that the workloads of a shared incident have, or else the cause.
+pub(crate) fn summary(item: &IncidentItem) -> &str {
+    let error = item.shared.as_ref().and_then(|it| non_empty(&it.error));
+    error.unwrap_or(&item.cause_summary)
 }
 
 /// Tells who takes care of an incident.
@@ -109,5 +132,5 @@ pub(crate) fn acknowledgement(item: &IncidentItem) -> Option<AnyView> {
         return plain(&tr_format!("Assigned to {}", assigned.to));
     }
     let by = person_name(&item.acknowledged.as_ref()?.by);
-    (!by.is_empty()).then(|| tr_format!("Acknowledged by {}", by).into_any())
+    (!by.is_empty()).then(|| tr_format!("Acknowledged by {}", if item.is_share() { tr(by) } else { by }).into_any())
 }

@@ -5,11 +5,12 @@ use crate::{
     components::{
         badge::{Severity, State, StateLabel, severity_class},
         format::format_count,
-        incident_summary::headline,
         link::{href, object_href, object_path},
         path::{Stops, short_path, stops},
         time::{Age, Clock, parse_time, time_view},
+        title::headline,
     },
+    pages::kinds::incidents::summary,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -48,7 +49,8 @@ pub(super) fn cards((list, paths): &Urgent) -> AnyView {
 fn card(incident: &IncidentItem, path: &Stops) -> AnyView {
     let status = &incident.status;
     let page = object_href("/incidents", &incident.namespace, &incident.name);
-    let path = short_path(path).unwrap_or_else(|| match incident.cause_summary.as_str() {
+    let path = short_path(path).filter(|_| !incident.resource.is_group());
+    let path = path.unwrap_or_else(|| match summary(incident) {
         "" if !incident.is_symptom() => incident.description.clone().into_any(),
         text => text.to_owned().into_any(),
     });

@@ -8,6 +8,7 @@ mod keys;
 mod login;
 mod logins;
 mod logs;
+mod members;
 mod names;
 mod operations;
 mod proof;
@@ -54,7 +55,10 @@ pub enum RemoteCommand {
     /// Print the masked logs of all pods of a workload, merged by time.
     #[command(after_help = "Example:\n  opsdeck logs payments -n billing --level error --follow")]
     Logs(logs::LogsArgs),
-    /// Show the fix that waits, ask, approve exactly that change, and follow its proof.
+    /// Show the pending fix, ask, approve exactly that change, and follow its verification.
+    ///
+    /// For a shared incident, this approves the fixes of all its workloads, except those with
+    /// remarks, data loss or a long diff. Name such a workload to approve its fix.
     Approve(VoteArgs),
     /// Show the fix that waits for an incident, ask, and reject it.
     Reject(VoteArgs),

@@ -16,6 +16,7 @@ use opsdeck_api::{
     access::Scope,
     controller::ControllerState,
     fix::{Fix, IncidentFixes, ProposalBody, Suggester},
+    member::{IncidentMember, is_share},
 };
 use opsdeck_cluster::executor::Executor;
 use opsdeck_domain::{
@@ -28,9 +29,9 @@ use opsdeck_domain::{
         remarks::{Opinion, QuoteRights},
         standalone, view,
     },
-    incidents::{explanations, redaction, responses},
+    incidents::{explanations, members, redaction, responses},
 };
-use opsdeck_resources::{ApprovalRequest, Invalid, Issue, RemediationPlan, Runbook, Typed as _};
+use opsdeck_resources::{ApprovalRequest, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
 use opsdeck_store::{
     catalog::{Catalog, Snapshot},
     fixes::FixStore,
@@ -101,6 +102,18 @@ impl Workflow<'_> {
         let merged = responses::merged_into(issue, snapshot.believed_issues());
         let is_of_part = |plan: &&Plan| parts::is_listed_by(&plan.record, issue, &merged);
         ordered.extend(plans.iter().rev().filter(is_of_part));
+        if is_share(issue.name()) {
+            let all = plans
+                .iter()
+                .rev()
+                .filter(|plan| plan.object.namespace() == issue.namespace());
+            let members = members::stored(snapshot.insight_of(issue));
+            let own = all.filter(|plan| members.iter().any(|member| is_for(plan, member)));
+            return IncidentFixes {
+                items: own.map(|plan| self.show(plan)).collect(),
+                ..IncidentFixes::default()
+            };
+        }
         ordered.sort_by_key(|Plan { record, .. }| {
             let leads = record.is_revert() && (!record.has_ended() || record.state() == FixState::Fixed);
             (!record.is_running(), !leads)
@@ -115,6 +128,20 @@ impl Workflow<'_> {
             runbooks: (incident.matching_runbooks().iter())
                 .map(|runbook| incident.runbook_name(runbook))
                 .collect(),
+        }
+    }
+
+    /// Gives each member of an incident its open fix, or else its latest one.
+    pub async fn add_fixes(&self, members: &mut [IncidentMember], closed_at: Option<Timestamp>) {
+        self.store.try_refresh().await;
+        let plans = self.store.plans(&self.snapshot());
+        let plans = plans
+            .iter()
+            .filter(|it| closed_at.is_none_or(|end| it.record.proposed_at <= end));
+        for member in members {
+            let own = plans.clone().filter(|plan| is_for(plan, member));
+            let leading = own.max_by_key(|it| (it.record.is_running(), !it.record.has_ended(), it.record.proposed_at));
+            member.fix = leading.map(|plan| self.show(plan));
         }
     }
 
@@ -332,6 +359,16 @@ impl Workflow<'_> {
     fn snapshot(&self) -> Arc<Snapshot> {
         self.catalog.snapshot_of(self.scope.clone())
     }
+}
+
+/// Returns whether a fix is about the workload, and has not ended before its failure began.
+fn is_for(plan: &Plan, member: &IncidentMember) -> bool {
+    let (problem, own) = (&plan.record.incident.problem, &member.resource);
+    problem.key() == (own.kind.as_str(), own.namespace.as_str(), own.name.as_str())
+        && plan
+            .record
+            .ended_at()
+            .is_none_or(|at| Some(at) >= moment::parse(&member.since))
 }
 
 fn refuse(reason: Option<String>) -> Result<(), FixError> {

@@ -158,6 +158,13 @@ impl SimulatedCluster {
                     .or_default() += 1;
             }
         }
+        let parts = diagnosis.findings.iter().filter(|it| it.part_of.is_some());
+        let parts: Vec<_> = parts.map(|it| it.resource.clone()).collect();
+        diagnosis.findings.retain_mut(|root| {
+            let is_shared = root.resource.has_parts();
+            root.affected.retain(|it| !is_shared || parts.contains(it));
+            !is_shared || !root.affected.is_empty()
+        });
         if let Some(restarted) = self.restarted_dependency() {
             (cluster.pods).retain(|pod| !pod.metadata.name.iter().any(|it| it.starts_with(shop::STALE)));
             add_objects(&mut cluster, &shop::ready_pods(&restarted, 0, now));
@@ -295,6 +302,13 @@ fn add_shop(cluster: &mut Cluster, journal: &Journal, now: Timestamp) -> Vec<sho
         cluster,
         &shop::failure(history::IMAGE, "sandbox", "load-generator", now),
     );
+    for new in shop::shared_objects(now).iter().filter(|it| it["kind"] == "Deployment") {
+        let old = serde_json::from_str(&new.to_string().replace("logship:2.0", "logship:1.9")).ok();
+        let time = new["metadata"]["managedFields"][0]["time"]
+            .as_str()
+            .and_then(|it| it.parse().ok());
+        journal.record_manifests(old.as_ref(), Some(new), "kubectl-set", time.unwrap_or(now));
+    }
     let workloads = shop::workloads();
     for workload in &workloads {
         let objects = workload.objects(now);

@@ -52,6 +52,15 @@ pub(super) fn courses(workloads: &[shop::Workload]) -> Vec<Course> {
         add(unexplained(), Restarts, 0.0, 12, &[2., 4., 5., 5., 6., 6., 6., 6., 7.]);
         add(unexplained(), Signal::MemoryLimitRatio, 0.41, 0, &[]);
         add(unexplained(), Signal::CpuThrottled, 0.0, 0, &[]);
+        for (namespace, name, _) in shop::SHARED {
+            add(
+                ResourceRef::new("Deployment", namespace, name),
+                ReadyReplicas,
+                1.0,
+                9,
+                &[0.0],
+            );
+        }
     }
     for (number, it) in workloads.iter().enumerate() {
         let resource = || ResourceRef::new("Deployment", &it.namespace, &it.name);

@@ -64,6 +64,9 @@ pub struct Finding {
     pub changes: Vec<Change>,
     /// Workloads that have problems because of this one.
     pub affected: Vec<ResourceRef>,
+    /// The symptoms of those workloads that have one of their own.
+    #[serde(skip)]
+    pub effects: Vec<Effect>,
     /// The shared change whose finding stands for this one. A part opens no incident, and keeps its
     /// own remedies.
     #[serde(rename = "partOf", skip_serializing_if = "Option::is_none")]
@@ -147,6 +150,12 @@ impl Finding {
         harmed.filter(|it| !it.namespace.is_empty() && it.namespace != self.resource.namespace)
     }
 
+    /// Returns whether an affected workload has all its replicas, and its own symptom has ended.
+    pub fn has_released(&self, workload: &ResourceRef) -> bool {
+        let mut own = self.effects.iter().filter(|it| it.resource == *workload).peekable();
+        !self.start_periods.contains_key(workload) && own.peek().is_some() && own.all(|it| it.failing_since.is_none())
+    }
+
     pub(super) fn new(index: &Index<'_>, root: Root, clues: Clues, suspects: Suspects, remedies: Remedies) -> Self {
         let Root {
             mut symptom,
@@ -204,9 +213,10 @@ impl Finding {
                 .collect(),
             unscheduled: effects.iter().filter_map(unscheduled).collect(),
             failures: effects
-                .into_iter()
-                .filter_map(|it| Some((it.resource, it.failing_since?)))
+                .iter()
+                .filter_map(|it| Some((it.resource.clone(), it.failing_since?)))
                 .collect(),
+            effects,
             revision: workload.and_then(|workload| metadata::revision(workload.metadata?)),
             expected,
             part_of,
@@ -264,6 +274,7 @@ impl Finding {
             has_own_cause: false,
             start_periods: BTreeMap::new(),
             failures: Vec::new(),
+            effects: Vec::new(),
             unscheduled: Vec::new(),
             clues: Vec::new(),
             ruled_out: Vec::new(),

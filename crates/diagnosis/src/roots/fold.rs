@@ -86,9 +86,19 @@ pub(super) fn absorb(index: &Index<'_>, root: &mut Root, effect: Root, link: Fol
         root.add_part(&effect);
     }
     let is_present = !effect.is_recalled && effect.serving_since.is_none();
+    let own_facts = || {
+        effect
+            .evidence
+            .iter()
+            .filter(|it| it.object.namespace == effect.resource.namespace)
+    };
+    let fact = own_facts().find(|it| it.is_from_log()).or(own_facts().next());
     root.effects.push(Effect {
         resource: effect.resource.clone(),
         cause: effect.cause,
+        severity: effect.severity,
+        detail: effect.detail.clone(),
+        fact: fact.map(|it| it.text.clone()),
         link,
         failing_since: if is_present { effect.start() } else { None },
     });

@@ -93,6 +93,12 @@ fn title(row: &Row, group: &Group<'_>) -> String {
     if !group.root.has_parts() {
         return row.title.unwrap_or(row.cause.title()).into();
     }
+    if let Some(culprit) = (row.culprit)(group) {
+        return match group.size() {
+            1 => phrase!("{culprit} broke 1 workload").into(),
+            count => phrase!("{culprit} broke {count} workloads").into(),
+        };
+    }
     // "Database unreachable" tells more than "health check fails".
     let names_error = |cause: Cause| cause.info().basis == Basis::RepeatedError || cause == Cause::DNSResolutionFailed;
     let causes = group.members.iter().map(|it| it.failure.cause);

@@ -31,6 +31,8 @@ pub(super) struct Row {
     pub cause: Cause,
     /// Begins the title of a change or an error, which is no object. `{}` is the factor's name.
     pub subject: &'static str,
+    /// Names the one thing that all members have got, which then makes the title.
+    pub culprit: fn(&Group<'_>) -> Option<String>,
     /// None for the title of the cause, or for a change or an error that of its members.
     pub title: Option<&'static str>,
     pub detail: fn(&Context<'_, '_>, &Group<'_>) -> Phrase,
@@ -150,6 +152,8 @@ pub(super) const RELEASES: &[Row] = &[
         are_alike: Some(releases::have_same_image_fault),
         fingerprint: Some(releases::fingerprint),
         subject: "New images",
+        culprit: releases::common_image,
+        detail: releases::describe_images,
         advice: "Stop further releases, and repair what these images have in common.",
         ..RELEASE
     },
@@ -200,6 +204,7 @@ const DEPENDENCY: Row = Row {
     reason: FoldReason::FailedTogether,
     cause: Cause::DependencyUnavailable,
     subject: "Workloads",
+    culprit: |_| None,
     title: None,
     detail: |_, group| group.factor.detail.clone(),
     advice: "",

@@ -5,6 +5,8 @@ use opsdeck_resources::{Action, ActionType, ResourceRef};
 use std::{collections::BTreeSet, sync::Arc};
 
 const SEPARATOR: &str = "/";
+/// Precedes the key of the callers who do not see the object.
+const EXCEPT: char = '!';
 
 /// Some namespaces, all of which a caller needs, or the whole cluster. The default is the cluster.
 ///
@@ -46,7 +48,21 @@ impl Visibility {
         if namespaces.contains("") {
             return Self::cluster();
         }
-        Self(Vec::from_iter(namespaces).join(SEPARATOR).into())
+        let both = Self(Vec::from_iter(namespaces).join(SEPARATOR).into());
+        match self.excluded().or(other.excluded()) {
+            Some(excluded) => both.except(&excluded),
+            None => both,
+        }
+    }
+
+    /// Leaves out the callers who have another visibility. They see a whole incident, not its share.
+    #[must_use]
+    pub fn except(self, other: &Self) -> Self {
+        Self(format!("{}{EXCEPT}{}", self.0, other.0).into())
+    }
+
+    fn excluded(&self) -> Option<Self> {
+        self.0.split_once(EXCEPT).map(|(_, key)| Self(key.into()))
     }
 
     /// Needs the whole cluster if an action changes a node, which runs pods of any namespace.
@@ -57,11 +73,12 @@ impl Visibility {
 
     /// Returns the required namespaces. The empty name stands for the whole cluster.
     pub fn namespaces(&self) -> impl Iterator<Item = &str> {
-        self.0.split(SEPARATOR)
+        self.0.split(EXCEPT).next().unwrap_or_default().split(SEPARATOR)
     }
 
     pub fn is_in(&self, scope: &Scope) -> bool {
         self.namespaces().all(|namespace| scope.contains(namespace))
+            && !self.excluded().is_some_and(|it| it.is_in(scope))
     }
 
     pub fn as_key(&self) -> &str {
@@ -101,6 +118,17 @@ mod tests {
         assert!(!both.is_in(&scope(&["shop"])));
         assert!(!both.is_in(&scope(&["e*p"])), "patterns match single namespaces");
         assert_eq!(both.clone().and(Visibility::namespace("edge")), both);
+    }
+
+    #[test]
+    fn share_is_hidden_from_readers_of_root() {
+        let share = Visibility::namespace("bank").except(&Visibility::namespace("shop"));
+        for visibility in [share.clone(), Visibility::namespace("bank").and(share)] {
+            assert!(visibility.is_in(&scope(&["bank"])));
+            for other in [scope(&["shop"]), scope(&["bank", "shop"]), Scope::Cluster] {
+                assert!(!visibility.is_in(&other), "{other:?}");
+            }
+        }
     }
 
     #[test]

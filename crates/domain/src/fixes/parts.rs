@@ -240,7 +240,8 @@ fn reference(root: &Issue, finding: &Finding) -> IncidentRef {
     }
 }
 
-fn name(root: &Issue, workload: &ResourceRef) -> String {
+/// Returns the name under which a workload has its fixes while a shared incident stands for it.
+pub fn name(root: &Issue, workload: &ResourceRef) -> String {
     let identity = [uid(root), &workload.kind, &workload.namespace, &workload.name];
     issue_name(&format!("{PART_PREFIX}{}", workload.name), &identity)
 }

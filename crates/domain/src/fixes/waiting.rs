@@ -15,7 +15,11 @@ use crate::{
     storage::stored::keys,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, fix::Suggester, phrase};
+use opsdeck_api::{
+    Phrase,
+    fix::{Suggester, WAITS_FOR_APPROVAL},
+    phrase,
+};
 use opsdeck_remediation::{PreparedFix, Refusal, Request};
 use opsdeck_resources::{ActionType, ApprovalState, RemediationPlan, StringMap, Typed as _, vocabulary::VoteChoice};
 use serde_json::json;
@@ -119,8 +123,6 @@ pub fn prepared(
     record.set_state(FixState::WaitingForApproval, WAITS_FOR_APPROVAL);
     record
 }
-
-const WAITS_FOR_APPROVAL: &str = "Nothing changes until this fix is approved.";
 
 /// Tells why a fix waits for a person, although its terms allow an automatic approval.
 pub(super) fn why_not_automatic(record: &FixRecord) -> Option<&str> {

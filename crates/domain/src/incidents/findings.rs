@@ -78,6 +78,10 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
     for (text, object) in clues.chain(checks) {
         mask(text, &credentials.clone().and(&credentials_of(&object.namespace)));
     }
+    for effect in &mut finding.effects {
+        let of_effect = credentials.clone().and(&credentials_of(&effect.resource.namespace));
+        (effect.fact.iter_mut().chain([&mut effect.detail])).for_each(|text| mask(text, &of_effect));
+    }
     mask(&mut finding.detail, &quoted);
     for hold in &mut finding.holds {
         mask(&mut hold.text, &quoted);

@@ -109,15 +109,19 @@ pub(super) fn trends_of_alert(workload: &ResourceRef, cluster: &Cluster) -> Vec<
 }
 
 /// Returns the series of a finding, and one for each of the first workloads that it affects. They
-/// are in its namespace, because everybody who can read that namespace sees the stored graph.
+/// are in its namespace if it has one, because all readers of that namespace see the stored graph.
 pub(super) fn trends_with_callers(finding: &Finding, cluster: &Cluster) -> Vec<Trend> {
     let own = &finding.situation.trends;
     let is_new = |object: &&ResourceRef| {
-        object.namespace == finding.resource.namespace && own.iter().all(|it| it.resource != **object)
+        ["", &object.namespace].contains(&finding.resource.namespace.as_str())
+            && own.iter().all(|it| it.resource != **object)
     };
     let callers = finding.affected.iter().filter(is_new).filter_map(|object| {
         let trends = [Signal::SuccessRatio, Signal::ReadyReplicas].map(|signal| trend(object, signal, cluster));
-        trends.into_iter().find(|trend| trend.series.len() > 1)
+        // A workload without ready pods gets no request that could fail.
+        let has_fallen = |trend: &Trend| trend.series.iter().any(|point| point.value < 1.0);
+        let measured = trends.into_iter().filter(|trend| trend.series.len() > 1);
+        measured.min_by_key(|trend| !has_fallen(trend))
     });
     own.iter().cloned().chain(callers.take(MAX_TRENDS)).collect()
 }

@@ -14,6 +14,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Issue, ResourceRef, Severity};
 use serde::{Deserialize, Serialize};
+use sha2::{Digest as _, Sha256};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -113,6 +114,11 @@ impl Impact {
     pub(crate) fn is_merged(&self) -> bool {
         self.merge.as_ref().is_some_and(|merge| merge.ended_at.is_none())
     }
+}
+
+/// Identifies an object without naming it, because tenants can read the records of their Issues.
+pub(crate) fn id(object: &opsdeck_diagnosis::ResourceRef) -> String {
+    hex::encode(&Sha256::digest(format!("{}/{}/{}", object.kind, object.namespace, object.name))[..12])
 }
 
 /// Returns whether the outage of an incident continues in another one.

@@ -27,6 +27,7 @@ use super::{
     ending::{self, Ending},
     graph, impact, manifest,
     measure::{self, Measure},
+    members,
     recovery::{self, State, recovered_at},
     signals::risk_score,
     status::{self, is_open},
@@ -463,7 +464,7 @@ fn update(
         let spec = json!({"severity": severity, "riskScore": risk_score(&severity)});
         return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
     }
-    if let Some(title) = new_title(issue, finding) {
+    if let Some(title) = new_title(issue, finding, stored) {
         return Some(conditional(issue, Verb::Patch(json!({"spec": {"description": title}}))));
     }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
@@ -482,9 +483,13 @@ fn update(
 
 /// Returns the next title of a shared incident. It follows the spread of the outage but not the
 /// recovery, so that a resolved incident tells its whole extent.
-fn new_title(issue: &Issue, finding: &Finding) -> Option<String> {
+fn new_title(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Option<String> {
     let title = manifest::description(finding);
     if !finding.resource.has_parts() || title == issue.spec.description {
+        return None;
+    }
+    let known = members::stored((stored.insight_at)(&insight_address(issue)));
+    if members::common_image(&known).is_some() && members::affected(issue, finding).len() < known.len() {
         return None;
     }
     let failing: BTreeSet<_> = finding.foreign_objects().map(|it| &it.namespace).collect();

@@ -21,7 +21,7 @@ pub(crate) use self::{
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
 };
-use super::{changes, commits, graph, measure::NO_DATA, recovery};
+use super::{changes, commits, graph, measure::NO_DATA, members, recovery};
 use crate::{
     formats::text::{clean, shorten},
     incidents::{alerts::stored, origin},
@@ -40,6 +40,7 @@ use opsdeck_api::{
     },
     graph::IncidentGraph,
     insight::QuotedEvidence,
+    member::IncidentMember,
 };
 use opsdeck_diagnosis::{Change, Cluster, Command, EventSummary, Evidence, Finding, PodState, Situation};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
@@ -48,6 +49,7 @@ use sha2::{Digest as _, Sha256};
 use std::mem;
 
 pub(crate) const RECORD: RecordKind<IncidentDiagnosis> = RecordKind::new(keys::REPORT, 1, 200 * 1024);
+pub const INSIGHT_SUFFIX: &str = "-insight";
 /// Annotation with the [`digest`] of the reported finding.
 pub(crate) const DIGEST: &str = "opsdeck.io/report-digest";
 /// The digest of a report without a valid signature. No finding has it, so the report is replaced.
@@ -56,6 +58,8 @@ const WRITTEN_AT: &str = "opsdeck.io/report-written-at";
 
 /// Limits the writes, because some facts change with each restart of a container.
 const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
+/// People watch the workloads of a shared incident recover one by one.
+const MIN_MEMBERS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 const MAX_EVIDENCE: usize = 5;
 pub(crate) const MAX_AFFECTED: usize = 20;
 const MAX_TEXT_CHARS: usize = 1500;
@@ -64,7 +68,14 @@ const MAX_LINE_CHARS: usize = 400;
 
 /// Returns the name of the AIInsight that has the report of an incident.
 pub fn insight_name(issue: &Issue) -> String {
-    format!("{}-insight", issue.name())
+    format!("{}{INSIGHT_SUFFIX}", issue.name())
+}
+
+/// Returns false if a report certainly has no members, which saves parsing it.
+pub fn may_have_members(insight: &AIInsight) -> bool {
+    insight
+        .annotation(keys::REPORT)
+        .is_some_and(|text| text.contains(r#""members":"#))
 }
 
 /// Returns the report of an incident with its changes. Empty for incidents of the operator.
@@ -79,6 +90,7 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
         changes: changes::stored(issue).iter().map(change).collect(),
         commits: in_git.commits,
         commit_notice: in_git.notice,
+        members: Vec::new(),
         alerts: stored::alerts(issue),
         alert_count: stored::count(issue),
         gone_since: recovery::recovered_at(issue).map(moment::format).or(report.gone_since),
@@ -162,6 +174,8 @@ fn read(insight: &AIInsight) -> Option<IncidentDiagnosis> {
     if insight.annotation(DIGEST) == Some(UNVERIFIED) {
         report.fix.iter_mut().for_each(|fix| fix.unverified = true);
         report.link = None;
+        // They would appear in the lists of other namespaces.
+        report.members.clear();
     }
     Some(report)
 }
@@ -171,6 +185,7 @@ fn read(insight: &AIInsight) -> Option<IncidentDiagnosis> {
 pub(super) fn annotations(
     insight: Option<&AIInsight>,
     finding: &Finding,
+    members: Vec<IncidentMember>,
     cluster: &Cluster,
     now: Timestamp,
     next_graph: impl FnOnce(Option<&IncidentGraph>) -> Option<IncidentGraph>,
@@ -178,6 +193,7 @@ pub(super) fn annotations(
     let earlier = insight.and_then(|insight| stored(insight).graph);
     let report = IncidentDiagnosis {
         graph: next_graph(earlier.as_ref()).or(earlier),
+        members,
         ..report(finding, cluster, now)
     };
     let mut annotations = to_annotations(insight, &report, &digest(finding), now)?;
@@ -197,18 +213,28 @@ pub(super) fn with_graph(
     Some(json!({keys::REPORT: text, DIGEST: insight.annotation(DIGEST)}))
 }
 
-/// Returns the annotations that store the present replicas and a lack of data, if they are new.
+/// Returns whether the members of a report may be written before the rest is due.
+pub(super) fn may_update_members(insight: &AIInsight, now: Timestamp) -> bool {
+    written_at(insight).is_none_or(|written_at| now.duration_since(written_at) >= MIN_MEMBERS_INTERVAL)
+}
+
+/// Returns the annotations that store the present replicas, the members and a lack of data, if
+/// they are new.
 pub(super) fn with_replicas(
     insight: &AIInsight,
     situation: &Situation,
     missing_data: Option<&str>,
+    next_members: impl FnOnce(&[IncidentMember]) -> Vec<IncidentMember>,
     now: Timestamp,
 ) -> Option<Value> {
     let mut report = read(insight)?;
+    let members = next_members(&report.members);
+    let has_new_members = members::have_news(&report.members, &members);
+    report.members = members;
     let replicas = of_situation(situation, now).replicas;
     let is_new = mem::replace(&mut report.replicas, replicas) != report.replicas;
     let noted = report.evidence.pop_if(|fact| NO_DATA.contains(&fact.text.as_str()));
-    let is_new = is_new || noted.is_some() != missing_data.is_some();
+    let is_new = is_new || has_new_members || noted.is_some() != missing_data.is_some();
     report.evidence.extend(missing_data.map(|text| IncidentEvidence {
         source: "Opsdeck".into(),
         text: text.into(),
@@ -352,7 +378,7 @@ fn step(mut step: PathStep) -> PathStep {
     step
 }
 
-fn change(change: &Change) -> IncidentChange {
+pub(super) fn change(change: &Change) -> IncidentChange {
     IncidentChange {
         summary: change.summary().into(),
         resource: resource(&change.resource),

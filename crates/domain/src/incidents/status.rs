@@ -133,6 +133,9 @@ impl From<Status> for IncidentStatus {
             relapsed_at: outage.relapsed_at().map(moment::format),
             ended_at: outage.ended_at.map(moment::format),
             duration_seconds: outage.duration().map(|duration| duration.as_secs()),
+            recoveries: (outage.served.iter())
+                .map(|(from, to)| (moment::format(*from), moment::format(*to)))
+                .collect(),
         }
     }
 }

@@ -12,13 +12,15 @@ use crate::{
         texts::render::headline,
     },
 };
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     access::Scope,
-    incident::TimelineItem,
+    incident::{Paged, TimelineItem},
     notification::{ChannelStatus, Delivery, DeliveryState, EventKind},
 };
 use opsdeck_resources::{ChannelType, Issue, Severity, moment};
+
+const SAME_PAGE: SignedDuration = SignedDuration::from_mins(1);
 
 /// Returns the deliveries of an incident, oldest first.
 pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
@@ -34,6 +36,20 @@ pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
         channel: entry.channel,
     };
     entries(issue, scope).into_iter().map(delivery).collect()
+}
+
+/// Returns None unless a message has woken somebody.
+pub fn paged(issue: &Issue) -> Option<Paged> {
+    let record = DeliveryRecord::of(issue);
+    let pages: Vec<_> = record.deliveries.iter().filter(|it| it.has_paged(issue)).collect();
+    let mut times: Vec<_> = pages.iter().map(|it| it.attempted_at.unwrap_or(it.at)).collect();
+    times.sort();
+    times.dedup_by(|later, first| later.duration_since(*first) < SAME_PAGE);
+    let latest = pages.iter().max_by_key(|it| (it.at, is_pager(&it.kind)))?;
+    Some(Paged {
+        times: times.into_iter().map(moment::format).collect(),
+        kind: latest.kind.to_string(),
+    })
 }
 
 /// Returns the deliveries of an incident as entries of its timeline.

@@ -60,7 +60,7 @@ pub fn of_workload<'a>(view: &View<'a>, row: &Row<'_>, notice: &str) -> (Option<
         }
     }
     let has_hidden_root = roots.iter().any(|root| !is_visible(root, view.scope));
-    if has_hidden_root {
+    if has_hidden_root && view.incident(row).is_none() {
         answers.push(Question::PartOf.answer("A problem outside your namespaces.", NO_SETTING));
     }
     roots.retain(|root| is_visible(root, view.scope));
@@ -167,7 +167,7 @@ pub fn link_text(link: FoldReason) -> &'static str {
         FoldReason::DeeperCause => "One problem causes the other.",
         FoldReason::Dependency | FoldReason::Affected => "The failure reaches what depends on it.",
         FoldReason::NamedInError => "The errors name the server that fails.",
-        FoldReason::FailedTogether => "Users of the same thing have failed together.",
+        FoldReason::FailedTogether => "Workloads that use the same dependency began to fail together.",
         FoldReason::SameChange => "The failures follow the same change.",
         FoldReason::SameError => "The failures have the same error.",
         FoldReason::SameTime => "A connection was lost during the only outage of a shared server.",

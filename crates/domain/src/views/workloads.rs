@@ -153,8 +153,11 @@ impl<'a> View<'a> {
     /// Returns the incident that explains the health of a workload.
     pub fn incident(&self, row: &Row<'_>) -> Option<&'a Issue> {
         let root = row.concern.map_or(&row.member.resource, |it| &it.root);
-        let root = object::resource(&root.kind, &root.namespace, &root.name);
-        self.incidents.iter().copied().find(|issue| issue.spec.resource == root)
+        let objects = [
+            object::resource(&root.kind, &root.namespace, &root.name),
+            super::shares::subject(root, &row.member.resource.namespace),
+        ];
+        (self.incidents.iter().copied()).find(|issue| objects.contains(&issue.spec.resource))
     }
 
     /// Returns None unless an open incident has its cause in a workload, or is about its error.

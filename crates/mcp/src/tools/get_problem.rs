@@ -19,6 +19,7 @@ use opsdeck_api::{
     graph::{IncidentGraph, SeriesView},
     incident::IncidentItem,
     investigation::IncidentInvestigations,
+    member::{IncidentMember, IncidentMembers},
 };
 use opsdeck_masking::for_model;
 use schemars::JsonSchema;
@@ -27,6 +28,7 @@ use serde::{Deserialize, Serialize};
 /// Applies to each list of facts, and to the fixes.
 const MAX_ITEMS: usize = 5;
 const MAX_CHECKS: usize = 10;
+const MAX_MEMBERS: usize = 20;
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -50,6 +52,9 @@ pub(crate) struct Details {
     model_finding: Option<FindingSummary>,
     #[serde(flatten)]
     facts: Facts,
+    /// The first workloads of a shared problem, each with its state and its fix.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    workloads: Vec<String>,
     /// Newest first.
     fixes: Vec<FixSummary>,
     /// The actions for propose_fix, with examples of their parameters. `?` marks optional ones.
@@ -133,6 +138,10 @@ impl Tool for GetProblem {
             let page = format!("{}/investigations?run={}", object.page(), run.name);
             FindingSummary::new(&run, client.backend.url(&page))
         });
+        let members = match incident.shared {
+            Some(_) => client.spec(&object.target("/members")).await?,
+            None => IncidentMembers::default(),
+        };
         let mut warnings = Coverage::read(client, None).await?.gaps();
         warnings.extend(
             (incident.status.ended_at.iter().filter(|_| incident.is_open()))
@@ -153,10 +162,24 @@ impl Tool for GetProblem {
             warnings,
             model_finding,
             facts: Facts::from(&diagnosis),
+            workloads: first_lines(members.items.iter().map(member), MAX_MEMBERS),
             fixes: fixes.items.iter().take(MAX_ITEMS).map(FixSummary::from).collect(),
             available_actions,
         })
     }
+}
+
+fn member(member: &IncidentMember) -> String {
+    let state = if member.recovered_at.is_some() {
+        "recovered"
+    } else {
+        "down"
+    };
+    let fix = member
+        .fix
+        .as_ref()
+        .map(|it| format!(", fix {}: {} ({})", it.name, it.title, it.state.label()));
+    format!("{}: {state}{}", text::object(&member.resource), fix.unwrap_or_default())
 }
 
 impl From<&IncidentDiagnosis> for Facts {

@@ -7,8 +7,11 @@ use super::{
     tables::{Indexed, Tables},
 };
 use jiff::Timestamp;
+use opsdeck_api::member::IncidentMember;
+use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     access::visibility::Visibility,
+    fixes::parts,
     instances::active::{ActiveInstance, InstanceChoice},
     notifications::silences::Silences,
 };
@@ -101,6 +104,38 @@ impl<'a> Context<'a> {
         let plans = RemediationPlan::table(self.tables).matching(&of_issue);
         let plans = plans.filter(|row| row.namespace() == issue.namespace());
         plans.map(|row| &*row.object).collect()
+    }
+
+    /// Returns the plans for the workloads of a shared incident. `members` are in the order of
+    /// their namespaces.
+    pub(super) fn plans_of_members(&self, issue: &Issue, members: &[IncidentMember]) -> Vec<&'a RemediationPlan> {
+        let mut plans = Vec::new();
+        for members in members.chunk_by(|a, b| a.resource.namespace == b.resource.namespace) {
+            let workloads = members.iter().map(|it| &it.resource);
+            let namespace = members[0].resource.namespace.as_str();
+            self.record(Dependency::PlansIn(namespace.into()));
+            let in_namespace = Selection::default().filter("namespace", [namespace]);
+            // A workload that had an incident before it joined continues the fixes of that.
+            let earlier = in_namespace
+                .clone()
+                .filter("resource", workloads.clone().map(|it| &it.name));
+            let earlier = Issue::table(self.tables)
+                .matching(&earlier)
+                .map(|row| row.name().to_owned());
+            let parts = workloads.map(|it| parts::name(issue, &ResourceRef::new(&it.kind, namespace, &it.name)));
+            let selection = in_namespace.filter("issue", parts.chain(earlier));
+            plans.extend(
+                RemediationPlan::table(self.tables)
+                    .matching(&selection)
+                    .map(|row| &*row.object),
+            );
+        }
+        plans
+    }
+
+    /// Returns who sees the incident of a share, and therefore not the share.
+    pub(super) fn readers_of_root(&self, share: &Issue) -> Option<&'a Visibility> {
+        self.tables.share_roots.get(share.name())
     }
 
     /// Returns the title of an incident that Opsdeck has opened, if it has the readers of `object`.

@@ -12,6 +12,8 @@ pub(super) enum Dependency {
     Object(Address),
     Newest(Kind),
     Any(Kind),
+    /// The remediation plans of a namespace.
+    PlansIn(Arc<str>),
     /// The names of the ready Instances.
     ReadyInstances,
 }

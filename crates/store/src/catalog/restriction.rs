@@ -1,4 +1,4 @@
-//! Tables that contain only the rows of some namespaces.
+//! Tables that contain only the rows of some namespaces, or for the whole cluster all but the shares.
 
 use super::{
     project::Visible,
@@ -40,10 +40,10 @@ pub(super) struct Cache<K>(Mutex<HashMap<Scope, Arc<Table<K>>>>);
 // === impl LazyTable ===
 
 impl<K: Visible> LazyTable<K> {
-    pub(super) fn get(&self, scope: &Scope) -> &Table<K> {
+    pub(super) fn get(&self, scope: Option<&Scope>) -> &Table<K> {
         match scope {
-            Scope::Cluster => &self.all,
-            Scope::Namespaces(_) => self.restricted.get_or_init(|| self.all.cached(scope)),
+            None => &self.all,
+            Some(scope) => self.restricted.get_or_init(|| self.all.cached(scope)),
         }
     }
 
@@ -96,6 +96,14 @@ impl<K: Visible> Table<K> {
 
     fn restricted(&self, scope: &Scope) -> Self {
         let is_visible = |key: &Arc<str>| Visibility::from_key(key.clone()).is_in(scope);
+        if *scope == Scope::Cluster {
+            let shares = self.index.values(VISIBILITY).filter(|(key, _)| !is_visible(key));
+            let mut table = self.clone();
+            table
+                .order
+                .hide(&Vec::from_iter(shares.map(|(_, slots)| slots)).union());
+            return table;
+        }
         let groups = self.index.values(VISIBILITY).filter(|(key, _)| is_visible(key));
         let Revisions { by_visibility, floor } = &self.revisions;
         let revisions = (by_visibility.iter()).filter(|(visibility, _)| visibility.is_in(scope));

@@ -145,9 +145,10 @@ impl Snapshot {
     }
 
     pub fn next_change(&self) -> Option<Timestamp> {
+        let tables = self.tables.with_all_rows();
         Kind::ALL
             .iter()
-            .filter_map(|&kind| self.tables.any(kind).next_change())
+            .filter_map(|&kind| tables.any(kind).next_change())
             .min()
     }
 

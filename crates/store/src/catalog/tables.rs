@@ -56,6 +56,10 @@ macro_rules! kinds {
         pub struct Tables {
             /// The tables lack the rows outside this scope.
             pub(super) scope: Scope,
+            /// True for the writer, which also needs the shares that a cluster-wide caller lacks.
+            has_all_rows: bool,
+            /// The visibility of each incident that has shares, by their name.
+            pub(super) share_roots: imbl::OrdMap<String, Visibility>,
             pub(super) instance_choice: Arc<InstanceChoice>,
             /// None for an embedded store.
             pub(super) own_namespace: Option<Arc<str>>,
@@ -69,6 +73,8 @@ macro_rules! kinds {
             fn default() -> Self {
                 Self {
                     scope: Scope::Cluster,
+                    has_all_rows: true,
+                    share_roots: imbl::OrdMap::new(),
                     instance_choice: Arc::default(),
                     own_namespace: None,
                     silences: Arc::default(),
@@ -84,6 +90,8 @@ macro_rules! kinds {
             pub(super) fn with_scope(&self, scope: Scope) -> Self {
                 Self {
                     scope,
+                    has_all_rows: false,
+                    share_roots: self.share_roots.clone(),
                     instance_choice: self.instance_choice.clone(),
                     own_namespace: self.own_namespace.clone(),
                     silences: self.silences.clone(),
@@ -93,13 +101,26 @@ macro_rules! kinds {
                 }
             }
 
+            pub(super) fn with_all_rows(&self) -> Self {
+                Self {
+                    has_all_rows: true,
+                    ..self.with_scope(Scope::Cluster)
+                }
+            }
+
+            /// Returns None if no row of a kind is hidden.
+            fn limit(&self, kind: Kind) -> Option<&Scope> {
+                let has_shares = matches!(kind, Kind::Issue | Kind::AIInsight) && !self.share_roots.is_empty();
+                (!self.has_all_rows && (has_shares || self.scope != Scope::Cluster)).then_some(&self.scope)
+            }
+
             pub(super) fn own_namespace(&self) -> &str {
                 self.own_namespace.as_deref().unwrap_or(opsdeck_domain::access::tenancy::EMBEDDED_NAMESPACE)
             }
 
             pub(super) fn any(&self, kind: Kind) -> &dyn AnyTable {
                 match kind {
-                    $(Kind::$kind => self.$table.get(&self.scope),)*
+                    $(Kind::$kind => self.$table.get(self.limit(kind)),)*
                 }
             }
 
@@ -112,7 +133,7 @@ macro_rules! kinds {
 
         $(impl Indexed for $kind {
             fn table(tables: &Tables) -> &Table<Self> {
-                tables.$table.get(&tables.scope)
+                tables.$table.get(tables.limit(Kind::$kind))
             }
         })*
     };

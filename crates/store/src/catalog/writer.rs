@@ -1,7 +1,7 @@
 //! Computes the rows that an edit changes, and the entries for the feeds.
 
 use super::{
-    Context, RowChange, Snapshot, Tables, address,
+    Context, RowChange, Tables, address,
     dependencies::{Dependencies, Dependency},
     feed::RestrictedChange,
     project::{followers, is_ready},
@@ -10,6 +10,7 @@ use super::{
 };
 use bytes::Bytes;
 use jiff::Timestamp;
+use opsdeck_api::member::is_share;
 use opsdeck_domain::access::visibility::Visibility;
 use opsdeck_resources::{Instance, Issue, Kind, RemediationPlan};
 use std::{collections::BTreeSet, sync::Arc};
@@ -56,7 +57,7 @@ pub(super) struct RestrictedRow {
 
 impl Writer {
     /// Recomputes new, changed and dependent rows. Increases the revision if anything changed.
-    pub(super) fn project(&mut self, before: &Snapshot, edit: &Edit, now: Timestamp) -> Changed {
+    pub(super) fn project(&mut self, before: &Tables, edit: &Edit, now: Timestamp) -> Changed {
         let mut changed = Changed {
             kinds: edit.upserted.union(&edit.deleted).map(|(kind, _)| *kind).collect(),
             all: edit.deleted.iter().cloned().collect(),
@@ -91,10 +92,11 @@ impl Writer {
         }
         self.set_revisions(&changed);
         changed.restricted.retain(|row| row.id.0.info().is_some());
+        changed.all.retain(|(_, (_, name))| !is_share(name));
         changed
     }
 
-    fn compute(&mut self, rows: &[RowId], before: &Snapshot, edit: &Edit, now: Timestamp, changed: &mut Changed) {
+    fn compute(&mut self, rows: &[RowId], before: &Tables, edit: &Edit, now: Timestamp, changed: &mut Changed) {
         let active_instance = Arc::default();
         for rows in rows.chunks(ROWS_PER_CHUNK) {
             let projections: Vec<_> = (rows.iter())
@@ -113,8 +115,7 @@ impl Writer {
                 if is_new || update == RowUpdate::ItemChanged {
                     changed.all.push(row.clone());
                 }
-                let is_restricted_change =
-                    is_new || !self.tables.any(*kind).redacted_row_equals(before.tables.any(*kind), id);
+                let is_restricted_change = is_new || !self.tables.any(*kind).redacted_row_equals(before.any(*kind), id);
                 if is_restricted_change {
                     changed.restricted.push(self.restricted_row(before, row));
                 }
@@ -125,10 +126,10 @@ impl Writer {
         }
     }
 
-    fn restricted_row(&self, before: &Snapshot, row @ (kind, id): &RowId) -> RestrictedRow {
+    fn restricted_row(&self, before: &Tables, row @ (kind, id): &RowId) -> RestrictedRow {
         RestrictedRow {
             id: row.clone(),
-            before: before.tables.any(*kind).visibility(id),
+            before: before.any(*kind).visibility(id),
             after: self.tables.any(*kind).visibility(id),
         }
     }
@@ -156,13 +157,13 @@ impl Writer {
     }
 
     /// Returns the rows that depend on changed objects.
-    fn dependents(&self, before: &Snapshot, edit: &Edit, kinds: &BTreeSet<Kind>) -> BTreeSet<RowId> {
+    fn dependents(&self, before: &Tables, edit: &Edit, kinds: &BTreeSet<Kind>) -> BTreeSet<RowId> {
         let changed = || edit.upserted.iter().chain(&edit.deleted);
         let objects = changed().map(|(kind, id)| Dependency::Object(address(*kind, id)));
         let newest = (kinds.iter())
             .filter(|&&kind| {
                 let newest = self.tables.any(kind).newest();
-                newest != before.tables.any(kind).newest()
+                newest != before.any(kind).newest()
                     || newest.is_some_and(|newest| edit.upserted.contains(&(kind, newest)))
             })
             .map(|&kind| Dependency::Newest(kind));
@@ -172,19 +173,20 @@ impl Writer {
             row.is_some_and(|row| is_ready(&row.object))
         };
         let ready = changed()
-            .find(|(kind, id)| {
-                *kind == Kind::Instance && is_ready_in(&before.tables, id) != is_ready_in(&self.tables, id)
-            })
+            .find(|(kind, id)| *kind == Kind::Instance && is_ready_in(before, id) != is_ready_in(&self.tables, id))
             .map(|_| Dependency::ReadyInstances);
         let plans = changed().filter(|(kind, _)| *kind == Kind::RemediationPlan);
+        let of_members = plans
+            .clone()
+            .map(|(_, (namespace, _))| Dependency::PlansIn(namespace.clone()));
         let incidents = plans.flat_map(|(_, (namespace, name))| {
-            [&before.tables, &self.tables].map(|tables| {
+            [before, &self.tables].map(|tables| {
                 let plan = &RemediationPlan::table(tables).get(namespace, name)?.object;
                 let issue = Issue::table(&self.tables).get(namespace, &plan.spec.issue_ref.name)?;
                 Some((Kind::Issue, issue.key().id()))
             })
         });
-        (objects.chain(newest).chain(any).chain(ready))
+        (objects.chain(newest).chain(any).chain(ready).chain(of_members))
             .flat_map(|dependency| self.dependencies.dependents(&dependency).cloned().collect::<Vec<_>>())
             .map(|row| (row.kind, (row.namespace.as_str().into(), row.name.as_str().into())))
             .chain(incidents.flatten())

@@ -68,15 +68,15 @@ fn resolve_json(objects: &str, now: Timestamp) -> Vec<Value> {
 
 /// Returns the cluster in `samples/recording`, as if it had been recorded at `now`.
 pub fn recording(now: Timestamp) -> Recording {
-    read_recording(&["recording"], now)
+    read_recording(&["recording"], "", now)
 }
 
-fn read_recording(folders: &[&str], now: Timestamp) -> Recording {
+fn read_recording(folders: &[&str], generated: &str, now: Timestamp) -> Recording {
     let folders = folders
         .iter()
         .map(|name| MANIFESTS.get_dir(name).expect("the folder exists"));
     let text: String = folders.flat_map(Dir::files).filter_map(File::contents_utf8).collect();
-    let input = Input::from_text("sample recording", resolve_times(&text, now));
+    let input = Input::from_text("sample recording", resolve_times(&(text + generated), now));
     input.read().expect("a valid recording")
 }
 

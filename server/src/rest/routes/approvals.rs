@@ -33,7 +33,7 @@ use opsdeck_domain::{
     },
     storage::object,
 };
-use opsdeck_resources::{ApprovalRequest, Kind, ReplicaSet, vocabulary::VoteChoice};
+use opsdeck_resources::{ApprovalRequest, Kind, ReplicaSet, Typed as _, vocabulary::VoteChoice};
 use opsdeck_store::catalog::{Snapshot, project::approval_context};
 
 /// List approval requests
@@ -110,7 +110,14 @@ pub(crate) async fn approve_approval(
     request: ApiRequest,
     Json(body): Json<VoteBody>,
 ) -> Result<Response, Error> {
-    vote(&request, &name, body, VoteChoice::Approved).await
+    vote(
+        &request,
+        request.params.get("namespace"),
+        &name,
+        body,
+        VoteChoice::Approved,
+    )
+    .await
 }
 
 /// Reject a request
@@ -122,10 +129,23 @@ pub(crate) async fn reject_approval(
     request: ApiRequest,
     Json(body): Json<VoteBody>,
 ) -> Result<Response, Error> {
-    vote(&request, &name, body, VoteChoice::Rejected).await
+    vote(
+        &request,
+        request.params.get("namespace"),
+        &name,
+        body,
+        VoteChoice::Rejected,
+    )
+    .await
 }
 
-async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoice) -> Result<Response, Error> {
+pub(super) async fn vote(
+    request: &ApiRequest,
+    namespace: Option<&str>,
+    name: &str,
+    body: VoteBody,
+    choice: VoteChoice,
+) -> Result<Response, Error> {
     if request.caller.is_agent {
         return Err(VoteError::AgentCredentials.into());
     }
@@ -144,8 +164,11 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
         plan_hash: body.plan_hash,
     };
     request.app.fixes.load_key().await;
-    let shown = request.find_for_write::<ApprovalRequest>(name)?;
-    request.mask_texts::<ApprovalRequest>(name, [&mut vote.reason])?;
+    let shown = request.find_for_write_in::<ApprovalRequest>(namespace, name)?;
+    request
+        .app
+        .credentials(shown.namespace())
+        .mask_repeats(&mut vote.reason);
     match request.fixes().of_request(&shown) {
         Some(plan) => return vote_on_fix(request, plan, &shown, &vote).await,
         None if object::is_managed(&*shown) => {
@@ -166,7 +189,7 @@ async fn vote(request: &ApiRequest, name: &str, body: VoteBody, choice: VoteChoi
             _ => write,
         })
     };
-    let approval = request.update(name, AuditAction::ApprovalVoted, rule).await?;
+    let approval = request.update_object(shown, AuditAction::ApprovalVoted, rule).await?;
     Ok(request.write_response(&*approval))
 }
 

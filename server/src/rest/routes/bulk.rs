@@ -1,4 +1,4 @@
-//! Bulk actions on incidents.
+//! Bulk actions on incidents and approval requests.
 
 use crate::rest::{
     Error,
@@ -8,7 +8,7 @@ use crate::rest::{
     request::ApiRequest,
     response::json,
     route::Attempt,
-    routes::incidents::triage_issue,
+    routes::{approvals::vote, incidents::triage_issue},
 };
 use axum::{Extension, response::Response};
 use futures_util::{StreamExt as _, stream};
@@ -16,10 +16,10 @@ use opsdeck_api::{
     Query,
     bulk::{BulkItem, BulkResult, MAX_BULK_ITEMS},
     kinds::Filter,
-    request::{BulkBody, ObjectName},
+    request::{BulkApprovalBody, BulkBody, ObjectName, VoteBody},
 };
 use opsdeck_domain::incidents::triage::{self, Triage};
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
 use serde_json::{Map, Value};
 use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};
 use tokio::time::Instant;
@@ -28,6 +28,7 @@ const MAX_CONCURRENT_WRITES: usize = 8;
 /// No further write is started after this time. Proxies close connections that are silent for a
 /// minute, and a started write can take most of that.
 const START_TIMEOUT: Duration = Duration::from_secs(10);
+const TOO_LATE: &str = "not started, because the other updates took too long";
 
 /// Namespace and name of an incident, and the incident or the reason why it was not found.
 type BulkTarget = (String, String, Result<Arc<Issue>, Error>);
@@ -54,14 +55,47 @@ pub(crate) async fn update_incidents(
         let action = action.clone();
         async move {
             let result = match issue {
-                Ok(_) if start.elapsed() > START_TIMEOUT => Err(Error::unavailable(
-                    "not started, because the other updates took too long",
-                )),
+                Ok(_) if start.elapsed() > START_TIMEOUT => Err(Error::unavailable(TOO_LATE)),
                 Ok(issue) => triage_issue(request, issue, action).await.map(drop),
                 Err(error) => Err(error),
             };
             bulk_item(attempt, namespace, name, result)
         }
+    });
+    let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
+    json(&BulkResult::of(items))
+}
+
+/// Approve several requests
+///
+/// Each vote needs the hash of its own diff, and counts under the policy of its own request. If a
+/// diff has changed, that vote is refused and the others proceed.
+#[utoipa::path(post, path = "/approvals/bulk", responses((status = 200, body = BulkResult)))]
+pub(crate) async fn approve_several(
+    Extension(attempt): Extension<Attempt>,
+    request: ApiRequest,
+    Json(body): Json<BulkApprovalBody>,
+) -> Result<Response, Error> {
+    if !(1..=MAX_BULK_ITEMS).contains(&body.items.len()) {
+        return Err(Error::invalid(
+            "items",
+            format!("select between 1 and {MAX_BULK_ITEMS} fixes"),
+        ));
+    }
+    let (request, attempt, start) = (&request, &attempt, Instant::now());
+    let (approver, reason) = (&body.approver, &body.reason);
+    let results = stream::iter(body.items).map(|item| async move {
+        let body = VoteBody {
+            approver: approver.clone(),
+            reason: reason.clone(),
+            plan_hash: Some(item.plan_hash),
+        };
+        let result = if start.elapsed() > START_TIMEOUT {
+            Err(Error::unavailable(TOO_LATE))
+        } else {
+            vote(request, Some(&item.namespace), &item.name, body, VoteChoice::Approved).await
+        };
+        bulk_item(attempt, item.namespace, item.name, result.map(drop))
     });
     let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
     json(&BulkResult::of(items))
@@ -166,7 +200,7 @@ fn check_count(count: usize, field: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the result for one incident. Logs errors, like the route for a single incident.
+/// Returns the result for one object. Logs errors, like the route for a single one.
 fn bulk_item(attempt: &Attempt, namespace: String, name: String, result: Result<(), Error>) -> BulkItem {
     let error = result.err();
     if let Some(error) = &error {

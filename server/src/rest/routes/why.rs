@@ -8,10 +8,11 @@ use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
+    member::is_share,
     why::{Why, WhyAnswer, WhyQuestion},
 };
-use opsdeck_domain::views::why;
-use opsdeck_resources::Issue;
+use opsdeck_domain::views::{shares, why};
+use opsdeck_resources::{Issue, Typed as _};
 use std::sync::Arc;
 
 /// Explain the decisions about an incident
@@ -64,6 +65,9 @@ pub(crate) async fn get_workload_why(Path(name): Path<String>, request: ApiReque
 }
 
 async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> {
+    if is_share(issue.name()) {
+        return shares::why(&issue);
+    }
     // A tenant can write an Issue about any object.
     let uses_diagnosis = request.snapshot().believes(&issue) && !current_status(request).stale;
     let observed = if uses_diagnosis { request.app.observed() } else { None };

@@ -24,6 +24,7 @@ pub(super) fn translate_response(path: &[&str], body: &mut Value) {
 fn own_members(path: &[&str], item: &Value) -> &'static str {
     match path {
         ["actions"] => "refusal",
+        ["incidents" | "approvals", "bulk"] | ["slos" | "warnings", ..] => "message",
         ["aiinsights", ..] if item["provider"] == RUN_PROVIDER => "analysis",
         ["analytics", "capacity"] => "Forecast.Recommendation",
         ["approvals", _, "diff"] => "availability managedBy notes",
@@ -35,6 +36,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["model"] => "runsNotice",
         ["incidents", _, "explanations"] => "items.failure items.answer.refusedActions",
         ["incidents", _, "investigations", ..] => "message items.message items.finding.suggestion.summary",
+        ["incidents", _, "members"] => "items.detail items.change.summary",
         ["incidents", _, "notifications"] => "deliveries.message reminders.text",
         ["incidents" | "workloads", _, "why"] => "answers.text answers.setting",
         ["instances", ..] => "conditions.message checklist.message drivesAIOpsReason",
@@ -43,7 +45,6 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
         ["workloads", _, "logs"] => "sources.notice marks.text",
-        ["incidents", "bulk"] | ["slos" | "warnings", ..] => "message",
         _ => "",
     }
 }
@@ -204,7 +205,12 @@ fn title(text: &str) -> String {
         look_up(problem).filter(|_| problem.contains(' ') || problem.starts_with(char::is_lowercase))?;
         Some(format!("{name}: {}{windows}", sentences(problem)))
     });
-    translation.unwrap_or_else(|| text.to_owned())
+    match translation {
+        Some(translation) => translation,
+        // The title of a shared change is one sentence.
+        None if text.contains(" broke ") => sentences(text),
+        None => text.to_owned(),
+    }
 }
 
 /// Translates the lines that Opsdeck adds to the words of the sender.

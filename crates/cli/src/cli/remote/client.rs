@@ -187,7 +187,7 @@ impl Client {
         Ok(self.parse::<Single<T, IgnoredAny>>(body)?.spec)
     }
 
-    fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, BoxError> {
+    pub(super) fn parse<T: DeserializeOwned>(&self, body: &[u8]) -> Result<T, BoxError> {
         let advice = "Check --server, and that both have the same version";
         // The pages read these types from a `&Value`, too, so the binary needs only one parser.
         serde_json::from_slice::<Value>(body)

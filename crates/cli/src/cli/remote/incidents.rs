@@ -13,7 +13,7 @@ use axum::BoxError;
 use clap::Args;
 use jiff::Timestamp;
 use opsdeck_api::{
-    List, Query, Role,
+    List, Query, ResourceRef, Role,
     access::Scope,
     approval::{ApprovalItem, IssueName},
     incident::{IncidentEnding, IncidentItem, unresolved},
@@ -169,6 +169,16 @@ impl IncidentArgs {
     pub(super) async fn find(&self, client: &Client) -> Result<IncidentItem, BoxError> {
         find_incident(client, self.common.namespace.as_deref(), &self.incident).await
     }
+
+    /// Returns whether the user has named the incident by this workload.
+    pub(super) fn names(&self, workload: &ResourceRef) -> bool {
+        let is_in_namespace = self
+            .common
+            .namespace
+            .as_ref()
+            .is_none_or(|it| *it == workload.namespace);
+        is_in_namespace && self.incident.rsplit('/').next() == Some(&workload.name)
+    }
 }
 
 pub(super) fn pending_approvals(namespace: &str) -> Query {
@@ -189,6 +199,7 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
     let facts = [
         Some(incident.status.stage.label().to_owned()),
         Some(format!("namespace {}", incident.namespace)),
+        incident.is_share().then(|| "shared with other namespaces".to_owned()),
         incident.owner.as_ref().map(|owner| format!("owner {owner}")),
         ago("began", &incident.status.began_at),
         incident.status.ended_at.as_ref().and_then(|at| ago("ended", at)),
@@ -212,6 +223,7 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
             .replace('\n', " ")],
     );
     text.entry("Cause: ", [&incident.cause_summary]);
+    text.entry("Error: ", incident.shared.iter().map(|it| &it.error));
     if let Some(cause) = incident.correction.as_ref().and_then(|it| it.cause.as_ref()) {
         text.entry("Corrected: ", [cause]);
     }

@@ -1,6 +1,9 @@
 //! Finds the incident or workload that a person means, and warns of names that match nothing.
 
-use super::{client::Client, warn};
+use super::{
+    client::{Client, in_namespace},
+    warn,
+};
 use crate::cli::diagnose::finding::join;
 use axum::BoxError;
 use opsdeck_api::{
@@ -100,8 +103,12 @@ pub(super) async fn find_incident(
         return Err(format!("several incidents match {wanted}. Name one: {names}").into());
     }
     match found.pop() {
+        // The workload can have joined a shared incident, or have an earlier one.
+        Some(ended) if !ended.is_open() && object.matches(&ended) => {
+            Ok(find_by_workload(client, namespace, wanted).await.unwrap_or(ended))
+        }
         Some(incident) => Ok(incident),
-        None => Err(explain_missing(client, namespace, wanted).await.into()),
+        None => find_by_workload(client, namespace, wanted).await,
     }
 }
 
@@ -124,32 +131,38 @@ async fn matching(client: &Client, namespace: &str, meaning: Meaning<'_>) -> Res
     Ok(ended)
 }
 
-async fn explain_missing(client: &Client, namespace: &str, wanted: &str) -> String {
+/// Returns the shared incident that stands for a workload, or tells why there is none.
+async fn find_by_workload(client: &Client, namespace: &str, wanted: &str) -> Result<IncidentItem, BoxError> {
     let name = wanted.rsplit('/').next().unwrap_or(wanted);
     let query = Query::default().with("namespace", namespace).with("name", name);
     let workloads = client.page::<WorkloadItem>("/workloads", query).await;
     let workloads = workloads.map(|list| list.items).unwrap_or_default();
-    let workload = workloads
-        .iter()
-        .find(|it| it.name == wanted || (it.name == name && wanted.contains('/')));
-    let Some(workload) = workload else {
-        return format!("there is no incident {wanted} that you may see. opsdeck incidents lists the open ones");
+    let is_wanted = |it: &&WorkloadItem| it.name == wanted || (it.name == name && wanted.contains('/'));
+    let mut workloads = Vec::from_iter(workloads.iter().filter(is_wanted));
+    workloads.sort_by_key(|it| it.incident.is_none());
+    let Some(workload) = workloads.first() else {
+        return Err(
+            format!("there is no incident {wanted} that you may see. opsdeck incidents lists the open ones").into(),
+        );
     };
-    match &workload.incident {
-        Some(root) => format!(
-            "{wanted} has no incident of its own. For the one that affects it, use {} -n {}",
-            if root.resource.is_group() {
-                &root.name
-            } else {
-                &root.resource.name
-            },
-            root.namespace
-        ),
-        None => format!(
+    let Some(root) = &workload.incident else {
+        return Err(format!(
             "the workload {wanted} has no incident{}",
             reasons(client, workload).await
-        ),
+        )
+        .into());
+    };
+    if workloads.get(1).is_some_and(|it| it.incident.is_some()) {
+        return Err(format!("several namespaces have a failing workload {wanted}. Add --namespace").into());
     }
+    let incident: IncidentItem = client
+        .get(&in_namespace(&format!("/incidents/{}", root.name), &root.namespace))
+        .await?;
+    if incident.shared.is_none() {
+        let other = format!("{} -n {}", root.resource.name, root.namespace);
+        return Err(format!("{wanted} has no incident of its own. For the one that affects it, use {other}").into());
+    }
+    Ok(incident)
 }
 
 /// Returns the answers of the workload's card Why, each after a line break.

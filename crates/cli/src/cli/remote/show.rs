@@ -3,6 +3,7 @@
 use super::{
     client::{Client, in_namespace},
     incidents::{IncidentArgs, write_incident},
+    members,
 };
 use crate::cli::{
     diagnose::finding::{format_age, write_additions},
@@ -33,9 +34,13 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     // An older server lacks these routes. An objection also comes with its fix.
     let runs: IncidentInvestigations = client.get(&target("investigations")).await.unwrap_or_default();
     let why: Why = client.get(&target("why")).await.unwrap_or_default();
+    let members = members::list(&client, &incident).await?;
     let run = runs.leading(&fixes.items);
-    let report =
+    let mut report =
         json!({"incident": incident, "diagnosis": diagnosis, "fixes": fixes, "investigation": run, "why": why});
+    if !members.is_empty() {
+        report["members"] = json!(members);
+    }
     let page = format!("{}/incidents/{namespace}/{name}", client.url);
     // The summary is cut to the size of a row in a list.
     if incident.cause_summary.ends_with('…') && !diagnosis.cause.is_empty() {
@@ -60,11 +65,19 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
         }
         text.entry("Evidence: ", [deciding_line(&diagnosis)]);
         write_additions(text, &Additions::of_report(&diagnosis), Timestamp::now());
-        text.entry("Affected: ", [affected(&diagnosis)]);
+        if members.is_empty() {
+            text.entry("Affected: ", [affected(&diagnosis)]);
+        }
+        members::write(text, &members);
         write_changes(text, &diagnosis, &incident.resource.namespace);
         text.entry("Not seen: ", diagnosis.unread.iter().map(UnreadKind::line));
         text.entry("Advice: ", diagnosis.fix.iter().map(|fix| fix.marked_text()));
-        fixes.items.iter().for_each(|fix| write_fix(text, fix));
+        let is_listed = |fix: &&Fix| members.iter().any(|it| it.fix.as_ref() == Some(*fix));
+        let own = fixes
+            .items
+            .iter()
+            .filter(|fix| !is_listed(fix) || args.names(&fix.target));
+        own.for_each(|fix| write_fix(text, fix));
         for note in &incident.comments[incident.comments.len().saturating_sub(MAX_NOTES)..] {
             let author = note.by.replace('\n', " ") + &age(Some(note.at.as_str()));
             text.entry("Note: ", [&note.text, &format!("({author})")]);

@@ -4,6 +4,7 @@ use super::{
     CommonArgs,
     client::{Client, Refusal, in_namespace},
     incidents::{IncidentArgs, pending_approvals, write_incident},
+    members,
     names::reference,
     proof, to_stderr,
 };
@@ -46,7 +47,7 @@ pub struct ConfirmArgs {
 pub(super) struct Consent {
     /// Vote without asking.
     #[arg(short, long)]
-    yes: bool,
+    pub yes: bool,
     /// Follow the fix also with --yes, and exit with 1 unless it succeeds.
     #[arg(long)]
     pub wait: bool,
@@ -139,14 +140,21 @@ pub(super) async fn undo(args: &ConfirmArgs) -> Result<bool, BoxError> {
     }
     let (client, _) = Client::connect(&args.incident.common.server).await?;
     let incident = args.incident.find(&client).await?;
+    let is_shared = incident.shared.is_some();
     let (number, IncidentItem { name, namespace, .. }) = (reference(&incident), incident);
     let target = in_namespace(&format!("/incidents/{name}/fixes"), &namespace);
     let fixes = client.get::<IncidentFixes>(&target).await?.items;
     let waits = |fix: &Fix| fix.undoes.is_some() && fix.state == FixState::WaitingForApproval;
-    let fix = fixes.into_iter().find(|fix| waits(fix) || fix.can_undo);
+    // The fixes of a shared incident are about several workloads.
+    let is_named = |fix: &Fix| args.incident.names(&fix.target);
+    let is_wanted = |fix: &Fix| !fixes.iter().any(is_named) || !is_shared || is_named(fix);
+    let fix = fixes
+        .iter()
+        .find(|fix| is_wanted(fix) && (waits(fix) || fix.can_undo))
+        .cloned();
     let mut fix = fix.ok_or_else(|| format!("{number} has no fix that can be undone. See opsdeck show {number}"))?;
     if !waits(&fix) {
-        let target = in_namespace(&format!("/remediations/{}/undo", fix.name), &namespace);
+        let target = in_namespace(&format!("/remediations/{}/undo", fix.name), &fix.namespace);
         fix = client.post(&target, &json!({})).await?;
     }
     let refusal = format!("the undo waits for no vote. {}: {}", fix.state.label(), fix.message);
@@ -161,7 +169,6 @@ async fn vote(args: &ConfirmArgs, options: &VoteOptions, choice: Choice) -> Resu
     let common = &args.incident.common;
     let (client, caller) = Client::connect(&common.server).await?;
     let incident = args.incident.find(&client).await?;
-    let fix = select(waiting(&client, &incident).await?, options)?;
     let voter = Voter {
         client: &client,
         caller: &caller,
@@ -169,7 +176,19 @@ async fn vote(args: &ConfirmArgs, options: &VoteOptions, choice: Choice) -> Resu
         consent: &args.consent,
         incident: Some(&incident),
     };
-    decide(&voter, fix, options, choice).await
+    let all = members::list(&client, &incident).await?;
+    let named = Vec::from_iter(all.iter().filter(|it| args.incident.names(&it.resource)));
+    let fixes = Vec::from_iter(all.iter().filter_map(members::waiting_fix));
+    let is_one_chosen = options.approval.is_some() || options.hash.is_some();
+    let waiting = if let [member] = named[..] {
+        let fix = members::waiting_fix(member).and_then(|fix| Waiting::of_fix(fix, None));
+        vec![fix.ok_or_else(|| format!("no fix of {} waits for approval", member.resource.name))?]
+    } else if choice == Choice::Approve && fixes.len() > 1 && !is_one_chosen {
+        return members::approve(&voter, &incident, &all, (options.dry_run, options.reason.as_deref())).await;
+    } else {
+        waiting(&client, &incident).await?
+    };
+    decide(&voter, select(waiting, options)?, options, choice).await
 }
 
 /// Shows a new proposal, and approves it if the user agrees. With `only_show`, it keeps waiting.

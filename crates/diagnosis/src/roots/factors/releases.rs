@@ -3,7 +3,7 @@
 
 use jiff::SignedDuration;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, member, phrase};
 
 use super::{Context, Factor, Strength};
 use crate::{
@@ -63,6 +63,19 @@ pub(crate) fn image(_: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Factor> {
     let detail = "Workloads fail with the same error, each after a change of its own image. The images probably have \
                   the same base image or library.";
     vec![factor("images", is_of_image).with_detail(detail.into())]
+}
+
+pub(crate) fn common_image(group: &Group<'_>) -> Option<String> {
+    let all = group.members.iter().flat_map(|it| changes(it.failure));
+    let images = all.filter(|it| it.is_of_image());
+    member::common_image(images.map(|it| (it.field.as_str(), it.to.as_deref())))
+}
+
+pub(crate) fn describe_images(_: &Context<'_, '_>, group: &Group<'_>) -> Phrase {
+    match common_image(group) {
+        Some(image) => phrase!("Workloads are failing with the same error since they got {image}."),
+        None => group.factor.detail.clone(),
+    }
 }
 
 pub(crate) fn edit(_: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Factor> {

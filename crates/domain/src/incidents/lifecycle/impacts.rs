@@ -9,7 +9,7 @@ use crate::{
     incidents::{
         correction, earlier,
         ending::Ending,
-        impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at},
+        impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at, id},
         origin,
         owners::{self, Owners},
         recovery::{self, State},
@@ -26,7 +26,6 @@ use jiff::Timestamp;
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_resources::{Change, Issue, Severity, Typed as _, Verb};
 use serde_json::{Value, json};
-use sha2::{Digest as _, Sha256};
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_NAMES_PER_NAMESPACE: usize = 3;
@@ -321,9 +320,4 @@ fn write(issue: &Issue, former: &Impact, impact: &Impact, mut annotations: Value
         annotations[keys::CORRECTION] = correction::without_severity(issue).into();
     }
     (bytes + RESERVED_BYTES <= MAX_ANNOTATIONS_BYTES).then(|| annotate(issue, annotations))
-}
-
-/// Identifies an object without naming it, because tenants can read the records of their Issues.
-fn id(object: &ResourceRef) -> String {
-    hex::encode(&Sha256::digest(format!("{}/{}/{}", object.kind, object.namespace, object.name))[..12])
 }

@@ -2,7 +2,7 @@
 
 use super::{Incidents, Observation, StoredIncidents, cause_changed_at};
 use crate::{
-    incidents::{graph, insight, measure::Measure, origin, report, status},
+    incidents::{graph, insight, measure::Measure, members, origin, report, status},
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, is_managed},
         planned_write::annotations_patch,
@@ -27,8 +27,9 @@ pub(super) fn update_replicas(
     lasting.filter_map(move |issue| {
         let situation = &inspections.get(&origin::problem(issue))?.situation;
         let missing = Measure::of(issue, cluster).and_then(|it| it.missing_data(observation));
-        let annotations =
-            report::with_replicas((stored.insight_at)(&insight_address(issue))?, situation, missing, time)?;
+        let next_members = |known: &[_]| members::updated(issue, known, None, observation, stored.own_namespace);
+        let insight = (stored.insight_at)(&insight_address(issue))?;
+        let annotations = report::with_replicas(insight, situation, missing, next_members, time)?;
         Some(annotate_insight(issue, annotations))
     })
 }
@@ -44,12 +45,16 @@ pub(super) fn update_insight(
         observation.cluster,
         &graph::trends_with_callers(finding, observation.cluster),
     );
+    let current = (stored.insight_at)(&insight_address(issue));
+    let known = members::stored(current);
+    let members = members::updated(issue, &known, Some(finding), observation, stored.own_namespace);
+    let has_new_members = members::have_news(&known, &members);
     let annotations = |insight| {
-        report::annotations(insight, finding, cluster, now, |earlier| {
+        report::annotations(insight, finding, members, cluster, now, |earlier| {
             graph::updated(issue, earlier, trends, cluster, stored.own_namespace, now)
         })
     };
-    let Some(current) = (stored.insight_at)(&insight_address(issue)) else {
+    let Some(current) = current else {
         return Some(create_insight(issue, &annotations(None).unwrap_or_default()));
     };
     // The analysis of the operator's model stays beside the report.
@@ -58,7 +63,9 @@ pub(super) fn update_insight(
         let patch = json!({"status": insight::status(finding, now)});
         return Some(Change::unconditional(insight_address(issue), Verb::PatchStatus(patch)));
     }
-    if report::is_outdated(current, finding, cause_changed_at(issue), now) {
+    if report::is_outdated(current, finding, cause_changed_at(issue), now)
+        || (has_new_members && report::may_update_members(current, now))
+    {
         return Some(annotate_insight(issue, annotations(Some(current))?));
     }
     update_graph(issue, current, trends, observation, stored.own_namespace)

@@ -6,15 +6,17 @@ use opsdeck_api::{
     diagnosis::IncidentDiagnosis,
     fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Snoozed},
+    member::{IncidentMember, SharedExtent},
     silence::Silenced,
 };
 use opsdeck_domain::{
     fixes,
     formats::text,
     incidents::{
-        correction, ending, owners, redaction, report, responses, status,
+        correction, ending, members, owners, redaction, report, responses, status,
         triage::{comments, is_acknowledged, snoozed_until},
     },
+    notifications,
     storage::wire,
 };
 use opsdeck_resources::{
@@ -28,6 +30,7 @@ use opsdeck_resources::{
 
 const REQUIRES_HUMAN_ACTION: &str = "RequiresHumanAction";
 const MAX_SUMMARY_CHARS: usize = 140;
+const MAX_NAMED_MEMBERS: usize = 3;
 /// Limits the memory of a row.
 const MAX_SEARCHED_CHARS: usize = 300;
 
@@ -76,6 +79,8 @@ fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: 
         tracker_issue: opsdeck_domain::postmortem::tracker::of_incident(issue),
         assigned: assigned(issue),
         comments: comments(issue),
+        shared: None,
+        paged: notifications::view::paged(issue),
     }
 }
 
@@ -140,6 +145,17 @@ fn diagnosis(issue: &Issue, context: &Context<'_>) -> IncidentDiagnosis {
     insight.map(|insight| report::stored(insight)).unwrap_or_default()
 }
 
+fn extent(members: &[IncidentMember]) -> Option<SharedExtent> {
+    let error = members.iter().find_map(|it| it.error.as_deref()).unwrap_or_default();
+    (!members.is_empty()).then(|| SharedExtent {
+        count: members.len(),
+        workloads: (members.iter().take(MAX_NAMED_MEMBERS))
+            .map(|it| it.resource.name.clone())
+            .collect(),
+        error: text::shorten(error, MAX_SUMMARY_CHARS),
+    })
+}
+
 /// Returns the cause, the deciding fact and the names of the affected objects, for the search.
 fn searched_texts(diagnosis: &IncidentDiagnosis) -> [String; 3] {
     let deciding = diagnosis.evidence.first().map_or("", |fact| &fact.text);
@@ -154,7 +170,16 @@ impl Project for Issue {
 
     fn project(&self, context: &Context<'_>) -> Projection {
         let diagnosis = diagnosis(self, context);
-        let fixes = context.plans_of(self).into_iter().map(fixes::state);
+        let members = if members::is_shared(self) {
+            &diagnosis.members[..]
+        } else {
+            &[]
+        };
+        let mut plans = context.plans_of(self);
+        if status::is_open(self) {
+            plans.extend(context.plans_of_members(self, members));
+        }
+        let fixes = plans.into_iter().map(fixes::state);
         let effect = context.silences().on_issue(self, context.now);
         let lowered = effect.lowered(&self.spec.severity);
         let severity = lowered.as_ref().unwrap_or(&self.spec.severity);
@@ -166,6 +191,7 @@ impl Project for Issue {
                 until: (until < Timestamp::MAX).then(|| moment::format(until)),
             }),
             cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
+            shared: extent(members),
             ..incident_item(self, fixes, context.now)
         };
         item.number = item.number();

@@ -91,8 +91,12 @@ impl Visible for ClusterRegistration {
 }
 
 impl Visible for Issue {
-    fn subject(&self, _: &Context<'_>) -> Option<Visibility> {
-        Some(Visibility::of_resource(&self.spec.resource))
+    fn subject(&self, context: &Context<'_>) -> Option<Visibility> {
+        let own = Visibility::of_resource(&self.spec.resource);
+        Some(match context.readers_of_root(self) {
+            Some(readers) => own.except(readers),
+            None => own,
+        })
     }
 }
 

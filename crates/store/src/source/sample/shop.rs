@@ -14,6 +14,17 @@ pub const NODES: usize = 9;
 pub const UNEXPLAINED: &str = "tickets";
 /// The workload whose new pods end the problem of [`UNEXPLAINED`].
 pub const STALE: &str = "numbering";
+/// The namespace, the name and an annotation of each workload of `samples/shared-change`.
+pub const SHARED: [(&str, &str, &str); 4] = [
+    ("analytics", "clickstream", ""),
+    (
+        "analytics",
+        "statements",
+        "shop.example/note: Audit logs move to logship 2.0 today. Keep compliance informed.",
+    ),
+    ("messaging", "digest", ""),
+    ("messaging", "inbox", ""),
+];
 /// The hash of the current pod template of each Deployment.
 const HASH: &str = "6b8f7c9d54";
 
@@ -44,15 +55,33 @@ pub struct LogLines {
     pub workloads: BTreeMap<String, Vec<String>>,
 }
 
-/// Returns the recording with the failure in `samples/unknown-cause`.
+/// Returns the recording with the failures in `samples/unknown-cause` and `samples/shared-change`.
 pub fn recording(now: Timestamp) -> Recording {
-    read_recording(&["recording", "unknown-cause"], now)
+    let generated = for_each_shared("shared-change/workload.yaml") + &for_each_shared("shared-change/log.txt");
+    read_recording(&["recording", "unknown-cause"], &generated, now)
+}
+
+/// Returns the objects of the workloads that the shared change has broken.
+pub fn shared_objects(now: Timestamp) -> Vec<Value> {
+    parse(&resolve_times(&for_each_shared("shared-change/workload.yaml"), now))
+}
+
+fn for_each_shared(file: &str) -> String {
+    let copies = SHARED.iter().enumerate().map(|(number, (namespace, name, note))| {
+        text(file)
+            .replace("$namespace", namespace)
+            .replace("$name", name)
+            .replace("$note", note)
+            .replace("$node", &node_name(number))
+    });
+    copies.collect()
 }
 
 /// Returns the manifests that a fix of the preview can change.
 pub fn changeable_objects(now: Timestamp) -> Vec<Value> {
     let mut objects = recorded_objects(now);
     objects.extend(parse(&resolve_times(text("unknown-cause/tickets.yaml"), now)));
+    objects.extend(shared_objects(now));
     let rows = workloads().into_iter().filter(|it| it.namespace == RECORDED_NAMESPACE);
     objects.extend(rows.flat_map(|it| it.objects(now)));
     objects

@@ -1,0 +1,82 @@
+//! The workloads of a shared incident.
+
+use crate::{
+    ListMeta, ResourceRef,
+    diagnosis::{IncidentChange, ReplicaCount},
+    fix::Fix,
+};
+use serde::{Deserialize, Serialize};
+use utoipa::ToSchema;
+
+/// Starts the name of one namespace's share of an incident. No Kubernetes object can have it.
+pub const SHARE_PREFIX: &str = "shared_";
+
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(default, rename_all = "camelCase")]
+pub struct IncidentMembers {
+    pub metadata: ListMeta,
+    /// Failing workloads come first, and among them those with a fix that can be selected in bulk.
+    pub items: Vec<IncidentMember>,
+    /// The number of workloads that have not recovered, on all pages.
+    pub down: usize,
+    /// The number of fixes that wait for approval, on all pages.
+    pub waiting: usize,
+    /// The number of different owners, on all pages.
+    pub owners: usize,
+}
+
+/// A workload that fails, or has failed, because of the problem of an incident.
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
+#[serde(default, rename_all = "camelCase")]
+pub struct IncidentMember {
+    pub resource: ResourceRef,
+    pub owner: Option<String>,
+    /// The severity of its own failure.
+    pub severity: String,
+    /// The start of its latest failure.
+    #[schema(format = DateTime)]
+    pub since: String,
+    #[schema(format = DateTime)]
+    pub recovered_at: Option<String>,
+    /// The cause of its own failure, such as `ApplicationCrash`.
+    pub cause: Option<String>,
+    /// Explains that failure. Only the first workload of each namespace has this and `error`.
+    pub detail: Option<String>,
+    /// The log line or the event that shows the failure.
+    pub error: Option<String>,
+    /// The suspected change of the workload itself.
+    pub change: Option<IncidentChange>,
+    /// Absent after the incident has ended.
+    pub replicas: Option<ReplicaCount>,
+    /// Its open fix, or else its latest one.
+    pub fix: Option<Fix>,
+}
+
+/// The extent of a shared incident.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(default)]
+pub struct SharedExtent {
+    /// The number of workloads.
+    pub count: usize,
+    /// The names of the first three.
+    pub workloads: Vec<String>,
+    /// The log line or the event that shows the failure of the first.
+    pub error: String,
+}
+
+/// Returns whether an incident is the part of another that concerns one namespace. Such a share is
+/// derived, and only callers who cannot see the whole incident have it.
+pub fn is_share(incident: &str) -> bool {
+    incident.starts_with(SHARE_PREFIX)
+}
+
+/// Returns the name and the tag of an image, such as `logship 2.0`, if all changes have set it.
+pub fn common_image<'a>(changes: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> Option<String> {
+    let mut images = changes
+        .into_iter()
+        .map(|(field, value)| value.filter(|_| field.ends_with(".image")));
+    let first = images.next()??;
+    let name = first.split('@').next()?.rsplit('/').next()?;
+    images.all(|it| it == Some(first)).then(|| name.replace(':', " "))
+}

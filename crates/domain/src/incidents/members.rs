@@ -1,0 +1,180 @@
+//! The workloads of an incident that is shared: by a group, or with other namespaces. The report
+//! stores them, so that they outlast their recovery and a restart.
+
+use super::{lifecycle::Observation, owners::Owners, recovery, report};
+use crate::formats::text::{clean, shorten};
+use jiff::Timestamp;
+use opsdeck_api::{WorkloadKind, member::IncidentMember};
+use opsdeck_diagnosis::{Finding, ResourceRef, Severity};
+use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
+use serde_json::json;
+use std::collections::{BTreeMap, BTreeSet};
+
+/// Half of a report, which is enough for about 400 workloads.
+const MAX_BYTES: usize = 100 * 1024;
+const MAX_TEXT_CHARS: usize = 300;
+
+/// Returns the members by namespace and name. When the outage ends, all have recovered.
+pub fn of(issue: &Issue, stored: Vec<IncidentMember>) -> Vec<IncidentMember> {
+    let (mut members, ended_at) = (stored, recovery::recovered_at(issue).map(moment::format));
+    for member in members.iter_mut().filter(|it| it.recovered_at.is_none()) {
+        member.recovered_at.clone_from(&ended_at);
+    }
+    members
+}
+
+pub fn stored(insight: Option<&AIInsight>) -> Vec<IncidentMember> {
+    let insight = insight.filter(|it| report::may_have_members(it));
+    insight.map(|it| report::stored(it).members).unwrap_or_default()
+}
+
+/// Returns whether the workloads of an incident matter more than its object, which is none of them.
+pub fn is_shared(issue: &Issue) -> bool {
+    let resource = &issue.spec.resource;
+    resource.namespace.is_empty() || opsdeck_api::ResourceRef::is_group_kind(&resource.kind)
+}
+
+/// Returns the name and the tag of an image, if that is the suspected change of all members.
+pub fn common_image(members: &[IncidentMember]) -> Option<String> {
+    let changes = members.iter().filter_map(|it| it.change.as_ref());
+    opsdeck_api::member::common_image(changes.map(|it| (it.field.as_str(), it.to.as_deref())))
+}
+
+/// Returns the members after a diagnosis. `finding` is None if that has not found the problem.
+pub(super) fn updated(
+    issue: &Issue,
+    stored: &[IncidentMember],
+    finding: Option<&Finding>,
+    observation: Observation<'_>,
+    own_namespace: &str,
+) -> Vec<IncidentMember> {
+    let present = finding.map(|it| affected(issue, it)).unwrap_or_default();
+    if stored.is_empty() && present.is_empty() {
+        return Vec::new();
+    }
+    let mut members = BTreeMap::from_iter(stored.iter().map(|it| (key(it), it.clone())));
+    let (owners, mut failing) = (Owners::new(observation.cluster), BTreeSet::new());
+    for (workload, finding) in present.into_iter().zip(finding.into_iter().cycle()) {
+        let mut found = member(workload, finding, observation);
+        // The tenant of an incident can read its report with kubectl.
+        if [own_namespace, &workload.namespace].contains(&issue.namespace()) {
+            found.owner = owners.of(workload).map(str::to_owned);
+        } else {
+            (found.cause, found.detail, found.error, found.change) = (None, None, None, None);
+        }
+        let id = key(&found);
+        if !finding.has_released(workload) {
+            failing.insert(id.clone());
+        }
+        let next = match members.remove(&id) {
+            Some(known) if !failing.contains(&id) => known,
+            Some(known) => continued(known, found, observation.time),
+            None => found,
+        };
+        members.insert(id, next);
+    }
+    let unready = unready(observation);
+    for (id, member) in &mut members {
+        let resource = &member.resource;
+        if !failing.contains(id) && !unready.contains(&(&*resource.kind, &*resource.namespace, &*resource.name)) {
+            member.recovered_at.get_or_insert(moment::format(observation.time));
+        }
+    }
+    within_limit(members.into_values().collect())
+}
+
+/// Returns whether a workload has joined, recovered or failed again, or has become more severe.
+pub(super) fn have_news(stored: &[IncidentMember], next: &[IncidentMember]) -> bool {
+    let state = |it: &IncidentMember| {
+        let details = (it.severity.clone(), it.change.is_some(), it.error.is_some());
+        (key(it), it.recovered_at.is_some(), details)
+    };
+    !stored.iter().map(state).eq(next.iter().map(state))
+}
+
+/// Returns nothing for a problem that stays in the namespace of its object.
+pub(super) fn affected<'a>(issue: &Issue, finding: &'a Finding) -> Vec<&'a ResourceRef> {
+    let mut all: Vec<_> = finding.foreign_objects().collect();
+    if is_shared(issue) {
+        all.extend((finding.affected.iter()).filter(|it| it.namespace == finding.resource.namespace));
+    }
+    all.retain(|it| !it.namespace.is_empty() && (WorkloadKind::is_top_level(&it.kind) || !it.group.is_empty()));
+    all
+}
+
+fn member(workload: &ResourceRef, finding: &Finding, observation: Observation<'_>) -> IncidentMember {
+    let effects = finding.effects.iter().filter(|it| it.resource == *workload);
+    let effect = effects.max_by_key(|it| (it.severity, it.fact.is_some()));
+    let mut parts = observation.diagnosis.findings.iter();
+    let part = parts.find(|it| it.resource == *workload && it.part_of.as_ref() == Some(&finding.resource));
+    let change = part.and_then(|it| it.changes.first()).filter(|it| it.blame.is_some());
+    let since = effect.and_then(|it| it.failing_since).unwrap_or(observation.time);
+    let text = |text: &str| shorten(&clean(text.trim()), MAX_TEXT_CHARS);
+    IncidentMember {
+        resource: report::resource(workload),
+        severity: effect.map_or(Severity::Medium, |it| it.severity).name().to_owned(),
+        since: moment::format(since.min(observation.time)),
+        cause: effect.map(|it| it.cause.name().to_owned()),
+        detail: effect.map(|it| text(&it.detail)),
+        error: effect.and_then(|it| Some(text(&report::headline(it.fact.as_ref()?)))),
+        change: change.map(report::change),
+        ..IncidentMember::default()
+    }
+}
+
+/// Keeps the start and the worst severity of a failure that lasts.
+fn continued(known: IncidentMember, found: IncidentMember, now: Timestamp) -> IncidentMember {
+    if let Some(recovered_at) = &known.recovered_at {
+        // The start of a crash loop can lie before the recovery.
+        let since = Some(found.since.clone()).filter(|since| since > recovered_at);
+        return IncidentMember {
+            since: since.unwrap_or(moment::format(now)),
+            ..found
+        };
+    }
+    // Severities are ordered from critical to low.
+    let severities = [known.severity, found.severity].into_iter();
+    IncidentMember {
+        severity: (severities.min_by_key(|it| opsdeck_resources::Severity::from(it.as_str()))).unwrap_or_default(),
+        since: known.since.min(found.since),
+        error: found.error.or(known.error),
+        change: known.change.or(found.change),
+        ..found
+    }
+}
+
+/// Returns the workloads that are starting, or have a problem of their own.
+fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
+    let diagnosis = observation.diagnosis;
+    let findings = diagnosis.findings.iter().chain(&diagnosis.unsettled);
+    let with_problem = findings.filter(|it| it.is_relevant()).map(|it| &it.resource);
+    with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
+}
+
+/// Keeps one text for each namespace. Beyond the limit, each namespace keeps its first workloads.
+fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
+    let mut ranked = Vec::new();
+    for of_namespace in members.chunk_by_mut(|a, b| a.resource.namespace == b.resource.namespace) {
+        let speaker = of_namespace.iter().position(|it| it.error.is_some()).unwrap_or(0);
+        for (rank, member) in of_namespace.iter_mut().enumerate() {
+            if rank != speaker {
+                (member.detail, member.error) = (None, None);
+            }
+            ranked.push((rank, key(member), json!(member).to_string().len()));
+        }
+    }
+    ranked.sort();
+    let mut bytes = 0;
+    let fitting = ranked.into_iter().take_while(|(.., size)| {
+        bytes += size;
+        bytes <= MAX_BYTES
+    });
+    let kept: BTreeSet<_> = fitting.map(|(_, id, _)| id).collect();
+    members.retain(|it| kept.contains(&key(it)));
+    members
+}
+
+fn key(member: &IncidentMember) -> [String; 3] {
+    let resource = &member.resource;
+    [&resource.namespace, &resource.name, &resource.kind].map(String::clone)
+}

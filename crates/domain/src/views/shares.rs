@@ -1,0 +1,293 @@
+//! The share of one namespace in an incident that its people cannot see.
+//!
+//! A share is an Issue with its AIInsight, which are derived and never stored. They are built from
+//! the members of that namespace alone, so nothing has to be removed from them.
+
+use crate::{
+    incidents::{
+        changes,
+        ending::{self, Ending},
+        impact,
+        lifecycle::RECOVERY_TIME,
+        members, origin, owners, report,
+        responses::Concern,
+        signals::risk_score,
+        status,
+    },
+    notifications::{
+        record::{self, DeliveryRecord, Entry},
+        view,
+    },
+    storage::{
+        object::{MANAGED_BY_LABEL, MANAGER, resource, uid},
+        stored::keys,
+    },
+};
+use jiff::Timestamp;
+use opsdeck_api::{
+    ResourceRef,
+    diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
+    incident::NUMBER_LABEL,
+    insight::RULES_PROVIDER,
+    member::{IncidentMember, SHARE_PREFIX},
+    phrase,
+    why::{NO_SETTING, WhyAnswer, WhyQuestion},
+};
+use opsdeck_diagnosis::{Cause, Change};
+use opsdeck_resources::{
+    AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, ObjectMeta, Severity, StringMap, Typed as _,
+    issue::{CAUSE_LABEL, annotation},
+    moment,
+};
+use serde_json::json;
+use sha2::{Digest as _, Sha256};
+use std::collections::BTreeSet;
+
+/// Stands for the name of a person who has rights in other namespaces, too.
+const OUTSIDER: &str = "an admin";
+
+/// Returns the name of all shares of an incident. It tells nothing about that incident.
+pub fn name(root: &Issue) -> String {
+    let digest = Sha256::digest([root.namespace(), root.name(), uid(root)].join("/"));
+    format!("{SHARE_PREFIX}{}", hex::encode(&digest[..6]))
+}
+
+/// Returns the object of a namespace's share in the incident about `root`.
+pub fn subject(root: &opsdeck_diagnosis::ResourceRef, namespace: &str) -> opsdeck_resources::ResourceRef {
+    resource(ResourceRef::SHARED_ERROR, namespace, &impact::id(root))
+}
+
+/// Returns the shares of the namespaces that an incident affects.
+pub fn of(root: &Issue, insight: &AIInsight, own_namespace: &str) -> Vec<(Issue, AIInsight)> {
+    let report = report::stored(insight);
+    let graph_time = report.graph.as_ref().map(|it| &it.until);
+    let known_until = report
+        .checked_at
+        .as_ref()
+        .max(graph_time)
+        .and_then(|it| moment::parse(it));
+    let mut all = members::of(root, report.members);
+    all.retain(|it| it.resource.namespace != root.spec.resource.namespace);
+    let share = |members: &[IncidentMember]| {
+        let mut issue = issue(root, members, own_namespace)?;
+        set_state(&mut issue, root, members, known_until);
+        let insight = self::insight(&issue, members, report.checked_at.clone());
+        Some((issue, insight))
+    };
+    let by_namespace = all.chunk_by(|a, b| a.resource.namespace == b.resource.namespace);
+    by_namespace.filter_map(share).collect()
+}
+
+/// Tells whether the people of a share were paged. The reasons can name other namespaces.
+pub fn why(share: &Issue) -> Vec<WhyAnswer> {
+    let paging = match view::paged(share) {
+        Some(paged) => WhyAnswer {
+            at: paged.times.last().cloned(),
+            ..WhyQuestion::Paged.answer("", "").about(&paged.kind)
+        },
+        None => WhyQuestion::Paging.answer(&no_page().to_string(), ""),
+    };
+    let part = phrase!("An incident whose cause is outside your namespaces, or common to several.");
+    vec![paging, WhyQuestion::PartOf.answer(&part, NO_SETTING)]
+}
+
+pub fn no_page() -> opsdeck_api::Phrase {
+    phrase!("No page for your namespace is on record. An admin can see who else was told.")
+}
+
+fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Option<Issue> {
+    let namespace = &members.first()?.resource.namespace;
+    // Severities are ordered from critical to low.
+    let severity = members.iter().map(|it| Severity::from(it.severity.as_str())).min()?;
+    let cause = cause(members);
+    let mut issue = Issue::new(
+        &name(root),
+        IssueSpec {
+            risk_score: risk_score(&severity),
+            severity,
+            source: root.spec.source.clone(),
+            signal_type: cause.signal().into(),
+            resource: subject(&origin::problem(root), namespace),
+            description: title(members, cause, namespace),
+            ..IssueSpec::default()
+        },
+    );
+    let all_owners: BTreeSet<_> = members.iter().map(|it| it.owner.as_deref()).collect();
+    let owner = all_owners.first().copied().flatten().filter(|_| all_owners.len() == 1);
+    let labels = [
+        (MANAGED_BY_LABEL, Some(MANAGER)),
+        (CAUSE_LABEL, Some(cause.name())),
+        (NUMBER_LABEL, root.label(NUMBER_LABEL)),
+        (owners::ISSUE_LABEL, owner),
+    ];
+    let changes: Vec<_> = members.iter().filter_map(|it| it.change.as_ref()).map(change).collect();
+    let is_acknowledged = Concern::whole(root, &[])
+        .limited_to(|it| it == namespace)
+        .is_acknowledged();
+    let acknowledgement = [
+        (annotation::ACKNOWLEDGED, Some("true")),
+        (annotation::ACKNOWLEDGED_BY, Some(OUTSIDER)),
+        (
+            annotation::ACKNOWLEDGED_AT,
+            root.annotation(annotation::ACKNOWLEDGED_AT),
+        ),
+    ];
+    let (changes, pages) = (
+        changes::updated(&issue, &changes),
+        pages(root, namespace, own_namespace),
+    );
+    let records = [
+        (keys::CHANGES, changes.as_deref()),
+        (keys::DELIVERIES, pages.as_deref()),
+    ];
+    let annotations = acknowledgement.into_iter().filter(|_| is_acknowledged).chain(records);
+    issue.metadata = ObjectMeta {
+        namespace: Some(namespace.clone()),
+        // The fixes of the members refer to the incident by its UID.
+        uid: root.metadata.uid.clone(),
+        creation_timestamp: root.metadata.creation_timestamp.clone(),
+        labels: Some(string_map(labels)),
+        annotations: Some(string_map(annotations)),
+        ..issue.metadata
+    };
+    Some(issue)
+}
+
+/// A share ends with the failures of its own workloads, whatever the others do.
+fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_until: Option<Timestamp>) {
+    let recoveries: Option<Vec<_>> = members
+        .iter()
+        .map(|it| moment::parse(it.recovered_at.as_ref()?))
+        .collect();
+    let recovered_at = recoveries.and_then(|times| times.into_iter().max());
+    let settled_at = recovered_at.and_then(|at| at.checked_add(RECOVERY_TIME).ok());
+    let settled_at = settled_at.filter(|at| Some(*at) <= known_until);
+    let resolved_at = settled_at.into_iter().chain(status::closed_at(root)).min();
+    let ending = resolved_at.map(|_| match ending::of(root) {
+        _ if recovered_at.is_some() => Ending::Recovered,
+        Some(Ending::Superseded) => Ending::Superseded,
+        _ => Ending::External,
+    });
+    let began_at = members.iter().filter_map(|it| moment::parse(&it.since)).min();
+    let mut fields = json!({
+        "state": if ending.is_some() { IssueState::Resolved } else { IssueState::Detected },
+        "detectedAt": began_at.map(moment::format),
+        "resolvedAt": resolved_at.map(moment::format),
+        "remediationAttempts": 0,
+        "maxRemediationAttempts": 0,
+    });
+    ending::store(&mut fields, share, ending, resolved_at.or(began_at).unwrap_or_default());
+    share.status = serde_json::from_value(fields).ok();
+    let annotations = share.metadata.annotations.get_or_insert_default();
+    annotations.extend(recovered_at.map(|at| (annotation::RECOVERED_AT.to_owned(), moment::format(at))));
+}
+
+fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>) -> AIInsight {
+    let speaker = members.iter().find(|it| it.detail.is_some());
+    let fact = |member: &IncidentMember| {
+        Some(IncidentEvidence {
+            source: member.resource.label(share.namespace()),
+            text: member.error.clone()?,
+            time: None,
+            origin: Some(EvidenceOrigin::Log),
+            object: Some(member.resource.clone()),
+        })
+    };
+    let unknown = || phrase!("A problem outside your namespaces affects these workloads.").into();
+    let report = IncidentDiagnosis {
+        checked_at,
+        cause: speaker.and_then(|it| it.detail.clone()).unwrap_or_else(unknown),
+        certainty: Some(Certainty::Likely),
+        evidence: speaker.and_then(fact).into_iter().collect(),
+        affected: (members.iter().take(report::MAX_AFFECTED))
+            .map(|it| it.resource.clone())
+            .collect(),
+        affected_count: members.len().min(report::MAX_AFFECTED),
+        members: members.to_vec(),
+        ..IncidentDiagnosis::default()
+    };
+    let mut spec = AIInsightSpec {
+        provider: RULES_PROVIDER.into(),
+        model: MANAGER.into(),
+        ..AIInsightSpec::default()
+    };
+    spec.issue_ref.name = share.name().into();
+    let mut insight = AIInsight::new(&report::insight_name(share), spec);
+    insight.metadata = ObjectMeta {
+        namespace: share.metadata.namespace.clone(),
+        creation_timestamp: share.metadata.creation_timestamp.clone(),
+        annotations: Some([(keys::REPORT.to_owned(), json!(report).to_string())].into()),
+        ..insight.metadata
+    };
+    insight
+}
+
+/// Returns the cause of the workload whose text the share quotes.
+fn cause(members: &[IncidentMember]) -> Cause {
+    let name = members
+        .iter()
+        .find(|it| it.detail.is_some())
+        .and_then(|it| it.cause.as_deref());
+    let mut all = Cause::ALL.iter().copied();
+    all.find(|it| Some(it.name()) == name)
+        .unwrap_or(Cause::DependencyUnavailable)
+}
+
+fn title(members: &[IncidentMember], cause: Cause, namespace: &str) -> String {
+    match (members::common_image(members), members) {
+        (Some(image), [only]) => phrase!("{image} broke {} in {namespace}", only.resource.name).into(),
+        (Some(image), all) => phrase!("{image} broke {} workloads in {namespace}", all.len()).into(),
+        (None, [only]) => format!("{}: {}", only.resource.name, cause.title()),
+        (None, all) => format!("{} workloads in {namespace}: {}", all.len(), cause.title()),
+    }
+}
+
+/// Returns the record with the pages of the namespace's own channels, and of those for everybody.
+fn pages(root: &Issue, namespace: &str, own_namespace: &str) -> Option<String> {
+    let mut share = DeliveryRecord::default();
+    for entry in DeliveryRecord::of(root).deliveries.into_known() {
+        let home = entry.channel.split_once('/').map_or(own_namespace, |(home, _)| home);
+        let is_for_team = home == namespace || (home == own_namespace && !entry.is_notice);
+        let page = Entry {
+            id: String::new(),
+            channel: if home == namespace {
+                entry.channel.clone()
+            } else {
+                entry.kind.to_string()
+            },
+            subject: String::new(),
+            message: String::new(),
+            batch: None,
+            alert: None,
+            group: None,
+            is_notice: false,
+            ..entry.clone()
+        };
+        if is_for_team && !entry.is_repetition() && page.has_paged(root) {
+            share.deliveries.push(page);
+        }
+    }
+    record::RECORD.encode(None, &share).ok()
+}
+
+fn change(change: &IncidentChange) -> Change {
+    let object = &change.resource;
+    Change {
+        resource: opsdeck_diagnosis::ResourceRef::new(&object.kind, &object.namespace, &object.name),
+        field: change.field.as_str().into(),
+        from: change.from.clone(),
+        to: change.to.clone(),
+        time: change.time.as_deref().and_then(moment::parse),
+        manager: change.manager.clone(),
+        reason: change.reason.clone(),
+        blame: change.blame,
+        ..Change::default()
+    }
+}
+
+fn string_map<'a>(entries: impl IntoIterator<Item = (&'a str, Option<&'a str>)>) -> StringMap {
+    let known = entries
+        .into_iter()
+        .filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned())));
+    known.collect()
+}

@@ -1,0 +1,92 @@
+//! The workloads of a shared incident.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::{extract::Path, response::Response};
+use opsdeck_api::{
+    Single,
+    diagnosis::ReplicaCount,
+    fix::Fix,
+    member::{IncidentMember, IncidentMembers},
+};
+use opsdeck_domain::incidents::{members, status};
+use opsdeck_resources::Issue;
+use std::collections::BTreeSet;
+
+/// List the workloads of a shared incident
+///
+/// Each has its owner, its state and its fix. `POST /approvals/bulk` approves several of these
+/// fixes. The list is empty if the problem stays in the namespace of one object.
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/members",
+    params(
+        ("page" = Option<u32>, Query, minimum = 1, description = "Starts at 1."),
+        ("pageSize" = Option<u32>, Query, minimum = 1, description = "The default is 20."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
+    responses((status = 200, body = Single<IncidentMembers>)),
+)]
+pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.require_synced::<Issue>()?;
+    let snapshot = request.snapshot();
+    let issue = &request.find::<Issue>(&snapshot, &name)?.object;
+    let mut all = members::of(issue, members::stored(snapshot.insight_of(issue)));
+    all.retain(|member| request.scope().contains(&member.resource.namespace));
+    request.fixes().add_fixes(&mut all, status::closed_at(issue)).await;
+    all.sort_by_key(|it| {
+        (
+            it.recovered_at.is_some(),
+            waiting(it).is_none(),
+            !waiting(it).is_some_and(Fix::is_plain),
+        )
+    });
+    let counts = IncidentMembers {
+        down: all.iter().filter(|it| it.recovered_at.is_none()).count(),
+        waiting: all.iter().filter_map(waiting).count(),
+        owners: BTreeSet::from_iter(all.iter().filter_map(|it| it.owner.as_ref())).len(),
+        ..IncidentMembers::default()
+    };
+    let (metadata, mut items) = request.params.page_of(all)?;
+    items
+        .iter_mut()
+        .flat_map(|it| &mut it.fix)
+        .for_each(|fix| request.translate_fix(fix));
+    let is_open = status::is_open(issue);
+    request
+        .run_blocking(move |request| {
+            if is_open {
+                add_replicas(request, &mut items);
+            }
+            json(&Single::<_, ()>::report(
+                "IncidentMembers",
+                IncidentMembers {
+                    metadata,
+                    items,
+                    ..counts
+                },
+            ))
+        })
+        .await
+}
+
+fn waiting(member: &IncidentMember) -> Option<&Fix> {
+    member.fix.as_ref().filter(|fix| fix.waiting_approval().is_some())
+}
+
+fn add_replicas(request: &ApiRequest, members: &mut [IncidentMember]) {
+    let Some(observed) = request.app.observed().filter(|_| !members.is_empty()) else {
+        return;
+    };
+    let workloads = &observed.census().workloads;
+    for member in members {
+        let own = &member.resource;
+        let found = workloads.binary_search_by_key(&[&*own.namespace, &own.name, &own.kind], |it| it.order());
+        if let Ok(position) = found {
+            let workload = &workloads[position];
+            member.replicas = workload
+                .replicas
+                .map(|(ready, desired)| ReplicaCount { ready, desired });
+            member.owner = member.owner.take().or(workload.owner.clone());
+        }
+    }
+}
