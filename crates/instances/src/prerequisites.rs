@@ -76,6 +76,8 @@ pub(crate) fn client_credential(instance: &Instance, observed: &Observed<'_>) ->
         (Some(BearerSource::Jwt { .. }), _) => "spec.server.security.jwtSecretRef",
         (None, Some(_)) => "spec.server.security.operatorClientCertSecretName",
         (None, None) if missing_credentials(instance, observed).is_empty() => {
+            // Only a server on the loopback interface starts without a credential.
+            authentication(instance, observed)?;
             return Ok("The server requires no credential.".into());
         }
         (None, None) => {

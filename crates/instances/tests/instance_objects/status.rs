@@ -176,6 +176,17 @@ fn missing_client_credential_does_not_block() {
 }
 
 #[test]
+fn only_loopback_server_needs_no_credential() {
+    for (address, expected) in [
+        ("0.0.0.0", "OperatorCredentialConfigured False CredentialMissing"),
+        ("127.0.0.1", "OperatorCredentialConfigured True CredentialAvailable"),
+    ] {
+        let cluster = Cluster::with(json!({"server": {"token": null, "security": {"bindAddress": address}}}));
+        assert_eq!(summary(&status_of(&cluster, None))[2], expected);
+    }
+}
+
+#[test]
 fn server_is_probed_when_ready_with_tls() {
     let is_probed = |cluster: &Cluster| should_probe(&cluster.instance, &cluster.observed(), &cluster.desired());
     let mut scaling = ready(Cluster::with(json!({"replicas": 2})));
