@@ -17,15 +17,22 @@ test("an unreachable Instance shows why, and how to fix it", async ({ page, api 
   await linkTo(page, address("instances", instance)).click();
   const main = page.getByRole("main");
   await expect(main.locator(".title")).toContainText("Unreachable");
-  await expect(main).toContainText("the server cannot be used. Operator credential: No operator token");
+  await expect(main).toContainText("the server cannot be used.");
+  await expect(main.getByText("No operator token")).toHaveCount(1);
+  await expect(main.getByText("No operator token")).toBeVisible();
+  await expect(main.getByText("All replicas are ready")).toBeHidden();
   await expect(main).toContainText("kubectl --namespace chatcli-eu create secret generic chatcli-eu-operator");
 });
 
 test("a healthy Instance shows its checklist", async ({ page }) => {
   await open(page, "/instances/chatcli/chatcli");
-  const items = page.getByRole("region", { name: "Production checklist" }).getByRole("listitem");
-  await expect(items.filter({ hasText: "Pinned image" })).toContainText("Passed");
+  const checklist = page.getByRole("region", { name: "Production checklist" });
+  const items = checklist.getByRole("listitem");
   await expect(items.filter({ hasText: "Replicas and volume" })).toContainText("Not met");
+  await expect(items.filter({ hasText: "Pinned image" })).toHaveCount(0);
+  await checklist.getByText("Details").click();
+  await expect(items.filter({ hasText: "Pinned image" })).toContainText("Passed");
+  await expect(page.getByText("fallback.cooldownBase")).toBeHidden();
   await expect(page.locator(".chain > .Healthy")).toHaveCount(5);
   await expect(page.getByRole("main")).not.toContainText("nobody");
 });

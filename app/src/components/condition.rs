@@ -77,7 +77,7 @@ fn explain(condition: &str) -> Explanation {
 }
 
 /// Returns the display name of a condition, such as `Operator credential`.
-pub(crate) fn condition_name(condition: &str) -> String {
+fn condition_name(condition: &str) -> String {
     match explain(condition).name {
         "" => condition.to_owned(),
         name => tr(name).to_owned(),

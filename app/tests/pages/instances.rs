@@ -38,6 +38,40 @@ async fn probe_is_promised_only_if_somebody_runs() {
     }
 }
 
+/// Returns the content of an Instance's page, without the data for its scripts.
+async fn render_detail(detail: Value) -> RenderedPage {
+    let mut detail = filled::<InstanceDetail>(detail);
+    (detail["name"], detail["namespace"]) = ("chat".into(), "shop".into());
+    let api = api("running", false).with("/instances/chat", &single("/instances", &detail));
+    let mut page = api.render("/instances/shop/chat").await;
+    page.html.truncate(page.html.find("</main>").unwrap());
+    page
+}
+
+#[tokio::test]
+async fn repeated_error_is_shown_once() {
+    const ERROR: &str = "Secret token does not exist.";
+    let conditions = json!([
+        {"type": "TLSConfigured", "status": "True", "message": "The certificate is in Secret tls."},
+        {"type": "AuthenticationConfigured", "status": "False", "message": ERROR},
+        {"type": "OperatorCredentialConfigured", "status": "False", "message": ERROR},
+        {"type": "Available", "status": "False", "message": format!("The Deployment is not created. {ERROR}")},
+    ]);
+    let page = render_detail(json!({"conditions": conditions})).await;
+    let text = page.text();
+    assert_eq!(text.matches(ERROR).count(), 1, "{text}");
+    let parts = [ERROR, "Details</summary>", "The certificate is in Secret tls."];
+    assert!(parts.map(|part| text.find(part).expect(part)).is_sorted(), "{text}");
+}
+
+#[tokio::test]
+async fn volume_size_needs_a_volume() {
+    let page = render_detail(json!({"settings": {"persistence.size": "5Gi"}})).await;
+    page.assert_lacks("persistence.size");
+    let page = render_detail(json!({"settings": {"persistence.size": "5Gi", "persistence.enabled": "true"}})).await;
+    page.assert_contains("persistence.size");
+}
+
 #[tokio::test]
 async fn list_names_each_unmanaged_namespace_once() {
     let instances = ["bank", "shop", "bank", "edge"].map(instance).to_vec();

@@ -162,3 +162,44 @@ pub struct Tls {
     #[serde(rename = "clientCASecretName")]
     pub client_ca_secret_name: Option<String>,
 }
+
+// === impl InstanceItem ===
+
+impl InstanceItem {
+    /// Returns false if a condition says that the server cannot be used, even with ready pods.
+    pub fn is_usable(&self) -> bool {
+        let is_about_connection = |kind: &str| matches!(kind, "OperatorCredentialConfigured" | "ServerReachable");
+        let mut conditions = self.conditions.iter();
+        !conditions.any(|it| is_about_connection(&it.kind) && it.status == "False")
+    }
+
+    /// Returns the conditions to fix, and the other conditions. A condition that repeats the error
+    /// of an earlier one is only its effect, and loses that part of its message.
+    pub fn split_conditions(&self) -> (Vec<Condition>, Vec<Condition>) {
+        let has_failure = self.conditions.iter().any(|it| it.status == "False");
+        let mut problems: Vec<Condition> = Vec::new();
+        let mut others = Vec::new();
+        for mut condition in self.conditions.iter().cloned() {
+            let is_unmet = if has_failure {
+                condition.status == "False"
+            } else {
+                self.first_failed.as_ref() == Some(&condition.kind)
+            };
+            let message = condition.message.as_deref().unwrap_or_default();
+            let errors = problems.iter().filter_map(|it| it.message.as_deref());
+            let own_part = errors
+                .filter(|error| !error.is_empty())
+                .find_map(|error| message.strip_suffix(error))
+                .map(|text| text.trim_end().to_owned());
+            if own_part.is_some() {
+                condition.message = own_part;
+                others.push(condition);
+            } else if is_unmet {
+                problems.push(condition);
+            } else {
+                others.push(condition);
+            }
+        }
+        (problems, others)
+    }
+}

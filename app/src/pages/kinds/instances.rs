@@ -7,12 +7,12 @@ use super::{Cell, Effects, KindView, ObjectView, convert};
 use crate::{
     components::{
         badge::StateLabel,
-        condition::{Conditions, chain, condition_name, first_problem, problem_label},
+        condition::{Conditions, chain, first_problem, problem_label},
         field::{date, faint, mono, plain, state, words},
         figures::collapsed,
         format::{format_count, join_names, plural},
         health::pips,
-        panel::panel,
+        panel::{panel, titled_panel},
         resource::{ApiResource, quiet_transition, use_api, use_count},
     },
     tr, tr_format, view,
@@ -32,14 +32,11 @@ pub(super) static VIEW: KindView = KindView {
     ..KindView::new(&INSTANCES, "Instance", "Instances")
 };
 
-/// If one of these is not met, the server cannot be used although its pods are ready.
-const CONNECTION_CONDITIONS: [&str; 2] = ["OperatorCredentialConfigured", "ServerReachable"];
-
 fn row(item: &InstanceItem, effects: &Effects) -> Vec<Cell> {
     let problem = first_problem(item).map(|condition| problem_label(condition).into_any());
     let runner = runner::of(effects, &item.namespace).map(tr);
     vec![
-        Cell::state("ready", StateLabel::instance(item.ready, is_usable(item))).detail(problem),
+        Cell::state("ready", StateLabel::instance(item.ready, item.is_usable())).detail(problem),
         Cell::link("Instance", mono(&item.name)).detail(plain(&item.namespace)),
         Cell::new("Conditions", "", "c-drives", Some(chain(&item.conditions))),
         Cell::new("Model", "model", "c-res", model(item)).detail(plain(&item.provider)),
@@ -57,7 +54,7 @@ fn page(detail: &InstanceDetail, effects: &Effects) -> ObjectView {
     let is_unattended = runner == Some(runner::NOBODY);
     let drives = view! { {tr(drives_aiops(item))} <p class="faint">{item.drives_aiops_reason.clone()}</p> };
     ObjectView {
-        badges: vec![state(StateLabel::instance(item.ready, is_usable(item)))],
+        badges: vec![state(StateLabel::instance(item.ready, item.is_usable()))],
         summary: summary(item, is_unattended),
         actions: Some(runner::actions(item, is_unattended)),
         body: Some(body(detail)),
@@ -81,12 +78,6 @@ fn page(detail: &InstanceDetail, effects: &Effects) -> ObjectView {
 
 fn model(item: &InstanceItem) -> Option<AnyView> {
     (item.model.as_deref().and_then(plain)).or_else(|| Some(faint(tr("provider's default"))))
-}
-
-/// Returns whether the server can be used, as far as it is known.
-fn is_usable(instance: &InstanceItem) -> bool {
-    let mut conditions = instance.conditions.iter();
-    !conditions.any(|condition| CONNECTION_CONDITIONS.contains(&&*condition.kind) && condition.status == "False")
 }
 
 fn replicas(item: &InstanceItem) -> AnyView {
@@ -137,41 +128,42 @@ fn summary(instance: &InstanceItem, is_unattended: bool) -> String {
     if is_untouched && is_unattended {
         return tr("Nothing has started this Instance.").to_owned();
     }
-    let Some(condition) = first_problem(instance) else {
-        return if instance.ready {
-            tr("The Instance is ready and all conditions are met.").to_owned()
-        } else {
-            tr("The Instance is not ready, but no condition gives a reason.").to_owned()
-        };
+    let text = match (first_problem(instance).is_some(), instance.ready) {
+        (false, true) => tr("The Instance is ready and all conditions are met."),
+        (false, false) => tr("The Instance is not ready, but no condition gives a reason."),
+        (true, false) => tr("The Instance is not ready."),
+        (true, true) if instance.is_usable() => tr("The pods are ready, but a condition is not met."),
+        (true, true) => tr("The pods are ready, but the server cannot be used."),
     };
-    let name = condition_name(&condition.kind);
-    let reason = condition.message.as_deref().filter(|message| !message.is_empty());
-    let reason = reason.map_or_else(String::new, |reason| format!(": {}", reason.trim_end_matches('.')));
-    let state = match (instance.ready, is_usable(instance)) {
-        (false, _) => tr("The Instance is not ready."),
-        (true, false) => tr("The pods are ready, but the server cannot be used."),
-        (true, true) => tr("The pods are ready, but a condition is not met."),
-    };
-    format!("{state} {name}{reason}.")
+    text.to_owned()
 }
 
+/// Starts with what is wrong or missing, and folds the rest.
 fn body(detail: &InstanceDetail) -> AnyView {
-    let (item, problem) = (&detail.item, first_problem(&detail.item).map(|it| it.kind.clone()));
-    let is_met = problem.is_none();
-    let list = view! { <Conditions conditions=item.conditions.clone() first_problem=problem commands=detail.fix_commands.clone() /> };
-    let conditions = match is_met {
-        true => {
-            view! { <div class="body stack tight">{chain(&item.conditions)} {collapsed(tr("Details"), list)}</div> }
-        }
-        false => view! { <div class="body">{chain(&item.conditions)}</div> {list} },
-    };
-    let masked =
-        |title, map: &StringMap| (!map.is_empty()).then(|| panel(title, tr("secret values are masked"), entries(map)));
+    let (problems, others) = detail.item.split_conditions();
+    let first = problems.first().map(|it| it.kind.clone());
+    let problems = first.is_some().then(|| {
+        let list =
+            view! { <Conditions conditions=problems first_problem=first commands=detail.fix_commands.clone() /> };
+        titled_panel(tr("Problems"), list)
+    });
+    let others = view! { <Conditions conditions=others first_problem=None commands=Vec::new() /> };
+    let conditions = view! { <div class="body stack tight">{chain(&detail.item.conditions)} {collapsed(tr("Details"), others)}</div> };
+    let mut settings = detail.settings.clone();
+    // The size has a default, and no effect without a volume.
+    if !settings.contains_key("persistence.enabled") {
+        settings.retain(|path, _| !path.starts_with("persistence."));
+    }
+    let fold = |title: &str, map: &StringMap| (!map.is_empty()).then(|| collapsed(title, entries(map)));
+    let configuration = (!settings.is_empty() || !detail.env.is_empty()).then(|| {
+        let folds = view! { <div class="body stack tight">{fold(tr("Environment"), &detail.env)} {fold(tr("Other settings"), &settings)}</div> };
+        panel(tr("Configuration"), tr("secret values are masked"), folds)
+    });
     view! {
-        {panel(tr("Conditions"), tr("each depends on the ones before"), conditions)}
+        {problems}
         {checklist::checklist_panel(&detail.checklist)}
-        {masked(tr("Environment"), &detail.env)}
-        {masked(tr("Other settings"), &detail.settings)}
+        {panel(tr("Conditions"), tr("each depends on the ones before"), conditions)}
+        {configuration}
     }
 }
 

@@ -4,6 +4,7 @@ use crate::{
     components::{
         badge::{State, StateLabel, Tone},
         copy::with_code,
+        figures::collapsed,
         icon::Icon,
     },
     tr, tr_format, view,
@@ -18,13 +19,22 @@ pub(super) fn checklist_panel(items: &[ChecklistItem]) -> Option<AnyView> {
         .filter(|item| item.status == ChecklistStatus::Passed)
         .count();
     let title = tr("Production checklist");
+    let list = |is_failed: bool| {
+        let selected = items
+            .iter()
+            .filter(|item| (item.status == ChecklistStatus::Failed) == is_failed);
+        let rows: Vec<AnyView> = selected.map(row).collect();
+        (!rows.is_empty()).then(|| view! { <ul class="conditions checklist">{rows}</ul> })
+    };
+    let others = list(false).map(|rows| view! { <div class="body">{collapsed(tr("Details"), rows)}</div> });
     Some(view! {
         <section class="panel" aria-label=title>
             <header>
                 <h2>{title}</h2>
                 <span class="dim">{tr_format!("{} of {} passed", passed, items.len())}</span>
             </header>
-            <ul class="conditions checklist">{items.iter().map(row).collect_view()}</ul>
+            {list(true)}
+            {others}
         </section>
     })
 }
