@@ -1,9 +1,11 @@
 //! The commands that work against a server, through its REST API.
 
+mod approvals;
 mod client;
 mod doctor;
 mod failed_values;
 mod incidents;
+mod instances;
 mod keys;
 mod login;
 mod logins;
@@ -55,6 +57,9 @@ pub enum RemoteCommand {
     /// Print the masked logs of all pods of a workload, merged by time.
     #[command(after_help = "Example:\n  opsdeck logs payments -n billing --level error --follow")]
     Logs(logs::LogsArgs),
+    /// List the fixes that are waiting for approval, most severe first.
+    #[command(after_help = "Examples:\n  opsdeck approvals -n shop\n  opsdeck approvals --ended")]
+    Approvals(approvals::ApprovalsArgs),
     /// Show the pending fix, ask, approve exactly that change, and follow its verification.
     ///
     /// For a shared incident, this approves the fixes of all its workloads, except those with
@@ -134,6 +139,9 @@ pub enum RemoteCommand {
         after_help = "Examples:\n  opsdeck follow-up 7 --add 'Alert on the queue'\n  opsdeck follow-up 5f0c2a91 --done"
     )]
     FollowUp(team::FollowUpArgs),
+    /// List the ChatCLI Instances and their problems.
+    #[command(after_help = "Example:\n  opsdeck instances -n chatcli")]
+    Instances(instances::InstancesArgs),
     /// Try each configured part of a server. Exits with 1 if one has failed.
     #[command(after_help = "Example:\n  opsdeck doctor --server https://ops.example.com")]
     Doctor(doctor::DoctorArgs),
@@ -179,6 +187,8 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Reject(args) => return vote::run(args, Choice::Reject).await,
         RemoteCommand::Doctor(args) => return doctor::run(args).await,
         RemoteCommand::Incidents(args) => incidents::list(args).await?,
+        RemoteCommand::Approvals(args) => approvals::list(args).await?,
+        RemoteCommand::Instances(args) => instances::list(args).await?,
         RemoteCommand::Undo(args) => return vote::undo(args).await,
         RemoteCommand::Restart(args) => return operations::run(args, WorkloadOperation::Restart, None).await,
         RemoteCommand::Rollback { operation, to_revision } => {

@@ -56,6 +56,7 @@ fn objects() -> Vec<Value> {
         crate::week::postmortem(),
         object("RemediationPlan", "shop", "plan", plan),
         object("ApprovalRequest", "shop", "scale", request),
+        object("Instance", "edge", "chat", json!({"provider": "OPENAI"})),
     ];
     objects.extend((0..MINOR_INCIDENTS).map(|index| incident("batch", &format!("job-{index}"), "low", 100 + index)));
     objects
@@ -226,6 +227,38 @@ async fn vote_needs_confirmation_and_matching_hash() {
     }
     let vote = site.json("ines", "reject 7 --yes --reason costly")["approval"]["votes"][1].take();
     assert_eq!([&vote["decision"], &vote["reason"]], ["rejected", "costly"]);
+}
+
+#[tokio::test]
+async fn approvals_are_listed_until_decided() {
+    let site = Site::start().await;
+    assert_eq!(site.json("viewer", "approvals")["items"][0]["name"], "scale");
+    for (key, line, status, expected) in [
+        ("viewer", "approvals", 0, "CRITICAL  ScaleDeployment"),
+        ("viewer", "approvals", 0, "0/2 approvals"),
+        ("viewer", "approvals", 0, "1 pending approval in your namespaces (shop)"),
+        ("viewer", "approvals -n edge", 2, "cannot see the namespace edge"),
+        ("mira", "approvals -n edge", 0, "No pending approvals in namespace edge"),
+        ("mira", "approve 7 --yes", 0, "The fix needs 1 more."),
+        ("viewer", "approvals", 0, "Votes: approved by mira"),
+        ("mira", "approvals --ended", 0, "No ended approvals"),
+    ] {
+        site.assert_prints(key, line, status, expected);
+    }
+}
+
+#[tokio::test]
+async fn instances_are_listed_with_problems() {
+    let site = Site::start().await;
+    assert_eq!(site.json("mira", "instances -n edge")["items"][0]["name"], "chat");
+    for (key, line, status, expected) in [
+        ("mira", "instances", 0, "NOT READY edge/chat"),
+        ("mira", "instances", 0, "Problem: TLSConfigured"),
+        ("viewer", "instances", 0, "No Instances in your namespaces (shop)"),
+        ("viewer", "instances -n edge", 2, "cannot see the namespace edge"),
+    ] {
+        site.assert_prints(key, line, status, expected);
+    }
 }
 
 #[tokio::test]
