@@ -11,9 +11,10 @@ use opsdeck_api::doctor::{
     CheckedPart, PartCheck,
 };
 use opsdeck_cluster::executor::Executor;
-use opsdeck_domain::{fixes::Settings, incidents::explanations::budget, maintenance::doctor::GRANT};
+use opsdeck_domain::{incidents::explanations::budget, maintenance::doctor::GRANT};
 use opsdeck_model::step::{Step, Turn};
 use opsdeck_remediation::Rights;
+use opsdeck_store::fixes::FixStore;
 
 /// Each level of rights with one resource that it may patch. A role grants the others with it.
 const SAMPLES: [(Rights, &str, &str); 3] = [
@@ -23,8 +24,12 @@ const SAMPLES: [(Rights, &str, &str); 3] = [
 ];
 
 /// Asks the API server whether it grants the rights that the settings promise.
-pub async fn fix_rights(executor: Option<&Executor>, settings: &Settings) -> Vec<PartCheck> {
+pub async fn fix_rights(executor: Option<&Executor>, store: &FixStore) -> Vec<PartCheck> {
+    let settings = &store.settings;
     let result = |name: &str, state, message: &str| vec![CheckedPart::Rights.check(name, state, message)];
+    if store.simulated_namespace.is_some() {
+        return result("", Works, "The preview simulates fixes.");
+    }
     let Some(executor) = executor.filter(|_| settings.rights >= Rights::Workloads) else {
         return result("", Off, "Fixes change no cluster. Set `permissions.remediation`.");
     };

@@ -96,3 +96,14 @@ async fn tour_waits_only_for_soak_times() {
         }
     }
 }
+
+#[tokio::test]
+async fn doctor_agrees_with_settings_of_preview() {
+    let server = start().await;
+    let [report, _] = run(&server, "preview", "doctor", 0);
+    for simulated in ["fixes", "the metrics"] {
+        let expected = format!("Works   The preview simulates {simulated}");
+        assert!(report.contains(&expected), "{report}");
+    }
+    assert!(!report.contains("permissions.remediation") && !report.contains("prometheus.url"));
+}

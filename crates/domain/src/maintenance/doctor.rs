@@ -3,7 +3,7 @@
 use crate::monitoring::prometheus::points::Coverage;
 use opsdeck_api::{
     controller::{ControllerState, ControllerStatus},
-    diagnosis::{Basis, DiagnosisStatus},
+    diagnosis::{Basis, DiagnosisStatus, Origin},
     doctor::{
         CheckState::{Failed, Off, Warning, Works},
         CheckedPart::{Channels, Logs, Members, Metrics, Rights, Server},
@@ -19,6 +19,7 @@ const NO_CONFIG_MAPS: &str = "Changes of ConfigMaps are not seen. Set `permissio
 const NO_PROMETHEUS: &str = "Only logs show failed requests. Set `prometheus.url` and `prometheus.signals`.";
 const NO_SERIES: &str = "Prometheus has no known request metrics of these workloads. Check `prometheus.labels`, or add \
                          your own with `prometheus.queries`.";
+const SIMULATED_METRICS: &str = "The preview simulates the metrics of Prometheus.";
 pub const GRANT: &str = "Upgrade the Helm chart, or apply the output of `opsdeck rbac`.";
 
 pub fn controllers(all: &[ControllerStatus]) -> Vec<PartCheck> {
@@ -48,7 +49,11 @@ pub fn diagnosis(status: &DiagnosisStatus, prometheus: Option<&Coverage>, is_cur
     }];
     checks.extend((optional.contains(&"configmaps")).then(|| Rights.check("", Off, NO_CONFIG_MAPS)));
     checks.push(logs(basis));
-    checks.extend(prometheus.map_or_else(|| vec![Metrics.check("", Off, NO_PROMETHEUS)], metrics));
+    match prometheus {
+        Some(coverage) => checks.extend(metrics(coverage)),
+        None if status.origin == Origin::Sample => checks.push(Metrics.check("", Works, SIMULATED_METRICS)),
+        None => checks.push(Metrics.check("", Off, NO_PROMETHEUS)),
+    }
     checks
 }
 

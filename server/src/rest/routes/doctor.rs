@@ -30,7 +30,7 @@ pub(crate) async fn check_installation(request: ApiRequest, Json(body): Json<Doc
     let (app, snapshot) = (&request.app, request.snapshot());
     let (executor, settings, latest) = (app.executor.as_ref(), &app.fixes.settings, app.observed());
     let (rights, git, model, channels) = tokio::join!(
-        in_time(Rights, fix_rights(executor, settings)),
+        in_time(Rights, fix_rights(executor, &app.fixes)),
         in_time(Git, repositories(executor, &settings.git_secrets, &snapshot, &latest)),
         in_time(Model, model(app.explainer.as_deref(), request.now)),
         in_time(Channels, channels(&request, body.send_messages)),
