@@ -1,5 +1,6 @@
 //! The weekly review.
 
+use super::CauseCount;
 use crate::{ResourceRef, postmortem::FollowUp};
 use serde::{Deserialize, Serialize};
 use std::ops::Range;
@@ -15,6 +16,9 @@ pub struct WeekReview {
     pub time_zone: String,
     pub this_week: WeekFigures,
     pub last_week: WeekFigures,
+    /// The repeated causes of all objects together, as in `/analytics/review`. At most 20.
+    #[serde(default)]
+    pub causes: Vec<CauseCount>,
     /// The problems of this week with several incidents in both weeks together. At most 10.
     pub repeated_causes: Vec<RepeatedCause>,
     /// The active silences that last at least seven days in all.

@@ -119,6 +119,26 @@ fn review_adds_up_to_the_weekly_figures() {
 }
 
 #[test]
+fn week_lists_the_causes_of_analytics() {
+    let mut issues = [
+        paged("first", "2026-09-22T15:00:00Z", "slack"),
+        paged("second", "2026-09-21T09:00:00Z", "slack"),
+    ];
+    issues[0].spec.resource.name = "web".into();
+    issues[1].spec.resource.name = "cart".into();
+    let (now, scope) = (noon().in_tz("UTC").unwrap(), analytics::Scope::default());
+    let objects = analytics::ReviewObjects {
+        issues: issues.iter().collect(),
+        ..Default::default()
+    };
+    let review = analytics::review(objects, |_| false, (&scope, &[]), 7, &now);
+    let week = analytics::week(&issues, [], Vec::new(), (&scope, &[]), &now);
+    assert_eq!(week.causes, review.repeated_causes);
+    let text = format!("{:?}", analytics::describe_week(&week));
+    assert!(text.contains("on web, cart: 2 (last week: 0)"), "{text}");
+}
+
+#[test]
 fn deploys_count_each_judged_write_once() {
     let changes = [
         ("web", "image", "Failed", "1"),

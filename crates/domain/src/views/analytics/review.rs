@@ -2,21 +2,23 @@
 
 use super::{
     Scope,
-    week::{Page, figures, is_counted, is_long, is_night, open_follow_ups, pages, retain_since},
+    week::{
+        Page, counted, figures, is_counted, is_long, is_night, open_follow_ups, pages, repeated_causes, retain_since,
+    },
 };
 use crate::{
     formats::duration::later,
-    incidents::{origin, owners},
+    incidents::owners,
     investigations::record,
     storage::{cipher::Cipher, wire},
 };
 use jiff::{SignedDuration, Timestamp, Zoned, civil::Date};
 use opsdeck_api::{
     Silence,
-    analytics::{CauseCount, DayCount, DeployCount, FindingCounts, NoisyResource, Review, ReviewPeriod},
+    analytics::{DayCount, DeployCount, FindingCounts, NoisyResource, Review, ReviewPeriod},
     verdict::{ChangeVerdict, VerdictState},
 };
-use opsdeck_diagnosis::{Cause, Change, ResourceRef};
+use opsdeck_diagnosis::{Change, ResourceRef};
 use opsdeck_resources::{AIInsight, Issue, PostMortem, Typed as _};
 use std::{
     cmp::Reverse,
@@ -26,7 +28,6 @@ use std::{
 
 const PERIODS: i32 = 8;
 const MAX_ITEMS: usize = 20;
-const MAX_NAMES: usize = 3;
 const MAX_OWNERS: usize = 100;
 
 /// The objects that the caller may see.
@@ -128,13 +129,6 @@ fn periods(days: u32, oldest: Option<Timestamp>, now: Timestamp) -> Vec<Range<Ti
     periods
 }
 
-fn counted<'a>(issues: &'a [&'a Issue], period: &'a Range<Timestamp>) -> impl Iterator<Item = &'a Issue> {
-    issues
-        .iter()
-        .copied()
-        .filter(move |it| period.contains(&it.created_or_zero()) && is_counted(it))
-}
-
 /// Counts the verdicts in the encrypted runs, because a tenant can write labels and audit events.
 fn findings(insights: &[&AIInsight], cipher: &Cipher, issues: &[&Issue], period: &Range<Timestamp>) -> FindingCounts {
     let mut verdicts = BTreeMap::<_, Vec<_>>::new();
@@ -194,41 +188,6 @@ fn dates(issues: &[&Issue], pages: &[Page<'_>], period: &Range<Timestamp>, days:
         pages,
     };
     counts.into_iter().map(count).collect()
-}
-
-fn repeated_causes(issues: &[&Issue], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
-    let mut counts = BTreeMap::<&str, CauseCount>::new();
-    for (age, period) in periods.iter().take(2).enumerate() {
-        // Declared incidents share a label, not a cause.
-        for issue in counted(issues, period).filter(|it| !origin::is_declared(it)) {
-            let count = counts
-                .entry(origin::cause(issue).unwrap_or(&issue.spec.signal_type))
-                .or_default();
-            if age > 0 {
-                count.earlier += 1;
-                continue;
-            }
-            count.incidents += 1;
-            let has_name = !origin::problem(issue).has_parts();
-            if has_name && count.names.len() < MAX_NAMES && !count.names.contains(&issue.spec.resource.name) {
-                count.names.push(issue.spec.resource.name.clone());
-            }
-        }
-    }
-    let mut counts: Vec<_> = counts
-        .into_iter()
-        .filter(|(_, it)| it.incidents > 0 && it.incidents + it.earlier > 1)
-        .collect();
-    counts.sort_by_key(|(_, it)| Reverse((it.incidents, it.earlier)));
-    let named = counts.into_iter().take(MAX_ITEMS).map(|(cause, count)| CauseCount {
-        cause: cause.to_owned(),
-        title: Cause::ALL
-            .iter()
-            .find(|it| it.name() == cause)
-            .map(|it| it.title().to_owned()),
-        ..count
-    });
-    named.collect()
 }
 
 fn noisiest<'a>(issues: impl Iterator<Item = &'a Issue>, pages: &[Page<'a>], now: &Zoned) -> Vec<NoisyResource> {

@@ -18,8 +18,9 @@ use crate::{
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{
     Silence,
-    analytics::{DAY_HOURS, OpenFollowUp, RepeatedCause, WeekFigures, WeekReview},
+    analytics::{CauseCount, DAY_HOURS, OpenFollowUp, RepeatedCause, WeekFigures, WeekReview},
 };
+use opsdeck_diagnosis::Cause;
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
 use std::{
     cmp::Reverse,
@@ -28,7 +29,9 @@ use std::{
 };
 
 const WEEK: SignedDuration = SignedDuration::from_hours(7 * 24);
-const MAX_CAUSES: usize = 10;
+const MAX_CAUSES: usize = 20;
+const MAX_CAUSES_BY_OBJECT: usize = 10;
+const MAX_NAMES: usize = 3;
 const MAX_FOLLOW_UPS: usize = 100;
 const MAX_QUOTED_CHARS: usize = 80;
 
@@ -52,7 +55,8 @@ pub fn week<'a>(
         time_zone: now.time_zone().iana_name().unwrap_or("UTC").to_owned(),
         this_week: figures(&issues, &pages, &weeks[0], now),
         last_week: figures(&issues, &pages, &weeks[1], now),
-        repeated_causes: repeated_causes(&issues, &weeks),
+        causes: repeated_causes(&issues, &weeks),
+        repeated_causes: causes_by_object(&issues, &weeks),
         long_silences: silences,
         open_follow_ups,
     }
@@ -114,7 +118,50 @@ pub(super) fn is_counted(issue: &Issue) -> bool {
     !matches!(ending::of(issue), Some(Ending::Dismissed | Ending::Superseded))
 }
 
-fn repeated_causes(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
+pub(super) fn counted<'a>(issues: &'a [&'a Issue], period: &'a Range<Timestamp>) -> impl Iterator<Item = &'a Issue> {
+    issues
+        .iter()
+        .copied()
+        .filter(move |it| period.contains(&it.created_or_zero()) && is_counted(it))
+}
+
+/// Returns the list that Analytics, the terminal and the weekly message share.
+pub(super) fn repeated_causes(issues: &[&Issue], periods: &[Range<Timestamp>]) -> Vec<CauseCount> {
+    let mut counts = BTreeMap::<&str, CauseCount>::new();
+    for (age, period) in periods.iter().take(2).enumerate() {
+        // Declared incidents share a label, not a cause.
+        for issue in counted(issues, period).filter(|it| !origin::is_declared(it)) {
+            let count = counts
+                .entry(origin::cause(issue).unwrap_or(&issue.spec.signal_type))
+                .or_default();
+            if age > 0 {
+                count.earlier += 1;
+                continue;
+            }
+            count.incidents += 1;
+            let has_name = !origin::problem(issue).has_parts();
+            if has_name && count.names.len() < MAX_NAMES && !count.names.contains(&issue.spec.resource.name) {
+                count.names.push(issue.spec.resource.name.clone());
+            }
+        }
+    }
+    let mut counts: Vec<_> = counts
+        .into_iter()
+        .filter(|(_, it)| it.incidents > 0 && it.incidents + it.earlier > 1)
+        .collect();
+    counts.sort_by_key(|(_, it)| Reverse((it.incidents, it.earlier)));
+    let named = counts.into_iter().take(MAX_CAUSES).map(|(cause, count)| CauseCount {
+        cause: cause.to_owned(),
+        title: Cause::ALL
+            .iter()
+            .find(|it| it.name() == cause)
+            .map(|it| it.title().to_owned()),
+        ..count
+    });
+    named.collect()
+}
+
+fn causes_by_object(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<RepeatedCause> {
     let mut counts = BTreeMap::<_, [u64; 2]>::new();
     // Declared incidents share a label, not a cause.
     for issue in issues.iter().filter(|it| is_counted(it) && !origin::is_declared(it)) {
@@ -131,7 +178,7 @@ fn repeated_causes(issues: &[&Issue], weeks: &[Range<Timestamp>; 2]) -> Vec<Repe
         this_week: weeks[0],
         last_week: weeks[1],
     });
-    causes.take(MAX_CAUSES).collect()
+    causes.take(MAX_CAUSES_BY_OBJECT).collect()
 }
 
 /// `issues` are those of the owners.
@@ -170,9 +217,12 @@ pub fn describe_week(review: &WeekReview) -> Vec<(&'static str, Vec<String>)> {
         (week.repair_seconds.map(SignedDuration::from_secs)).map_or_else(|| "none".into(), duration::format)
     };
     let quote = |text: &str| shorten(&clean(text).replace('\n', " "), MAX_QUOTED_CHARS);
-    let causes = review.repeated_causes.iter().map(|it| {
-        let problem = quote(&format!("{} on {}", it.cause, it.resource.display_name()));
-        format!("{problem}: {} (last week: {})", it.this_week, it.last_week)
+    let causes = review.causes.iter().map(|it| {
+        let mut problem = it.title.clone().unwrap_or_else(|| it.cause.clone());
+        if !it.names.is_empty() {
+            problem = format!("{problem} on {}", it.names.join(", "));
+        }
+        format!("{}: {} (last week: {})", quote(&problem), it.incidents, it.earlier)
     });
     let silences = (review.long_silences.iter()).map(|it| quote(&format!("{}: {}", it.selectors(), it.reason)));
     let follow_ups = review.open_follow_ups.iter().map(|open| {
