@@ -50,7 +50,7 @@ struct Course {
     began_at: Timestamp,
     /// The start of the problem or of its latest relapse.
     failed_at: Timestamp,
-    has_recovered: bool,
+    recovered_at: Option<Timestamp>,
 }
 
 /// Returns the graph of a finding that has no incident, or None without data.
@@ -257,13 +257,17 @@ fn merge_series(
 ) -> IncidentSeries {
     let (fresh, since) = (trend.series.within(..=now), course.began_at);
     let mut values: Vec<Option<Number>> = vec![None; axis.position(axis.until) + 1];
+    let recovered = course.recovered_at.map(|at| at.as_second());
     let mut add = |from: i64, until: i64, value: f64| {
+        let mut first = axis.position(from);
+        // An interval is drawn from its start. A later value in the last interval of the outage,
+        // such as the memory of a repaired pod, would appear before the fix.
+        let follows_outage = recovered.is_some_and(|at| from >= at && axis.position(at - 1) == first);
+        if follows_outage && values.get(first).is_some_and(Option::is_some) {
+            first += 1;
+        }
         if until >= axis.from {
-            for slot in values
-                .iter_mut()
-                .take(axis.position(until) + 1)
-                .skip(axis.position(from))
-            {
+            for slot in values.iter_mut().take(axis.position(until) + 1).skip(first) {
                 *slot = worst(trend.signal, slot.iter().copied().chain([rounded(value)]));
             }
         }
@@ -295,7 +299,7 @@ fn merge_series(
     let last_minute = minutes
         .as_ref()
         .and_then(|it| it.last())
-        .filter(|_| !course.has_recovered);
+        .filter(|_| course.recovered_at.is_none());
     let present = |last: &Point| last_minute.map_or_else(|| present_value(trend.signal, &fresh, *last), |it| it.value);
     let latest = last.map(|last| rounded(present(last)));
     let during = minutes.unwrap_or_else(|| fresh.within(since..));
@@ -338,7 +342,7 @@ impl Course {
         Self {
             began_at: start,
             failed_at: start,
-            has_recovered: false,
+            recovered_at: None,
         }
     }
 
@@ -346,7 +350,7 @@ impl Course {
         Self {
             began_at: outage.began_at,
             failed_at: outage.relapsed_at().unwrap_or(outage.began_at),
-            has_recovered: outage.ended_at.is_some(),
+            recovered_at: outage.ended_at,
         }
     }
 }

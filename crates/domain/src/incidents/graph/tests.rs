@@ -243,6 +243,21 @@ fn limit_sets_scale_and_outlives_finding() {
 }
 
 #[test]
+fn recovery_is_not_drawn_before_its_time() {
+    let memory = Trend {
+        signal: Signal::MemoryBytes,
+        ..trend("shop", [(0, 60.0), (13, 180.0), (24, 180.0)])
+    };
+    let course = Course {
+        recovered_at: Some(at(13)),
+        ..Course::since(at(0))
+    };
+    let graph = merge(None, &[memory], course, at(24)).unwrap();
+    let expected = [60.0, 60.0, 60.0, 180.0, 180.0].map(|value| Some(Number(value)));
+    assert_eq!(graph.series[0].values, expected);
+}
+
+#[test]
 fn scale_ends_at_round_number() {
     const MIB: f64 = 1024.0 * 1024.0;
     for (signal, largest, scale) in [
