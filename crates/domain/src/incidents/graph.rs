@@ -56,7 +56,16 @@ struct Course {
 /// Returns the graph of a finding that has no incident, or None without data.
 pub fn of_finding(finding: &Finding, now: Timestamp) -> Option<IncidentGraph> {
     let since = finding.since.or(now.checked_sub(SIGNAL_WINDOW).ok())?;
-    let graph = merge(None, &finding.situation.trends, Course::since(since), now)?;
+    let mut graph = merge(None, &finding.situation.trends, Course::since(since), now)?;
+    // A short run of a command has no series of the ready replicas.
+    if finding.situation.replicas.is_some_and(|(ready, _)| ready == 0) {
+        let stopped = resource(&finding.resource);
+        for series in &mut graph.series {
+            if series.resource == stopped && tells_of_serving(series) {
+                series.latest = None;
+            }
+        }
+    }
     with_views(graph, &resource(&finding.resource))
 }
 

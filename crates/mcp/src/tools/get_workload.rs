@@ -70,12 +70,41 @@ impl Tool for GetWorkload {
             summary,
             note: DATA_NOTE,
             replicas: (detail.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
-            signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
+            signals: first_lines(signals.map(describe_signal), MAX_ITEMS),
             pods: first_lines(detail.pods.iter().map(pod), MAX_ITEMS),
             parts: names(&detail.parts),
             calls: names(&detail.calls),
             called_by: names(&detail.called_by),
             maybe_called_by: names(&detail.mentioned_by),
         })
+    }
+}
+
+/// Starts with a gap, because the values before it would read like the present state.
+fn describe_signal(view: &SeriesView) -> String {
+    if view.latest.is_some() {
+        return view.summary();
+    }
+    match &view.worst {
+        Some(worst) => format!("{}: no data now (earlier: {worst} at worst)", view.label()),
+        None => format!("{}: no data", view.label()),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::{SeriesView, describe_signal};
+
+    #[test]
+    fn ended_series_reads_no_data() {
+        let view = SeriesView {
+            title: "successful requests".into(),
+            worst: Some("100 %".into()),
+            ..SeriesView::default()
+        };
+        assert_eq!(
+            describe_signal(&view),
+            "successful requests: no data now (earlier: 100 % at worst)"
+        );
     }
 }

@@ -86,12 +86,15 @@ fn graph_lines(shown: &IncidentGraph) -> Vec<String> {
     let width = width.unwrap_or_default();
     let lines = shown.series.iter().filter_map(|series| {
         let view = series.view.as_ref()?;
-        let numbers = [&view.before, &view.worst, &view.latest].into_iter().flatten();
+        let numbers = [&view.before, &view.worst].into_iter().flatten();
         let mut numbers: Vec<_> = numbers.map(String::as_str).collect();
+        numbers.push(view.latest.as_deref().unwrap_or("no data"));
         numbers.dedup();
         let (label, blocks) = (view.label(), graph::blocks(series));
         let numbers = match numbers[..] {
-            [worst, latest] if view.before.is_none() => format!("{worst} at worst, {latest} now"),
+            [worst, latest] if view.before.is_none() && view.latest.is_some() => {
+                format!("{worst} at worst, {latest} now")
+            }
             _ => numbers.join(" -> "),
         };
         Some(format!("{label:width$}  {blocks}  {numbers}"))
@@ -330,6 +333,18 @@ mod tests {
     #[test]
     fn series_is_a_line_of_blocks() {
         assert_eq!(lines(slow())[1], "p90 latency  ▁▁▁▁█████  12 ms -> 5 s");
+    }
+
+    #[test]
+    fn stopped_workload_has_no_request_data() {
+        let mut finding = slow();
+        finding.situation.replicas = Some((0, 2));
+        let trend = &mut finding.situation.trends[0];
+        let points = trend.series.iter().map(|point| Point { value: 1.0, ..*point });
+        trend.series = points.collect();
+        trend.signal = Signal::SuccessRatio;
+        let line = lines(finding).remove(1);
+        assert!(line.ends_with("100 % -> no data"), "{line}");
     }
 
     #[test]

@@ -5,6 +5,7 @@ use crate::cli::diagnose::finding::{add_context_to_advice, join};
 use jiff::Timestamp;
 use opsdeck_api::{
     change::ChangeItem,
+    diagnosis::EvidenceOrigin,
     verdict::{ChangeVerdict, VerdictState},
 };
 use opsdeck_cluster::ClusterAccess;
@@ -111,7 +112,18 @@ impl Report {
     pub(super) fn basis(&self) -> Vec<String> {
         let describe = |it: &Watched| {
             let role = if it.is_caller { " (caller)" } else { "" };
-            let logs = if it.has_logs { "logs" } else { "no logs" };
+            // `has_logs` covers only the ready pods. The diagnosis reads the failing ones.
+            let mut own = self
+                .findings
+                .iter()
+                .filter(|finding| finding.concerns().any(|object| *object == it.resource));
+            let logs = if it.has_logs {
+                "logs"
+            } else if !it.is_caller && own.any(quotes_log) {
+                "logs of failing pods"
+            } else {
+                "no logs"
+            };
             let requests = it.success_ratio.filter(|_| it.requests > 0).map(|ratio| {
                 format!(
                     ", {} requests, {:.0}% server errors",
@@ -127,6 +139,11 @@ impl Report {
         }
         lines
     }
+}
+
+fn quotes_log(finding: &Finding) -> bool {
+    finding.evidence.iter().any(|it| it.origin == EvidenceOrigin::Log)
+        || finding.clues.iter().any(|it| it.origin == EvidenceOrigin::Log)
 }
 
 pub(super) fn unchanged(settings: &Settings) -> String {
