@@ -131,7 +131,8 @@ pub struct WorkloadDetail {
     pub pod_count: usize,
     /// The Services, ConfigMaps and autoscalers of the workload.
     pub parts: Vec<ResourceRef>,
-    /// The Services that the settings of the workload name, and the workloads behind them.
+    /// The Services that the settings of the workload name, and the workloads behind them. Hosts
+    /// outside the cluster follow, with the kind `Host` and no namespace.
     pub calls: Vec<ResourceRef>,
     pub called_by: Vec<ResourceRef>,
     /// Possible further clients, whose settings name a Service of the workload. Only with

@@ -106,3 +106,11 @@ async fn listed_instances_are_not_called_off() {
     let (_, level) = before.rsplit_once("level is-").expect("the level");
     assert!(level.starts_with("Absent"), "{level}");
 }
+
+#[tokio::test]
+async fn workload_calls_its_outside_host() {
+    let server = ServerProcess::start(Command::new(binary()).args(["preview", "--samples", "own"])).await;
+    let calls = get(server.address, "/api/v1/workloads/loyalty?namespace=travel").body["spec"]["calls"].take();
+    let is_host = |it: &serde_json::Value| it["kind"] == "Host" && it["name"] == "loyalty.db.shop.example";
+    assert!(calls.as_array().expect("a list").iter().any(is_host), "{calls}");
+}

@@ -3,6 +3,7 @@
 use std::collections::BTreeSet;
 
 use jiff::Timestamp;
+use opsdeck_api::dependency::Relation;
 
 use super::{
     situation::{self, Situation},
@@ -10,7 +11,7 @@ use super::{
 };
 use crate::{
     facts::{Cluster, Index, config::config_maps},
-    model::ResourceRef,
+    model::{Infrastructure, ResourceRef},
 };
 
 /// One workload. The related objects can be in any namespace.
@@ -24,6 +25,8 @@ pub struct Profile {
     /// The Services, ConfigMaps and autoscalers of the workload.
     pub parts: BTreeSet<ResourceRef>,
     pub callees: BTreeSet<ResourceRef>,
+    /// The outside hosts that the settings of the workload name.
+    pub hosts: BTreeSet<ResourceRef>,
     pub callers: BTreeSet<ResourceRef>,
 }
 
@@ -40,6 +43,24 @@ pub fn profile(cluster: &Cluster, resource: &ResourceRef, now: Timestamp) -> Opt
         version: versions(&index, workload).into_iter().next(),
         parts: services.chain(config_maps(workload)).chain(autoscalers).collect(),
         callees: index.callees(workload),
+        hosts: hosts(&index, resource),
         callers: index.callers(resource).into_iter().cloned().collect(),
     })
+}
+
+/// Leaves out the targets of ExternalName Services, which can belong to another namespace.
+fn hosts(index: &Index<'_>, workload: &ResourceRef) -> BTreeSet<ResourceRef> {
+    let called: Vec<ResourceRef> = (index.needs(workload, Relation::Calls).into_iter())
+        .map(|edge| edge.to)
+        .collect();
+    let aliases: Vec<&str> = called
+        .iter()
+        .filter_map(|it| index.service(&it.namespace, &it.name))
+        .filter_map(|service| service.spec.as_ref()?.external_name.as_deref())
+        .map(|name| name.trim_end_matches('.'))
+        .collect();
+    let is_named_host = |it: &&ResourceRef| {
+        Infrastructure::of(it) == Some(Infrastructure::Host) && !aliases.contains(&it.name.as_str())
+    };
+    called.iter().filter(is_named_host).cloned().collect()
 }

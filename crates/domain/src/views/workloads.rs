@@ -206,10 +206,18 @@ impl<'a> View<'a> {
                 .callers
                 .extend(opsdeck_diagnosis::dependents(cluster, &called, *time));
         }
-        let visible = |objects: &BTreeSet<ResourceRef>| {
+        let visible = |objects: &BTreeSet<ResourceRef>| -> Vec<opsdeck_api::ResourceRef> {
             let objects = objects.iter().filter(|object| self.scope.contains(&object.namespace));
             objects.map(resource).collect()
         };
+        let mut calls = visible(&profile.callees);
+        for host in &profile.hosts {
+            // `db.shop` is a host only without a namespace `shop`, which a tenant must not learn.
+            let may_show = *self.scope == Scope::Cluster || host.name.matches('.').count() > 1;
+            if may_show && cluster.credentials(&workload.namespace).mask(&host.name) == host.name {
+                calls.push(resource(host));
+            }
+        }
         let mut neighbors = self.workloads();
         neighbors.retain(|row| {
             let mut names = row.member.problems.iter().filter(|it| it.health == Health::Failing);
@@ -233,7 +241,7 @@ impl<'a> View<'a> {
             pods: profile.situation.pods.iter().map(pod).collect(),
             pod_count: profile.pod_count,
             parts: visible(&profile.parts),
-            calls: visible(&profile.callees),
+            calls,
             called_by: visible(&profile.callers),
             mentioned_by: Vec::new(),
             neighbors: neighbors.iter().map(|row| self.item(row)).collect(),
