@@ -180,7 +180,7 @@ crate::words! {
         Unknown = "unknown",
         /// The cause fits the evidence, but another one could, too.
         Likely = "likely",
-        /// Kubernetes itself reports the cause.
+        /// Kubernetes itself reports the cause, or the fix for this cause has ended the incident.
         Shown = "shown",
     }
 }

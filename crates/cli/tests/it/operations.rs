@@ -107,3 +107,13 @@ async fn doctor_agrees_with_settings_of_preview() {
     }
     assert!(!report.contains("permissions.remediation") && !report.contains("prometheus.url"));
 }
+
+#[tokio::test]
+#[ignore = "slow: waits for a proof"]
+async fn proven_cause_is_not_called_likely() {
+    let server = start().await;
+    let shown = || run(&server, KEY, "show booking-api", 0).concat();
+    assert!(shown().contains("Certainty: likely"));
+    run(&server, KEY, "approve booking-api --yes --wait", 0);
+    wait_until("the cause is proven", async || shown().contains("Certainty: shown")).await;
+}

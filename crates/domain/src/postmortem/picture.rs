@@ -2,6 +2,7 @@
 
 use super::content::Facts;
 use crate::{
+    fixes::earlier::certainty_after,
     incidents::{origin, redaction, status},
     storage::{
         stored::{RecordKind, keys},
@@ -38,7 +39,7 @@ pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
                 .take(1)
                 .collect(),
             cause: report.cause,
-            certainty: report.certainty,
+            certainty: certainty_after(facts.proven_fix().as_ref(), report.certainty),
             confidence: report.confidence,
             affected_count: report.affected_count,
             path: report.path,

@@ -11,11 +11,12 @@ use opsdeck_api::{
     access::Scope,
     clue::Check,
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
+    incident::IncidentEnding,
 };
 use opsdeck_domain::{
-    fixes::earlier::proven_restart,
+    fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
-    incidents::{correction, earlier, imports, origin, redaction, related, report, status::is_open},
+    incidents::{correction, earlier, ending, imports, origin, redaction, related, report, status::is_open},
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::{
@@ -91,6 +92,14 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
             let plans = request.app.fixes.plans(snapshot);
             let own = plans.iter().filter(|plan| plan.object.namespace() == issue.namespace());
             report.proven_restart = proven_restart(issue, last, own.map(|plan| &*plan.record));
+        }
+        if ending::of(issue) == Some(IncidentEnding::Fixed) {
+            let plans = request.app.fixes.plans(snapshot);
+            let last = plans.iter().rfind(|plan| {
+                let is_own = plan.object.namespace() == issue.namespace() && plan.record.incident.name == issue.name();
+                is_own && plan.record.is_attempt()
+            });
+            report.certainty = certainty_after(last.map(|plan| &*plan.record), report.certainty);
         }
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         report.links = request.incident_links(issue, &report);
