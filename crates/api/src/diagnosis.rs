@@ -278,6 +278,9 @@ pub struct IncidentDiagnosis {
     /// The workload whose restart has ended the last incident with this cause and object.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub proven_restart: Option<ResourceRef>,
+    /// A model has a finding on the incident, and nobody has marked it as wrong.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_model_finding: bool,
     /// Other clusters in which the image or change has failed before. At most 3, and only for
     /// callers who see the whole cluster.
     #[serde(skip_serializing_if = "Vec::is_empty")]

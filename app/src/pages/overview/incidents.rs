@@ -20,14 +20,18 @@ use opsdeck_api::{
     incident::{IncidentItem, Stage, active},
 };
 
-/// The most urgent incidents, and the path of each.
-pub(super) type Urgent = (List<IncidentItem>, Vec<Stops>);
+/// The most urgent incidents. Each has its path, and a flag for the finding of a model.
+pub(super) type Urgent = (List<IncidentItem>, Vec<(Stops, bool)>);
 
 pub(super) async fn load(api: Api, path: String, _: i64) -> Result<Urgent, ApiError> {
     let (list, mut paths): Urgent = (api.get(&path).await?, Vec::new());
     for incident in &list.items {
         let diagnosis = api.spec::<IncidentDiagnosis>(&diagnosis_path(incident)).await;
-        paths.push(diagnosis.map(|it| stops(&it)).unwrap_or_default());
+        paths.push(
+            diagnosis
+                .map(|it| (stops(&it), it.has_model_finding))
+                .unwrap_or_default(),
+        );
     }
     Ok((list, paths))
 }
@@ -46,7 +50,7 @@ pub(super) fn cards((list, paths): &Urgent) -> AnyView {
     view! { <ul class="urgent" aria-label=tr("Unresolved incidents, most urgent first")>{cards.collect_view()} {more}</ul> }
 }
 
-fn card(incident: &IncidentItem, path: &Stops) -> AnyView {
+fn card(incident: &IncidentItem, (path, has_finding): &(Stops, bool)) -> AnyView {
     let status = &incident.status;
     let page = object_href("/incidents", &incident.namespace, &incident.name);
     let path = short_path(path).filter(|_| !incident.resource.is_group());
@@ -58,6 +62,7 @@ fn card(incident: &IncidentItem, path: &Stops) -> AnyView {
         Some(incident.resource.namespace.as_str()).filter(|it| !it.is_empty()),
         incident.owner.as_deref(),
         incident.acknowledged.as_ref().map(|_| tr("Acknowledged")),
+        has_finding.then(|| tr("A model's finding")),
     ];
     // `external`, because the router would scroll before the fix is loaded.
     let review = (status.stage == Stage::FixReady)

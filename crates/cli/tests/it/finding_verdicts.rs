@@ -107,6 +107,18 @@ async fn verdict_states_and_withdraws_the_cause() {
 }
 
 #[tokio::test]
+async fn overview_names_finding_unless_wrong() {
+    let case = Case::new("read_logs").await;
+    let is_named = async || {
+        let page = case.app.get("/").key(VIEWER).expect_ok().await;
+        page.text.contains("s finding")
+    };
+    assert!(is_named().await);
+    case.judge("wrong").await;
+    assert!(!is_named().await);
+}
+
+#[tokio::test]
 async fn persons_cause_outlasts_every_verdict() {
     let case = Case::new("read_logs").await;
     let path = format!("/incidents/{}/correct", case.incident);

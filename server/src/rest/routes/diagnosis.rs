@@ -13,6 +13,7 @@ use opsdeck_api::{
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
     incident::IncidentEnding,
 };
+use opsdeck_controllers::investigations::{cipher, runs};
 use opsdeck_domain::{
     fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
@@ -66,6 +67,7 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
     responses((status = 200, body = Single<IncidentDiagnosis>)),
 )]
 pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let cipher = cipher(&request.app.fixes).await;
     with_members(&request, &[Issue::KIND, AIInsight::KIND], |snapshot, fleet| {
         let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
@@ -100,6 +102,10 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
                 is_own && plan.record.is_attempt()
             });
             report.certainty = certainty_after(last.map(|plan| &*plan.record), report.certainty);
+        }
+        if let Some(cipher) = &cipher {
+            let newest = runs(issue, snapshot, cipher).into_iter().find_map(|it| it.run.finding);
+            report.has_model_finding = newest.is_some_and(|it| it.verdict.is_none_or(|verdict| verdict.correct));
         }
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         report.links = request.incident_links(issue, &report);
