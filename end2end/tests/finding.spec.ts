@@ -27,6 +27,7 @@ test("finding is judged and leads to its fix", async ({ page, browser }) => {
   await press("Take the verdict back");
   await press("This is the cause");
   await expect(page.getByRole("main")).toContainText("Actual cause: numbering still grants");
+  await expect(page.getByText("numbering still grants").filter({ visible: true })).toHaveCount(1);
   await press("Review its fix: Restart Deployment numbering");
   await expect(plain.locator("#fix:target ins").first()).toBeVisible();
   await expect(finding.getByRole("button", { name: "Review its fix" })).toHaveCount(0);

@@ -32,6 +32,7 @@ pub(crate) fn notes(incident: &IncidentItem, earlier: Option<Correction>) -> Any
     let capped = (incident.uncapped_severity.as_ref())
         .map(|it| tr_format!("Without its highest severity, this incident would be {}", tr(it)));
     let corrected = match incident.correction.clone() {
+        Some(own) if own.is_confirmation() => Some(correction(tr_format!("Confirmed by {}", own.by), own)),
         Some(own) => Some(correction(tr_format!("Corrected by {}", own.by), own)),
         None => earlier.map(|it| correction(tr_format!("{} corrected an earlier incident of this kind", it.by), it)),
     };

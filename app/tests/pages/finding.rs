@@ -149,6 +149,23 @@ async fn stated_cause_folds_all_but_objection() {
 }
 
 #[tokio::test]
+async fn confirmed_finding_is_stated_once() {
+    let mut case = Case::new();
+    case.run["finding"]["cause"] = "A full disk".into();
+    case.run["finding"]["verdict"] = json!({"correct": true, "by": "ana"});
+    case.incident.correction = Some(Correction {
+        cause: Some("A full disk".into()),
+        confirms_finding: true,
+        by: "ana".into(),
+        ..Correction::default()
+    });
+    let page = case.render(PAGE).await;
+    page.assert_contains("Confirmed by ana");
+    page.assert_lacks("Corrected by");
+    assert_eq!(page.text().matches("A full disk").count(), 1);
+}
+
+#[tokio::test]
 async fn running_run_is_one_line() {
     let mut case = Case::new();
     case.run = filled::<Investigation>(json!({"message": "Waits for the model."}));

@@ -335,6 +335,9 @@ pub struct Correction {
     /// The severity before the first correction.
     pub original_severity: Option<String>,
     pub cause: Option<String>,
+    /// The cause is the finding of a model, which a person has confirmed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub confirms_finding: bool,
     pub by: String,
     #[schema(format = DateTime)]
     pub at: String,
@@ -384,6 +387,15 @@ impl IncidentEnding {
     /// Returns whether Opsdeck has seen the problem end. After other endings, it can remain.
     pub fn is_verified(self) -> bool {
         matches!(self, Self::Recovered | Self::Fixed | Self::Superseded | Self::Deleted)
+    }
+}
+
+// === impl Correction ===
+
+impl Correction {
+    /// Returns whether the person has only confirmed a finding, and has corrected nothing.
+    pub fn is_confirmation(&self) -> bool {
+        self.confirms_finding && self.severity.is_none()
     }
 }
 

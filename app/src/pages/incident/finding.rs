@@ -75,7 +75,10 @@ pub(super) fn on_incident(
 ) -> Option<AnyView> {
     let run = &runs.leading(&fixes.items)?;
     let finding = run.finding.as_ref()?;
-    let is_stated = incident.correction.as_ref().is_some_and(|it| it.cause.is_some());
+    let stated = incident.correction.as_ref().and_then(|it| it.cause.as_deref());
+    let is_stated = stated.is_some();
+    // The page already shows a confirmed finding as the actual cause.
+    let cause = (stated != Some(finding.cause.as_str())).then(|| sentence(finding));
     let is_wrong = finding.verdict.as_ref().is_some_and(|it| !it.correct);
     let stance = finding.stance.as_ref().map(|stance| {
         if stance.opposes {
@@ -96,13 +99,14 @@ pub(super) fn on_incident(
         (!rest.is_empty()).then(|| collapsed(tr("Whole finding"), view! { <div class="stack tight">{rest}</div> }));
     let body = view! { {open} {rest} {buttons(run, finding, review, is_stated)} };
     if is_wrong {
-        let card = card(run, finding, steps, view! { {stance} {body} });
+        let card = card(run, finding, steps, view! { {cause} {stance} {body} });
         return Some(collapsed(tr("A model's finding, marked as wrong"), card));
     }
     if is_stated && finding.verdict.is_none() {
+        let body = view! { {cause} {body} };
         return Some(view! { {stance} {collapsed(tr("A model's finding"), card(run, finding, steps, body))} });
     }
-    Some(card(run, finding, steps, view! { {stance} {body} }))
+    Some(card(run, finding, steps, view! { {cause} {stance} {body} }))
 }
 
 /// Renders the whole finding, for the page of its run.
@@ -121,8 +125,16 @@ pub(crate) fn on_run(run: &Investigation) -> Option<AnyView> {
         run,
         finding,
         None,
-        view! { {stance} {open} {rest} {buttons(run, finding, None, false)} },
+        view! { {sentence(finding)} {stance} {open} {rest} {buttons(run, finding, None, false)} },
     ))
+}
+
+fn sentence(finding: &ModelFinding) -> AnyView {
+    if finding.hidden {
+        view! { <p class="dim">{tr("Its words can quote logs, so they need the role operator.")}</p> }
+    } else {
+        view! { <p class="sentence">{finding.cause.clone()}</p> }
+    }
 }
 
 fn card(run: &Investigation, finding: &ModelFinding, link: Option<AnyView>, body: AnyView) -> AnyView {
@@ -137,15 +149,10 @@ fn card(run: &Investigation, finding: &ModelFinding, link: Option<AnyView>, body
         Some(verdict) => tr_format!("marked as wrong by {}", verdict.by),
         None => tr("can be wrong").to_owned(),
     };
-    let sentence = if finding.hidden {
-        view! { <p class="dim">{tr("Its words can quote logs, so they need the role operator.")}</p> }
-    } else {
-        view! { <p class="sentence">{finding.cause.clone()}</p> }
-    };
     view! {
         <section class="panel model-finding" aria-label=title>
             <header><h2>{title}</h2> <span class="dim">{origin} " · " {standing}</span> {link}</header>
-            <div class="body stack tight">{sentence} {body}</div>
+            <div class="body stack tight">{body}</div>
         </section>
     }
 }

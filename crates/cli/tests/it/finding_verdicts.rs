@@ -129,6 +129,17 @@ async fn persons_cause_outlasts_every_verdict() {
 }
 
 #[tokio::test]
+async fn own_cause_replaces_confirmation() {
+    let case = Case::new("read_logs").await;
+    let path = format!("/incidents/{}", case.incident);
+    case.judge("correct").await;
+    assert_eq!(case.get(VIEWER, &path).await["correction"]["confirmsFinding"], true);
+    let body = r#"{"cause": "A full disk"}"#;
+    case.app.post(&format!("{path}/correct"), OPERATOR, body).await;
+    assert!(case.get(VIEWER, &path).await["correction"]["confirmsFinding"].is_null());
+}
+
+#[tokio::test]
 async fn words_after_source_become_no_cause() {
     let case = Case::new("read_source").await;
     assert_eq!(

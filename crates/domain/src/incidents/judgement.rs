@@ -45,6 +45,9 @@ pub fn correct(
     let mut record = correction::of(issue).unwrap_or_default();
     (record.by, record.at) = (by.to_owned(), moment::format(now));
     record.cause = cause.map(clean).or(record.cause);
+    if cause.is_some() {
+        record.confirms_finding = false;
+    }
     let mut patch = annotations_patch(json!({}));
     if let Some(severity) = severity.filter(|it| **it != issue.spec.severity) {
         record.original_severity = Some(correction::found_severity(issue).to_string());

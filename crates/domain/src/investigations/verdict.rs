@@ -3,17 +3,14 @@
 use super::Run;
 use crate::{
     formats::text::{clean, inert, shorten, typed_line},
-    incidents::{
-        correction::{self, MAX_CAUSE_CHARS, RECORD},
-        judgement,
-    },
+    incidents::correction::{self, MAX_CAUSE_CHARS, RECORD},
     storage::{
         planned_write::{PlannedWrite, annotations_patch},
         stored::WriteError,
     },
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Issue, Verb};
+use opsdeck_resources::{Issue, Verb, moment};
 use serde_json::json;
 
 /// Returns the cause that a person states by confirming the finding of the run `name`. Channels get
@@ -28,10 +25,19 @@ pub fn stated_cause(run: &Run, name: &str) -> Option<String> {
 
 /// States the cause, unless a person has stated one already.
 pub fn confirm(issue: &Issue, cause: &str, by: &str, now: Timestamp) -> Result<Option<PlannedWrite>, WriteError> {
-    if correction::of(issue).is_some_and(|it| it.cause.is_some()) {
+    let mut record = correction::of(issue).unwrap_or_default();
+    if record.cause.is_some() {
         return Ok(None);
     }
-    judgement::correct(issue, None, Some(cause), by, now).map(Some)
+    record.cause = Some(clean(cause));
+    record.confirms_finding = true;
+    (record.by, record.at) = (by.to_owned(), moment::format(now));
+    let patch = annotations_patch(json!({RECORD.key: RECORD.write(issue, &record)?}));
+    let write = PlannedWrite::new(Verb::Patch(patch))
+        .with_audit_detail("formerSeverity", issue.spec.severity.as_str())
+        .with_audit_detail("cause", cause)
+        .with_audit_detail("confirmsFinding", "true");
+    Ok(Some(write))
 }
 
 /// Removes the cause that [`confirm`] has stated. Another cause and a corrected severity stay.
@@ -40,6 +46,7 @@ pub fn withdraw(issue: &Issue, cause: &str) -> Result<Option<PlannedWrite>, Writ
     if record.cause.take() != Some(clean(cause)) {
         return Ok(None);
     }
+    record.confirms_finding = false;
     let rest = record
         .severity
         .is_some()

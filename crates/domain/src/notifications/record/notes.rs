@@ -73,10 +73,15 @@ pub(crate) fn text(issue: &Issue, key: &str) -> Option<String> {
 pub(crate) fn correction_line(issue: &Issue) -> Option<String> {
     let correction = correction::of(issue)?;
     let (present, found) = (&issue.spec.severity, correction::found_severity(issue));
+    let verb = if correction.is_confirmation() {
+        "Confirmed"
+    } else {
+        "Corrected"
+    };
     let cause = (correction.cause).map(|cause| format!("{}.", cause.trim_end_matches('.')));
     let severity = (*present != found).then(|| format!("Severity {present} instead of {found}."));
     let parts: Vec<_> = cause.into_iter().chain(severity).collect();
-    (!parts.is_empty()).then(|| format!("{} Corrected by {}.", parts.join(" "), correction.by))
+    (!parts.is_empty()).then(|| format!("{} {verb} by {}.", parts.join(" "), correction.by))
 }
 
 fn recent(issue: &Issue, now: Timestamp) -> Vec<Note> {
