@@ -71,6 +71,10 @@ pub struct Fix {
     pub undoes: Option<String>,
     /// The present step, the result, or the reason of a refusal.
     pub message: String,
+    /// For a withdrawn fix in the list of its incident: the author and the result of what
+    /// `opsdeck fix` has applied instead. The server cannot verify that report.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub applied_instead: Option<String>,
     /// The requests as they were shown for the approval.
     pub operations: Vec<FixOperation>,
     /// The requests of the automatic undo after a failure.

@@ -27,14 +27,14 @@ use opsdeck_domain::{
         incident::Incident,
         mirror, parts, proposal,
         remarks::{Opinion, QuoteRights},
-        standalone, view,
+        reported, standalone, view,
     },
     incidents::{explanations, members, redaction, responses},
 };
-use opsdeck_resources::{ApprovalRequest, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
+use opsdeck_resources::{ApprovalRequest, AuditEvent, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
 use opsdeck_store::{
     catalog::{Catalog, Snapshot},
-    fixes::FixStore,
+    fixes::{FixStore, of_incident},
     source::WriteError,
     writer::{ConflictRetries, Writer},
 };
@@ -118,9 +118,12 @@ impl Workflow<'_> {
             let leads = record.is_revert() && (!record.has_ended() || record.state() == FixState::Fixed);
             (!record.is_running(), !leads)
         });
+        let mut items: Vec<Fix> = ordered.into_iter().map(|plan| self.show(plan)).collect();
+        let events = of_incident::<AuditEvent>(&snapshot, issue.namespace(), issue.name());
+        reported::add_to_withdrawn(&mut items, &events);
         let mut phrases = Phrases::default();
         IncidentFixes {
-            items: ordered.into_iter().map(|plan| self.show(plan)).collect(),
+            items,
             accepts_proposals: obstacle.is_none() && proposal::refusal(&incident, false).is_none(),
             notice: obstacle.or_else(|| Some(phrases.add(proposal::notice(&incident)?))),
             phrases,

@@ -5,9 +5,12 @@
 
 use crate::{access::audit, formats::text};
 use jiff::Timestamp;
-use opsdeck_api::audit::REPORTED_FIX;
+use opsdeck_api::{
+    audit::REPORTED_FIX,
+    fix::{Fix, FixState},
+};
 use opsdeck_resources::{
-    AuditEvent, AuditEventSpec, Change,
+    AuditEvent, AuditEventSpec, Change, Typed as _,
     audit_event::{Actor, AuditedResource},
     moment,
 };
@@ -40,7 +43,56 @@ pub fn describe(AuditEvent { spec, .. }: &AuditEvent) -> Option<String> {
     Some(one_line(&format!("{}: {report}", spec.actor.name)))
 }
 
+/// Adds the newest report among the events of an incident to the withdrawn fix that it has
+/// replaced. `fixes` are ordered newest first.
+pub fn add_to_withdrawn(fixes: &mut [Fix], events: &[&AuditEvent]) {
+    let reports = events.iter().filter(|event| event.spec.event_type == REPORTED_FIX);
+    // The name has the time in nanoseconds.
+    let Some(&newest) = reports.max_by_key(|event| (event.created(), event.name().to_owned())) else {
+        return;
+    };
+    let replaced = fixes.iter_mut().find(|fix| {
+        fix.state == FixState::Withdrawn && fix.proposed_at.as_deref().and_then(moment::parse) <= newest.created()
+    });
+    if let Some(fix) = replaced {
+        fix.applied_instead = describe(newest);
+    }
+}
+
 /// A second line could look like another entry of a timeline.
 fn one_line(report: &str) -> String {
     text::shorten(&text::clean(report).replace('\n', " "), MAX_CHARS)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use jiff::SignedDuration;
+    use opsdeck_resources::Verb;
+    use opsdeck_testkit::fixtures::noon;
+    use serde_json::json;
+
+    fn report(text: &str, at: Timestamp) -> AuditEvent {
+        let Verb::Create(mut object) = event(AuditedResource::default(), "ana", text, at).verb else {
+            panic!("not a create");
+        };
+        object["metadata"]["creationTimestamp"] = json!(at);
+        serde_json::from_value(object).unwrap()
+    }
+
+    #[test]
+    fn newest_report_joins_the_replaced_fix() {
+        let minute = |count: i64| noon() + SignedDuration::from_mins(count);
+        let mut fixes = [9, 1, 0].map(|count| Fix {
+            state: FixState::Withdrawn,
+            proposed_at: Some(moment::format(minute(count))),
+            ..Fix::default()
+        });
+        let events = [report("Applied.", minute(2)), report("Fixed.", minute(3))];
+        add_to_withdrawn(&mut fixes, &[&events[0], &events[1]]);
+        assert_eq!(
+            fixes.map(|fix| fix.applied_instead),
+            [None, Some("ana (opsdeck fix): Fixed.".to_owned()), None]
+        );
+    }
 }

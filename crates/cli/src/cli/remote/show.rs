@@ -126,6 +126,12 @@ fn write_fix(text: &mut Text, fix: &Fix) {
     let label = if fix.undoes.is_some() { "Undo: " } else { "Fix: " };
     let title = fix.title.strip_prefix(label).unwrap_or(&fix.title);
     let state = format!("{}. {}", fix.state.label(), fix.message);
+    if let Some(report) = &fix.applied_instead {
+        let state = "Withdrawn on the server, and a change was applied with opsdeck fix instead.";
+        text.entry(label, [title, state]);
+        text.entry("Reported, not verified: ", [report.replace('\n', " ")]);
+        return;
+    }
     text.entry(label, [title, state.trim_end()]);
     if fix.applied_at.is_none() && fix.ended_at.is_none() {
         text.briefing(&fix.remarks, fix.more_remarks, fix.routine_remarks.len(), &fix.effects);
