@@ -70,15 +70,28 @@ test.describe("without JavaScript", () => {
   test("rare filters are folded unless in use", async ({ page }) => {
     await page.goto("/incidents");
     const chips = page.locator(".chip:visible");
-    await expect(chips).toHaveText([/^Unresolved/, /^Namespace/, /^Severity/, /^Time/, "Filter"]);
+    await expect(chips).toHaveText([/^Namespace/, /^Severity/, /^Time/, "Filter"]);
     await chips.last().click();
     await page.getByText("From any").click();
     await page.getByLabel("From", { exact: true }).fill("2026-01-02");
     await page.keyboard.press("Enter");
-    await expect(chips.nth(5)).toHaveText("From 2026-01-02 00:00:00 UTC");
-    await expect(chips).toHaveCount(6);
+    await expect(chips.nth(4)).toHaveText("From 2026-01-02 00:00:00 UTC");
+    await expect(chips).toHaveCount(5);
     await expect(rows(page)).not.toHaveCount(0);
   });
+});
+
+test("the navigation counts the incidents that it links to", async ({ page }) => {
+  await open(page, "/");
+  const link = page.getByRole("navigation", { name: "Pages" }).first().getByRole("link", { name: /^Incidents/ });
+  const count = Number((await link.innerText()).match(/\d+/)![0]);
+  await link.click();
+  const states = page.getByRole("group", { name: "State" });
+  await expect(states.getByRole("link", { name: `Unresolved ${count}` })).toHaveAttribute("aria-current", "true");
+  await expect(rows(page)).toHaveCount(count);
+  await states.getByRole("link", { name: "All" }).click();
+  await expect(page).toHaveURL("/incidents");
+  await expect(states.getByRole("link", { name: "All" })).toHaveAttribute("aria-current", "true");
 });
 
 test("namespaces are suggested", async ({ page, api }) => {

@@ -45,7 +45,7 @@ test("pages name the owner and who is on call", async ({ page }, info) => {
   await page.goto(`${server.url}/incidents/shop/owned`);
   await expect(main).toContainText("Owner payments");
   await page.goto(`${server.url}/incidents?owner=payments`);
-  await expect(main).toContainText("1 incident");
+  await expect(main).toContainText("1–1 of 1");
   await page.goto(`${server.url}/settings#on-call`);
   await expect(page.getByRole("region", { name: "On call" }).getByText("Ana Lima")).toHaveCount(6);
 });

@@ -58,6 +58,8 @@ pub(crate) struct KindView {
     /// Text for `default_sort`.
     pub(crate) default_order: &'static str,
     pub(crate) hidden_flags: &'static [HiddenFlag],
+    /// Labels and states of the switch beside the heading. Its count replaces that of the heading.
+    pub(crate) state_tabs: &'static [(&'static str, &'static [&'static str])],
     /// Labels and states of shortcuts for the `state` filter.
     pub(crate) state_shortcuts: &'static [(&'static str, &'static [&'static str])],
     /// Labels of the filters that are always shown, while "Filter" shows the others. Empty for all.
@@ -116,6 +118,7 @@ impl KindView {
             default_sort: "",
             default_order: "Newest first",
             hidden_flags: &[],
+            state_tabs: &[],
             state_shortcuts: &[],
             main_filters: &[],
             above: None,

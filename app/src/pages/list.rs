@@ -2,7 +2,7 @@
 
 mod filters;
 
-use self::filters::filter_bar;
+use self::filters::{filter_bar, state_tabs};
 use crate::{
     access::{coverage, has_role_anywhere, limit},
     client::ApiError,
@@ -59,7 +59,7 @@ fn list_page(kind: &'static KindView) -> AnyView {
         <Title text=tr(info.label) />
         <div class="title">
             <h1>{tr(info.label)}</h1>
-            {totals.view_or_empty(move |list| total(kind, list.metadata.total_count))}
+            {state_tabs(kind).unwrap_or_else(|| totals.view_or_empty(move |list| total(kind, list.metadata.total_count)))}
             {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
             {hidden_counts(kind)}
             <span class="dim order">

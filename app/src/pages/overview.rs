@@ -84,12 +84,18 @@ pub(crate) fn Overview() -> impl IntoView {
             },
         }
     });
+    // The navigation counts these, too, but they have no card.
+    let silenced = unresolved()
+        .with("silenced", "true")
+        .with("snoozed", "false")
+        .on("/incidents");
     view! {
         <Title text=tr("Overview") />
         <div class="overview">
             <div class="title">
                 <h1 class="vh">{tr("Overview")}</h1>
                 {headline}
+                {waiting(&silenced, "incident is silenced.", "incidents are silenced.")}
                 {waiting("/approvals?state=Pending&expired=false", "fix waits for approval.", "fixes wait for approval.")}
                 {waiting("/instances?ready=false", "Instance is not ready.", "Instances are not ready.")}
                 {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
@@ -140,11 +146,12 @@ fn on_call() -> AnyView {
     calendars.view_or_empty(move |list| Vec::from_iter(list.items.iter().take(MAX_CALENDARS).map(describe)).into_any())
 }
 
-/// Links to a list that needs a person, unless it is empty.
-fn waiting(list: &'static str, one: &'static str, many: &'static str) -> AnyView {
-    use_count(move || format!("{list}&pageSize=1")).view_or_empty(move |count| {
+/// Links to a list, unless it is empty.
+fn waiting(list: &str, one: &'static str, many: &'static str) -> AnyView {
+    let (path, target) = (format!("{list}&pageSize=1"), href(list));
+    use_count(move || path.clone()).view_or_empty(move |count| {
         (count > 0)
-            .then(|| view! { <a class="state-now" href=href(list)>{plural(count, one, many)}</a> })
+            .then(|| view! { <a class="state-now" href=target.clone()>{plural(count, one, many)}</a> })
             .into_any()
     })
 }

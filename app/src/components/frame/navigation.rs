@@ -11,7 +11,7 @@ use opsdeck_api::{
     approval::APPROVALS,
     audit::AUDIT_EVENTS,
     cluster::CLUSTERS,
-    incident::{INCIDENTS, active, unresolved},
+    incident::{INCIDENTS, unresolved},
     insight::INSIGHTS,
     instance::INSTANCES,
     kinds::KindInfo,
@@ -28,7 +28,9 @@ type PageLink = (&'static str, Icon, &'static str);
 /// pending approvals. `kinds_in_use` are the kinds whose pages have content.
 pub(super) fn nav_items(pending_approvals: ArcRwSignal<u64>, kinds_in_use: &[String]) -> AnyView {
     let count_path = |query: Query, path: &str| query.with("pageSize", "1").on(path);
-    let open_incidents = use_count(move || count_path(active(), INCIDENTS.list));
+    // The count is that of the list behind the link, which hides these two groups.
+    let listed = || unresolved().with("snoozed", "false").with("chaos", "false");
+    let open_incidents = use_count(move || count_path(listed(), INCIDENTS.list));
     let pending = use_count(move || count_path(Query::parse("state=Pending&expired=false"), APPROVALS.list));
     let open_incidents = open_incidents.view_or_empty(|count| count_badge(count, tr("unresolved"), ""));
     let pending = pending.view_or_empty(move |count| {

@@ -36,11 +36,13 @@ pub(crate) static VIEW: KindView = KindView {
             plural: "chaos experiments",
         },
     ],
-    state_shortcuts: &[
+    state_tabs: &[
         ("Unresolved", &UNRESOLVED),
-        ("Automation stopped", &["Contained", "Escalated", "Failed"]),
+        ("Resolved", &["Resolved", "Failed"]),
+        ("All", &[]),
     ],
-    main_filters: &["Unresolved", "Severity", "Namespace", "Time"],
+    state_shortcuts: &[("Automation stopped", &["Contained", "Escalated", "Failed"])],
+    main_filters: &["Severity", "Namespace", "Time"],
     above: Some(above),
     has_bulk_actions: true,
     empty_hint: "The overview tells what is checked, and what is not.",

@@ -53,7 +53,10 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
             // People choose a stage. A link can still select the states of the ChatCLI operator.
             let query = use_query();
             let is_only = move |states: &[&str]| query.with(|query| query.all("state").eq(states.iter().copied()));
-            let is_unused = move || is_only(&[]) || kind.state_shortcuts.iter().any(|(_, states)| is_only(states));
+            let is_unused = move || {
+                let mut known = kind.state_tabs.iter().chain(kind.state_shortcuts);
+                is_only(&[]) || known.any(|(_, states)| is_only(states))
+            };
             view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
         } else {
             filter_control(path, filter)
@@ -103,24 +106,45 @@ fn tabs(kind: &'static KindView) -> Option<AnyView> {
     })
 }
 
+/// Shows the switch between sets of states. Only the first set has a count, as in the navigation.
+pub(super) fn state_tabs(kind: &'static KindView) -> Option<AnyView> {
+    let &(_, counted) = kind.state_tabs.first()?;
+    let query = use_query();
+    let mut count = Some(count_with_states(kind, counted));
+    let tabs = kind.state_tabs.iter().map(|&(label, states)| {
+        let target = move || href(&with_states(query.get(), states).on(kind.info.page));
+        let is_current = move || query.with(|query| query.all("state").eq(states.iter().copied()));
+        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{tr(label)} " " {count.take()}</a> }
+    });
+    let tabs: Vec<AnyView> = tabs.collect();
+    Some(view! { <div class="tabs" role="group" aria-label=tr("State")>{tabs}</div> })
+}
+
+fn with_states(query: Query, states: &[&str]) -> Query {
+    let query = query.without("state").without("page");
+    states.iter().fold(query, |query, state| query.and("state", state))
+}
+
+/// Shows the number of objects with these states that match the other filters.
+fn count_with_states(kind: &'static KindView, states: &'static [&'static str]) -> AnyView {
+    let query = use_query();
+    let total = use_count(move || {
+        let query = with_states(api_query(kind, &query.get()), states);
+        query.with("pageSize", "1").on(kind.info.list)
+    });
+    total.view_or_empty(|total| view! { <b>{total}</b> })
+}
+
 /// Shows a toggle that filters by a set of states, with the number of matching objects.
 fn state_shortcut(kind: &'static KindView, label: &'static str, states: &'static [&'static str]) -> AnyView {
     let query = use_query();
-    let with_states = |query: Query| {
-        let query = query.without("state").without("page");
-        states.iter().fold(query, |query, state| query.and("state", state))
-    };
-    let total = use_count(move || {
-        let query = with_states(api_query(kind, &query.get()));
-        query.with("pageSize", "1").on(kind.info.list)
-    });
     let is_active = move || query.with(|query| query.all("state").eq(states.iter().copied()));
     let target = move || {
         let query = query.get();
         let query = if is_active() {
             query.without("state").without("page")
         } else {
-            with_states(query)
+            with_states(query, states)
         };
         href(&query.on(kind.info.page))
     };
@@ -134,7 +158,7 @@ fn state_shortcut(kind: &'static KindView, label: &'static str, states: &'static
         >
             {tr(label)}
             " "
-            {total.view_or_empty(|total| view! { <b>{total}</b> })}
+            {count_with_states(kind, states)}
         </a>
     }
 }
