@@ -99,7 +99,13 @@ fn add_incident(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
 fn add_changes(timeline: &mut TimelineBuilder, incident: &IncidentItem, audit: &[AuditEventItem]) {
     for event in audit.iter().rev() {
         let by = Some(&*event.actor_name).filter(|_| event.actor_type.as_str() == "user");
-        add_change(timeline, &event.event_type, Some(&event.timestamp), by, &event.note);
+        let is_confirmation = event.detail.contains("confirmsFinding=true");
+        let kind = if is_confirmation {
+            "issue_confirmed"
+        } else {
+            &event.event_type
+        };
+        add_change(timeline, kind, Some(&event.timestamp), by, &event.note);
     }
     // A change with kubectl has no audit event.
     let mut unaudited = |kind, at, by, note| {
@@ -135,6 +141,7 @@ fn add_change(timeline: &mut TimelineBuilder, kind: &str, at: Option<&str>, by: 
         ("issue_resolved", Some(by)) => (Good, tr_format!("Resolved by {}", by), note),
         ("issue_dismissed", Some(by)) => (Person, tr_format!("Dismissed by {}", by), note),
         ("issue_corrected", Some(by)) => (Person, tr_format!("Corrected by {}", by), note),
+        ("issue_confirmed", Some(by)) => (Person, tr_format!("Confirmed by {}", by), note),
         ("issue_declared", Some(by)) => (Person, tr_format!("Declared by {}", by), note),
         ("issue_resolved", None) => (Good, tr("Resolved").into(), ""),
         ("issue_reopened", Some(by)) => (Person, tr_format!("Reopened by {}", by), note),

@@ -47,7 +47,8 @@ const RATE_LIMIT_CLEANUP_INTERVAL: Duration = Duration::from_secs(5);
 /// A change and its audit event are each sent twice at most.
 const WRITE_SHUTDOWN_TIMEOUT: Duration = WRITE_TIMEOUT.saturating_mul(4);
 /// Shown in the terminal and on the sign-in form of `opsdeck preview`.
-const PREVIEW_HINT: &str = "API keys of the preview: preview (admin), preview-operator, preview-viewer";
+const PREVIEW_HINT: &str =
+    "API keys of the preview: preview (admin), preview-operator, preview-viewer, preview-team (one namespace)";
 
 /// Runs the server until it is stopped by a signal.
 pub fn run(config: Config) -> Result<(), BoxError> {

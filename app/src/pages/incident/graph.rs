@@ -187,6 +187,13 @@ fn plot(
     let grid = (0..=steps).map(|index| format!("M0 {}H{WIDTH}", index * HEIGHT / steps));
     // The limit is known only for the time of the problem.
     let limit = (first.limit.as_ref()).map(|it| line("limit", format!("M{start} {}H{end}", it.y)));
+    let limit_label = first
+        .limit
+        .as_ref()
+        .map(|it| match status.and_then(|it| it.ended_at.as_ref()) {
+            Some(_) => tr_format!("Limit during the outage: {}", decimals(&it.label)),
+            None => tr_format!("Total limit {}", decimals(&it.label)),
+        });
     let names = lines.iter().map(|it| view! { <li>{it.resource.name.clone()}</li> });
     let mirror = lines
         .iter()
@@ -214,7 +221,7 @@ fn plot(
         <p class="axis">{short_time_view(from)} " " {short_time_view(from.midpoint(until))} " " {short_time_view(until)}</p>
         <ul class="lines">
             {names.collect_view()}
-            {first.limit.as_ref().map(|it| view! { <li class="limit">{tr_format!("Total limit {}", decimals(&it.label))}</li> })}
+            {limit_label.map(|label| view! { <li class="limit">{label}</li> })}
         </ul>
     }
 }

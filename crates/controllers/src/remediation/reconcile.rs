@@ -7,6 +7,7 @@ use crate::{
     runtime::{Context, Panicked},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::incident::PART_PREFIX;
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
     fixes::{
@@ -305,7 +306,8 @@ impl Inputs {
             now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && (is_seen || self.plans.iter().any(is_running))
         });
         // The cluster of the preview lacks the objects of the other sample incidents.
-        let observed = observed.filter(|_| store.why_not_simulated(namespace).is_none());
+        let is_simulated = store.why_not_simulated(namespace).is_none() || name.starts_with(PART_PREFIX);
+        let observed = observed.filter(|_| is_simulated);
         Incident {
             namespace,
             name,

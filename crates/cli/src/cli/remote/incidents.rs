@@ -224,7 +224,12 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
     );
     text.entry("Cause: ", [&incident.cause_summary]);
     text.entry("Error: ", incident.shared.iter().map(|it| &it.error));
-    if let Some(cause) = incident.correction.as_ref().and_then(|it| it.cause.as_ref()) {
-        text.entry("Corrected: ", [cause]);
+    if let Some(correction) = &incident.correction {
+        let label = if correction.is_confirmation() {
+            "Confirmed: "
+        } else {
+            "Corrected: "
+        };
+        text.entry(label, &correction.cause);
     }
 }

@@ -23,7 +23,7 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_diagnosis::{Finding, ResourceRef};
+use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{Change, Issue, Severity, Typed as _, Verb};
 use serde_json::{Value, json};
 use std::collections::{BTreeMap, BTreeSet};

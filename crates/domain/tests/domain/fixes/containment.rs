@@ -53,7 +53,7 @@ fn with<T>(
 fn checked(mut record: FixRecord, progress: &Progress, incident: &Incident<'_>) -> FixRecord {
     record.change = Some(Execution::new(fix(Risk::High)));
     incident.start_proof(&mut record);
-    opsdeck_testkit::fixtures::force_state(&mut record, FixState::Applying);
+    fixtures::force_state(&mut record, FixState::Applying);
     record.finish_operation(None, noon());
     incident.check_proof(&mut record, Some(progress));
     record
