@@ -159,6 +159,12 @@ fn bodies(document: &Value, method: &Method, operation: &Value, objects: &[Addre
     let [trigger, steps] = ["trigger", "steps"].map(|member| &schema["example"][member]);
     let bodies: Vec<_> = match reference.rsplit('/').next().unwrap() {
         "AlertWebhook" => namespaces.map(alert).collect(),
+        // The hash is wrong, so that the requests still wait for the single votes.
+        "BulkApprovalBody" => {
+            let item = |it: &Address| json!({"namespace": it.namespace, "name": it.name, "planHash": "stale"});
+            let body = |it: &Address| json!({"approver": "Ana", "items": [item(it)]});
+            of_kind(Kind::ApprovalRequest).map(body).collect()
+        }
         "BulkBody" => {
             let name = |object: &Address| json!({"namespace": object.namespace, "name": object.name});
             let without_namespace = |object: &Address| json!({"name": object.name});

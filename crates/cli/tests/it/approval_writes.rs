@@ -64,6 +64,49 @@ fn stored(app: &TestApp) -> Arc<ApprovalRequest> {
 }
 
 #[tokio::test]
+async fn bulk_approval_keeps_each_quorum() {
+    let mut single = request(1);
+    single["metadata"]["name"] = "single".into();
+    let app = TestApp::with_approval_controller(vec![request(2), single, plan(1)], KEYS).await;
+    let read = async |name: &str| {
+        let target = format!("/api/v1/approvals/{name}");
+        app.get(&target).key(OPERATOR).expect_ok().await.json()["spec"].take()
+    };
+    let mut items = Vec::new();
+    for name in [REQUEST, "single"] {
+        let hash = read(name).await["planHash"].take();
+        items.push(json!({"namespace": "shop", "name": name, "planHash": hash}));
+    }
+    let body = json!({"items": items, "approver": "Mira"}).to_string();
+    // The same key cannot fill a quorum by repeating the request.
+    for succeeded in [2, 0] {
+        let result = app.post("/approvals/bulk", OPERATOR, &body).await.json();
+        assert_eq!(result["metadata"]["succeeded"], succeeded, "{result}");
+    }
+    assert_eq!(read(REQUEST).await["state"], "Pending");
+    assert_eq!(read("single").await["state"], "Approved");
+    assert_eq!(vote_events(&app).len(), 2);
+}
+
+#[tokio::test]
+async fn bulk_approval_explains_bad_bodies() {
+    let app = app(1).await;
+    let item = json!({"namespace": "shop", "name": REQUEST, "planHash": "stale"});
+    for (body, expected) in [
+        (json!({}), "items"),
+        (json!({"items": []}), "between 1 and 500"),
+        (json!({"items": vec![&item; 501]}), "between 1 and 500"),
+        (json!({"items": [{"namespace": "shop", "name": REQUEST}]}), "planHash"),
+        (json!({"items": [&item], "all": true}), "all"),
+    ] {
+        let response = app.post("/approvals/bulk", OPERATOR, &body.to_string()).await;
+        assert_eq!(response.status.as_u16(), 400, "{}", response.text);
+        assert!(response.text.contains(expected), "{expected}: {}", response.text);
+    }
+    assert!(vote_events(&app).is_empty());
+}
+
+#[tokio::test]
 async fn deciding_vote_returns_decision() {
     let app = app(2).await;
     let first = vote(

@@ -58,6 +58,7 @@ const STATE_ROUTES: &[&str] = &[
     "/incidents/{name}/fix-options",
     "/incidents/{name}/fixes",
     "/incidents/{name}/investigations",
+    "/incidents/{name}/members",
     "/incidents/{name}/notifications",
     "/incidents/{name}/why",
     "/model",

@@ -82,6 +82,7 @@ mod runbook_writes;
 mod saved_rules;
 mod search;
 mod sessions;
+mod shared_incidents;
 mod shutdown;
 mod silences;
 mod single_sign_on;

@@ -169,8 +169,8 @@ async fn csv_has_a_column_per_member() {
         }
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));
-        // The columns of a release stay in their places, so the link to an issue has none.
-        members.retain(|member| (*kind, *member) != ("Issue", "trackerIssue"));
+        // The columns of a release stay in their places, so later members have none.
+        members.retain(|member| !matches!((*kind, *member), ("Issue", "paged" | "shared" | "trackerIssue")));
         // Exports are English.
         members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture")));
         members.sort_unstable();

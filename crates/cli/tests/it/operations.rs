@@ -9,7 +9,7 @@ const KEY: &str = "preview-operator";
 
 async fn start() -> ServerProcess {
     let server = ServerProcess::start(Command::new(binary()).args(["preview", "--samples", "own"])).await;
-    let approvals = || get(server.address, "/api/v1/approvals").body["metadata"]["totalCount"].take();
+    let approvals = || get(server.address, "/api/v1/approvals?namespace=travel").body["metadata"]["totalCount"].take();
     wait_until("the fixes wait", async || approvals() == 4).await;
     server
 }

@@ -137,6 +137,8 @@ async fn every_route_has_cluster_permissions() {
         .filter(|(path, _)| !FIX_ROUTES.iter().chain(&CHANNEL_ROUTES).any(|end| path.ends_with(end)))
         // `records.rs` ends a silence.
         .filter(|(path, _)| !path.starts_with("/silences/"))
+        // It makes the writes of a single vote, and Mira has only one for the pending request.
+        .filter(|(path, _)| *path != "/approvals/bulk")
         // The id of a rule is known only after it is saved.
         .filter(|(path, _)| !path.starts_with("/log-rules/"))
         // `recommended.rs` creates and revokes a key.

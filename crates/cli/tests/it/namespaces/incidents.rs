@@ -97,9 +97,45 @@ async fn imported_recording_counts_affected_objects() {
     let access = access_control(&format!("- {{key: bank, role: viewer, namespaces: [{FOREIGN}]}}"), "");
     let app = TestApp::from_app(App::new(catalog, store, access, Metrics::default(), ABOUT), None);
     let read = async |path| app.get(path).key("bank").expect_ok().await.json();
-    assert_eq!(read("/api/v1/incidents").await["items"], json!([]));
+    let incidents = read("/api/v1/incidents").await["items"].take();
+    let incidents = incidents.as_array().unwrap();
+    let is_share = |it: &Value| it["namespace"] == FOREIGN && it["shared"]["count"] == 1;
+    assert!(!incidents.is_empty() && incidents.iter().all(is_share), "{incidents:?}");
     let status = read("/api/v1/diagnosis").await["spec"].take();
     assert_eq!([&status["problems"], &status["checked"]["deployments"]], [2, 2]);
+}
+
+/// The error of a refused workload quotes the address of the webhook, which its team can read anyway.
+#[tokio::test]
+async fn share_names_no_object_of_its_cause() {
+    let (catalog, store) = load(Vec::new()).await;
+    let store = Arc::new(store);
+    import_recording(&recording(false), &catalog, &store).await.unwrap();
+    let access = access_control(&format!("- {{key: bank, role: viewer, namespaces: [{FOREIGN}]}}"), "");
+    let app = TestApp::from_app(App::new(catalog, store, access, Metrics::default(), ABOUT), None);
+    let list = app.get("/api/v1/incidents").key("bank").expect_ok().await.json();
+    let mut paths = Vec::from(["/incidents", "/incidents?format=csv", "/aiinsights", "/overview"].map(String::from));
+    for share in list["items"].as_array().unwrap() {
+        let name = share["name"].as_str().unwrap();
+        let parts = ["members", "diagnosis", "fixes", "timeline", "notifications", "why"];
+        paths.extend(parts.map(|part| format!("/incidents/{name}/{part}")));
+    }
+    for path in paths {
+        let text = app.get(&format!("/api/v1{path}")).key("bank").expect_ok().await.text;
+        for foreign in ["shop/", "\"shop\"", "orders", "cart"] {
+            assert!(!text.contains(foreign), "{foreign} in {path}: {text}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn members_are_limited_to_own_namespaces() {
+    let world = World::new(true, Timestamp::now()).await;
+    let incidents = read(&world, &format!("/incidents?namespace={OWN}&kind=Service"), ADMIN).await;
+    let target = format!("/incidents/{}/members", incidents["items"][0]["name"].as_str().unwrap());
+    assert!(read(&world, &target, ADMIN).await.to_string().contains(MARKER));
+    let limited = read(&world, &target, "viewer").await["spec"].take();
+    assert_eq!([&limited["items"], &limited["down"]], [&json!([]), &json!(0)]);
 }
 
 #[tokio::test]

@@ -94,6 +94,11 @@ async fn plant(operation: &str, members: &[&str]) -> bool {
     for call in calls(&world).into_iter().filter(is_wanted) {
         for member in members {
             let mut body = acceptable_body(&call, &world);
+            if let Some(item) = body.pointer_mut("/items/0").filter(|it| it["planHash"].is_string()) {
+                let target = format!("/api/v1/approvals/{}?namespace={OWN}", item["name"].as_str().unwrap());
+                let approval = world.app.get(&target).key("operator").expect_ok().await.json();
+                item["planHash"] = approval["spec"]["planHash"].clone();
+            }
             body[member] = format!("Login with {PASSWORD} fails").into();
             let call = Call {
                 body: body.to_string(),

@@ -15,7 +15,7 @@ end: 1m25s
 expect:
   incidents:
     - {object: shop/cart, stage: Resolved}
-    - {cause: SharedChange, text: "New images in 3 namespaces"}
+    - {cause: SharedChange, text: "app 2.0 broke 3 workloads"}
   pages: []
   messages:
     - {object: shop/cart, count: 3}
