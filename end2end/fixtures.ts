@@ -5,7 +5,7 @@ import { stoppedServers } from "./server.ts";
 
 export { expect };
 
-export const KEY = { admin: "preview", operator: "preview-operator", viewer: "preview-viewer" };
+export const KEY = { admin: "preview", operator: "preview-operator", viewer: "preview-viewer", team: "preview-team" };
 export const SIGNED_OUT = { cookies: [], origins: [] };
 export const PHONE = { width: 390, height: 844 };
 
@@ -128,7 +128,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
   const all = [
     { name: "overview", address: "/", texts: ["booking-api: out of memory", "Fix ready"] },
     { name: "incidents", address: "/incidents", texts: incidents.map(({ name, causeSummary }) => causeSummary?.slice(0, 40) || name) },
-    { name: "incident", address: address("incidents", incident), texts: [incident["description"], "PayoutBacklog", "sre-main/pager", "sla-high"] },
+    { name: "incident", address: address("incidents", incident), texts: [incident["description"], "sre-main/pager", "sla-high"] },
     { name: "approvals", address: "/approvals", texts: approvalsWithIncident.map(({ issue, issueTitle }) => issueTitle ?? issue.name) },
     { name: "approval", address: address("approvals", pending[0]!), texts: [pending[0]!["rule"]] },
     { name: "changes", address: "/changes?since=24h", texts: ["memory limit 512Mi → 64Mi", "cache_seconds: 300", "helm"] },
@@ -208,7 +208,19 @@ export function address(list: string, { namespace, name }: Item): string {
   return `/${list}/${namespace}/${name}`;
 }
 
-/** Opens a folded part of the page of an incident. */
-export async function unfold(page: Page, label: string) {
-  await page.locator(".folds > details > summary", { hasText: label }).click();
+/** Finds a tab of the page of an incident. */
+export function tab(page: Page, name: string) {
+  return page.getByRole("navigation", { name: "Incident", exact: true }).getByRole("link", { name, exact: true });
+}
+
+export async function openTab(page: Page, name: string) {
+  await tab(page, name).click();
+  await expect(tab(page, name)).toHaveAttribute("aria-current", "page");
+}
+
+/** Opens the timeline of a diagnosed incident with all its events. */
+export async function showAllEvents(page: Page) {
+  await openTab(page, "Timeline");
+  await page.getByRole("link", { name: "Show all events" }).click();
+  await expect(page.getByRole("region", { name: "Activity timeline" })).toBeVisible();
 }

@@ -45,10 +45,14 @@ mod fixes;
 mod incomplete_data;
 #[path = "pages/instances.rs"]
 mod instances;
+#[path = "pages/members.rs"]
+mod members;
 #[path = "pages/notifications.rs"]
 mod notifications;
 #[path = "pages/operations.rs"]
 mod operations;
+#[path = "pages/outages.rs"]
+mod outages;
 #[path = "pages/path.rs"]
 mod path;
 #[path = "pages/people.rs"]
@@ -172,6 +176,17 @@ impl RenderedPage {
     #[track_caller]
     fn assert_contains(&self, text: &str) {
         assert!(self.text().contains(text), "{text:?} is missing in {}", self.text());
+    }
+
+    #[track_caller]
+    fn assert_sequence(&self, texts: &[&str]) {
+        let html = self.text();
+        let mut rest = html.as_str();
+        for text in texts {
+            let parts = rest.split_once(text);
+            assert!(parts.is_some(), "{text:?} is missing in {rest}");
+            rest = parts.unwrap().1;
+        }
     }
 
     #[track_caller]

@@ -18,12 +18,14 @@ test.describe(() => {
     await page.goto(preview.url);
     await signIn(page, KEY.operator);
     await hydrated(page);
-    await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(4);
+    await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(5);
     await page.screenshot({ path: README_SCREENSHOT });
 
     const incident = await page.getByRole("link", { name: "booking-api: out of memory" }).first().getAttribute("href");
     const tickets = await page.getByRole("link", { name: /^tickets: / }).first().getAttribute("href");
+    const shared = await page.getByRole("link", { name: /broke 4 workloads/ }).first().getAttribute("href");
     const guide = {
+      "shared-incident": shared,
       "unknown-cause": tickets,
       cause: `${tickets}/cause`,
       issue: `${tickets}/issue`,

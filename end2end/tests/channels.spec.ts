@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer } from "node:http";
 import type { AddressInfo } from "node:net";
 import { KEYS, openSignedIn } from "../approval-fixtures.ts";
-import { expect, findViolations, hydrated, open, PHONE, signIn, SIGNED_OUT, test, unfold } from "../fixtures.ts";
+import { expect, findViolations, hydrated, open, openTab, PHONE, showAllEvents, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startServer } from "../server.ts";
 
 const ALERT_KEY = "key-of-alertmanager";
@@ -45,17 +45,20 @@ test("an alert and its deliveries appear live", async ({ page }) => {
   const [alerts, activity] = ["Alerts", "Activity timeline"].map((name) => page.getByRole("region", { name }));
   await expect(alerts!).toContainText("firing");
   await expect(alerts!.getByRole("link", { name: "Open the runbook" })).toHaveAttribute("href", "https://wiki.example/latency");
-  await unfold(page, "Timeline");
+  await showAllEvents(page);
   await expect(activity!).toContainText("Not yet delivered to slack");
   await expect(activity!).toContainText(MARKUP);
   await expect(activity!).toContainText("next attempt after");
 
   receiver.status = 200;
   await expect(activity!).toContainText("Sent to slack", { timeout: 30_000 });
+  expect(await findViolations(page)).toEqual([]);
+  await openTab(page, "Overview");
   await server.post(ALERT_KEY, "/alerts", { alerts: [{ ...alert, status: "resolved", endsAt: new Date().toISOString() }] });
   await expect(alerts!).toContainText("ended");
-  await expect(activity!).toContainText("Incident resolved · Slack");
   expect(await findViolations(page)).toEqual([]);
+  await showAllEvents(page);
+  await expect(activity!).toContainText("Incident resolved · Slack");
 });
 
 test("a key for alerts cannot sign in", async ({ page }) => {

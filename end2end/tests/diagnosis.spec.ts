@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { mkdtempSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, findViolations, hydrated, PHONE, SIGNED_OUT, test, unfold } from "../fixtures.ts";
+import { expect, findViolations, hydrated, openTab, PHONE, SIGNED_OUT, test } from "../fixtures.ts";
 import { BIN, stopServer } from "../server.ts";
 
 test.use({ storageState: SIGNED_OUT });
@@ -70,11 +70,11 @@ for (const { name, viewport } of [{ name: "desktop", viewport: { width: 1360, he
       await expect(cause).toContainText("The image shop:9 does not exist.");
       await expect(cause).toContainText("shop:9: not found");
       await expect(cause.getByText("The image shop:9 does not exist.")).toBeInViewport({ ratio: 1 });
-      await expect(page.getByRole("main")).toContainText("0 of 1 replicas ready at the time of the recording.");
+      await expect(cause).toContainText("0/1 ready · failing at the time of the recording");
       await expect(page.getByRole("region", { name: "Fix" }).getByRole("code").first()).toContainText("kubectl ");
       await expect(page.getByRole("region", { name: "Fix" })).toContainText("This dashboard is read-only.");
       await expect(page.getByRole("region", { name: "Fix" }).getByRole("code").last()).toHaveText("opsdeck fix -n shop");
-      await unfold(page, "Evidence");
+      await openTab(page, "Evidence");
       await expect(page.getByRole("region", { name: "Evidence" })).toContainText("ErrImagePull, not ready");
       expect(await findViolations(page)).toEqual([]);
     });

@@ -4,7 +4,7 @@ import { once } from "node:events";
 import { createServer, type ServerResponse } from "node:http";
 import type { AddressInfo } from "node:net";
 import { json } from "node:stream/consumers";
-import { expect, findViolations, hydrated, KEY, PHONE, signIn, SIGNED_OUT, test, unfold } from "../fixtures.ts";
+import { expect, findViolations, hydrated, KEY, openTab, PHONE, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { killServer, spawnServer, stoppedServers } from "../server.ts";
 
 const HOSTILE = `<img src=x onerror="window.pwned=1"></script><a href="/x">a</a> [b](/y) \`c\` ${"W".repeat(200)}`;
@@ -48,7 +48,7 @@ async function openIncident(page: Page) {
     const [{ issue }] = await requests();
     await page.goto(`${url}/incidents/${issue.namespace}/${issue.name}`);
     await signIn(page, KEY.operator);
-    await unfold(page, "Model");
+    await openTab(page, "Evidence");
     return { url, respond, [Symbol.asyncDispose]: stop };
   } catch (error) {
     await stop();
@@ -60,10 +60,16 @@ const panel = (page: Page) => page.getByRole("region", { name: "Explanation by a
 const press = (page: Page, name: string) => panel(page).getByRole("button", { name }).click();
 const fix = (page: Page) => page.getByRole("region", { name: "Fix", exact: true });
 
+/** The offer is with the evidence, and the answer on the overview. */
+async function explain(page: Page) {
+  await press(page, "Explain with a model");
+  await openTab(page, "Overview");
+}
+
 test("hostile answer arrives live, and stays text", async ({ page }) => {
   await using preview = await openIncident(page);
   await hydrated(page);
-  await press(page, "Explain with a model");
+  await explain(page);
   await expect(panel(page)).toContainText("Waiting for test-model.");
   await preview.respond(401);
   await expect(panel(page)).toContainText(/No answer from test-model\. .*key/);
@@ -124,7 +130,7 @@ test.describe("without JavaScript", () => {
 
   test("answer becomes a proposal, and its cost is shown", async ({ page }) => {
     await using preview = await openIncident(page);
-    await press(page, "Explain with a model");
+    await explain(page);
     await expect(panel(page)).toContainText("Waiting for test-model.");
     await preview.respond(200);
     await expect(async () => {

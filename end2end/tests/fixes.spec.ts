@@ -1,6 +1,6 @@
 // The card with the fix of an incident. Each test has its own preview, which simulates the cluster.
 import type { Page } from "@playwright/test";
-import { expect, findViolations, hydrated, KEY, PHONE, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, findViolations, hydrated, KEY, PHONE, showAllEvents, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { killServer, spawnServer, stoppedServers } from "../server.ts";
 
 const BROKEN_IMAGE = "fare-search:5.41.0";
@@ -60,7 +60,7 @@ test("fix goes from proposal to undo, live", async ({ page, context }) => {
   await expect(graph.locator(".marks")).toContainText("Fix");
   await expect(graph).toContainText("1 at the end");
 
-  await page.getByRole("link", { name: "Post-mortem", exact: true }).click();
+  await page.getByRole("link", { name: "Open post-mortem", exact: true }).click();
   await expect(page.getByRole("link", { name: "Copy as Markdown" })).toBeVisible();
   await expect(page.getByRole("list", { name: "Path" })).toContainText(BROKEN_IMAGE);
   await expect(graph.locator(".marks")).toContainText("Fix");
@@ -76,6 +76,7 @@ test("fix goes from proposal to undo, live", async ({ page, context }) => {
   await expect(card(page).locator("ins").first()).toContainText(BROKEN_IMAGE);
   await button(page, "Approve").click();
   await expect(card(page)).toContainText("was undone.");
+  await showAllEvents(page);
   await expect(page.locator(".events")).toContainText(/Fix completed: Roll back[^]+Fix undone: Roll back/);
   await expect(page.locator(".events")).toContainText("Fix completed: Undo: Roll back");
 });

@@ -1,6 +1,6 @@
 // Pages are hydrated section by section: see app/src/hydration.rs.
 import type { Page } from "@playwright/test";
-import { expect, hydrated, KEY, open, signIn, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, hydrated, KEY, open, openTab, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startPreview } from "../server.ts";
 
 /** Opens a page, and stops its hydration after the first section of the navigation. */
@@ -57,7 +57,11 @@ test("links to all kinds of pages load no document", async ({ page }) => {
   await page.getByRole("link", { name: "booking-api: out of memory" }).click();
   await expect(heading).toHaveText("booking-api: out of memory");
   const incident = page.url();
-  await page.getByRole("link", { name: "Logs", exact: true }).click();
+  await openTab(page, "Logs");
+  await expect(page).toHaveURL(`${incident}/logs`);
+  await openTab(page, "Overview");
+  await page.getByRole("region", { name: "Cause" }).getByRole("link", { name: "booking-api" }).click();
+  await page.getByRole("navigation", { name: "Workload" }).getByRole("link", { name: "Logs" }).click();
   await expect(page).toHaveURL(/\/workloads\/travel\/booking-api.*tab=logs/);
   expect(documents).toBe(0);
   await open(page, `${incident}/logs`);
@@ -66,7 +70,7 @@ test("links to all kinds of pages load no document", async ({ page }) => {
   await page.waitForRequest(/\/api\/v1\/incidents\/[^/]+\/logs/);
   await page.getByRole("link", { name: "Stop following" }).click();
   await expect(page.getByRole("link", { name: "Follow", exact: true })).toBeVisible();
-  await expect(page).toHaveTitle(/Logs · booking-api: out of memory/);
+  await expect(page).toHaveTitle(/booking-api: out of memory/);
   expect(documents).toBe(0);
   await open(page, page.url());
   await expect(page.getByRole("region", { name: "Log lines" })).toBeVisible();

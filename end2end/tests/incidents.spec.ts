@@ -1,5 +1,5 @@
 // The list of incidents and the page of one incident.
-import { address, expect, hydrated, linkTo, findByPrefix, open, rows, test } from "../fixtures.ts";
+import { address, expect, hydrated, linkTo, findByPrefix, open, openTab, rows, test } from "../fixtures.ts";
 
 test("Back returns to the filtered list", async ({ page, api }) => {
   const critical = await api.list("incidents?severity=critical");
@@ -35,7 +35,7 @@ test("a search can be shared by its address", async ({ page, api, context }) => 
 
 test("times are local, with UTC on hover", async ({ page, api }) => {
   const [incident] = await api.list("incidents");
-  await open(page, address("incidents", incident!));
+  await open(page, `${address("incidents", incident!)}?tab=details`);
   const time = page.getByRole("main").locator(".moment time").first();
   await expect(time).toHaveText(/ UTC\+[12]$/);
   await expect(time).toHaveAttribute("title", / UTC\)$/);
@@ -58,4 +58,14 @@ test("an incident is found by number and title", async ({ page }) => {
   await expect(rows(page)).toHaveText([/INC-1051-shop/]);
   await open(page, "/incidents?q=Latency+on+transcoder");
   await expect(rows(page)).toHaveText([/Latency on transcoder/]);
+});
+
+test.describe("without JavaScript", () => {
+  test.use({ javaScriptEnabled: false });
+
+  test("evidence has the alerts of an incident", async ({ page, api }) => {
+    await page.goto(address("incidents", findByPrefix(await api.list("incidents"), "payout-worker-memory-")));
+    await openTab(page, "Evidence");
+    await expect(page.getByRole("region", { name: "Alerts" })).toContainText("PayoutBacklog");
+  });
 });

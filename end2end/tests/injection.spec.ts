@@ -171,7 +171,12 @@ for (const javaScriptEnabled of [true, false]) {
 
     test("an alert shows hostile text as text", async ({ page }) => {
       const response = await fetch(`${server!.url}/api/v1/incidents?cause=Alert`, { headers: { "X-API-Key": "k" } });
-      await visit(page, address("incidents", (await response.json()).items[0]));
+      const incident = address("incidents", (await response.json()).items[0]);
+      for (const tab of ["changes", "evidence", "timeline", "timeline&events=all", "why", "details"]) {
+        await visit(page, `${incident}?tab=${tab}`);
+        await expectText(page);
+      }
+      await visit(page, incident);
       await expectText(page);
       await expect(page.getByRole("region", { name: "Alerts" })).toContainText("<b>bold</b>");
     });

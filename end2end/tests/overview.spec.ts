@@ -9,7 +9,7 @@ test("map follows a repair and keeps the focus", async ({ page }) => {
   await page.goto(preview.url);
   await signIn(page, KEY.operator);
   await hydrated(page);
-  await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(4);
+  await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(5);
   expect(await findViolations(page)).toEqual([]);
   const shop = page.getByRole("region", { name: "Workloads" }).getByRole("link", { name: /^shop ?:/ });
   await expect(shop).toContainText("1 affected, 9 healthy");

@@ -23,7 +23,7 @@ test("tour leads from overview to resolved incident", async ({ page }) => {
   await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 30_000 });
   await expect(page.getByRole("button", { name: "Undo", exact: true })).toBeVisible();
 
-  await page.getByRole("navigation").getByRole("link", { name: "Changes" }).click();
+  await page.getByRole("navigation", { name: "Pages" }).getByRole("link", { name: "Changes" }).click();
   await expect(main).toContainText("fare-rules");
 });
 

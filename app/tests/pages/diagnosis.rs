@@ -168,6 +168,10 @@ fn diagnosed() -> IncidentItem {
 }
 
 async fn render_incident(origin: Origin, item: IncidentItem) -> RenderedPage {
+    render_tab(origin, item, "").await
+}
+
+async fn render_tab(origin: Origin, item: IncidentItem, query: &str) -> RenderedPage {
     let report = json!({
         "checkedAt": "2026-09-23T11:46:00Z", "replicas": {"ready": 0, "desired": 1}, "confidence": 0.9,
         "cause": "The container needs more memory.", "evidence": [{"source": "status", "text": "OOMKilled"}],
@@ -193,58 +197,63 @@ async fn render_incident(origin: Origin, item: IncidentItem) -> RenderedPage {
             "/incidents/web-oom-kill-1/diagnosis",
             &Single::<_>::report("IncidentDiagnosis", report),
         );
-    api.render("/incidents/shop/web-oom-kill-1").await
+    api.render(&format!("/incidents/shop/web-oom-kill-1{query}")).await
 }
 
 #[tokio::test]
-async fn headline_counts_from_the_relapse() {
+async fn cause_counts_from_the_relapse() {
     let mut item = diagnosed();
-    item.status.stage = Stage::Applying;
     item.status.relapsed_at = Some("2026-09-23T11:58:00Z".into());
     let page = render_incident(Origin::Cluster, item).await;
-    page.assert_contains("Fix in progress. 0 of 1 replicas ready");
+    page.assert_contains("0/1 ready · failing");
     page.assert_contains(">for 2 min</time>");
 }
 
 #[tokio::test]
 async fn incident_parts_are_in_order() {
-    let page = render_incident(Origin::Cluster, diagnosed()).await;
-    let html = page.text();
-    let mut rest = html.as_str();
-    for text in [
+    let overview = [
         "<title>prod · web: out of memory · Opsdeck",
-        "0 of 1 replicas ready ",
-        ">for 20 min</time>",
         "<h2>Cause</h2>",
         "cause shown",
+        "0/1 ready",
+        ">for 20 min</time>",
         "OOMKilled",
         "Raise the limit.",
         ">Inspect<",
+    ];
+    let changes = [
         "<h2>What changed</h2>",
         "limit 128Mi → 20Mi",
         "21 min ago</time>, by kubectl-set",
         "The change is suspected by its time alone.",
         "Stated reason: &lt;i&gt;costs",
+    ];
+    let evidence = [
         "<h2>Evidence</h2>",
         "/workloads/shop/cart?kind=Deployment",
         "CrashLoopBackOff, not ready, 5 restarts",
         "Back-off restarting",
         "<mark>&lt;b&gt;no heap",
-        "<h2>Activity",
-    ] {
-        rest = rest
-            .split_once(text)
-            .unwrap_or_else(|| panic!("{text:?} is missing in {rest}"))
-            .1;
-    }
-    for noise in [
-        "Next step",
-        ">Signal<",
-        ">Risk<",
-        "Automatic remediation stops",
-        "Snooze all incidents",
-    ] {
-        page.assert_lacks(noise);
+    ];
+    let tabs: [(&str, &[&str]); 5] = [
+        ("", &overview),
+        ("?tab=changes", &changes),
+        ("?tab=evidence", &evidence),
+        ("?tab=timeline&events=all", &["<h2>Activity"]),
+        ("?tab=details", &[]),
+    ];
+    for (query, texts) in tabs {
+        let page = render_tab(Origin::Cluster, diagnosed(), query).await;
+        page.assert_sequence(texts);
+        for noise in [
+            "Next step",
+            ">Signal<",
+            ">Risk<",
+            "Automatic remediation stops",
+            "Snooze all incidents",
+        ] {
+            page.assert_lacks(noise);
+        }
     }
 }
 
@@ -260,8 +269,9 @@ async fn graph_has_line_mark_and_numbers() {
 #[tokio::test]
 async fn no_time_passes_in_recording() {
     let page = render_incident(Origin::Recording, diagnosed()).await;
-    page.assert_contains(">for 6 min</time> at the time of the recording, and it affects");
-    page.assert_contains("7 min before the recording");
+    page.assert_contains(">for 6 min</time> at the time of the recording");
+    let changes = render_tab(Origin::Recording, diagnosed(), "?tab=changes").await;
+    changes.assert_contains("7 min before the recording");
 }
 
 #[tokio::test]

@@ -312,7 +312,7 @@ async fn only_reversible_fix_promises_undo() {
             None,
         )
         .await;
-        assert_eq!(page.text().contains("Opsdeck undoes the fix."), reversible);
+        assert_eq!(page.text().contains("If the fix fails, Opsdeck undoes it."), reversible);
     }
 }
 

@@ -37,12 +37,18 @@ async fn policy_pages(api: MockApi, kind: &str) -> [RenderedPage; 2] {
     ]
 }
 
+/// Returns all tabs of the incident in one page.
 async fn incident_page(item: IncidentItem, diagnosis: Value, notifications: Value) -> RenderedPage {
     let api = MockApi::signed_in()
         .with(INCIDENT, &Single::new("Incident", item, Default::default()))
         .with(&format!("{INCIDENT}/diagnosis"), &json!({"spec": diagnosis}))
         .with(&format!("{INCIDENT}/notifications"), &json!({"spec": notifications}));
-    api.render("/incidents/shop/web-oom-kill-1").await
+    let mut page = api.clone().render("/incidents/shop/web-oom-kill-1").await;
+    for tab in ["changes", "evidence", "timeline&events=all", "details"] {
+        let path = format!("/incidents/shop/web-oom-kill-1?tab={tab}");
+        page.html += &api.clone().render(&path).await.html;
+    }
+    page
 }
 
 fn with_cause(cause: &str) -> IncidentItem {
@@ -188,8 +194,7 @@ async fn symptom_claims_no_cause() {
         Value::Null,
     )
     .await;
-    of_slo.assert_contains("The error budget has been at risk");
-    of_slo.assert_contains("<h2>Error budget</h2>");
+    of_slo.assert_sequence(&["<h2>Error budget</h2>", ">for 12 min</time>", "The budget is used up."]);
     for page in [of_alert, of_slo] {
         for text in [
             "<h2>Cause",

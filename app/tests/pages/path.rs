@@ -38,8 +38,8 @@ async fn render(report: Value, status: IncidentStatus, page: &str) -> RenderedPa
 async fn path_names_three_callers_and_route() {
     let page = render(report(), incident().status, "/incidents/shop/web").await;
     for text in [
-        "An edit of the ConfigMap</b> broke web",
-        "<b>5 callers and the route front</b>",
+        "<h2>Change</h2>",
+        ">PORT 1 → 2<",
         ">cart-2<",
         ">2 more<",
         "Ingress, via cart-0",
@@ -51,11 +51,13 @@ async fn path_names_three_callers_and_route() {
 }
 
 #[tokio::test]
-async fn creation_is_no_edit() {
+async fn sentence_sums_up_an_unknown_cause() {
     let mut report = report();
-    report["changes"][0]["field"] = "metadata.creationTimestamp".into();
-    let page = render(report, incident().status, "/incidents/shop/web").await;
-    page.assert_contains("The creation of the ConfigMap</b> broke web");
+    (report["certainty"], report["replicas"]) = ("unknown".into(), json!({"ready": 0, "desired": 1}));
+    let applying = status(Stage::Applying, "2026-09-23T11:48:00Z", None);
+    let page = render(report, applying, "/incidents/shop/web").await;
+    page.assert_contains("Fix in progress. 0 of 1 replicas ready");
+    page.assert_contains("<b>5 callers and the route front</b>");
 }
 
 #[tokio::test]
@@ -75,7 +77,7 @@ async fn suspects_are_dashed_and_not_blamed() {
     for text in ["Suspected change", "is-change inferred", "is-cause inferred"] {
         page.assert_contains(text);
     }
-    page.assert_lacks("broke web");
+    page.assert_lacks("<h2>Change</h2>");
 }
 
 #[tokio::test]

@@ -6,26 +6,22 @@ const [web, worker] = process.argv.slice(2);
 async function answer(page) {
   const region = (name) => page.getByRole("region", { name, exact: true });
   const click = (name) => page.getByRole("link", { name, exact: true }).first().click();
-  const unfold = async (name) => {
-    const summary = page.locator(".folds > details > summary", { hasText: name });
-    if (!(await summary.evaluate((it) => it.parentElement.open))) await summary.click();
-  };
+  const openTab = (of, name) => page.getByRole("navigation", { name: of, exact: true }).getByRole("link", { name, exact: true }).click();
   const clickFrom = async (incident, name) => {
     await page.goto(incident);
     await click(name);
   };
 
   // Are users affected, and since when?
-  await expect(page.getByRole("main")).toContainText(/0 of 1 replicas ready for|ago (probably )?broke web/);
-  await expect(region("Cause")).toContainText("0/1 ready");
+  await expect(region("Cause")).toContainText("0/1 ready · failing for");
   await expect(region("Graph")).toContainText(/Ready replicas.*Change \d+:\d+/);
 
   // Has this happened before, and what fixed it?
-  await unfold("Earlier incidents");
+  await openTab("Incident", "Details");
   await expect(region("Earlier incidents")).toContainText(/Roll back|MODE/);
 
   // What else has changed in the last hour?
-  await unfold("Changes");
+  await openTab("Incident", "Changes");
   await click("All changes");
   await expect(page.getByRole("main")).toContainText("BANNER");
 
@@ -44,7 +40,8 @@ async function answer(page) {
 
   // What do the logs say, now and before the restart?
   const log = page.getByLabel("Log lines");
-  await click("Logs");
+  await click("worker");
+  await openTab("Workload", "Logs");
   await expect(log).toContainText("signing in with ***");
   await page.getByLabel("Search these logs").fill("round");
   await page.keyboard.press("Enter");
@@ -53,7 +50,8 @@ async function answer(page) {
   const newest = log.getByText(/^round \d+$/).last();
   const last = Number((await newest.textContent()).split(" ").at(-1));
   await expect(log).toContainText(`round ${last + 3}`);
-  await clickFrom(web, "Logs");
+  await clickFrom(web, "web");
+  await openTab("Workload", "Logs");
   await click("Previous container");
   await expect(log).toContainText(/FATAL\s*unknown mode trial/);
 }

@@ -211,6 +211,16 @@ async fn no_output_shows_a_planted_password() {
     search(&format!("/api/v1/postmortems/pm-{name}/markdown?namespace=shop")).await;
     search(&format!("/api/v1/incidents/{name}/logs?lines=200")).await;
     search(&format!("/incidents/shop/{name}")).await;
+    for tab in [
+        "changes",
+        "evidence",
+        "timeline",
+        "timeline&events=all",
+        "why",
+        "details",
+    ] {
+        search(&format!("/incidents/shop/{name}?tab={tab}")).await;
+    }
     search(&format!("/api/v1/incidents/{name}/patterns")).await;
     search(&format!("/incidents/shop/{name}/cause")).await;
     post(

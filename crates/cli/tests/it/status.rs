@@ -148,10 +148,23 @@ impl Test {
         let page = self.page(&format!("/incidents/shop/{}", incident.name)).await;
         let stage = incident.status.stage;
         assert_eq!(texts(&page, r#"<span class="state"#, "</span>")[0], label(incident));
-        let headline = &texts(&page, r#"<p class="lead"#, "</p>")[0];
+        // While the problem lasts, the path takes the place of the sentence.
+        let headline = texts(&page, r#"<p class="lead"#, "</p>")
+            .into_iter()
+            .next()
+            .unwrap_or_default();
+        let has_only_path = stage < Stage::Recovering && page.contains(r#"aria-label="Path""#) && headline.is_empty();
+        assert_eq!(headline.is_empty(), has_only_path, "{page}");
         assert_eq!(headline.contains("went away"), stage == Stage::Recovering, "{headline}");
-        assert_eq!(headline.starts_with("Fix "), stage == Stage::Applying, "{headline}");
+        assert_eq!(
+            headline.starts_with("Fix "),
+            stage == Stage::Applying && !has_only_path,
+            "{headline}"
+        );
 
+        let page = self
+            .page(&format!("/incidents/shop/{}?tab=timeline&events=all", incident.name))
+            .await;
         let list = &page[page.find(r#"<ol class="events""#).unwrap()..];
         let list = list[..list.find("</ol>").unwrap()].replace("<time datetime=\"", "<entry>");
         let entries = texts(&list, "<entry", "</li>");

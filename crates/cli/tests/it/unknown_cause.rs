@@ -88,10 +88,15 @@ async fn restart_of_dependency_ends_unknown_cause() {
         "3 occurrences from ",
         "The bars show the average, not bursts.",
         "bars show averages",
+    ] {
+        assert!(page.contains(text), "{text}");
+    }
+    let evidence = preview.page(&format!("/incidents/travel/{incident}?tab=evidence"));
+    for text in [
         "tickets-5d7b9c6f84-x7k2p&amp;kind=Deployment&amp;tab=yaml",
         "href=\"/nodes/worker-eu-02\"",
     ] {
-        assert!(page.contains(text), "{text}");
+        assert!(evidence.contains(text), "{text}");
     }
     let form = preview.page("/workloads/travel/numbering/restart");
     assert!(form.contains(&format!("value=\"{incident}\"")));
@@ -195,9 +200,12 @@ async fn declared_incident_gets_evidence() {
     let body = json!({"title": "Charged twice", "namespace": "billing", "workload": "payments"});
     let declared = preview.post("incidents/declare", &body);
     let name = declared.body["spec"]["name"].as_str().expect(&declared.text);
-    let page = || preview.page(&format!("/incidents/billing/{name}"));
-    wait_until("it has pods", async || page().contains("object=Pod/payments-")).await;
-    assert!(page().contains("aria-label=\"Checked\""));
+    let page = |query: &str| preview.page(&format!("/incidents/billing/{name}{query}"));
+    wait_until("it has pods", async || {
+        page("?tab=evidence").contains("object=Pod/payments-")
+    })
+    .await;
+    assert!(page("").contains("aria-label=\"Checked\""));
 }
 
 #[tokio::test]
@@ -228,7 +236,7 @@ async fn known_cause_keeps_the_buttons() {
     let incident = preview.read("incidents?resource=booking-api&namespace=travel")["items"][0]["name"].take();
     let page = preview.page(&format!("/incidents/travel/{}", incident.as_str().unwrap()));
     for text in [
-        "tab=logs",
+        "/logs\"",
         "booking-api/restart?incident=",
         "booking-api/scale?incident=",
         "I know the cause",

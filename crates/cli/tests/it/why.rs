@@ -22,7 +22,7 @@ async fn preview_answers_each_question_everywhere() {
         });
         assert_ne!(english, portuguese);
         for page in [
-            format!("/incidents/travel/{name}"),
+            format!("/incidents/travel/{name}?tab=why"),
             format!("/workloads/travel/{workload}"),
         ] {
             assert!(read(&page).text.contains(&format!("<dt>{label}<")), "{label} on {page}");

@@ -30,9 +30,14 @@ async fn fix_is_shown_in_readers_words() {
     persons_text_stays(server.address, incident).await;
 }
 
+fn in_portuguese(path: &str) -> String {
+    let separator = if path.contains('?') { '&' } else { '?' };
+    format!("{path}{separator}lang=pt-BR")
+}
+
 /// Returns the text nodes of a Portuguese page, without the data for its scripts.
 fn shown(server: SocketAddr, path: &str) -> Vec<String> {
-    let page = get(server, &format!("{path}?lang=pt-BR"));
+    let page = get(server, &in_portuguese(path));
     assert_eq!(page.status, 200, "{path}");
     let nodes = page.text.split('<').filter(|node| !node.starts_with("script"));
     nodes.filter_map(|node| Some(node.split_once('>')?.1.into())).collect()
@@ -45,7 +50,16 @@ fn pages_have_no_english(server: SocketAddr, incident: &str, approval: &str) {
         format!("/approvals/travel/{approval}"),
         format!("/insights/travel/{incident}-insight"),
     ];
-    for path in lists.into_iter().chain(objects.iter().map(String::as_str)) {
+    let tabs = [
+        "changes",
+        "evidence",
+        "timeline",
+        "timeline&events=all",
+        "why",
+        "details",
+    ];
+    let tabs = tabs.map(|tab| format!("/incidents/travel/{incident}?tab={tab}"));
+    for path in lists.into_iter().chain(objects.iter().chain(&tabs).map(String::as_str)) {
         let mut english = shown(server, path);
         english.retain(|text| {
             ["The ", " the ", " is ", " of ", "Roll back"]
@@ -150,11 +164,14 @@ fn lists_are_translated(server: SocketAddr, incident: &str, approval: &str) {
         ("/incidents", cause),
         ("/remediations", title),
         (&format!("/approvals/travel/{approval}"), ">O problema começou após"),
-        (&format!("/incidents/travel/{incident}"), &format!(": {title}")),
+        (
+            &format!("/incidents/travel/{incident}?tab=timeline&events=all"),
+            &format!(": {title}"),
+        ),
     ] {
         // Without `waiting`, the list of fixes leaves out those that wait for approval.
         let filter = if path == "/remediations" { "&waiting=all" } else { "" };
-        let page = get(server, &format!("{path}?lang=pt-BR{filter}"));
+        let page = get(server, &(in_portuguese(path) + filter));
         assert!(page.text.contains(text), "{path}");
     }
     let instance = get(server, "/api/v1/instances").body["items"][0].take();
