@@ -15,7 +15,7 @@ fn report() -> Value {
     path.extend((0..5).map(|number| step("Affected", caller(number), "Calls", web.clone())));
     path.push(step("Route", service.clone(), "Selects", caller(0)));
     path.push(step("Route", object("Ingress", "front"), "RoutesTo", service));
-    json!({"cause": "No replica serves.", "certainty": "shown", "path": path, "affectedCount": 5, "changes": [
+    json!({"cause": "No pod is ready.", "certainty": "shown", "path": path, "affectedCount": 5, "changes": [
         {"summary": "PORT 1 → 2", "resource": object("ConfigMap", "settings"), "field": "data", "blame": "evidence"}]})
 }
 
@@ -66,7 +66,7 @@ async fn unknown_cause_is_headed_as_problem() {
     (report["certainty"], report["changes"][0]["blame"]) = ("unknown".into(), "time".into());
     let page = render(report, incident().status, "/incidents/shop/web").await;
     page.assert_contains(r#"aria-label="Problem""#);
-    page.assert_lacks(r#"class="dim pre">No replica serves."#);
+    page.assert_lacks(r#"class="dim pre">No pod is ready."#);
 }
 
 #[tokio::test]
@@ -120,7 +120,7 @@ async fn post_mortem_keeps_path_without_present_tense() {
     );
     let page = render(report(), ended, "/postmortems/shop/web").await;
     page.assert_contains("<h2>Affected callers</h2>");
-    page.assert_lacks(">No replica serves.<");
+    page.assert_lacks(">No pod is ready.<");
 }
 
 #[tokio::test]

@@ -24,7 +24,7 @@ pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
     if before.template() == after.template() {
         return Some(match (wanted < available, available) {
             (true, _) => phrase!("{} of {} replicas keep serving.", wanted, available),
-            (false, 0) => "No replica serves at present.".into(),
+            (false, 0) => "No pod is available right now.".into(),
             (false, _) => phrase!("All {} available replicas keep serving.", available),
         });
     }
@@ -33,9 +33,9 @@ pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
     }
     let serving = available.min(wanted - max_unavailable(after.kind(), strategy, wanted));
     Some(match strategy.text("/type") {
-        "Recreate" => "No replica serves until the new pods are ready (strategy Recreate).".into(),
+        "Recreate" => "No pod is available until the new pods are ready (strategy Recreate).".into(),
         "OnDelete" => "Running pods get the change only when somebody deletes them (strategy OnDelete).".into(),
-        _ if serving <= 0 => "Possibly no replica serves while the pods are replaced.".into(),
+        _ if serving <= 0 => "All pods may be unavailable while they are replaced.".into(),
         _ => phrase!(
             "At least {} of {} replicas keep serving while the pods are replaced.",
             serving,
@@ -48,7 +48,7 @@ pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
 pub(crate) fn without_pods(pods: &[&Value], deleted: &[&Value]) -> Phrase {
     let remaining = pods.iter().filter(|pod| !deleted.contains(pod));
     match remaining.filter(|pod| pod.condition("Ready").is_some()).count() {
-        0 => "No replica serves until a new pod is ready.".into(),
+        0 => "No pod is available until a new pod is ready.".into(),
         serving => phrase!("{} of {} replicas keep serving.", serving, pods.len()),
     }
 }

@@ -199,10 +199,10 @@ async fn growing_problem_updates_incident() {
     findings[0].severity = Severity::High;
     test.after(1, &findings).await;
     findings[0].severity = Severity::Critical;
-    findings[0].detail = "No replica serves.".into();
+    findings[0].detail = "No pod is ready.".into();
     test.after(1, &findings).await;
     assert_eq!(test.incidents()[0].spec.severity.as_str(), "critical");
-    assert!(test.insight().analysis.starts_with("No replica serves."));
+    assert!(test.insight().analysis.starts_with("No pod is ready."));
 }
 
 #[tokio::test]

@@ -80,7 +80,7 @@ pages:
       | A Service or route that has served has no ready pod | after {time::MAX_LOSS_TIME} at the latest, or {moves::MOVE_TIME} if a drain or a spot node has taken its last replica |
       | Its pods fail again, with pauses of less than {time::RECOVERY_TIME} | once the times without a ready pod add up to {time::FLAPPING_DOWNTIME} |
       | A standby takes over a Service, and its clients fail | after {bounds::SWITCHOVER_TIME} |
-      | A cordoned node is not ready, or pods wait for it while other replicas serve | after {time::MAINTENANCE_TIME} |
+      | A cordoned node is not ready, or pods wait for it while other pods are ready | after {time::MAINTENANCE_TIME} |
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |
       | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
       | Another node is not ready | after {time::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |

@@ -84,12 +84,12 @@ impl<'a> Workload<'a> {
         self.ready >= self.desired || i32::try_from(available.count()).is_ok_and(|count| count >= self.desired)
     }
 
-    /// Describes how many replicas serve: "2 of 3 replicas serve."
+    /// Describes how many pods are ready: "2 of 3 pods are ready."
     pub(crate) fn replicas(&self) -> Phrase {
         match (self.ready, self.desired) {
             _ if self.is_batch() => Phrase::default(),
-            (0, _) => "No replica serves.".into(),
-            (ready, desired) => phrase!("{ready} of {desired} replicas serve."),
+            (0, _) => "No pod is ready.".into(),
+            (ready, desired) => phrase!("{ready} of {desired} pods are ready."),
         }
     }
 

@@ -142,7 +142,7 @@ impl Symptom {
     }
 
     /// Returns whether a quote or a value from the cluster has a word. The words of Opsdeck's own
-    /// sentences do not count: "No replica serves." says nothing about `DB_ROLE=replica`.
+    /// sentences do not count: "No pod is ready." says nothing about `STATE=ready`.
     pub(crate) fn mentions(&self, word: &str) -> bool {
         let quotes = self.evidence.iter().flat_map(Evidence::quotes);
         quotes.chain(self.detail.values()).any(|text| has_word(text, word))

@@ -325,16 +325,16 @@ fn end_evidence(container: &ContainerView<'_>) -> Option<Evidence> {
 fn describe_end(container: &ContainerView<'_>, has_error: bool) -> Phrase {
     let name = &container.status.name;
     let end = match container.terminated().map(|ended| ended.exit_code) {
-        Some(0) if !has_error => "ends by itself, without an error".into(),
+        Some(0) if !has_error => "exits without an error".into(),
         Some(137) => "was killed (exit code 137)".into(),
-        Some(139) => "ends with a segmentation fault (exit code 139)".into(),
-        Some(code) => phrase!("ends with exit code {code}"),
+        Some(139) => "crashes with a segmentation fault (exit code 139)".into(),
+        Some(code) => phrase!("exits with code {code}"),
         None => "does not keep running".into(),
     };
     match container.status.restart_count {
         0 => phrase!("The container {name} {end}."),
-        1 => phrase!("The container {name} {end}. It was restarted once."),
-        count => phrase!("The container {name} {end}. It was restarted {count} times."),
+        1 => phrase!("The container {name} {end}. It has restarted once."),
+        count => phrase!("The container {name} {end}. It has restarted {count} times."),
     }
 }
 

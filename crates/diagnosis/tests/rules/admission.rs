@@ -118,7 +118,7 @@ fn exceeded_quota_is_reported() {
         assert_eq!(
             finding.detail,
             format!(
-                "The quota team limits {resource} to 10, of which 10 are in use. 1 more is needed. No replica serves."
+                "The quota team limits {resource} to 10, of which 10 are in use. 1 more is needed. No pod is ready."
             )
         );
     }

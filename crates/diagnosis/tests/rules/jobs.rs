@@ -93,7 +93,7 @@ status:
     let logs = containers_to_explain(&cluster(&(yaml.clone() + &pod("exitCode: 1"))), NOW.parse().unwrap());
     assert_eq!(logs[0].pod, "report-11-x2x7p");
     for (end, cause, detail) in [
-        ("exitCode: 3, reason: Error", Cause::JobFailed, "ended with exit code 3"),
+        ("exitCode: 3, reason: Error", Cause::JobFailed, "exited with code 3"),
         (
             "exitCode: 137, reason: OOMKilled",
             Cause::OutOfMemory,
@@ -102,7 +102,7 @@ status:
         (
             "exitCode: 1, message: 'FATAL:  password authentication failed for user \"shop\"'",
             Cause::DatabaseAuthenticationFailed,
-            "ended with exit code 1",
+            "exited with code 1",
         ),
     ] {
         let finding = assert_cause(&(yaml.clone() + &pod(end)), "report", cause);

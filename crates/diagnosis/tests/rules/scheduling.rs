@@ -81,7 +81,7 @@ fn request_larger_than_nodes_is_explained() {
     let finding = assert_cause(&yaml, "checkout", Cause::InsufficientCPU);
     assert_eq!(
         finding.detail,
-        "The pod requests 12 CPU, but the largest node has 8. No replica serves."
+        "The pod requests 12 CPU, but the largest node has 8. No pod is ready."
     );
 }
 

@@ -112,11 +112,11 @@ impl<'a> Ending<'a> {
             return None;
         }
         if !self.is_replacement {
-            return Some(phrase!("leaves no pod that serves, until somebody scales up again"));
+            return Some(phrase!("leaves no ready pod until somebody scales up again"));
         }
         Some(match self.pods.iter().filter_map(|pod| start_seconds(pod)).max() {
-            Some(seconds) => phrase!("leaves no pod that serves until a new one is ready, which last took {seconds} s"),
-            None => phrase!("leaves no pod that serves until a new one is ready"),
+            Some(seconds) => phrase!("leaves no pod available until a new one is ready, which last took {seconds} s"),
+            None => phrase!("leaves no pod available until a new one is ready"),
         })
     }
 }

@@ -135,7 +135,7 @@ fn foreign_log_blames_no_rollout() {
     assert_eq!((finding.cause, finding.remedies), (Cause::RequestsFail, Vec::new()));
 }
 
-/// The values are words of Opsdeck's sentences about this crash, such as "No replica serves."
+/// The values are words of Opsdeck's sentences about this crash, such as "No pod is ready."
 #[test]
 fn own_sentences_blame_no_variable() {
     let finding_with = |role: &str| {
@@ -156,7 +156,7 @@ fn own_sentences_blame_no_variable() {
     assert_rolls_back(&plain);
     let words = plain.detail.split(|c: char| !c.is_alphabetic());
     let words: Vec<_> = words.filter(|word| word.len() > 3).collect();
-    assert!(words.contains(&"replica"), "{words:?}");
+    assert!(words.contains(&"ready"), "{words:?}");
     for word in words {
         assert_eq!(finding_with(word).remedies, plain.remedies, "DB_ROLE={word}");
     }

@@ -30,7 +30,7 @@ fn diagnosed(kinds: &[ChannelType]) -> Case {
 
 fn insight() -> AIInsight {
     let report = json!({
-        "checkedAt": noon(), "replicas": {"ready": 0, "desired": 1}, "cause": "No replica serves.",
+        "checkedAt": noon(), "replicas": {"ready": 0, "desired": 1}, "cause": "No pod is ready.",
         "fix": {"text": "Return to revision 1.", "readOnly": false},
         "evidence": [{"source": "status", "text": "exit code 1"}],
         "log": {

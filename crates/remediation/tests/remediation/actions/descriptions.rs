@@ -74,10 +74,10 @@ fn rolling_update_keeps_minimum() {
     for (kind, available, strategy, expected) in [
         ("Deployment", 9, Value::Null, "At least 7 of 9 "),
         ("Deployment", 6, Value::Null, "At least 6 of 9 "),
-        ("Deployment", 0, Value::Null, "Possibly no replica "),
+        ("Deployment", 0, Value::Null, "All pods may be unavailable "),
         ("Deployment", 9, limit(1.into()), "At least 8 of 9 "),
         ("Deployment", 9, limit("50%".into()), "At least 5 of 9 "),
-        ("Deployment", 9, json!({"type": "Recreate"}), "No replica serves "),
+        ("Deployment", 9, json!({"type": "Recreate"}), "No pod is available "),
         ("StatefulSet", 9, Value::Null, "At least 8 of 9 "),
     ] {
         let text = serving(

@@ -80,7 +80,7 @@ fn downtime_is_that_of_last_start() {
     world.0[3]["status"]["conditions"][0]["lastTransitionTime"] = "2026-09-23T10:00:42Z".into();
     assert_eq!(
         effects(&world.prepare("RestartDeployment", &[]))[0],
-        "leaves no pod that serves until a new one is ready, which last took 42 s"
+        "leaves no pod available until a new one is ready, which last took 42 s"
     );
 }
 

@@ -144,7 +144,7 @@ fn restart_has_nothing_to_undo() {
         text(&diff)
     );
     assert_eq!(diff.undo, Vec::<String>::new());
-    assert!(diff.availability.unwrap().contains("while the pods are replaced"));
+    assert!(diff.availability.unwrap().contains(" are replaced"));
 }
 
 #[test]
