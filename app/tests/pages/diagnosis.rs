@@ -225,7 +225,7 @@ async fn incident_parts_are_in_order() {
         "<h2>What changed</h2>",
         "limit 128Mi → 20Mi",
         "21 min ago</time>, by kubectl-set",
-        "The change is suspected by its time alone.",
+        "Only the timing points to this change.",
         "Stated reason: &lt;i&gt;costs",
     ];
     let evidence = [

@@ -406,7 +406,7 @@ impl IncidentCommit {
     pub fn summary(&self) -> String {
         let Self { author, title, url, .. } = self;
         let time = if self.by_time_alone {
-            " (suspected by its time alone)"
+            " (suspected from timing alone)"
         } else {
             ""
         };
@@ -482,7 +482,7 @@ impl IncidentChange {
 /// Returns the text that follows the summary of a change. The words of its author come last.
 pub fn change_remarks(blame: Option<Blame>, reason: Option<&str>) -> String {
     let blame = if blame == Some(Blame::Time) {
-        " (suspected by its time alone)"
+        " (suspected from timing alone)"
     } else {
         ""
     };

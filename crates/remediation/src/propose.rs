@@ -35,7 +35,7 @@ impl Proposal {
 
     #[must_use]
     pub fn by_time_alone(mut self) -> Self {
-        self.reason = phrase!("{} The change is suspected by its time alone.", self.reason);
+        self.reason = phrase!("{} Only the timing points to this change.", self.reason);
         self.is_by_time_alone = true;
         self
     }
@@ -183,8 +183,7 @@ pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Optio
             )
         }
         Remedy::SuspendJob { job } => {
-            let reason =
-                "The problem began after the start of this Job. Its pods end, and start anew when it is resumed.";
+            let reason = "The problem began after the start of this Job. Its pods are terminated, and start again when it is resumed.";
             Proposal::new(job, ActionType::SuspendJob, [], reason.into())
         }
         Remedy::RetryJob { job } => {

@@ -37,7 +37,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &IncidentDiagnos
         });
         let by = change.manager.as_ref().map(|manager| tr_format!(", by {}", manager));
         let blame =
-            (change.blame == Some(Blame::Time)).then(|| tr("The change is suspected by its time alone.").to_owned());
+            (change.blame == Some(Blame::Time)).then(|| tr("Only the timing points to this change.").to_owned());
         let reason = change
             .reason
             .as_ref()
@@ -65,7 +65,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &IncidentDiagnos
     for commit in &diagnosis.commits {
         let id = commit.short_id().to_owned();
         let link = view! { <a class="go" href=commit.url.clone() rel="external noreferrer">{id}</a> };
-        let time = commit.by_time_alone.then(|| tr("suspected by its time alone"));
+        let time = commit.by_time_alone.then(|| tr("suspected from timing alone"));
         let no_revert = commit.no_revert.map(|reason| match reason {
             NoRevert::Later => tr("no revert: it came after the problem began"),
             NoRevert::Protects => tr("no revert: that would reopen access"),

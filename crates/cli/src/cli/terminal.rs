@@ -105,7 +105,7 @@ impl Text {
         );
         let folded = (routine > 0).then(|| format!("{routine}, as usual for a deploy. -o json lists them."));
         self.entry("Routine remarks: ", folded);
-        self.entry("It also: ", effects.iter().map(|effect| &effect.text));
+        self.entry("Impact: ", effects.iter().map(|effect| &effect.text));
     }
 
     /// Adds a label and a command in one line, without wrapping.

@@ -67,12 +67,12 @@ opsdeck_api::words! {
         Protection = "the suspected change restricts access or replaces a credential",
         Hold = "something speaks against each remedy, and the advice quotes it",
         RollbackRuledOut = "an earlier pod template would not help, or could do harm",
-        AwaitsError = "several changes are suspected by their time alone, and no log has named the error yet",
+        AwaitsError = "several changes are suspected from timing alone, and no log has named the error yet",
         AwaitsNextRun = "a container has ended only once, and its next run can succeed",
         AwaitsRevision = "the new labels of the workload are in no revision yet",
         CannotWork = "the API server would refuse the change, or a controller would undo it",
         CreatedByOwner = "Helm or a controller probably creates the missing object",
-        NoneKnown = "neither a rule nor a suspected change gives a value that would end the problem",
+        NoneKnown = "no rule or suspected change suggests a value that would fix the problem",
     }
 }
 

@@ -75,7 +75,7 @@ impl<'s, 'a> Advisor<'s, 'a> {
                 phrase!("A restart of {workload} can end the symptom, but not its cause."),
             ]);
         } else if self.is_by_time_alone {
-            fix.text = join([fix.text, "The change is suspected by its time alone.".into()]);
+            fix.text = join([fix.text, "Only the timing points to this change.".into()]);
         }
         if let Some(hold) = self.holds.iter().find(|it| it.does_harm) {
             fix.text = join([fix.text, hold.text.clone()]);
@@ -216,7 +216,7 @@ impl<'s, 'a> Advisor<'s, 'a> {
         let object = object.unwrap_or_default();
         match revision.filter(|_| can_roll_back(self.index, resource)) {
             Some(revision) => {
-                phrase!("Return to revision {revision}{object}, from before the change of the {subject}.")
+                phrase!("Roll back to revision {revision}{object}, from before the change of the {subject}.")
             }
             None => phrase!("Undo the change of the {subject}{object}."),
         }

@@ -519,7 +519,7 @@ fn rollback_command_comes_with_its_advice() {
     let finding = findings(&yaml, &["write /tmp/cache: no space left on device"]).remove(0);
     let fix = serde_json::to_value(finding.fix).unwrap();
     let text = fix["text"].as_str().unwrap();
-    let start = "Return to revision 1, from before the change of the image. Otherwise: Free disk space on the node";
+    let start = "Roll back to revision 1, from before the change of the image. Otherwise: Free disk space on the node";
     assert!(text.starts_with(start), "{text}");
     let expected = json!({
         "text": text,

@@ -53,12 +53,12 @@ fn check_advice(finding: &Finding) {
     };
     let is_undo = command.verb == Verb::Undo;
     assert_eq!(
-        text.starts_with("Return to revision "),
+        text.starts_with("Roll back to revision "),
         is_undo,
         "{text} beside {command}"
     );
     let words = match finding.remedies.first() {
-        Some(Remedy::Rollback { revision, .. }) if is_undo => format!("Return to revision {revision}"),
+        Some(Remedy::Rollback { revision, .. }) if is_undo => format!("Roll back to revision {revision}"),
         Some(Remedy::Rollback { .. } | Remedy::RestoreJob { .. } | Remedy::Revert { .. }) => "Undo the change".into(),
         Some(Remedy::Recreate { .. }) => "Create ".into(),
         Some(Remedy::Delete { .. } | Remedy::DeleteOutdatedPod { .. }) => "Delete ".into(),

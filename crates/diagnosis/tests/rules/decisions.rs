@@ -108,7 +108,7 @@ fn recovering_client_has_only_that_decision() {
 fn crash_without_change_has_no_remedy() {
     assert_eq!(
         about(&diagnosis(&crash()), "checkout"),
-        ["no remedy: neither a rule nor a suspected change gives a value that would end the problem"]
+        ["no remedy: no rule or suspected change suggests a value that would fix the problem"]
     );
 }
 

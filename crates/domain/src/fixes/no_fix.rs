@@ -21,7 +21,7 @@ pub enum NoFix {
     NoFinding,
     #[error("The diagnosis has no remedy, and no runbook is left to try.")]
     NoRemedy,
-    #[error("Something speaks against the fix, such as a migration or the reason that a person has given.")]
+    #[error("The fix may be unsafe, for example because of a migration or the stated reason for the change.")]
     Hold,
     #[error("No action can apply the remedy to this object, and no runbook is left to try.")]
     NoAction,

@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 
 const ONLY_IN_GIT: &str = "Nothing changes until the pull request is opened and merged.";
-const BY_TIME_ALONE: &str = "A commit is suspected by its time alone. Read the diff before you merge.";
+const BY_TIME_ALONE: &str = "Only the timing points to one of the commits. Read the diff before you merge.";
 const MAX_TITLE_COMMITS: usize = 3;
 
 /// Identifies the change to revert. The files are read again for the pull request.

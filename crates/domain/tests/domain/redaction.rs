@@ -54,7 +54,7 @@ fn old_insight(affected: &str) -> AIInsight {
     insight["status"] = json!({
         "analysis": "It fails.\n\nevent of pod teller-0:\n  refused",
         "logAnalysis": "log of container teller:\n  refused",
-        "recommendations": ["Return to revision 3 of Deployment bank/teller.\nkubectl rollout undo -n bank deployment/teller"],
+        "recommendations": ["Roll back to revision 3 of Deployment bank/teller.\nkubectl rollout undo -n bank deployment/teller"],
         "blastRadiusPrediction": affected,
     });
     serde_json::from_value(insight).unwrap()

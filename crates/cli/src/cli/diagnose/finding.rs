@@ -401,7 +401,7 @@ mod tests {
         assert_eq!(
             lines(finding),
             [
-                "Changed: replicas 3 → 0, 6 min ago, by kubectl (suspected by its time alone), stated reason: \"costs\"",
+                "Changed: replicas 3 → 0, 6 min ago, by kubectl (suspected from timing alone), stated reason: \"costs\"",
                 "Also changed: Deployment shop/cart: replicas 3 → 0, 6 min ago, by kubectl",
             ]
         );

@@ -40,7 +40,7 @@ fn advice(product: Product) -> Advice {
             Cause::ResourceFailed,
             "Argo Rollouts does not release the new revision.",
             None,
-            "Correct the new revision, or return to the previous one.",
+            "Correct the new revision, or roll back to the previous one.",
         ),
         Product::Certificate => (
             Cause::CertificateNotIssued,
@@ -238,7 +238,7 @@ fn command(product: Option<Product>, resource: &ResourceRef, problem: &Problem) 
                 .command(Verb::Delete.of(resource))
         }
         Product::ArgoRollout if problem.mentions(&["RolloutAborted", "ProgressDeadlineExceeded"]) => {
-            Fix::new("Correct the new revision, or return to the previous one.")
+            Fix::new("Correct the new revision, or roll back to the previous one.")
                 .command(Verb::ArgoUndo.with(&[name, "-n", namespace]))
         }
         Product::FluxHelmRelease if problem.mentions(&["RetriesExceeded", "retries exhausted"]) => {

@@ -134,7 +134,7 @@ fn failed_revision_is_not_offered_again() {
     let finding = first_finding(&cluster);
     let is_older = |remedy: &Remedy| matches!(remedy, Remedy::Rollback { revision: 1, .. });
     assert!(finding.remedies.iter().all(is_older), "{finding:#?}");
-    assert!(!finding.fix.unwrap().text.contains("Return to revision 2"));
+    assert!(!finding.fix.unwrap().text.contains("Roll back to revision 2"));
 }
 
 #[test]

@@ -34,7 +34,14 @@ fn assert_rolls_back(finding: &Finding) {
         |it: &Remedy| matches!(it, Remedy::Rollback { workload, revision: 1, .. } if workload.name == "web");
     assert!(finding.remedies.first().is_some_and(is_rollback), "{finding:#?}");
     assert!(!finding.changes.is_empty());
-    assert!(finding.fix.as_ref().unwrap().text.starts_with("Return to revision 1"));
+    assert!(
+        finding
+            .fix
+            .as_ref()
+            .unwrap()
+            .text
+            .starts_with("Roll back to revision 1")
+    );
 }
 
 #[test]

@@ -48,7 +48,7 @@ fn lowered_limit_has_values_time_and_manager() {
     );
     assert!(
         fix.text
-            .starts_with("Return to revision 1, from before the change of the memory limit. Otherwise: ")
+            .starts_with("Roll back to revision 1, from before the change of the memory limit. Otherwise: ")
     );
 }
 

@@ -58,7 +58,7 @@ fn inert_field_does_not_shield_image() {
         for line in ["listening on 9090", "panic: no shards", "panic: cannot serve 9090"] {
             let advice = after_release(edit, line);
             assert!(
-                advice.starts_with("Return to revision 2, from before the change of the image."),
+                advice.starts_with("Roll back to revision 2, from before the change of the image."),
                 "{advice}"
             );
         }

@@ -237,7 +237,7 @@ impl AlertedWorkload {
         }
         let revision = self.inspection.suspect.as_ref()?.earlier_revision;
         let reason = &self.rollback.as_ref()?.reason;
-        Some(phrase!("Consider a return to revision {revision}. {reason}"))
+        Some(phrase!("Consider rolling back to revision {revision}. {reason}"))
     }
 
     fn report(&self, issue: &Issue) -> IncidentDiagnosis {

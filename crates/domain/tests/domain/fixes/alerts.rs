@@ -241,7 +241,7 @@ fn rollback_always_needs_a_person() {
             let rollback = action(ActionType::RollbackDeployment, &[("toRevision", "1")]);
             assert_eq!(record.proposal.actions, [rollback]);
             let reason =
-                "The alert began 4 min after a rollout that changed the image. The change is suspected by its time";
+                "The alert began 4 min after a rollout that changed the image. Only the timing points to this change";
             assert!(record.proposal.reason.starts_with(reason), "{record:?}");
             assert_eq!(
                 (record.state(), record.unsupported_since),

@@ -74,8 +74,8 @@ fn blame_by_time_alone_says_so() {
     };
     assert_eq!(revert.doubt(), None);
     revert.commits[0].by_time_alone = true;
-    assert!(revert.doubt().unwrap().contains("time alone"));
-    assert!(revert.commits[0].summary().ends_with("(suspected by its time alone)"));
+    assert!(revert.doubt().unwrap().contains("Only the timing"));
+    assert!(revert.commits[0].summary().ends_with("(suspected from timing alone)"));
 }
 
 #[test]

@@ -59,7 +59,7 @@ fn blame_by_time_needs_person() {
         let edit = |it: &mut Finding| it.by_time_alone.extend(is_by_time.then(|| it.remedies[0].clone()));
         with_finding(edit, &[], |incident| {
             assert_eq!(
-                incident.next_proposals().unwrap()[0].reason.contains("its time alone"),
+                incident.next_proposals().unwrap()[0].reason.contains("Only the timing"),
                 is_by_time
             );
             assert_eq!(

@@ -31,7 +31,7 @@ fn diagnosed(kinds: &[ChannelType]) -> Case {
 fn insight() -> AIInsight {
     let report = json!({
         "checkedAt": noon(), "replicas": {"ready": 0, "desired": 1}, "cause": "No pod is ready.",
-        "fix": {"text": "Return to revision 1.", "readOnly": false},
+        "fix": {"text": "Roll back to revision 1.", "readOnly": false},
         "evidence": [{"source": "status", "text": "exit code 1"}],
         "log": {
             "namespace": "shop", "pod": "web-1", "container": "app", "previous": true, "totalLines": 2,

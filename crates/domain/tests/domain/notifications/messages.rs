@@ -58,7 +58,7 @@ fn change_names_object_and_suspicion() {
     let facts = last_facts(case.annotate(keys::CHANGES, &json!(changes).to_string()), None);
     let suspects = [
         "Secret db-password: deleted",
-        "Service data/db: created (suspected by its time alone)",
+        "Service data/db: created (suspected from timing alone)",
     ];
     assert_eq!(facts.changes, suspects);
     assert_eq!(facts.other_changes, ["Deployment mailer: replicas changed"]);

@@ -91,7 +91,7 @@ impl<'a> Alert<'a> {
 pub(super) async fn end_of_alert_proves_rollback(case: &Case<'_>) {
     let alert = Alert::after_rollouts(case, &["slow"]).await;
     let fix = case.proposal(&alert.incident, 1).await;
-    assert!(text(&fix["reason"]).contains("its time alone"), "{fix}");
+    assert!(text(&fix["reason"]).contains("Only the timing"), "{fix}");
     let report = alert.wait_for_report(|report| report["fix"].is_object()).await;
     assert_eq!(report["cause"], "Alert HighLatency: Responses take 3 s.");
     assert_eq!(report["changes"][0]["to"], "shop:slow");
