@@ -118,7 +118,7 @@ fn step(run: &Investigation, number: usize, step: &InvestigationStep) -> AnyView
             <div class="body prose explanation">
                 {words}
                 {step.result.as_deref().filter(|text| !text.is_empty()).map(|text| result(text, is_quoted))}
-                {step.hidden.then(|| view! { <p class="dim">{tr("The texts of this step can quote logs, so they need the role operator.")}</p> })}
+                {step.hidden.then(|| view! { <p class="dim">{tr("The texts of this step can quote logs, so they need the operator role.")}</p> })}
                 {fix}
             </div>
         </section>

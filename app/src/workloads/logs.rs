@@ -49,7 +49,7 @@ const PARAMETERS: [&str; 10] = [
 pub(super) fn logs(page: Page) -> AnyView {
     let namespace = page.object.get_untracked().0;
     if !has_role(Role::Agent, &namespace) {
-        let reason = tr_format!("Logs need the role operator in the namespace {}.", namespace);
+        let reason = tr_format!("Logs need the operator role in the namespace {}.", namespace);
         let content = move |(detail, incidents): Loaded| match detail {
             Some(_) => refusal(&reason, &incidents.items),
             None => view! { <ErrorNotice what=tr("this workload") error=ApiError::new(404, "") /> },

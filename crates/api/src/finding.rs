@@ -88,7 +88,7 @@ impl ModelFinding {
     /// Returns the sentences that say what the finding lacks, for terminals and agents.
     pub fn caveats(&self) -> Vec<String> {
         if self.hidden {
-            return vec!["Its words can quote logs, so they need the role operator.".into()];
+            return vec!["Its words can quote logs, so they need the operator role.".into()];
         }
         let mut caveats = Vec::new();
         if self.quotes.is_empty() {

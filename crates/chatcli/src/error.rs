@@ -66,7 +66,7 @@ pub enum Error {
          issuer and audience of the JWT."
     )]
     CredentialRefused,
-    #[error("The server denied the call. Give the credential the role operator.")]
+    #[error("The server denied the call. Give the credential the operator role.")]
     PermissionDenied,
     #[error("The server reports that it is not serving. Check the log of its pod.")]
     NotServing,

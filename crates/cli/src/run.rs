@@ -262,7 +262,7 @@ fn log_start(app: &App, address: SocketAddr) {
     if let Some(single_sign_on) = &app.access.single_sign_on {
         single_sign_on.log_start(&keys);
     } else if keys.was_always_empty() && app.access.dev_mode {
-        tracing::warn!("development mode: without API keys, everybody has the role admin");
+        tracing::warn!("development mode: without API keys, everybody has the admin role");
     } else if keys.was_always_empty() {
         tracing::warn!("there are no API keys yet: set --api-keys-file, or add them to the cluster");
     }

@@ -25,7 +25,7 @@ pub enum AuthError {
     #[error("somebody else has signed in since this page was opened; reload it")]
     CallerChanged,
     /// A key with the role `alerts` in any request that sends no alerts.
-    #[error("this API key has the role alerts, and can only send alerts: use another key")]
+    #[error("this API key has the alerts role, and can only send alerts: use another key")]
     AlertsOnly,
     /// The session of a person has expired without a sign-out, so the provider may renew it.
     #[error("the session has expired: reload the page")]

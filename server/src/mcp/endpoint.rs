@@ -54,7 +54,7 @@ async fn respond(
     let caller = auth.caller()?;
     if !caller.has_role(Role::Viewer) {
         return Err(Error::forbidden(
-            "insufficient permissions: use a key with the role agent",
+            "insufficient permissions: use a key with the agent role",
         ));
     }
     let origin = origin::of_server(&request, &app.access);

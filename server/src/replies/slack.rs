@@ -85,7 +85,7 @@ impl Api {
         let (caller, target) = (caller(&self.app, click)?, &click.target);
         // The API checks the roles, but hides a foreign namespace behind "not found".
         if caller.grants.role_in(&target.namespace) < Some(Role::Operator) {
-            let message = format!("You need the role operator in the namespace {}.", target.namespace);
+            let message = format!("You need the operator role in the namespace {}.", target.namespace);
             return Err(Error::forbidden(&message));
         }
         match click.button {

@@ -55,10 +55,10 @@ impl RequiredRole {
             (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 // Clients of upstream match the text before the colon.
                 Ok(own) if self == Self::Role(Role::Agent) => Error::forbidden(&format!(
-                    "insufficient permissions: this needs the role agent or operator, and yours is {own}"
+                    "insufficient permissions: this needs the agent or operator role, and yours is {own}"
                 )),
                 Ok(own) => Error::forbidden(&format!(
-                    "insufficient permissions: this needs the role {}, and yours is {own}",
+                    "insufficient permissions: this needs the {} role, and yours is {own}",
                     self.role().unwrap_or(Role::Alerts)
                 )),
                 Err(reason) => Error::forbidden(&format!(

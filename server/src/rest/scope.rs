@@ -156,7 +156,7 @@ fn require_role_in(grants: &Grants, role: Role, namespace: &str) -> Result<(), E
 pub(super) fn missing_role(role: Role, namespace: &str) -> Error {
     let role = role.as_str();
     Error::forbidden(&match namespace {
-        "" => format!("insufficient permissions: this needs the role {role} for the whole cluster"),
-        _ => format!("insufficient permissions: this needs the role {role} in namespace {namespace}"),
+        "" => format!("insufficient permissions: this needs the {role} role for the whole cluster"),
+        _ => format!("insufficient permissions: this needs the {role} role in namespace {namespace}"),
     })
 }

@@ -76,7 +76,7 @@ fn remark(remark: &FixRemark) -> AnyView {
         <li>
             <p>{source} {steps}</p>
             {quote}
-            {lacks_role.then(|| view! { <p class="dim">{tr("You need the role operator to read its text.")}</p> })}
+            {lacks_role.then(|| view! { <p class="dim">{tr("You need the operator role to read its text.")}</p> })}
             {time.map(|time| view! { <p class="dim">{time}</p> })}
         </li>
     }

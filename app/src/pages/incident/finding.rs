@@ -131,7 +131,7 @@ pub(crate) fn on_run(run: &Investigation) -> Option<AnyView> {
 
 fn sentence(finding: &ModelFinding) -> AnyView {
     if finding.hidden {
-        view! { <p class="dim">{tr("Its words can quote logs, so they need the role operator.")}</p> }
+        view! { <p class="dim">{tr("Its words can quote logs, so they need the operator role.")}</p> }
     } else {
         view! { <p class="sentence">{finding.cause.clone()}</p> }
     }

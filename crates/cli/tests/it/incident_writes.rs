@@ -463,7 +463,7 @@ async fn viewer_cannot_write() {
     for (action, body) in [("acknowledge", ""), ("snooze", "{"), ("resolve", "")] {
         let refused = triage(&app, action, VIEWER, body).await;
         let message = refused.assert_error(403, "forbidden");
-        assert!(message.starts_with("insufficient permissions: this needs the role operator"));
+        assert!(message.starts_with("insufficient permissions: this needs the operator role"));
         let id = refused.header("x-request-id").unwrap();
         let lines = log.lines(&format!("write refused request.id={id:?}"));
         assert!(

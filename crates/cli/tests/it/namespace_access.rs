@@ -154,11 +154,11 @@ async fn write_needs_role_in_namespace() {
     };
     assert_eq!(
         refusal(&["team"], "slow").await,
-        "insufficient permissions: this needs the role operator in namespace shop-us"
+        "insufficient permissions: this needs the operator role in namespace shop-us"
     );
     assert_eq!(
         refusal(&["team", "everybody"], "node").await,
-        "insufficient permissions: this needs the role operator for the whole cluster"
+        "insufficient permissions: this needs the operator role for the whole cluster"
     );
     assert!(test.app.audit_events().is_empty());
     assert_eq!(test.post(&["team"], "/incidents/oom/acknowledge", "").await.status, 200);

@@ -352,7 +352,7 @@ async fn created_keys_share_vote_of_creator() {
         site.assert_prints(other, "approve 7 --yes", 2, "the vote of noor counts for you");
     }
     site.assert_prints(&grandchild, "reject 7 --yes", 0, "Rejected.");
-    site.assert_prints(&key, "keys revoke mira", 2, "needs the role admin");
+    site.assert_prints(&key, "keys revoke mira", 2, "needs the admin role");
     site.assert_prints("root", "keys revoke noor", 0, "Revoked noor.");
     site.assert_prints(&key, "incidents", 2, "invalid API key");
 }

@@ -108,8 +108,8 @@ async fn only_mapped_operator_acknowledges_once() {
         ("UNEW", json!("T1"), "add id UNEW and workspace T1"),
         ("UANA", json!("T2"), "does not know you"),
         ("UANA", Value::Null, "does not know you"),
-        ("UVIEW", json!("T1"), "role operator in the namespace shop"),
-        ("UBANK", json!("T1"), "role operator in the namespace shop"),
+        ("UVIEW", json!("T1"), "operator role in the namespace shop"),
+        ("UBANK", json!("T1"), "operator role in the namespace shop"),
     ] {
         let mut click = message.click(user, "Acknowledge");
         click["user"]["team_id"] = workspace;

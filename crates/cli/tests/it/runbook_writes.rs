@@ -30,7 +30,7 @@ async fn delete_requires_admin() {
             .send()
             .await;
         let message = refused.assert_error(403, "forbidden");
-        assert!(message.starts_with("insufficient permissions: this needs the role admin"));
+        assert!(message.starts_with("insufficient permissions: this needs the admin role"));
     }
     assert!(app.object::<Runbook>("default", "restart").is_some() && app.audit_events().is_empty());
     let deleted = app

@@ -248,9 +248,9 @@ async fn tabs_follow_the_role() {
     let app = start(2, short_log).await;
     let page = async |key, tab: &str| app.get(&format!("{PAGE}&tab={tab}")).key(key).expect_ok().await.text;
     for (tab, of_operator, of_viewer) in [
-        ("logs", "refused &lt;b&gt;key", "Logs need the role operator"),
+        ("logs", "refused &lt;b&gt;key", "Logs need the operator role"),
         ("revisions", "rollback?revision=17", "Compared with revision 17"),
-        ("yaml", "apiVersion: apps/v1", "The YAML needs the role operator"),
+        ("yaml", "apiVersion: apps/v1", "The YAML needs the operator role"),
         ("events", "/silences/new", "Started container app"),
     ] {
         assert!(page(OPERATOR, tab).await.contains(of_operator), "{tab}");

@@ -19,7 +19,7 @@ const TAIL_LINES: usize = 400;
 const FILTERED_LINES: usize = 2000;
 
 const NO_READER: &str = "Opsdeck reads no live cluster";
-const NO_ROLE: &str = "live logs need the role operator in this namespace";
+const NO_ROLE: &str = "live logs need the operator role in this namespace";
 const RESOLVED: &str = "the incident is resolved";
 const ONLY_END: &str = "Earlier lines are missing, because only the end of this log was read.";
 const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";

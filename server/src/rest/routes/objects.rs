@@ -12,7 +12,7 @@ use opsdeck_domain::{
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Selection;
 
-const NO_ROLE: &str = "Objects need the role operator in this namespace, or agent if MCP is on.";
+const NO_ROLE: &str = "Objects need the operator role in this namespace, or agent if MCP is on.";
 const NO_CLUSTER: &str = "Opsdeck reads no cluster at present.";
 const ONLY_WATCHED: &str = "Kinds that Opsdeck does not watch, such as Role, are listed only by their kind.";
 const BUSY: &str = "too many objects are being read; try again in a few seconds";

@@ -29,7 +29,7 @@ use opsdeck_store::{catalog::project::runbook_item, json::to_masked_bytes};
 
 /// Clients of upstream match the text before the colon.
 const RUN_ANYWHERE: &str = "insufficient permissions: the ChatCLI operator runs a runbook for incidents of all \
-                            namespaces, so this needs the role operator for the whole cluster";
+                            namespaces, so this needs the operator role for the whole cluster";
 
 /// List runbooks
 #[utoipa::path(get, path = "/runbooks", responses((status = 200, body = List<RunbookItem>)))]

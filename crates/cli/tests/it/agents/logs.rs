@@ -152,7 +152,7 @@ async fn live_logs_need_the_operator_role() {
     );
     let stored = read_log(&app, &incident, VIEWER, "").await.to_string();
     assert!(
-        stored.contains("need the role operator") && !stored.contains("tailLines"),
+        stored.contains("need the operator role") && !stored.contains("tailLines"),
         "{stored}"
     );
 }

@@ -61,7 +61,7 @@ async fn any_kind_is_read_and_masked() {
         assert_has(call(&app, AGENT, "get_objects", &in_shop(kind, name)).await, expected);
     }
     let of_viewer = call(&app, VIEWER, "get_objects", &in_shop("cm", "settings")).await;
-    assert_has(of_viewer, "need the role");
+    assert_has(of_viewer, "need the operator role");
 }
 
 #[tokio::test]

@@ -71,7 +71,7 @@ async fn node_action_needs_cluster_wide_role() {
         let message = post(&world, &propose, "admin", body)
             .await
             .assert_error(403, "forbidden");
-        assert!(message.ends_with("the role agent for the whole cluster"), "{message}");
+        assert!(message.ends_with("the agent role for the whole cluster"), "{message}");
     }
 
     let fix = post(&world, &propose, OPERATOR, json!({"actions": actions}))

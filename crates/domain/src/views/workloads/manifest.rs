@@ -34,7 +34,7 @@ const WANTED_CONDITIONS: [&str; 7] = [
 ];
 const PROBLEM_CONDITION_ENDS: [&str; 4] = ["Failed", "Failure", "Pressure", "Unavailable"];
 
-const NO_ROLE: &str = "The YAML needs the role operator in this namespace.";
+const NO_ROLE: &str = "The YAML needs the operator role in this namespace.";
 const MISSING: &str = "This object does not exist, or Opsdeck does not read its kind.";
 const ONLY_KEYS: &str = "Only the names of the keys are shown.";
 const TRIMMED: &str = "This copy has only the fields that the diagnosis reads.";

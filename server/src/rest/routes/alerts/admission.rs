@@ -36,7 +36,7 @@ const WAIT_TIMEOUT: Duration = Duration::from_secs(5);
 const NO_KEY: &str = "missing API key: send it in the header Authorization, with the scheme Bearer";
 const NO_SIGNING_KEY: &str = "no API key can verify a signature: create one with `opsdeck keys add --role alerts \
     --plain`, or send the key in the header Authorization";
-const WRONG_SIGNATURE: &str = "invalid signature: the secret must be an API key with the role alerts, and a signed \
+const WRONG_SIGNATURE: &str = "invalid signature: the secret must be an API key with the alerts role, and a signed \
     timestamp must be within five minutes of the server's clock";
 
 /// An authorized request.

@@ -11,7 +11,7 @@ use opsdeck_domain::fixes::{Proposed, standalone};
 use opsdeck_resources::{Action, ActionType, RemediationPlan};
 
 const OTHER_TARGET: &str = "the target is not the workload in the path; leave it out";
-const NEEDS_MCP: &str = "insufficient permissions: without an incident, the role agent needs a server with --mcp";
+const NEEDS_MCP: &str = "insufficient permissions: without an incident, the agent role needs a server with --mcp";
 const NEEDS_OBJECTS: &str = "insufficient permissions: this diff would show a ConfigMap or a Secret. Without an incident, \
                              an agent needs a server with --read-objects for that";
 

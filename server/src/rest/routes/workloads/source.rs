@@ -117,7 +117,7 @@ impl Source {
         let namespace = resource.namespace.clone();
         if !request.may_read_manifests(&namespace) {
             return Err(Error::forbidden(
-                "insufficient permissions: source code needs the role operator, or agent with --mcp",
+                "insufficient permissions: source code needs the operator role, or agent with --mcp",
             ));
         }
         let code = request.app.source_code.clone();
