@@ -74,7 +74,7 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
             }
         }
         (Stage::Closed, _) => tr_format!("Closed without a fix. {} may still be affected.", what),
-        (Stage::Recovering, _) => tr_format!("{} serves again.", what),
+        (Stage::Recovering, _) => tr_format!("{} is back up.", what),
         (_, "Contained") => tr_format!("{} is stopped to limit the damage, but not fixed.", what),
         (_, "Escalated") => tr_format!("{} is still affected. Automatic fixes have stopped.", what),
         _ => tr_format!("{} is affected.", what),

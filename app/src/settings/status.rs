@@ -174,7 +174,7 @@ fn notifications(settings: &NotificationSettings) -> Status {
         .collect();
     let count = plural(ready.len() as u64, "channel", "channels");
     if ready.iter().any(|it| it.last_delivery.is_some()) {
-        (Level::Working, tr_format!("{}. No last delivery has failed.", count))
+        (Level::Working, tr_format!("{}. All are working.", count))
     } else if !ready.is_empty() {
         (Level::Ready, tr_format!("{}. Nothing was sent yet.", count))
     } else if limit(Role::Viewer).is_some() {

@@ -130,7 +130,7 @@ impl Name {
         match self {
             Self::Incidents => Some("Diagnoses the cluster, and opens and resolves incidents"),
             Self::Approvals => Some("Decides approval requests"),
-            Self::Remediation => Some("Proposes, applies, proves and undoes fixes. Needs `incidents`"),
+            Self::Remediation => Some("Proposes, applies, verifies and undoes fixes. Needs `incidents`"),
             Self::PostMortems => Some("Writes post-mortems of repaired and of critical incidents"),
             Self::Notifications => Some("Sends notifications about incidents"),
             Self::Alerts => Some("Resolves and reopens the incidents of alerts"),

@@ -125,7 +125,7 @@ enum Weight {
     Failure,
 }
 
-pub const PAUSED: &str = "Opsdeck cannot see the cluster at present. The proof goes on when it can.";
+pub const PAUSED: &str = "Opsdeck cannot see the cluster at present. Verification continues when it can.";
 
 impl Proof {
     /// Records the problems and signals before the fix. `problem` is the object of the incident.

@@ -307,7 +307,7 @@ def test_interrupted_proof_tells_how_to_undo(unchanged):
     terminal.answer("Applied:", CTRL_C)
     status, output = terminal.wait()
 
-    assert (status, "applied, but not proven" in output) == (1, True), output
+    assert (status, "applied, but not verified" in output) == (1, True), output
     assert terminal_spec() != unchanged
     run(re.search("To undo: (.*)", output)[1])
     wait_for(lambda: "terminal" in wrong_answers(), False)

@@ -25,7 +25,7 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
     let is_firing = alerts.iter().any(|alert| alert.ends_at.is_none());
     let are_all_listed = !alerts.is_empty() && diagnosis.alert_count <= alerts.len();
     if incident.cause == ALERT_CAUSE && are_all_listed && !is_firing {
-        return tr("The alerts have ended.").into_any();
+        return tr("The alerts have resolved.").into_any();
     }
     if let Some(at) = status.ended_at.clone() {
         let alerts = is_firing.then(|| tr(" Alerts are still firing."));

@@ -115,9 +115,9 @@ fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<Any
 
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let text = match diagnosis.checked_at {
-        Some(_) => {
-            tr("Opsdeck has no clue from this workload. It reads at most a sample of the logs, so they can show more.")
-        }
+        Some(_) => tr(
+            "Opsdeck found no clues in this workload. It reads only a sample of the logs, so the full logs may show more.",
+        ),
         None => tr("Opsdeck has not looked for clues in this workload."),
     };
     let lines = diagnosis.log.as_ref().map_or(&[][..], |log| &log.lines);

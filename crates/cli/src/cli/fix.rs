@@ -93,7 +93,7 @@ pub enum FixFormat {
     Json,
 }
 
-/// Proposes, applies and proves fixes.
+/// Proposes, applies and verifies fixes.
 pub fn run(args: &FixArgs) -> ExitCode {
     let result = tokio::runtime::Runtime::new().map_err(Into::into).and_then(|runtime| {
         let result = runtime.block_on(fix(args));

@@ -25,7 +25,7 @@ pub struct RemediationArgs {
         value_parser = one_of(Mode::ALL, Mode::as_str)
     )]
     pub remediation_mode: Mode,
-    /// How long a problem must stay away until a fix counts as proven.
+    /// How long a problem must stay away until a fix counts as verified.
     #[arg(long, env = "OPSDECK_SOAK_TIME", default_value = "2m", value_parser = parse_soak_time)]
     pub soak_time: SignedDuration,
     /// Time after which a fix that has not removed the problem is undone.

@@ -32,11 +32,11 @@ const LEVEL_TIME: SignedDuration = SignedDuration::from_mins(2);
 const MIN_LEVEL_POINTS: usize = 3;
 
 const SIGNALS_RECOVERED: &str = "The signals have recovered after the change. The alert has not reported its end yet.";
-const WAITS_FOR_END: &str = "The change is complete. Opsdeck waits until the alert ends.";
+const WAITS_FOR_END: &str = "The change is complete. Opsdeck is waiting for the alert to resolve.";
 const IF_SILENCED: &str = "Otherwise the fix fails. A silenced alert reports no end: remove the silence, or resolve \
                            the incident to keep the change.";
-const ENDED_BEFORE: &str = "The alert had ended before the change, so the effect of the change is unknown.";
-const NOT_FOLLOWED: &str = "The incident was closed before its alert ended, so the effect of the change is unknown.";
+const ENDED_BEFORE: &str = "The alert had resolved before the change, so the effect of the change is unknown.";
+const NOT_FOLLOWED: &str = "The incident was closed before its alert resolved, so the effect of the change is unknown.";
 
 impl Incident<'_> {
     /// Combines the verdict about the workload with the state of the alerts. `issue` is None if the
@@ -71,12 +71,12 @@ impl Incident<'_> {
                 Verdict::Inconclusive(ENDED_BEFORE.into())
             }
             (Verdict::Fixed(_), Some(_)) => {
-                Verdict::Fixed("The alert has ended after the change, and the workload is healthy.".into())
+                Verdict::Fixed("The alert resolved after the change, and the workload is healthy.".into())
             }
             (Verdict::Fixed(_), None) if has_recovered() => Verdict::Fixed(SIGNALS_RECOVERED.into()),
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if seen_at < until => waiting,
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if is_incident_open => Verdict::Failed(phrase!(
-                "The alert has not ended within {} after the change.",
+                "The alert did not resolve within {} after the change.",
                 format!("{:#}", times.timeout)
             )),
             (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) => Verdict::Inconclusive(NOT_FOLLOWED.into()),

@@ -8,7 +8,7 @@ use opsdeck_resources::{Action, Issue, NamedStep, Signal, Typed as _, runbook::R
 /// Returns the reason why the actions of a fix cannot be the steps of a runbook.
 pub(super) fn refusal(record: &FixRecord) -> Option<&'static str> {
     if record.state() != FixState::Fixed || record.proposal.undoes.is_some() {
-        Some("only a proven fix can be saved as a runbook")
+        Some("only a verified fix can be saved as a runbook")
     } else if record.proposal.target != record.incident.problem {
         Some("a runbook changes the object of its incident, but this fix has changed another one")
     } else if record.is_revert() || !is_open_to_people(&record.proposal) {

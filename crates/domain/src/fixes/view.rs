@@ -113,7 +113,7 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
         _ if record.incident.is_standalone() => {
             phrase!("For {}, the diagnosis finds no problem of the workload.", time)
         }
-        true => phrase!("The alert ends, and the diagnosis finds no problem for {}.", time),
+        true => phrase!("The alert resolves, and the diagnosis finds no problem for {}.", time),
         false => phrase!("For {}, the diagnosis finds neither this problem nor a new one.", time),
     })
 }

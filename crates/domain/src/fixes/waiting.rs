@@ -207,7 +207,7 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
     } else if let Some(newer) = incident.replacement_of(plan) {
         Some(phrase!("Replaced by {}.", newer.object.name()))
     } else if incident.have_alerts_ended() {
-        Some("The alert has ended.".into())
+        Some("The alert has resolved.".into())
     } else if is_certain_revert && incident.continues_elsewhere(record) {
         incident.stop(&record.proposal, record.fix())
     } else if incident.issue_of(record).and_then(ending::of) == Some(Ending::Superseded) {

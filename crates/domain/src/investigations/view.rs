@@ -107,11 +107,11 @@ impl Run {
     fn describe(&self, ending: RunEnding) -> String {
         let limits = self.limits;
         let sentence = match ending {
-            RunEnding::Fixed => phrase!("A fix of this run is proven."),
-            RunEnding::Resolved => phrase!("The incident has ended without a proven fix of this run."),
+            RunEnding::Fixed => phrase!("A fix of this run is verified."),
+            RunEnding::Resolved => phrase!("The incident has ended without a verified fix of this run."),
             RunEnding::Concluded if self.is_contained => phrase!("The incident is contained, and needs a person."),
             RunEnding::Concluded if self.finding.is_some() => phrase!("The run has ended with a finding."),
-            RunEnding::Concluded => phrase!("The model has no further step. No fix of this run is proven."),
+            RunEnding::Concluded => phrase!("The model has no further step. No fix of this run is verified."),
             RunEnding::StepLimit => phrase!("The run has reached its limit of {} steps.", limits.steps),
             RunEnding::TimeLimit => phrase!("The run has reached its time limit."),
             RunEnding::TokenLimit => phrase!("The next step could exceed the limit of {} tokens.", limits.tokens),

@@ -84,7 +84,7 @@ impl Runner {
             if !is_proof {
                 step.await;
             } else if self.interrupted.run_until_cancelled(step).await.is_none() {
-                let message = "Interrupted. The change is applied, but not proven.";
+                let message = "Interrupted. The change is applied, but not verified.";
                 return (Outcome::Inconclusive, message.into());
             }
             let record = &running.record;

@@ -108,7 +108,7 @@ impl LocalServer {
             let fix = plan.record.title();
             tracing::warn!(
                 fix,
-                "stopped before the proof: the change stays, check it with opsdeck diagnose"
+                "stopped before verification: the change stays, check it with opsdeck diagnose"
             );
         }
     }

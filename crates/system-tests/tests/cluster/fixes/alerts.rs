@@ -11,7 +11,7 @@ use crate::{
 use jiff::Timestamp;
 use serde_json::{Value, json};
 
-const WAITS_FOR_ALERT: &str = "The change is complete. Opsdeck waits until the alert ends.";
+const WAITS_FOR_ALERT: &str = "The change is complete. Opsdeck is waiting for the alert to resolve.";
 
 /// An alert on the Deployment of a case, with its incident.
 struct Alert<'a> {
@@ -119,7 +119,7 @@ pub(super) async fn end_of_alert_withdraws_proposal(case: &Case<'_>) {
     let fix = case.proposal(&alert.incident, 1).await;
     alert.end().await;
     let withdrawn = case.wait_for_state(&fix, "Withdrawn").await;
-    assert_eq!(withdrawn["message"], "The alert has ended.");
+    assert_eq!(withdrawn["message"], "The alert has resolved.");
     assert_eq!(case.web().await, ("slow".into(), 2));
 }
 

@@ -110,7 +110,7 @@ async fn interrupted_proof_keeps_change(case: &Case<'_>) {
     run.wait_for("Applied:").await;
     run.process.send_sigterm();
     let message = run.assert_ends(1, "Inconclusive").await;
-    assert!(message.contains("applied, but not proven"), "{message}");
+    assert!(message.contains("applied, but not verified"), "{message}");
     run.wait_for("To undo: kubectl").await;
     assert_eq!(case.web().await, ("good".into(), 3));
 }

@@ -251,7 +251,7 @@ pub(super) async fn command_offers_fix_of_finding(case: &Case<'_>) {
     terminal.wait_for("[y/N]").await;
     assert_eq!(case.web().await, ("bad".into(), 2));
     terminal.type_line("y");
-    terminal.wait_for("A fix of this run is proven.").await;
+    terminal.wait_for("A fix of this run is verified.").await;
     assert_eq!((terminal.exit_code().await, model.requests().len()), (Some(0), 1));
 }
 
@@ -275,7 +275,7 @@ pub(super) async fn command_confirms_each_fix_of_model(case: &Case<'_>) {
         assert_eq!(case.web().await, ("bad".into(), 2));
         terminal.type_line(answer);
     }
-    terminal.wait_for("A fix of this run is proven.").await;
+    terminal.wait_for("A fix of this run is verified.").await;
     assert_eq!(
         (terminal.exit_code().await, case.web().await.0),
         (Some(0), "good".into())
