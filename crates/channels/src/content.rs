@@ -238,7 +238,7 @@ fn briefing(Briefing { remarks, effects }: &Briefing) -> Vec<Field> {
     };
     let mut fields: Vec<Field> = (1..).map(label).zip(remarks.iter().cloned()).collect();
     if !effects.is_empty() {
-        fields.push(("Impact".into(), effects.join("\n")));
+        fields.push(("Impact of the fix".into(), effects.join("\n")));
     }
     fields
 }

@@ -116,7 +116,10 @@ fn briefing_blocks(Briefing { remarks, effects }: &Briefing) -> Vec<Value> {
         blocks.push(json!({"type": "header", "text": {"type": "plain_text", "text": "Read first", "emoji": false}}));
         blocks.extend(remarks.iter().filter_map(|remark| section(remark)));
     }
-    let sentences: Vec<_> = effects.iter().map(|effect| format!("Impact: {effect}")).collect();
+    let sentences: Vec<_> = effects
+        .iter()
+        .map(|effect| format!("Impact of the fix: {effect}"))
+        .collect();
     blocks.extend(section(&sentences.join("\n")));
     blocks
 }

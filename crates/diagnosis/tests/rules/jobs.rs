@@ -269,7 +269,7 @@ status: {{phase: Failed, containerStatuses: [{{name: app, state: {{terminated: {
     };
     assert_says(
         &assert_cause(&pod("11:50:00"), "migrate", Cause::PodFailed),
-        &["exit code 2"],
+        &["exited with code 2"],
     );
     assert_healthy(&pod("08:00:00"));
 }
