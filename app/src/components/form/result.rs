@@ -105,6 +105,7 @@ fn bulk_results(list: &str, results: &[BulkItem]) -> AnyView {
     let done = results.iter().filter(is_done);
     let failed = results.iter().filter(|result| !is_done(result));
     let summary = match results.len() {
+        0 if list == "/approvals" => tr("No fixes selected.").to_owned(),
         0 => tr("No incidents selected.").to_owned(),
         total if list == "/approvals" => tr_format!("{} of {} approvals recorded", done.clone().count(), total),
         total => tr_format!("{} of {} incidents updated", done.clone().count(), total),

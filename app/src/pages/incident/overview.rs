@@ -136,8 +136,8 @@ fn lead(details: &IncidentDetails, has_path: bool) -> Option<AnyView> {
     })
 }
 
-/// Returns whether the overview has the panels of the model. Otherwise they are with the evidence.
-pub(super) fn needs_model(details: &IncidentDetails) -> bool {
+/// Returns whether the overview has the panels of the model, which are always with the evidence.
+fn needs_model(details: &IncidentDetails) -> bool {
     let is_asked = !details.explanations.items.is_empty() || investigation::without_finding(&details.runs).is_some();
     is_asked || details.incident.cause.is_empty() || details.diagnosis.certainty == Some(Certainty::Unknown)
 }

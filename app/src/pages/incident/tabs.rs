@@ -61,7 +61,7 @@ pub(super) fn links(details: &IncidentDetails) -> AnyView {
 pub(super) fn content(details: &IncidentDetails) -> AnyView {
     let content = match details.tab {
         Tab::Overview => Some(overview::overview(details)),
-        Tab::Logs => return members::log_links(details).into_any(),
+        Tab::Logs => Some(members::log_links(details).into_any()),
         Tab::Changes => changes(details),
         Tab::Evidence => evidence(details),
         Tab::Timeline => Some(outages::timeline(details)),
@@ -88,7 +88,7 @@ fn evidence(details: &IncidentDetails) -> Option<AnyView> {
         alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE),
         diagnosis::evidence_panel(&incident.resource, report),
         workload::calls_panel(details.clues()),
-        model(details).filter(|_| !overview::needs_model(details)),
+        model(details),
     ])
 }
 

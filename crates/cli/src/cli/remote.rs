@@ -63,7 +63,8 @@ pub enum RemoteCommand {
     /// Show the pending fix, ask, approve exactly that change, and follow its verification.
     ///
     /// For a shared incident, this approves the fixes of all its workloads, except those with
-    /// remarks, data loss or a long diff. Name such a workload to approve its fix.
+    /// remarks, data loss or a long diff. Name such a workload to approve its fix. Add --wait to
+    /// follow the verification of all of them.
     Approve(VoteArgs),
     /// Show the fix that waits for an incident, ask, and reject it.
     Reject(VoteArgs),

@@ -10,6 +10,7 @@ use crate::{
     facts::{
         Index, Workload,
         config::used_config,
+        metadata::created,
         past::MIN_SERVING_TIME,
         pod::{containers, is_active, started_at},
         stores::is_store,
@@ -60,7 +61,8 @@ pub(super) fn reset_volume(index: &Index<'_>, symptom: &Symptom, suspects: &Susp
     let line = symptom.evidence.iter().find(|fact| fact.is_from_log())?;
     let pod = *workload.pods.iter().find(|pod| ResourceRef::of(**pod) == line.object)?;
     let keeps_failing = containers(pod).any(|it| !it.status.ready && it.status.restart_count > 1);
-    let has_worked = started_at(pod).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_SERVING_TIME);
+    let has_worked =
+        created(&pod.metadata).and_then(|start| suspects.onset.healthy_time(start)) >= Some(MIN_SERVING_TIME);
     // A new pod lacks the same file, and has the same rights and limits.
     let is_of_setup = TEXTS.missing_file.occur_in(&line.text) || built_in::cause(&line.text).is_some();
     if !keeps_failing || !has_worked || is_of_setup || suspects.suspicion.is_some() {

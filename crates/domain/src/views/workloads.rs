@@ -152,12 +152,16 @@ impl<'a> View<'a> {
 
     /// Returns the incident that explains the health of a workload.
     pub fn incident(&self, row: &Row<'_>) -> Option<&'a Issue> {
-        let root = row.concern.map_or(&row.member.resource, |it| &it.root);
-        let objects = [
-            object::resource(&root.kind, &root.namespace, &root.name),
-            super::shares::subject(root, &row.member.resource.namespace),
-        ];
-        (self.incidents.iter().copied()).find(|issue| objects.contains(&issue.spec.resource))
+        let own = row.concern.map_or(&row.member.resource, |it| &it.root);
+        // A workload of a shared change has a finding of its own, and the incident of that change.
+        let shared = row.member.problems.iter().filter(|it| it.health == Health::Affected);
+        [own].into_iter().chain(shared.map(|it| &it.root)).find_map(|root| {
+            let objects = [
+                object::resource(&root.kind, &root.namespace, &root.name),
+                super::shares::subject(root, &row.member.resource.namespace),
+            ];
+            (self.incidents.iter().copied()).find(|issue| objects.contains(&issue.spec.resource))
+        })
     }
 
     /// Returns None unless an open incident has its cause in a workload, or is about its error.

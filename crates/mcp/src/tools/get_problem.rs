@@ -28,7 +28,6 @@ use serde::{Deserialize, Serialize};
 /// Applies to each list of facts, and to the fixes.
 const MAX_ITEMS: usize = 5;
 const MAX_CHECKS: usize = 10;
-const MAX_MEMBERS: usize = 20;
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -143,6 +142,13 @@ impl Tool for GetProblem {
             None => IncidentMembers::default(),
         };
         let mut warnings = Coverage::read(client, None).await?.gaps();
+        let total = incident.shared.as_ref().map_or(0, |it| it.count);
+        if total > members.items.len() {
+            warnings.push(format!(
+                "Only {} of the {total} workloads are listed.",
+                members.items.len()
+            ));
+        }
         warnings.extend(
             (incident.status.ended_at.iter().filter(|_| incident.is_open()))
                 .map(|time| format!("The problem is gone since {time}.")),
@@ -162,7 +168,7 @@ impl Tool for GetProblem {
             warnings,
             model_finding,
             facts: Facts::from(&diagnosis),
-            workloads: first_lines(members.items.iter().map(member), MAX_MEMBERS),
+            workloads: members.items.iter().map(member).collect(),
             fixes: fixes.items.iter().take(MAX_ITEMS).map(FixSummary::from).collect(),
             available_actions,
         })

@@ -8,8 +8,8 @@ use opsdeck_api::{
     fix::Fix,
     member::{IncidentMember, IncidentMembers},
 };
-use opsdeck_domain::incidents::{members, status};
-use opsdeck_resources::Issue;
+use opsdeck_domain::incidents::{members, redaction, report, status};
+use opsdeck_resources::{AIInsight, Issue, Typed as _};
 use std::collections::BTreeSet;
 
 /// List the workloads of a shared incident
@@ -29,9 +29,10 @@ use std::collections::BTreeSet;
 pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let snapshot = request.snapshot();
-    let issue = &request.find::<Issue>(&snapshot, &name)?.object;
-    let mut all = members::of(issue, members::stored(snapshot.insight_of(issue)));
-    all.retain(|member| request.scope().contains(&member.resource.namespace));
+    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
+    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
+    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+    let mut all = members::of(issue, report.members);
     request.fixes().add_fixes(&mut all, status::closed_at(issue)).await;
     all.sort_by_key(|it| {
         (

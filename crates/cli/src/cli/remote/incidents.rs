@@ -3,7 +3,7 @@
 use super::{
     CommonArgs,
     client::{Client, in_namespace},
-    names::{Names, find_incident, reference},
+    names::{Names, find_incident, is_incident_number, reference},
 };
 use crate::cli::{
     diagnose::finding::format_age,
@@ -168,6 +168,13 @@ pub(super) async fn act(args: &IncidentArgs, verb: &str, body: &Value, result: &
 impl IncidentArgs {
     pub(super) async fn find(&self, client: &Client) -> Result<IncidentItem, BoxError> {
         find_incident(client, self.common.namespace.as_deref(), &self.incident).await
+    }
+
+    /// Returns whether the user means one workload of a shared incident, and not all of them.
+    pub(super) fn means_member(&self, incident: &IncidentItem) -> bool {
+        let text = &self.incident;
+        let is_identifier = is_incident_number(&text.to_uppercase()) || text.eq_ignore_ascii_case(&incident.name);
+        incident.shared.is_some() && !is_identifier
     }
 
     /// Returns whether the user has named the incident by this workload.

@@ -140,14 +140,12 @@ pub(super) async fn undo(args: &ConfirmArgs) -> Result<bool, BoxError> {
     }
     let (client, _) = Client::connect(&args.incident.common.server).await?;
     let incident = args.incident.find(&client).await?;
-    let is_shared = incident.shared.is_some();
+    let means_member = args.incident.means_member(&incident);
     let (number, IncidentItem { name, namespace, .. }) = (reference(&incident), incident);
     let target = in_namespace(&format!("/incidents/{name}/fixes"), &namespace);
     let fixes = client.get::<IncidentFixes>(&target).await?.items;
     let waits = |fix: &Fix| fix.undoes.is_some() && fix.state == FixState::WaitingForApproval;
-    // The fixes of a shared incident are about several workloads.
-    let is_named = |fix: &Fix| args.incident.names(&fix.target);
-    let is_wanted = |fix: &Fix| !fixes.iter().any(is_named) || !is_shared || is_named(fix);
+    let is_wanted = |fix: &Fix| !means_member || args.incident.names(&fix.target);
     let fix = fixes
         .iter()
         .find(|fix| is_wanted(fix) && (waits(fix) || fix.can_undo))
@@ -183,6 +181,12 @@ async fn vote(args: &ConfirmArgs, options: &VoteOptions, choice: Choice) -> Resu
     let waiting = if let [member] = named[..] {
         let fix = members::waiting_fix(member).and_then(|fix| Waiting::of_fix(fix, None));
         vec![fix.ok_or_else(|| format!("no fix of {} waits for approval", member.resource.name))?]
+    } else if args.incident.means_member(&incident) && !fixes.is_empty() && !is_one_chosen {
+        let number = reference(&incident);
+        return Err(format!(
+            "no vote was sent: the name matches no single workload of {number}. See opsdeck show {number}"
+        )
+        .into());
     } else if choice == Choice::Approve && fixes.len() > 1 && !is_one_chosen {
         return members::approve(&voter, &incident, &all, (options.dry_run, options.reason.as_deref())).await;
     } else {

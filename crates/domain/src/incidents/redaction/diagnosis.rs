@@ -91,8 +91,10 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     report.events.retain(|event| !is_foreign(event));
     report.log = report.log.filter(|log| scope.contains(&log.namespace));
     report.members.retain(|member| includes(scope, &member.resource));
-    for detail in report.members.iter_mut().flat_map(|member| &mut member.detail) {
-        *detail = mask_objects(detail, None, scope).into_owned();
+    for member in &mut report.members {
+        for text in member.detail.iter_mut().chain(&mut member.error) {
+            *text = mask_objects(text, None, scope).into_owned();
+        }
     }
     report.changes.retain(|change| includes(scope, &change.resource));
     report.path.retain(|step| includes(scope, &step.resource));
