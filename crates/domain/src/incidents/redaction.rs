@@ -8,7 +8,7 @@ mod diagnosis;
 mod responses;
 
 pub use self::{
-    diagnosis::{insight, report},
+    diagnosis::{insight, members, report},
     responses::{diagnosis_status, fix, fix_settings},
 };
 use crate::{

@@ -31,8 +31,8 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored();
     let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
-    let mut all = members::of(issue, report.members);
+    let stored = members::stored(insight.map(|row| &**row.stored()));
+    let mut all = members::of(issue, redaction::members(stored, &request.scope()));
     request.fixes().add_fixes(&mut all, status::closed_at(issue)).await;
     all.sort_by_key(|it| {
         (

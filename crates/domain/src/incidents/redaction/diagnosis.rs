@@ -10,6 +10,7 @@ use opsdeck_api::{
     access::Scope,
     diagnosis::{EvidenceOrigin, IncidentDiagnosis, IncidentEvent},
     insight::{QuotedEvidence, RULES_PROVIDER},
+    member::IncidentMember,
 };
 use opsdeck_resources::{AIInsight, AIInsightStatus, Issue, Typed as _};
 use serde_json::json;
@@ -70,6 +71,17 @@ fn insight_of_operator(insight: &AIInsight) -> Option<AIInsight> {
     })
 }
 
+/// Returns the workloads of a shared incident that are within the scope.
+pub fn members(mut members: Vec<IncidentMember>, scope: &Scope) -> Vec<IncidentMember> {
+    members.retain(|member| includes(scope, &member.resource));
+    for member in &mut members {
+        for text in member.detail.iter_mut().chain(&mut member.error) {
+            *text = mask_objects(text, None, scope).into_owned();
+        }
+    }
+    members
+}
+
 fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scope: &Scope) -> IncidentDiagnosis {
     let (mut own, foreign): (Vec<_>, Vec<_>) = affected(&report, insight)
         .into_iter()
@@ -90,12 +102,7 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     };
     report.events.retain(|event| !is_foreign(event));
     report.log = report.log.filter(|log| scope.contains(&log.namespace));
-    report.members.retain(|member| includes(scope, &member.resource));
-    for member in &mut report.members {
-        for text in member.detail.iter_mut().chain(&mut member.error) {
-            *text = mask_objects(text, None, scope).into_owned();
-        }
-    }
+    report.members = members(report.members, scope);
     report.changes.retain(|change| includes(scope, &change.resource));
     report.path.retain(|step| includes(scope, &step.resource));
     for step in &mut report.path {
