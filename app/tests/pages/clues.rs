@@ -7,6 +7,7 @@ const CAVEAT: &str = "May omit the errors of pods that are not ready.";
 async fn render(workload: &str, mut report: Value, fixes: IncidentFixes) -> RenderedPage {
     let mut item = incident();
     (item.cause, item.resource.name) = ("Crash".into(), workload.into());
+    (item.name, item.namespace) = ("web".into(), "shop".into());
     (report["cause"], report["certainty"]) = ("The container exits.".into(), "unknown".into());
     let api = MockApi::signed_in()
         .with("/incidents/web", &json!({"spec": item}))

@@ -28,7 +28,7 @@ pub struct IncidentMembers {
 /// A workload that fails, or has failed, because of the problem of an incident.
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
-#[serde(default, rename_all = "camelCase")]
+#[serde(rename_all = "camelCase")]
 pub struct IncidentMember {
     pub resource: ResourceRef,
     pub owner: Option<String>,

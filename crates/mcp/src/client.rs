@@ -147,7 +147,7 @@ impl<'a> Object<'a> {
 
 /// Refuses everything that could select another route than the intended one.
 pub(crate) fn checked_name<'a>(argument: &str, name: &'a str) -> Result<&'a str> {
-    let is_allowed = |c: char| c.is_ascii_alphanumeric() || c == '-' || c == '.';
+    let is_allowed = |c: char| c.is_ascii_alphanumeric() || matches!(c, '-' | '.' | '_');
     let has_start = name.starts_with(|c: char| c.is_ascii_alphanumeric());
     if has_start && name.len() <= MAX_NAME_BYTES && name.chars().all(is_allowed) {
         return Ok(name);

@@ -43,7 +43,10 @@ pub(crate) fn of(steps: &[Step], is_rollback: bool, objects: &Objects) -> Result
         }
     }
     if single_pods > 0 {
-        effects.push((EffectKind::EndedPods, phrase!("ends {}", pods::count(single_pods))));
+        effects.push((
+            EffectKind::EndedPods,
+            phrase!("terminates {}", pods::count(single_pods)),
+        ));
     }
     for (name, count) in volumes.into_iter().take(MAX_NAMED) {
         let text = phrase!(

@@ -89,7 +89,7 @@ fn without_nulls(body: &[u8]) -> Result<Value, Error> {
 
 fn invalid_field(error: &serde_path_to_error::Error<serde_json::Error>) -> Error {
     let (field, cause) = (error.path().to_string(), error.inner().to_string());
-    if cause.starts_with("unknown field") {
+    if cause.starts_with("unknown field") || cause.starts_with("missing field") {
         return invalid(&field, &cause);
     }
     // The error of serde contains the value, which may be a secret.

@@ -23,6 +23,7 @@ use opsdeck_api::{
     dependency::{PathRole, PathStep, Relation},
     diagnosis::{Blame, Certainty, IncidentChange, IncidentDiagnosis},
     incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE},
+    member::common_image,
     postmortem::{IncidentPicture, PostMortemItem},
 };
 
@@ -79,10 +80,15 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
         Some(shared) => view! { <b class="name">{plural(shared.count as u64, "workload", "workloads")}</b> },
         None => name(&change.resource, incident),
     };
+    let image = |value: &Option<String>| common_image([(change.field.as_str(), value.as_deref())]);
+    let images = image(&change.from)
+        .zip(image(&change.to))
+        .filter(|(old, new)| old != new && incident.resource.is_group());
+    let summary = images.map_or_else(|| change.summary.clone(), |(old, new)| format!("{old} → {new}"));
     let stop = view! {
         <div class="stop is-change" class:inferred=is_suspect>
             {subject}
-            <p class="mono brief">{change.summary.clone()}</p>
+            <p class="mono brief">{summary}</p>
             <p class="dim">{change.time.as_deref().and_then(parse_time).map(short_time_view)} {by}</p>
         </div>
     };

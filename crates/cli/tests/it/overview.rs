@@ -59,7 +59,7 @@ async fn sample_cluster_is_listed_worst_first() {
         ["travel", "analytics", "messaging", "shop"]
     );
     assert_eq!(names(&overview["zones"]), ["eu-west-a", "eu-west-b", "eu-west-c"]);
-    assert_eq!(names(&overview["activity"]["incidents"]).len(), 9);
+    assert_eq!(names(&overview["activity"]["incidents"]).len(), 8);
     assert_eq!(overview["lastEnded"]["resource"]["name"], "thumbnails");
     assert_eq!(
         names(&api("workloads?sort=health&namespace=travel")["items"])[..5],

@@ -58,7 +58,7 @@ async fn last_samples_flag_selects_the_objects() {
         };
         let recorded = if has_operator_samples { 4 } else { 5 };
         assert_eq!(count("incidents?namespace=travel"), recorded, "{flags}");
-        assert_eq!(count("incidents") > 11, has_operator_samples, "{flags}");
+        assert_eq!(count("incidents") > 12, has_operator_samples, "{flags}");
         assert_eq!(count("clusters") > 0, has_operator_samples, "{flags}");
         assert_eq!(count("instances"), instances, "{flags}");
     }

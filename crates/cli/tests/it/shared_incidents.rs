@@ -197,7 +197,8 @@ async fn team_lists_only_its_share() {
         "/api/v1/overview",
     ] {
         let answer = preview.get(TEAM, path).text;
-        assert!(answer.contains(text(&share["name"])), "{path}: {answer}");
+        let is_shown = answer.contains(text(&share["name"])) || answer.contains(SHARE_TITLE);
+        assert!(is_shown, "{path}: {answer}");
         assert_only_own(path, &answer);
     }
     for line in ["incidents", "show clickstream"] {

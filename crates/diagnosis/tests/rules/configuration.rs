@@ -182,7 +182,7 @@ fn existing_secrets_improve_the_fix() {
     for (metadata, text) in [
         ("name: databse, namespace: shop", "Use databse in the workload"),
         ("name: database, namespace: shop", "It exists now"),
-        ("name: databse, namespace: other", "does not exist. No replica"),
+        ("name: databse, namespace: other", "does not exist. No pod is ready"),
     ] {
         let yaml = format!("{}\n---\nkind: Secret\nmetadata: {{{metadata}}}\n", needs_secret());
         assert_says(&assert_cause(&yaml, "checkout", Cause::SecretMissing), &[text]);

@@ -56,7 +56,7 @@ fn mount_errors_have_their_own_fix() {
         ),
         (
             "the tape is rewinding",
-            "The node one cannot mount the volume configmap-cache. No replica",
+            "The node one cannot mount the volume configmap-cache. No pod is ready",
         ),
     ] {
         let message = format!("MountVolume.SetUp failed for volume \"configmap-cache\" : {error}");

@@ -230,13 +230,13 @@ fn events_explain_claims_that_were_not_read() {
             "ProvisioningFailed",
             "storageclass.storage.k8s.io \"fast\" not found",
             Cause::StorageClassMissing,
-            "storage class fast, which does not exist. No replica",
+            "storage class fast, which does not exist. No pod is ready",
         ),
         (
             "FailedBinding",
             "no persistent volumes available for this claim and no storage class is set",
             Cause::StorageClassMissing,
-            "has found no free volume. No replica",
+            "has found no free volume. No pod is ready",
         ),
         (
             "ExternalProvisioning",

@@ -114,7 +114,7 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
             phrase!("For {}, the diagnosis finds no problem of the workload.", time)
         }
         true => phrase!("The alert resolves, and the diagnosis finds no problem for {}.", time),
-        false => phrase!("For {}, the diagnosis finds neither this problem nor a new one.", time),
+        false => phrase!("Opsdeck watches the workload for {}.", time),
     })
 }
 

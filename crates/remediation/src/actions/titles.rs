@@ -20,8 +20,8 @@ pub(super) fn of_fix(builder: &Builder<'_>, actions: &[Action]) -> Phrase {
     let is_rollback = super::find(&actions[0].action).is_some_and(|spec| spec.is_rollback());
     let is_revert = sets_fields && builder.context.is_from_rules;
     let restores = is_rollback || (is_revert && builder.fix.caution != Some(Caution::UnprovenValue));
-    if restores && let Some(tag) = new_tag(first) {
-        return with_operations(builder, phrase!("Roll back {} to {}", first.after.name(), tag), others);
+    if restores && let Some(title) = of_new_tag(first) {
+        return with_operations(builder, title, others);
     }
     let Request::Patch { fields: changes } = &first.operation.request else {
         return of_operations(builder, &builder.steps);
@@ -64,17 +64,22 @@ fn of_fields(builder: &Builder<'_>, step: &Step, actions: &[Action]) -> Phrase {
     }))
 }
 
-/// Returns the tag of the first image that a step changes.
-fn new_tag(step: &Step) -> Option<&str> {
+/// Returns the title with the tag of the first image that a step changes.
+fn of_new_tag(step: &Step) -> Option<Phrase> {
     let [before, after] = [&step.before, &step.after].map(|it| it.template().items("/spec/containers"));
-    let is_changed = |new: &&serde_json::Value| {
+    let is_changed = |new: &serde_json::Value| {
         before
             .iter()
             .any(|it| it["name"] == new["name"] && it["image"] != new["image"])
     };
-    let image = after.iter().find(is_changed)?.text("/image");
+    let position = after.iter().position(is_changed)?;
+    let (container, image) = (after[position].text("/name"), after[position].text("/image"));
     let (_, tag) = image.split('@').next()?.rsplit('/').next()?.split_once(':')?;
-    Some(tag)
+    // The tag of a sidecar is no version of the workload.
+    Some(match position {
+        0 => phrase!("Roll back {} to {}", step.after.name(), tag),
+        _ => phrase!("Roll back {} in {} to {}", container, step.after.name(), tag),
+    })
 }
 
 fn with_operations(builder: &Builder<'_>, title: Phrase, steps: &[Step]) -> Phrase {

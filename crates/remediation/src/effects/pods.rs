@@ -103,7 +103,7 @@ impl<'a> Ending<'a> {
         if self.pods.is_empty() {
             return None;
         }
-        Some(phrase!("ends {} of {}", count(self.pods.len()), workload.label()))
+        Some(phrase!("terminates {} of {}", count(self.pods.len()), workload.label()))
     }
 
     /// Returns None if a pod keeps serving, or if none serves at present.

@@ -75,7 +75,10 @@ async fn agent_proposes_and_cannot_approve() {
     let remedy = propose(address, AGENT, json!([])).unwrap();
     assert_eq!(stored(address, &remedy)["proposedBy"], "opsdeck");
     let scale = json!([{"type": "ScaleDeployment", "params": {"replicas": 7}}]);
-    assert_fails(propose(address, "preview-viewer", scale.clone()), "the agent role");
+    assert_fails(
+        propose(address, "preview-viewer", scale.clone()),
+        "the agent or operator role",
+    );
     assert_fails(
         propose(address, AGENT, json!([{"type": "ScaleDeployment"}])),
         "actions[0].params.replicas",

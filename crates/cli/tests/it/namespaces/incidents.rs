@@ -117,7 +117,7 @@ async fn share_names_no_object_of_its_cause() {
     let mut paths = Vec::from(["/incidents", "/incidents?format=csv", "/aiinsights", "/overview"].map(String::from));
     for share in list["items"].as_array().unwrap() {
         let name = share["name"].as_str().unwrap();
-        let parts = ["members", "diagnosis", "fixes", "timeline", "notifications", "why"];
+        let parts = ["members", "diagnosis", "fixes", "notifications", "why"];
         paths.extend(parts.map(|part| format!("/incidents/{name}/{part}")));
     }
     for path in paths {

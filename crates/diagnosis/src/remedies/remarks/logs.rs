@@ -86,8 +86,9 @@ fn newest(
             let mut run = read_run(around, container, is_previous, changed, &mut baseline);
             let was_killed = container.terminated().is_some_and(|it| KILLED.contains(&it.exit_code));
             if (is_previous || !container.is_running()) && !was_killed {
-                last_words.extend(run.drain(start_of_crash(&run, errors)..).map(|it| it.wording));
-                before_crash.extend(run.iter().map(|it| it.wording));
+                let (before, last) = run.split_at(start_of_crash(&run, errors));
+                before_crash.extend(before.iter().map(|it| it.wording));
+                last_words.extend(last.iter().map(|it| it.wording));
             }
             examples.append(&mut run);
         }

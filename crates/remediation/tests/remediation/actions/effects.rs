@@ -28,7 +28,7 @@ fn with_spool(edit: impl Fn(&mut Value)) -> World {
 fn rollback_names_loss_edits_and_pods() {
     let fix = with_spool(|_| {}).prepare("RollbackDeployment", &[]);
     let edits = "takes back the change of the variable MODE and the imagePullSecrets[registry]";
-    assert_eq!(effects(&fix), [LOSS, edits, "ends 2 pods of Deployment web"]);
+    assert_eq!(effects(&fix), [LOSS, edits, "terminates 2 pods of Deployment web"]);
     assert_contains(&fix.undo, LOSS);
 }
 
@@ -64,11 +64,11 @@ fn pods_of_restored_revision_stay() {
     world.0[3] = pod("web-1-a", "ReplicaSet", "web-1", true);
     assert_eq!(
         effects(&world.prepare("RollbackDeployment", &[]))[1..],
-        ["ends 1 pod of Deployment web"]
+        ["terminates 1 pod of Deployment web"]
     );
     assert_eq!(
         effects(&stateful_set().prepare("RollbackStatefulSet", &[])),
-        ["ends 1 pod of StatefulSet db"]
+        ["terminates 1 pod of StatefulSet db"]
     );
 }
 
