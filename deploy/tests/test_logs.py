@@ -79,7 +79,7 @@ def test_follow_prints_panic_and_restart(server, tmp_path):
         wait_for(lambda: "INFO started" in path.read_text(), True)
         # The end of the container can interrupt the command.
         run("kubectl -n logs exec deployment/crash -- touch /tmp/crash || true")
-        texts = ["INFO started", "no shards", "exited with code 2"]
+        texts = ["INFO started", "no shards", "terminated with exit code 2"]
         wait_for(lambda: [path.read_text().count(text) for text in texts], [2, 1, 1])
 
 

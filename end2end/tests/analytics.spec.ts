@@ -34,7 +34,7 @@ test("reports show the numbers of the API", async ({ page, api }) => {
   await expect(section(page, "Most affected resources").locator("tbody tr")).toHaveCount(resources.length);
   await fact(page, "Summary", "Contained").getByRole("link").click();
   await expect(page).toHaveURL(/\/incidents\?.*state=Contained/);
-  await expect(page.getByRole("main")).toContainText(`${summary["containedIssues"]} incident`);
+  await expect(page.getByRole("main").locator("tbody tr")).toHaveCount(summary["containedIssues"]);
 });
 
 test("reports can be filtered by time and namespace", async ({ page, api }) => {

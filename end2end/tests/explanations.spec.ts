@@ -60,10 +60,16 @@ const panel = (page: Page) => page.getByRole("region", { name: "Explanation by a
 const press = (page: Page, name: string) => panel(page).getByRole("button", { name }).click();
 const fix = (page: Page) => page.getByRole("region", { name: "Fix", exact: true });
 
+/** The offer is with the evidence. The overview has the answer beside the fix. */
+async function explain(page: Page) {
+  await press(page, "Explain with a model");
+  await openTab(page, "Overview");
+}
+
 test("hostile answer arrives live, and stays text", async ({ page }) => {
   await using preview = await openIncident(page);
   await hydrated(page);
-  await press(page, "Explain with a model");
+  await explain(page);
   await expect(panel(page)).toContainText("Waiting for test-model.");
   await preview.respond(401);
   await expect(panel(page)).toContainText(/No answer from test-model\. .*key/);
@@ -124,7 +130,7 @@ test.describe("without JavaScript", () => {
 
   test("answer becomes a proposal, and its cost is shown", async ({ page }) => {
     await using preview = await openIncident(page);
-    await press(page, "Explain with a model");
+    await explain(page);
     await expect(panel(page)).toContainText("Waiting for test-model.");
     await preview.respond(200);
     await expect(async () => {

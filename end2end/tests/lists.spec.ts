@@ -1,5 +1,5 @@
 // Filters, order, pages and rows of lists.
-import { expect, hydrated, linkTo, open, rows, test } from "../fixtures.ts";
+import { expect, hydrated, linkTo, open, openTab, rows, test } from "../fixtures.ts";
 
 test("audit events can be filtered", async ({ page, api }) => {
   const failed = await api.list("audit?type=remediation_failed");
@@ -114,6 +114,7 @@ test("the link to a list can be copied", async ({ page, context }) => {
 test("the time zone can be switched", async ({ page }) => {
   await open(page, "/incidents");
   await rows(page).first().getByRole("link").first().click();
+  await openTab(page, "Details");
   const time = page.getByRole("main").locator(".moment time").first();
   await expect(time).toHaveText(/ UTC\+[12]$/);
   await page.locator(".who summary").click();

@@ -287,11 +287,7 @@ impl IncidentDetails {
 
     /// Returns the URL of a tab.
     fn href(&self, tab: Tab) -> String {
-        tab.href(&object_href(
-            "/incidents",
-            &self.incident.namespace,
-            &self.incident.name,
-        ))
+        tab.href(&self.incident)
     }
 
     /// Returns whether the overview also has the reasons, beside the clues.

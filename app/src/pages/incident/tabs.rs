@@ -6,11 +6,14 @@ use super::{
 };
 use crate::{
     access::has_role,
-    components::{form::bulk, notice::ErrorNotice, state_history::state_history, why::why_panel},
+    components::{form::bulk, link::object_href, notice::ErrorNotice, state_history::state_history, why::why_panel},
     tr, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, Role, incident::ALERT_CAUSE};
+use opsdeck_api::{
+    Query, Role,
+    incident::{ALERT_CAUSE, IncidentItem},
+};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Tab {
@@ -26,7 +29,7 @@ pub(super) enum Tab {
 /// Each tab with the value of the parameter `tab`, and its label.
 const TABS: [(Tab, &str, &str); 7] = [
     (Tab::Overview, "", "Overview"),
-    (Tab::Logs, "", "Logs"),
+    (Tab::Logs, "logs", "Logs"),
     (Tab::Changes, "changes", "Changes"),
     (Tab::Evidence, "evidence", "Evidence"),
     (Tab::Timeline, "timeline", "Timeline"),
@@ -40,9 +43,10 @@ impl Tab {
         found.map_or(Self::Overview, |(tab, ..)| *tab)
     }
 
-    /// `page` is the URL of the incident.
-    pub(super) fn href(self, page: &str) -> String {
-        if self == Self::Logs {
+    pub(super) fn href(self, incident: &IncidentItem) -> String {
+        let page = &object_href("/incidents", &incident.namespace, &incident.name);
+        // A shared incident has no pods of its own.
+        if self == Self::Logs && incident.shared.is_none() {
             return format!("{page}/logs");
         }
         Query::default().with("tab", TABS[self as usize].1).on(page)

@@ -126,7 +126,8 @@ async fn members_have_team_state_and_fix() {
         assert_eq!(member["owner"], if is_of_data { "data" } else { "platform" });
         assert!(member["recoveredAt"].is_null(), "{member}");
         assert_eq!(member["replicas"], json!({"ready": 0, "desired": 1}));
-        assert_eq!(member["fix"]["target"]["name"], member["resource"]["name"]);
+        let title = format!("Roll back logship in {} to 1.9", text(&member["resource"]["name"]));
+        assert_eq!(member["fix"]["title"], title);
     }
     // This fix has a remark, so it follows those that can be selected in bulk.
     let last_page = route(&preview.incident(ADMIN), "/members") + "&pageSize=3&page=2";

@@ -79,7 +79,7 @@ fn words(line: &str) -> Vec<&str> {
 
 fn of_exit_code(resource: &ResourceRef, line: &str, code: &str) -> Option<Symptom> {
     let (_, meaning, advice) = EXIT_CODES.iter().find(|(known, ..)| *known == code)?;
-    let detail = format!("A process exited with code {code}: {meaning}.");
+    let detail = format!("A process terminated with exit code {code}: {meaning}.");
     Some(symptom(Cause::ApplicationCrash, resource, line, &detail, advice))
 }
 

@@ -210,7 +210,7 @@ fn explain_container(
             .fix(fix);
     }
     let exit_code = container.terminated().map_or(0, |ended| ended.exit_code);
-    let detail = phrase!("{problem} Its container {name} exited with code {exit_code}.");
+    let detail = phrase!("{problem} Its container {name} terminated with exit code {exit_code}.");
     logs::explain(pod, container, &detail).unwrap_or_else(|| {
         let advice = match log {
             Some(_) => "Correct the error in the log, then run it again.".into(),

@@ -328,7 +328,7 @@ fn describe_end(container: &ContainerView<'_>, has_error: bool) -> Phrase {
         Some(0) if !has_error => "exits without an error".into(),
         Some(137) => "was killed (exit code 137)".into(),
         Some(139) => "crashes with a segmentation fault (exit code 139)".into(),
-        Some(code) => phrase!("exits with code {code}"),
+        Some(code) => phrase!("terminates with exit code {code}"),
         None => "does not keep running".into(),
     };
     match container.status.restart_count {

@@ -93,7 +93,11 @@ status:
     let logs = containers_to_explain(&cluster(&(yaml.clone() + &pod("exitCode: 1"))), NOW.parse().unwrap());
     assert_eq!(logs[0].pod, "report-11-x2x7p");
     for (end, cause, detail) in [
-        ("exitCode: 3, reason: Error", Cause::JobFailed, "exited with code 3"),
+        (
+            "exitCode: 3, reason: Error",
+            Cause::JobFailed,
+            "terminated with exit code 3",
+        ),
         (
             "exitCode: 137, reason: OOMKilled",
             Cause::OutOfMemory,
@@ -102,7 +106,7 @@ status:
         (
             "exitCode: 1, message: 'FATAL:  password authentication failed for user \"shop\"'",
             Cause::DatabaseAuthenticationFailed,
-            "exited with code 1",
+            "terminated with exit code 1",
         ),
     ] {
         let finding = assert_cause(&(yaml.clone() + &pod(end)), "report", cause);
@@ -269,7 +273,7 @@ status: {{phase: Failed, containerStatuses: [{{name: app, state: {{terminated: {
     };
     assert_says(
         &assert_cause(&pod("11:50:00"), "migrate", Cause::PodFailed),
-        &["exited with code 2"],
+        &["terminated with exit code 2"],
     );
     assert_healthy(&pod("08:00:00"));
 }

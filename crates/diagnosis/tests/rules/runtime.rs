@@ -24,7 +24,7 @@ fn crash_loop_is_critical() {
     assert_eq!(finding.severity, Severity::Critical);
     assert_eq!(
         finding.detail,
-        "The container app exits with code 1. It has restarted 12 times. No pod is ready."
+        "The container app terminates with exit code 1. It has restarted 12 times. No pod is ready."
     );
     let command = finding.fix.unwrap().command.unwrap().to_string();
     assert_eq!(command, "kubectl -n shop logs checkout-7d4b-x2x7p -c app --previous");

@@ -134,7 +134,7 @@ fn recorded(request: &ApiRequest, namespace: &str, log: &mut PodLog) -> Option<S
 fn describe(interruption: Interruption) -> String {
     match interruption {
         Interruption::Restart { number, exit_code } => format!(
-            "The container exited with code {exit_code}, before restart {number}. \
+            "The container terminated with exit code {exit_code}, before restart {number}. \
              Earlier lines are in the log of the previous container."
         ),
         Interruption::LostRuns => LOST_RUNS.into(),

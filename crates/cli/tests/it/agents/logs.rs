@@ -197,7 +197,7 @@ async fn incident_log_marks_restart_and_rotation() {
     };
     let app = TestApp::from_app(app, None);
     let listed = call(&app, VIEWER, "list_problems", &json!({})).await.unwrap();
-    for (previous, text) in [(false, "exited with code 3"), (true, "earlier runs")] {
+    for (previous, text) in [(false, "terminated with exit code 3"), (true, "earlier runs")] {
         let arguments = problem_of(&listed, "loyalty", json!({"container": "proxy", "previous": previous}));
         let warning = call(&app, VIEWER, "read_logs", &arguments).await.unwrap()["warning"].to_string();
         assert!(warning.contains(text) && warning.contains("rotated"), "{warning}");

@@ -96,7 +96,7 @@ async fn restart_keeps_the_panic() {
     let app = with_status(log, status).await;
     for text in [
         "no shards",
-        "exited with code 2, before restart 2",
+        "terminated with exit code 2, before restart 2",
         "runs before this time",
     ] {
         assert_each_view_has(&app, text).await;

@@ -43,7 +43,10 @@ fn check_pod(workload: &Workload<'_>, pod: &Pod) -> Option<Symptom> {
     let detail = phrase!(
         "The container {main} has ended, but the sidecar {sidecar} keeps running, so the Job {job} cannot end."
     );
-    let status = phrase!("{main} exited with code {}, {sidecar} is running", ended.exit_code);
+    let status = phrase!(
+        "{main} terminated with exit code {}, {sidecar} is running",
+        ended.exit_code
+    );
     let fix = Fix::new(phrase!(
         "Run {sidecar} as an init container with restartPolicy Always, which the kubelet stops, or leave it out of \
          Jobs. Then delete this Job."

@@ -70,7 +70,7 @@ fn mark((time, interruption): (Timestamp, Interruption)) -> Mark {
     let (kind, text) = match interruption {
         Interruption::Restart { number, exit_code } => (
             LogMarkKind::Restart,
-            format!("The container exited with code {exit_code}, before restart {number}."),
+            format!("The container terminated with exit code {exit_code}, before restart {number}."),
         ),
         Interruption::LostRuns => (LogMarkKind::LostRuns, LOST_RUNS.into()),
         Interruption::LateStart => (LogMarkKind::LateStart, LATE_START.into()),
