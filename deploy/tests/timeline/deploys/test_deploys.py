@@ -12,7 +12,7 @@ from .judge import judge
 from .on_call import OnCall
 from .table import table
 
-MIN_RIGHT_DEPLOYS = 0
+MIN_RIGHT_DEPLOYS = 6
 BASELINE = Event("before-deploys", lambda _: None, seconds=30, pause=0)
 # The proof of an approved fix must end before the next deploy, which would disturb it.
 SHORT_PROOF = "remediation.soakTime=15s"
