@@ -31,7 +31,7 @@ use opsdeck_api::{
     insight::RULES_PROVIDER,
     member::{IncidentMember, SHARE_PREFIX},
     phrase,
-    why::{NO_SETTING, WhyAnswer, WhyQuestion},
+    why::{WhyAnswer, WhyQuestion},
 };
 use opsdeck_diagnosis::{Cause, Change};
 use opsdeck_resources::{
@@ -87,8 +87,8 @@ pub fn why(share: &Issue) -> Vec<WhyAnswer> {
         },
         None => WhyQuestion::Paging.answer(&no_page().to_string(), ""),
     };
-    let part = phrase!("An incident whose cause is outside your namespaces, or common to several.");
-    vec![paging, WhyQuestion::PartOf.answer(&part, NO_SETTING)]
+    let part = phrase!("A shared incident. You see only the workloads in your namespaces.");
+    vec![paging, WhyQuestion::PartOf.answer(&part, "")]
 }
 
 pub fn no_page() -> opsdeck_api::Phrase {

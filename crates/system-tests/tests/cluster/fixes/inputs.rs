@@ -44,7 +44,7 @@ pub(super) async fn runbook_contains_incident_until_undo(case: &Case<'_>) {
         (&json!("Contained"), &json!(true))
     );
     assert_eq!(case.object("Deployment", WEB).await["spec"]["replicas"], 0);
-    let timeline = format!("/incidents/{}/{incident}", case.namespace);
+    let timeline = format!("/incidents/{}/{incident}?tab=timeline&events=all", case.namespace);
     (case.lab.servers()[0].wait_until(&timeline, |page| page.text.contains(">Contained: "))).await;
     let events = case.list("AuditEvent").await;
     assert!(

@@ -117,7 +117,7 @@ async fn other_fixes_get_link(case: &Case<'_>, slack: &Receiver) {
     assert_refused(
         slack,
         &message.click("UINES", "Approve"),
-        "operator in the namespace bank",
+        "operator role in the namespace bank",
     )
     .await;
     assert_refused(slack, &message.click("UMIRA", "Approve"), "another person").await;
