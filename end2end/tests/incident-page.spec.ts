@@ -17,7 +17,7 @@ async function withFixes(page: Page, url: string): Promise<string[]> {
   await signIn(page, KEY.operator);
   const incidents = async () => (await (await page.request.get(`${url}/api/v1/incidents?stage=FixReady&sort=need`)).json()).items;
   await expect.poll(async () => (await incidents()).length).toBeGreaterThan(2);
-  const all = (await incidents()).sort((a: any, b: any) => Number(!!a.shared) - Number(!!b.shared));
+  const all = (await incidents()).toSorted((a: any, b: any) => Number(!!a.shared) - Number(!!b.shared));
   return all.map((incident: any) => url + address("incidents", incident));
 }
 

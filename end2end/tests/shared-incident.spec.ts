@@ -13,7 +13,7 @@ const approve = (page: Page, name: string) => table(page).getByRole("button", { 
 
 /** Signs in, and opens the incident from the overview once all fixes wait. Returns its URL. */
 async function openShared(page: Page, url: string, key = KEY.admin) {
-  const list = async (path: string, key: string) => (await (await fetch(`${url}/api/v1/${path}`, { headers: { "X-API-Key": key } })).json()).items;
+  const list = async (path: string, apiKey: string) => (await (await fetch(`${url}/api/v1/${path}`, { headers: { "X-API-Key": apiKey } })).json()).items;
   for (const namespace of ["analytics", "messaging"])
     await expect.poll(() => list(`approvals?state=Pending&namespace=${namespace}`, KEY.viewer)).toHaveLength(2);
   const shared = (await list("incidents?stage=FixReady", key)).find((it: any) => it.shared);
