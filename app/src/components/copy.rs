@@ -20,10 +20,9 @@ pub(crate) fn with_code(message: &str) -> AnyView {
 /// Renders a button that copies a text. `text` runs in the browser. The button is hidden where the browser has no clipboard:
 /// without JavaScript, and on pages without HTTPS.
 pub(crate) fn copy_button(label: &'static str, text: impl Fn() -> String + 'static) -> AnyView {
-    // A navigation can dispose the owner before the button has read the new value.
-    let (has_clipboard, set_has_clipboard) = arc_signal(false);
+    let has_clipboard = RwSignal::new(false);
     let is_copied = RwSignal::new(false);
-    Effect::new(move || set_has_clipboard.set(window().is_secure_context()));
+    Effect::new(move || has_clipboard.set(window().is_secure_context()));
     view! {
         <button
             class="btn"

@@ -103,6 +103,17 @@ pub(crate) fn use_query() -> Memo<Query> {
     Memo::new(move |_| search.with(|text| Query::parse(text).without("theme").without("lang")))
 }
 
+/// Like [`use_query`], but ignores the query of the next page, which arrives before this page is
+/// disposed. A view that is rendered for it would outlive its signals.
+pub(crate) fn use_query_of(object: Memo<(String, String)>) -> Memo<Query> {
+    let (path, query) = (use_location().pathname, use_query());
+    let own_path = Memo::new(move |_| object.with(|_| path.get_untracked()));
+    Memo::new(move |last: Option<&Query>| {
+        let has_left = path.get() != own_path.get();
+        last.filter(|_| has_left).cloned().unwrap_or_else(|| query.get())
+    })
+}
+
 /// Returns the namespace and the name of the object in the current URL.
 pub(crate) fn use_object_name() -> Memo<(String, String)> {
     let params = use_params_map();

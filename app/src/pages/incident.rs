@@ -27,7 +27,7 @@ use crate::{
         diagnosis::{has_gaps, unchecked},
         fix,
         form::bulk,
-        link::{encode_segment, href, is_workload, object_href, object_path, use_object_name, use_query},
+        link::{encode_segment, href, is_workload, object_href, object_path, use_object_name, use_query_of},
         related_objects::{issue_query, load_plans},
         resource::{ApiResource, POLL_INTERVAL, quiet_transition, transition, use_api, use_api_with, use_spec},
         title::headline,
@@ -100,7 +100,8 @@ pub(crate) fn incident_logs() -> AnyView {
 }
 
 fn page(logs: Option<AnyView>) -> AnyView {
-    let (object, query, has_logs) = (use_object_name(), use_query(), logs.is_some());
+    let (object, has_logs) = (use_object_name(), logs.is_some());
+    let query = use_query_of(object);
     let tab = Memo::new(move |_| if has_logs { Tab::Logs } else { query.with(Tab::of) });
     let (position, selection) = (Memo::new(move |_| query.get().without("graph")), Selection::new());
     let (tab_title, title_view) = use_title(object.get_untracked().1);
