@@ -190,9 +190,9 @@ fn undo_promises_no_further_undo() {
 fn success_names_the_soak_time() {
     with_incident(&[], |incident| {
         let plan = approved(fix(Risk::Low), &incident);
-        for (seconds, start) in [(120, "For 2 minutes, "), (90, "For 90 seconds, ")] {
+        for (seconds, end) in [(120, "for 2 minutes."), (90, "for 90 seconds.")] {
             let text = view::proof_condition(&plan.record, SignedDuration::from_secs(seconds)).unwrap();
-            assert!(text.starts_with(start), "{text}");
+            assert!(text.ends_with(end), "{text}");
         }
     });
 }
