@@ -153,7 +153,6 @@ fn page(logs: Option<AnyView>) -> AnyView {
     let calendars: ApiResource<List<OnCall>> = use_api(|| "/oncall".into());
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
     let details = move || async move {
-        let (tab, query) = (tab.get(), position.get());
         let incident = incident.get().await?;
         is_shared.try_set_value(incident.shared.is_some() && incident.is_open());
         let mut errors = Vec::new();
@@ -164,8 +163,6 @@ fn page(logs: Option<AnyView>) -> AnyView {
         );
         insights.retain(|insight| insight.provider != RUN_PROVIDER);
         Ok(IncidentDetails {
-            tab,
-            query,
             members: loaded(tr("the workloads"), members.get().await, &mut errors),
             selection,
             deploys: deploys.get().await.unwrap_or_default(),
@@ -194,6 +191,9 @@ fn page(logs: Option<AnyView>) -> AnyView {
             audit: audit.get().await.map(|list| list.items).unwrap_or_default(),
             of_resource: of_resource.get().await.unwrap_or_default(),
             errors,
+            // Read last, because a change during one of the awaits starts no new render.
+            tab: tab.get(),
+            query: position.get(),
         })
     };
     let failure = transition(move || async move {
