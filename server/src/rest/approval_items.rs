@@ -50,7 +50,8 @@ impl ApiRequest {
         }))
     }
 
-    /// Names the open incident, or the caller's share of it, if the fix is for one of its workloads.
+    /// Names the open incident, or the caller's share of it, if the fix is for one of its
+    /// workloads.
     fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
         let Some(root) = parts::root_uid(&plan.record.incident) else {
             return;

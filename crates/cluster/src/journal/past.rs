@@ -12,8 +12,8 @@ const MAX_BLAME_LAG: SignedDuration = SignedDuration::from_mins(10);
 const DEPLOYS: &str = "deploy history";
 
 impl Journal {
-    /// Stores the failed revisions and the deploys of the last diagnosis. After a restore, first adds
-    /// the stored ones to `past`.
+    /// Stores the failed revisions and the deploys of the last diagnosis. After a restore, first
+    /// adds the stored ones to `past`.
     pub fn share_past(&self, past: &mut Arc<Past>) {
         let state = &mut *self.lock();
         if mem::take(&mut state.has_restored_past) {

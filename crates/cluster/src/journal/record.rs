@@ -68,7 +68,8 @@ pub(super) struct Record {
     pub(super) notes: Vec<Note>,
     /// The last healthy manifest, with the start of its health.
     pub(super) good: Option<(Arc<str>, Timestamp)>,
-    /// A later manifest that was healthy until the next deploy, but not for long enough to prove it.
+    /// A later manifest that was healthy until the next deploy, but not for long enough to prove
+    /// it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub(super) served: Option<(Arc<str>, Timestamp)>,
     /// Only in the record that stands for the deploys of a namespace.

@@ -1,4 +1,5 @@
-//! Checks the invariants of fixes in each second of a timeline. `developers/replay.md` numbers them.
+//! Checks the invariants of fixes in each second of a timeline. `developers/replay.md` numbers
+//! them.
 //!
 //! The judge knows the writes to the cluster, and the fixes as the API shows them.
 

@@ -55,7 +55,8 @@ impl Visibility {
         }
     }
 
-    /// Leaves out the callers who have another visibility. They see a whole incident, not its share.
+    /// Leaves out the callers who have another visibility. They see a whole incident, not its
+    /// share.
     #[must_use]
     pub fn except(self, other: &Self) -> Self {
         Self(format!("{}{EXCEPT}{}", self.0, other.0).into())

@@ -1,5 +1,5 @@
-//! The checks that every fix must pass, whether a rule, a runbook, a model, an agent or a person has
-//! proposed it.
+//! The checks that every fix must pass, whether a rule, a runbook, a model, an agent or a person
+//! has proposed it.
 //!
 //! | Check | Stops | A person can overrule it |
 //! |---|---|---|

@@ -111,7 +111,7 @@ pub enum IncidentWrite {
 pub struct IncidentTracker {
     /// Also continue the Issues of the ChatCLI operator and of people.
     pub adopts: bool,
-    /// Whether a watch is interrupted. Outdated objects can show a problem, but not its end.
+    /// True while a watch is interrupted. Outdated objects can show a problem, but not its end.
     pub is_outdated: bool,
     /// None until the time of the installation is known.
     pub old_problems: Option<OldProblems>,

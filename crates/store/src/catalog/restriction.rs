@@ -1,4 +1,5 @@
-//! Tables that contain only the rows of some namespaces, or for the whole cluster all but the shares.
+//! Tables that contain only the rows of some namespaces, or for the whole cluster all but the
+//! shares.
 
 use super::{
     project::Visible,

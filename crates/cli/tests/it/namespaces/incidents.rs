@@ -105,7 +105,8 @@ async fn imported_recording_counts_affected_objects() {
     assert_eq!([&status["problems"], &status["checked"]["deployments"]], [2, 2]);
 }
 
-/// The error of a refused workload quotes the address of the webhook, which its team can read anyway.
+/// The error of a refused workload quotes the address of the webhook, which its team can read
+/// anyway.
 #[tokio::test]
 async fn share_names_no_object_of_its_cause() {
     let (catalog, store) = load(Vec::new()).await;

@@ -132,7 +132,8 @@ fn newest(
             && !is_stack_frame(&example.line)
             && !baseline.wordings.contains(&example.wording)
     };
-    // Without an earlier start to compare, a series that ends with the start is that of its workers.
+    // Without an earlier start to compare, a series that ends with the start is that of its
+    // workers.
     let is_of_start = |example: &Example| {
         let start = container_of(example).and_then(ContainerView::started_at);
         let is_early = |start: Timestamp| example.time > start && example.time.duration_since(start) <= TIME_TOLERANCE;

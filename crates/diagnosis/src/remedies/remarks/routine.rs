@@ -128,8 +128,8 @@ impl<'s, 'r, 'a: 'r> Routine<'s, 'r, 'a> {
         })
     }
 
-    /// Schedulers and load balancers report each new pod. A warning counts as part of the start only
-    /// if the container has started after it.
+    /// Schedulers and load balancers report each new pod. A warning counts as part of the start
+    /// only if the container has started after it.
     fn is_of_start(&self, event: &Event) -> bool {
         let object = event_evidence(event).object;
         let Some((first, last)) = first_time(event).zip(event_time(event)) else {

@@ -1,7 +1,7 @@
 //! The states of a fix, and the changes between them.
 //!
-//! A fix waits after its dry run, runs once it has a clearance, and ends with a result. It can return
-//! from `Applying` until its first write. Only an undo changes a result.
+//! A fix waits after its dry run, runs once it has a clearance, and ends with a result. It can
+//! return from `Applying` until its first write. Only an undo changes a result.
 
 use super::{FixRecord, StepKind};
 use crate::fixes::{FixState, gate::Clearance};
