@@ -18,9 +18,9 @@ use tokio::time::{Instant, timeout, timeout_at};
 const LOG_LINES: usize = 200;
 /// Limits the memory for logs with very long lines.
 const MAX_LOG_BYTES: usize = 512 * 1024;
-/// Containers whose logs are read for one diagnosis.
+/// Containers whose logs are read at full length, and logs that one diagnosis reads again.
 const MAX_LOGS: usize = 50;
-/// Later diagnoses read the ends of further logs, because a shared cause can fail many workloads.
+/// Only the ends of further logs are read. A shared cause can fail many workloads.
 const MAX_KEPT_LOGS: usize = 250;
 const FURTHER_LOG_LINES: usize = 50;
 const MAX_FURTHER_LOG_BYTES: usize = 32 * 1024;
@@ -118,7 +118,11 @@ impl LogCache {
         let mut due = Vec::from_iter(containers.iter().zip(versions).enumerate());
         due.retain(|(_, (container, version))| self.logs.get(container).is_none_or(|log| log.is_outdated(version)));
         due.sort_by_key(|&(_, (container, _))| (is_known(container), self.logs.get(container).map(|log| log.read_at)));
-        due.truncate(MAX_LOGS);
+        // A failure without its log cannot join its shared cause, and would page by itself.
+        let new = due
+            .iter()
+            .filter(|(_, (container, _))| !self.logs.contains_key(container));
+        due.truncate(new.count().max(MAX_LOGS));
         let (started, mut running, mut read) = (Instant::now(), FuturesUnordered::new(), Vec::new());
         for (rank, (container, pod_version)) in due {
             if running.len() == PARALLEL_LOGS {
@@ -306,6 +310,24 @@ mod tests {
             );
             cache.logs.insert(container.clone(), log("", ""));
         }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn only_first_reads_exceed_the_limit() {
+        let server = tower::service_fn(|_: Request<Body>| async {
+            http::Response::builder().body(Body::from(b"panic".to_vec()))
+        });
+        let containers: Vec<_> = (0..MAX_KEPT_LOGS)
+            .map(|number| ContainerRef::new("shop", &number.to_string(), "app"))
+            .collect();
+        let mut cache = LogCache::new(Client::new(server, "shop"));
+        let first = cache.read_due(&containers, vec![None; MAX_KEPT_LOGS]).await;
+        assert_eq!(first.len(), MAX_KEPT_LOGS);
+
+        cache.logs.extend(first);
+        tokio::time::sleep(LOG_REFRESH_INTERVAL).await;
+        let second = cache.read_due(&containers, vec![None; MAX_KEPT_LOGS]).await;
+        assert_eq!(second.len(), MAX_LOGS);
     }
 
     #[tokio::test(start_paused = true)]

@@ -24,7 +24,7 @@ pages:
       | Further lines of a stack trace | {crates/domain/src/views/workloads/logs/excerpt.rs::MAX_FURTHER_LINES}. **Download** has more. |
       | Time for a search | {server/src/rest/routes/workloads/logs/live.rs::SEARCH_TIMEOUT}. Choose a later start, or fewer pods. |
       | Simultaneous reads in one namespace | {server/src/http/load_limits.rs::MAX_LOG_READS_PER_NAMESPACE}. Others wait for {server/src/http/load_limits.rs::LOG_WAIT_TIMEOUT}, and then get 429. |
-      | Failing containers whose logs one diagnosis reads | {crates/cluster/src/logs.rs::MAX_LOGS}. Select a namespace with `-n`. |
+      | Failing containers whose logs one diagnosis reads | {crates/cluster/src/logs.rs::MAX_KEPT_LOGS}. Select a namespace with `-n`. |
       | Time for a kubelet to return such a log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
       | Patterns of a log | {crates/diagnosis/src/logs/grouping.rs::MAX_PATTERNS} |
