@@ -1,5 +1,7 @@
 //! Client of the REST API: in process on the server, with `fetch` in the browser.
 
+mod typed;
+
 use crate::{Language, Session, shell::PageContext, tr, tr_format};
 use gloo_net::http::{Request, Response};
 use leptos::prelude::*;
@@ -273,7 +275,7 @@ fn parse_value(text: &str) -> Result<Value, ApiError> {
 
 /// Converts a response of the API to its type.
 pub(crate) fn convert<T: DeserializeOwned>(response: &Value) -> Result<T, ApiError> {
-    T::deserialize(response).map_err(|_| invalid_response())
+    typed::read(response).ok_or_else(invalid_response)
 }
 
 fn invalid_response() -> ApiError {

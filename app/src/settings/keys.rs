@@ -8,6 +8,7 @@ use super::{
 use crate::{
     PageContext,
     access::limit,
+    client::convert,
     components::{
         copy::Command,
         time::{DAY, format_age, format_utc, parse_time},
@@ -56,7 +57,7 @@ fn result() -> Option<AnyView> {
     if !submission.path.strip_prefix(KEYS_PATH)?.is_empty() {
         return Some(view! { <p class="notice" role="status">{tr("The key is revoked.")}</p> });
     }
-    let new: NewKey = serde_json::from_value(submission.results.into_iter().next()?).ok()?;
+    let new: NewKey = convert(submission.results.first()?).ok()?;
     let curl = format!(r#"curl -H "X-API-Key: $KEY" {}"#, public_url("/api/v1/incidents"));
     let (advice, command) = match new.managed_in.zip(new.entry) {
         Some((place, entry)) => (
