@@ -14,8 +14,8 @@
   unless: ["backofflimitexceeded", "requestlimitexceeded", "sizelimitexceeded", "ratelimitexceeded"]
   kind: general
   advice: >-
-    A quota is used up. Free what it counts, or have its owner raise it. A retry helps only if the
-    quota is one per period of time.
+    A quota is exhausted. Free up resources, or ask the quota's owner to raise it. Retrying helps
+    only if the quota resets periodically.
   pt-BR:
     advice: >-
       Uma cota se esgotou. Libere o que ela contabiliza ou peça ao responsável que a aumente.
@@ -46,7 +46,9 @@
     - "http 429"
   unless: ["must be"]
   kind: general
-  advice: A server limits the requests. Send fewer, retry with a back-off, or raise the quota there.
+  advice: >-
+    Requests are being rate-limited. Send fewer, retry with back-off, or raise the quota on the
+    server.
   pt-BR:
     advice: >-
       Um servidor limita as requisições. Envie menos, repita com intervalos crescentes ou aumente a
@@ -85,8 +87,8 @@
     - "status code 413"
   kind: general
   advice: >-
-    Something exceeds a size limit. Split it or send smaller batches, or raise the limit at the
-    receiver and at each proxy on the way.
+    A size limit is exceeded. Split the payload or send smaller batches, or raise the limit on the
+    receiver and on each proxy in between.
   pt-BR:
     advice: >-
       Algo excede um limite de tamanho. Divida-o ou envie lotes menores, ou aumente o limite no
@@ -117,8 +119,8 @@
     - "could not read username"
   kind: general
   advice: >-
-    It has no credential for a server. Put the token, key or password into a Secret, and pass it
-    under the name that the program reads.
+    The client has no credentials for a server. Put the token, key or password into a Secret, and
+    pass it under the name that the program reads.
   pt-BR:
     advice: >-
       Ele não tem credencial para um servidor. Coloque o token, a chave ou a senha em um Secret e
@@ -161,8 +163,8 @@
   unless: ["unauthorizedaccessexception"]
   kind: general
   advice: >-
-    A server refuses the credentials. Renew or correct the token, key or password in its Secret, and
-    restart the pods.
+    A server is rejecting the credentials. Renew or correct the token, key or password in the
+    Secret, and restart the pods.
   pt-BR:
     advice: >-
       Um servidor recusa as credenciais. Renove ou corrija o token, a chave ou a senha no Secret e
@@ -212,8 +214,8 @@
   unless: ["java.nio.file", ": forbidden: ", "violates podsecurity", "exceeded quota"]
   kind: general
   advice: >-
-    The caller lacks a permission. Check as which user or role it acts, and grant that one the
-    action that the error names.
+    The caller lacks a permission. Check which user or role it runs as, and grant that identity the
+    action named in the error.
   pt-BR:
     advice: >-
       Falta uma permissão a quem faz a chamada. Verifique com qual usuário ou função ele atua e
@@ -246,8 +248,8 @@
     - "protocol version not supported"
   kind: general
   advice: >-
-    The two sides do not agree on TLS. Check that each has a valid certificate whose issuer the
-    other trusts, and that they share a version and a cipher.
+    The TLS handshake is failing. Check that each side has a valid certificate from an issuer that
+    the other trusts, and that both support a common TLS version and cipher.
   pt-BR:
     advice: >-
       Os dois lados não chegam a um acordo sobre o TLS. Verifique se cada um tem um certificado
@@ -273,8 +275,8 @@
     - "database is not up to date"
   kind: general
   advice: >-
-    The schema of the database is older than the program. Run the migrations of this version before
-    it starts.
+    The database schema is older than the application expects. Run this version's migrations before
+    the application starts.
   pt-BR:
     advice: >-
       O esquema do banco de dados é mais antigo que o programa. Execute as migrações desta versão
@@ -296,8 +298,8 @@
     - "not-null constraint"
   kind: general
   advice: >-
-    The data violates a constraint of the database. Find the rows that the error names, and check
-    whether the same work runs twice or a migration has changed the constraint.
+    The data violates a database constraint. Find the rows named in the error, and check whether the
+    same work is running twice or a migration has changed the constraint.
   pt-BR:
     advice: >-
       Os dados violam uma restrição do banco de dados. Encontre as linhas citadas no erro e
@@ -322,8 +324,8 @@
     - "already locked"
   kind: general
   advice: >-
-    Another process holds a lock that it needs. Find the holder, and let it finish or end it. Remove
-    the lock only if its holder is gone.
+    Another process holds a lock that the application needs. Find the holder, and let it finish or
+    terminate it. Remove the lock only if its holder is gone.
   pt-BR:
     advice: >-
       Outro processo mantém um bloqueio de que ele precisa. Encontre esse processo e deixe-o
@@ -352,8 +354,8 @@
     - "no primary"
   kind: general
   advice: >-
-    The members have no leader or no quorum. Start the missing ones, and check that all reach their
-    peers. Do not restart those that still run.
+    The members have no leader or no quorum. Start the missing members, and check that all can reach
+    their peers. Do not restart members that are still running.
   pt-BR:
     advice: >-
       Os membros estão sem líder ou sem quórum. Inicie os que faltam e verifique se todos alcançam
@@ -373,8 +375,8 @@
   any: ["statement timeout", "slow query", "maximum statement execution time", "maxtimemsexpired"]
   kind: general
   advice: >-
-    A query is too slow. Read its plan, look for a missing index, and check the load and the locks
-    of the database.
+    A query is too slow. Check the query plan, look for a missing index, and check the database's
+    load and locks.
   pt-BR:
     advice: >-
       Uma consulta está lenta demais. Leia o plano dela, procure um índice ausente e verifique a
@@ -394,8 +396,8 @@
     - "operator does not exist"
   kind: general
   advice: >-
-    The database rejects a statement. Correct the query or migration at the place that the error
-    names, and check that it fits the version of the database.
+    The database is rejecting a statement. Correct the query or migration at the position given in
+    the error, and check that the database version supports it.
   pt-BR:
     advice: >-
       O banco de dados rejeita uma instrução. Corrija a consulta ou a migração no ponto citado no
@@ -461,8 +463,8 @@
     - "unexpected character ('<'"
   kind: general
   advice: >-
-    It gets an HTML page in place of JSON, often the error or login page of a proxy. Request the
-    same URL by hand, and read the page.
+    The client is getting an HTML page instead of JSON, often a proxy's error or login page. Request
+    the same URL by hand, and read the page.
   pt-BR:
     advice: >-
       Ele recebe uma página HTML em vez de JSON, muitas vezes a página de erro ou de login de um
@@ -487,8 +489,8 @@
     - "illegal base64"
   kind: general
   advice: >-
-    It cannot parse a text. Check the file, value or message that the error names for its syntax,
-    its indentation and placeholders that were not filled in.
+    The application cannot parse its input. Check the file, value or message named in the error for
+    syntax errors, wrong indentation and unfilled placeholders.
   pt-BR:
     advice: >-
       Ele não consegue interpretar um texto. No arquivo, no valor ou na mensagem citados no erro,
@@ -509,7 +511,8 @@
   any: ["command not found", "executable file not found", "cannot run program"]
   kind: general
   advice: >-
-    The image lacks a program that is called. Add it to the image, or correct its name or PATH.
+    The image lacks a program that the container tries to run. Add it to the image, or correct its
+    name or PATH.
   pt-BR:
     advice: >-
       Falta na imagem um programa que é chamado. Adicione-o à imagem ou corrija seu nome ou o PATH.
@@ -523,7 +526,8 @@
   with: [": not found", "enoent"]
   kind: general
   advice: >-
-    The image lacks a program that is called. Add it to the image, or correct its name or PATH.
+    The image lacks a program that the container tries to run. Add it to the image, or correct its
+    name or PATH.
   pt-BR:
     advice: >-
       Falta na imagem um programa que é chamado. Adicione-o à imagem ou corrija seu nome ou o PATH.
@@ -563,7 +567,7 @@
   unless: ["index.*", "secret", "configmap", "404"]
   kind: general
   advice: >-
-    The queue, topic, bucket or index that the error names does not exist. Create it, or correct its
+    The queue, topic, bucket or index named in the error does not exist. Create it, or correct its
     name, account and region in the configuration.
   pt-BR:
     advice: >-
@@ -617,8 +621,8 @@
     - "code = unimplemented"
   kind: general
   advice: >-
-    The server answers, but does not know what is requested. Compare the URL and its path with what
-    this version of the server offers.
+    The server responds, but does not know the requested path. Compare the URL with the endpoints
+    that this server version offers.
   pt-BR:
     advice: >-
       O servidor responde, mas não conhece o que foi solicitado. Compare a URL e seu caminho com o
@@ -635,8 +639,7 @@
   any: ["500 internal server error", "500 server error", "status code 500"]
   kind: general
   advice: >-
-    A request ends with an internal error of its server. Read the log of that server at the same
-    time.
+    A request is failing with an internal server error. Read that server's log for the same time.
   pt-BR:
     advice: >-
       Uma requisição termina com um erro interno do servidor. Leia o log desse servidor no mesmo
@@ -659,8 +662,8 @@
     - "minimum required version"
   kind: general
   advice: >-
-    The versions of two components do not fit. Find out which one has changed last, and upgrade the
-    other or return to the earlier version.
+    Two components have incompatible versions. Find out which one changed last, then roll it back or
+    upgrade the other.
   pt-BR:
     advice: >-
       As versões de dois componentes são incompatíveis. Descubra qual mudou por último e atualize o
@@ -680,7 +683,7 @@
   any: ["corrupt*", "checksum mismatch", "crc mismatch", "invalid magic", "bad magic"]
   kind: general
   advice: >-
-    Data is damaged or incomplete. Keep a copy of it, then fetch or build it again, or restore a
+    Data is corrupt or incomplete. Keep a copy, then download or rebuild the data, or restore a
     backup.
   pt-BR:
     advice: >-
@@ -697,8 +700,8 @@
   any: ["input/output error", "stale file handle", "transport endpoint is not connected"]
   kind: general
   advice: >-
-    The storage behind a mount fails. Check the volume, its driver and the kernel log of the node,
-    then delete the pod to mount the volume again.
+    The storage behind a mount is failing. Check the volume, its driver and the node's kernel log,
+    then delete the pod to remount the volume.
   pt-BR:
     advice: >-
       O armazenamento por trás de uma montagem falha. Verifique o volume, seu driver e o log do
@@ -713,8 +716,8 @@
   unless: ["outofmemoryerror"]
   kind: general
   advice: >-
-    The program or the server that it calls has too little memory. Raise the memory setting of the
-    one that reports it, or let it hold less at once.
+    The application or a server that it calls is low on memory. Raise the memory setting of
+    whichever reports the error, or reduce how much data it holds at once.
   pt-BR:
     advice: >-
       O programa ou o servidor que ele chama tem pouca memória. Aumente a configuração de memória de
@@ -737,8 +740,8 @@
   unless: ["buffer overflow detected"]
   kind: general
   advice: >-
-    Work arrives faster than it is done, so a backlog grows. Check the consumer or the receiver
-    first. A larger buffer only gains time.
+    Work is arriving faster than it is processed, so a backlog is growing. Check the consumer or the
+    receiver first. A larger buffer only buys time.
   pt-BR:
     advice: >-
       O trabalho chega mais rápido do que é concluído, e por isso se acumula. Verifique primeiro o
@@ -756,7 +759,9 @@
   any: ["license", "licence"]
   with: ["expired", "invalid", "not found"]
   kind: general
-  advice: The license is missing, invalid or expired. Put a valid one where the program reads it.
+  advice: >-
+    The license is missing, invalid or expired. Install a valid license where the program expects
+    it.
   pt-BR:
     advice: >-
       A licença está ausente, é inválida ou expirou. Coloque uma licença válida onde o programa a
@@ -770,8 +775,7 @@
   any: ["field is immutable", "updates to statefulset spec", "is immutable after creation"]
   kind: general
   advice: >-
-    The field cannot change on an existing object. Restore its value, or create the object again
-    after saving its data.
+    The field is immutable. Restore its value, or back up the object's data and recreate the object.
   pt-BR:
     advice: >-
       O campo não pode ser alterado em um objeto existente. Restaure o valor ou crie o objeto
@@ -795,7 +799,7 @@
     - "must specify a region"
   kind: general
   advice: >-
-    A required setting has no value. Add the one that the error names, and check its spelling and
+    A required setting has no value. Add the setting named in the error, and check its spelling and
     whether this version has renamed it.
   pt-BR:
     advice: >-
@@ -838,8 +842,8 @@
     - "optionsvalidationexception"
   kind: general
   advice: >-
-    Correct the setting that the error names. Its value and syntax must fit the version of the
-    image.
+    Correct the setting named in the error. Its value and syntax must be valid for this image
+    version.
   pt-BR:
     advice: >-
       Corrija a configuração citada no erro. O valor e a sintaxe devem ser compatíveis com a versão
@@ -882,8 +886,9 @@
     - "on a `none` value"
   kind: general
   advice: >-
-    The program uses a value that is missing, which is a bug. The first frame of its own code in the
-    stack trace shows which. Check whether a setting should provide it, or use a version with a fix.
+    The program is using a null or missing value, which is a bug. The first application frame in the
+    stack trace shows where. Check whether a setting should provide the value, or use a version with
+    a fix.
   pt-BR:
     advice: >-
       O programa usa um valor ausente, o que é um bug. O primeiro quadro do próprio código no
@@ -914,8 +919,8 @@
   unless: ["health check", "healthcheck", "readiness", "liveness"]
   kind: general
   advice: >-
-    An assertion of the program fails, which is a bug or damaged state. Search its issue tracker for
-    the condition, and use a version with a fix.
+    An assertion is failing, which points to a bug or corrupt state. Search the program's issue
+    tracker for the assertion, and use a version with a fix.
   pt-BR:
     advice: >-
       Uma asserção do programa falha, o que indica um bug ou um estado corrompido. Procure a
@@ -933,8 +938,8 @@
   any: ["segmentation fault", "sigsegv", "double free", "stack smashing"]
   kind: general
   advice: >-
-    The program accesses invalid memory, which is a bug in it or in a native library. Use another
-    version, and check that its libraries were built for this base image.
+    The program is accessing invalid memory, which is a bug in its code or in a native library. Use
+    another version, and check that its libraries were built for this base image.
   pt-BR:
     advice: >-
       O programa acessa memória inválida, o que é um bug nele ou em uma biblioteca nativa. Use outra
@@ -967,8 +972,8 @@
     - "referenceerror"
   kind: general
   advice: >-
-    This is a bug in the program. The first frame of its own code in the stack trace shows where.
-    Find the input that triggers it, or use a version with a fix.
+    This is a bug in the program. The first application frame in the stack trace shows where. Find
+    the input that triggers the bug, or use a version with a fix.
   pt-BR:
     advice: >-
       Isto é um bug do programa. O primeiro quadro do próprio código no rastreamento de pilha mostra

@@ -7,7 +7,7 @@
   when: databasePort
   cause: DatabaseUnreachable
   reason: It cannot connect to its database.
-  advice: Check that the database runs, and its address in the configuration.
+  advice: Check that the database is running, and that its address in the configuration is correct.
   adviser: database
   pt-BR:
     reason: Ele não consegue se conectar ao banco de dados.
@@ -45,7 +45,7 @@
   any: ["server misbehaving", "*servfail", "eai_again", "could not be resolved (110", "could not be resolved (2:"]
   kind: connection
   fault: unansweredLookup
-  advice: The DNS gives no answer. Check the pods of the cluster DNS and their upstream servers.
+  advice: DNS is not responding. Check the pods of the cluster DNS and their upstream servers.
   pt-BR:
     advice: O DNS não responde. Verifique os pods do DNS do cluster e seus servidores upstream.
   matches:
@@ -62,8 +62,8 @@
   kind: connection
   fault: refused
   advice: >-
-    Nothing listens at the address in the error. Check that this server is running, and that host
-    and port in the configuration are its own.
+    Nothing is listening at the address in the error. Check that the server is running, and that the
+    configured host and port are correct.
   pt-BR:
     advice: >-
       Nada escuta no endereço citado no erro. Verifique se esse servidor está em execução e se o
@@ -86,8 +86,8 @@
   kind: connection
   fault: refused
   advice: >-
-    Nothing listens at the address in the error. Check that this server is running, and that host
-    and port in the configuration are its own.
+    Nothing is listening at the address in the error. Check that the server is running, and that the
+    configured host and port are correct.
   pt-BR:
     advice: >-
       Nada escuta no endereço citado no erro. Verifique se esse servidor está em execução e se o
@@ -110,8 +110,8 @@
   kind: connection
   fault: unreachable
   advice: >-
-    The network has no way to the address in the error. Check that the address is still in use, then
-    the routes and firewalls on the way.
+    There is no route to the address in the error. Check that the address is still in use, then
+    check the routes and firewalls in between.
   pt-BR:
     advice: >-
       A rede não tem caminho até o endereço citado no erro. Verifique se o endereço ainda está em
@@ -141,8 +141,8 @@
   kind: connection
   fault: connectTimeout
   advice: >-
-    The server gives no answer before the timeout. Check its host name and port, that it is running,
-    and the network policies and firewalls on the way.
+    The connection is timing out. Check the server's host name and port, that it is running, and the
+    network policies and firewalls in between.
   pt-BR:
     advice: >-
       O servidor não responde antes do tempo limite. Verifique o nome do host e a porta, se ele está
@@ -179,8 +179,8 @@
   kind: connection
   fault: responseTimeout
   advice: >-
-    A server that it calls does not answer in time. Check the load and the log of that server. Raise
-    the timeout only if the call is slow by design.
+    An upstream server is not responding in time. Check that server's load and log. Raise the
+    timeout only if the call is slow by design.
   pt-BR:
     advice: >-
       Um servidor que ele chama não responde a tempo. Verifique a carga e o log desse servidor. Só
@@ -239,8 +239,8 @@
   kind: connection
   fault: lost
   advice: >-
-    The other side has closed the connection. Check whether that server has restarted, whether both
-    sides agree on TLS, and whether an idle timeout on the way is shorter than that of the client.
+    The peer has closed the connection. Check whether that server has restarted, whether both sides
+    agree on TLS, and whether a proxy in between has a shorter idle timeout than the client.
   pt-BR:
     advice: >-
       O outro lado fechou a conexão. Verifique se esse servidor reiniciou, se os dois lados
@@ -284,9 +284,7 @@
     - "no response"
   kind: connection
   fault: unavailable
-  advice: >-
-    A server that it calls is unavailable. Check that the pods of that server are ready, and read
-    their log.
+  advice: An upstream server is unavailable. Check that its pods are ready, and read their logs.
   pt-BR:
     advice: >-
       Um servidor que ele chama está indisponível. Verifique se os pods desse servidor estão prontos
@@ -314,7 +312,7 @@
   kind: connection
   fault: timeout
   advice: >-
-    A wait has reached its timeout. Find out what it waits for, and check that first. Raise the
+    An operation has timed out. Find out what it was waiting for, and check that first. Raise the
     timeout only if the work is slow by design.
   pt-BR:
     advice: >-
@@ -350,8 +348,8 @@
   kind: connection
   fault: failed
   advice: >-
-    It cannot connect to a server. Check that this server is running, its address in the
-    configuration, and the network policies on the way.
+    The client cannot connect to a server. Check that the server is running, that its configured
+    address is correct, and that network policies allow the traffic.
   pt-BR:
     advice: >-
       Ele não consegue se conectar a um servidor. Verifique se esse servidor está em execução, seu

@@ -5,7 +5,9 @@
   any: ["no pg_hba.conf entry", "pg_hba.conf rejects"]
   cause: DatabaseAuthenticationFailed
   reason: The database has no rule that admits this client.
-  advice: Turn on TLS in the client if the error says "no encryption". Otherwise extend pg_hba.conf.
+  advice: >-
+    Turn on TLS in the client if the error says "no encryption". Otherwise add an entry for the
+    client to pg_hba.conf.
   pt-BR:
     reason: O banco de dados não tem regra que admita este cliente.
     advice: >-
@@ -69,7 +71,7 @@
     - "connection pool has been exhausted"
   cause: DatabaseConnectionsExhausted
   reason: Its connection pool has no free connection.
-  advice: Look for slow queries and connections that are not returned, or enlarge the pool.
+  advice: Look for slow queries and leaked connections, or increase the pool size.
   pt-BR:
     reason: Seu pool de conexões não tem conexão livre.
     advice: Procure consultas lentas e conexões não devolvidas ou aumente o pool.
@@ -95,7 +97,7 @@
   blames: database
   reason: The database has no free connection.
   advice: >-
-    Close idle connections, shrink the pools of the clients, or raise the limit of the database.
+    Close idle connections, shrink the clients' pools, or raise the database's connection limit.
   pt-BR:
     reason: O banco de dados não tem conexão livre.
     advice: >-
@@ -128,7 +130,9 @@
   cause: DatabaseReadOnly
   blames: database
   reason: The database refuses to write, because it cannot save its data.
-  advice: Check the free space and the permissions of its data directory. Its log names the error.
+  advice: >-
+    Check the free space and the permissions of the Redis data directory. The Redis log names the
+    error.
   pt-BR:
     reason: O banco de dados recusa gravações, porque não consegue salvar seus dados.
     advice: >-
@@ -141,7 +145,7 @@
   cause: DatabaseReadOnly
   blames: database
   reason: The database refuses to write, because too few of its replicas are connected.
-  advice: Restore its replicas, or lower min-replicas-to-write.
+  advice: Restore the Redis replicas, or lower min-replicas-to-write.
   pt-BR:
     reason: O banco de dados recusa gravações, porque há poucas réplicas conectadas.
     advice: Restaure as réplicas ou reduza min-replicas-to-write.
@@ -198,7 +202,9 @@
   unless: ['relation "', 'column "']
   cause: DatabaseUnreachable
   reason: The server answers, but lacks the database or the user.
-  advice: Correct the name, or create it. Images of databases do that only on an empty volume.
+  advice: >-
+    Correct the database name, or create the database. Database images create it only on an empty
+    volume.
   pt-BR:
     reason: O servidor responde, mas não tem o banco de dados ou o usuário.
     advice: >-
@@ -217,7 +223,7 @@
   with: ["connection to server at", "could not connect to server", "failed to connect to `"]
   cause: DatabaseUnreachable
   reason: The server answers, but accepts no connections while it starts, stops or recovers.
-  advice: Read the log of the database.
+  advice: Read the database's log.
   pt-BR:
     reason: O servidor responde, mas não aceita conexões enquanto inicia, encerra ou se recupera.
     advice: Leia o log do banco de dados.
@@ -249,7 +255,7 @@
   unless: ["does not support ssl", "ssl is not enabled", "scram authentication requires"]
   cause: DatabaseUnreachable
   reason: It cannot connect to its database.
-  advice: Check that the database runs, and its address in the configuration.
+  advice: Check that the database is running, and that its address in the configuration is correct.
   adviser: database
   pt-BR:
     reason: Ele não consegue se conectar ao banco de dados.
@@ -290,8 +296,8 @@
 - id: data-of-other-major-version
   any: ["database files are incompatible with server"]
   advice: >-
-    Return to the major version of the database that wrote the data, or upgrade the data first. That
-    takes pg_upgrade, or a dump and a restore.
+    Roll back to the major version of the database that wrote the data, or upgrade the data first
+    with pg_upgrade or a dump and restore.
   pt-BR:
     advice: >-
       Volte à versão principal do banco de dados que gravou os dados ou atualize os dados antes.
@@ -368,7 +374,7 @@
     - "command denied to user"
     - "ora-01031"
     - "noperm"
-  advice: Grant the database user this right, or make it the owner of the database or schema.
+  advice: Grant the database user this privilege, or make it the owner of the database or schema.
   pt-BR:
     advice: >-
       Conceda essa permissão ao usuário do banco de dados ou torne-o dono do banco ou do esquema.
@@ -386,8 +392,8 @@
 - id: search-disk-watermark
   any: ["flood-stage watermark", "flood stage disk watermark"]
   advice: >-
-    Free or enlarge the volume of Elasticsearch or OpenSearch. It blocks writes above its disk
-    watermark.
+    Free up space on the Elasticsearch or OpenSearch volume, or expand it. Writes are blocked above
+    the disk watermark.
   pt-BR:
     advice: >-
       Libere espaço no volume do Elasticsearch ou do OpenSearch, ou aumente-o. As gravações são
@@ -421,8 +427,7 @@
 
 - id: broker-login-refused
   any: ["saslauthenticationexception"]
-  advice: >-
-    The client and the broker disagree on the login. Correct the SASL user, password and mechanism.
+  advice: The broker is rejecting the client's login. Correct the SASL user, password and mechanism.
   pt-BR:
     advice: >-
       O cliente e o broker divergem quanto ao login. Corrija o usuário, a senha e o mecanismo SASL.
@@ -436,8 +441,8 @@
     - "scram authentication requires"
     - "authentication type 10"
   advice: >-
-    The client is too old for the authentication method of the database. Upgrade its driver, or
-    change the method of the user.
+    The client is too old for the database's authentication method. Upgrade its driver, or change
+    the user's authentication method.
   pt-BR:
     advice: >-
       O cliente é antigo demais para o método de autenticação do banco de dados. Atualize o driver
@@ -472,8 +477,8 @@
 - id: queue-arguments-differ
   any: ["inequivalent arg"]
   advice: >-
-    The queue or exchange exists with other arguments. Declare it with those, or migrate its
-    messages to a new one.
+    The queue or exchange already exists with different arguments. Declare it with the existing
+    arguments, or migrate its messages to a new one.
   pt-BR:
     advice: >-
       A fila ou a exchange existe com outros argumentos. Declare-a com eles ou migre suas mensagens
@@ -515,8 +520,8 @@
     - "cluster-manager not discovered"
     - "default discovery settings are unsuitable"
   advice: >-
-    The nodes have no quorum. Start the missing ones, and check discovery.seed_hosts and
-    cluster.initial_master_nodes. One node alone needs discovery.type: single-node.
+    The nodes have no quorum. Start the missing nodes, and check discovery.seed_hosts and
+    cluster.initial_master_nodes. A single node needs discovery.type: single-node.
   pt-BR:
     advice: >-
       Os nós não têm quórum. Inicie os que faltam e verifique discovery.seed_hosts e
@@ -528,7 +533,7 @@
 
 - id: dump-client-too-old
   any: ["; pg_dump version: ", "server version mismatch"]
-  advice: Use a client whose major version is at least that of the server.
+  advice: Use a client with the same major version as the server, or a newer one.
   pt-BR:
     advice: Use um cliente com versão principal pelo menos igual à do servidor.
   matches:

@@ -14,8 +14,8 @@
 - id: api-not-served
   any: ["the server could not find the requested resource"]
   advice: >-
-    The API server does not have this API. Install the CustomResourceDefinition or add-on that
-    serves it, or use a version of the application that fits the release of Kubernetes.
+    The API server does not serve this API. Install the CustomResourceDefinition or add-on that
+    provides it, or use an application version that supports this Kubernetes release.
   pt-BR:
     advice: >-
       O servidor de API não tem essa API. Instale a CustomResourceDefinition ou o complemento que a
@@ -26,8 +26,8 @@
 - id: iptables-denied
   any: ["unable to initialize table", "can't initialize iptables table"]
   advice: >-
-    Give the container the capability NET_ADMIN, and load the kernel modules of iptables on the
-    node. With a service mesh, its CNI plugin can replace this container.
+    Give the container the NET_ADMIN capability, and load the iptables kernel modules on the node.
+    With a service mesh, its CNI plugin can replace this container.
   adviser: iptables
   pt-BR:
     advice: >-
@@ -51,8 +51,8 @@
 - id: lease-lost
   any: ["leader election lost", "leaderelection lost", "failed to renew lease"]
   advice: >-
-    The application cannot renew its Lease in time. Check the latency of the API server and the CPU
-    limit of the container, or lengthen the lease.
+    The application cannot renew its Lease in time. Check the API server's latency and the
+    container's CPU limit, or increase the lease duration.
   pt-BR:
     advice: >-
       A aplicação não consegue renovar seu Lease a tempo. Verifique a latência do servidor de API e
@@ -65,8 +65,8 @@
 - id: service-link-disturbs
   any: ["port is deprecated. please use"]
   advice: >-
-    The kubelet sets variables for each Service of the namespace, which disturb the application. Set
-    enableServiceLinks: false in the pod template.
+    The kubelet sets environment variables for each Service in the namespace, and they conflict with
+    the application's settings. Set enableServiceLinks: false in the pod template.
   pt-BR:
     advice: >-
       O kubelet define variáveis para cada Service do namespace, e elas interferem na aplicação.
@@ -79,7 +79,7 @@
     - "serviceaccount/token: no such file"
     - "try setting kubernetes_master"
     - "service token file does not exist"
-  advice: The pod has no token of its service account. Set automountServiceAccountToken to true.
+  advice: The pod has no service account token. Set automountServiceAccountToken to true.
   adviser: token
   pt-BR:
     advice: >-
@@ -103,9 +103,7 @@
 
 - id: flannel-range-differs
   any: ["flannel net config doesn't contain"]
-  advice: >-
-    Make the pod network of the cluster and the Network in the configuration of Flannel the same
-    range.
+  advice: Set Network in the Flannel configuration to the same range as the cluster's pod network.
   pt-BR:
     advice: Use a mesma faixa na rede de pods do cluster e em Network na configuração do Flannel.
   matches:
@@ -121,8 +119,7 @@
 
 - id: etcd-quota-reached
   any: ["mvcc: database space exceeded"]
-  advice: >-
-    The database of etcd has reached its quota. Compact and defragment it, then disarm the alarm.
+  advice: The etcd database has reached its quota. Compact and defragment it, then disarm the alarm.
   pt-BR:
     advice: >-
       O banco de dados do etcd atingiu sua cota. Compacte-o, desfragmente-o e depois desarme o
@@ -133,8 +130,8 @@
 - id: docker-socket-missing
   any: ["docker.sock"]
   advice: >-
-    Most nodes run containerd and have no Docker socket. Use the socket of their runtime, or build
-    with BuildKit or a Docker sidecar.
+    Most nodes run containerd and have no Docker socket. Use the container runtime's socket, or
+    build with BuildKit or a Docker sidecar.
   pt-BR:
     advice: >-
       A maioria dos nós usa containerd e não tem o socket do Docker. Use o socket do runtime deles,
@@ -144,7 +141,7 @@
 
 - id: network-change-denied
   any: ["rtnetlink answers: operation not permitted"]
-  advice: Give the container the capability NET_ADMIN, and run it as root.
+  advice: Give the container the NET_ADMIN capability, and run it as root.
   pt-BR:
     advice: Dê ao contêiner a capability NET_ADMIN e execute-o como root.
   matches:
@@ -152,7 +149,9 @@
 
 - id: variable-not-text
   any: ["string field contains invalid utf-8"]
-  advice: A variable has binary data. Store text in its Secret, or mount the value as a file.
+  advice: >-
+    An environment variable contains binary data. Store text in its Secret, or mount the value as a
+    file.
   pt-BR:
     advice: Uma variável tem dados binários. Armazene texto no Secret ou monte o valor como arquivo.
   matches:

@@ -90,8 +90,8 @@
   any: ["upstream sent too big header"]
   kind: proxy
   advice: >-
-    The response headers exceed the buffer of the proxy. Raise proxy_buffer_size, for example to
-    16k. An Ingress has the annotation nginx.ingress.kubernetes.io/proxy-buffer-size for that.
+    The response headers exceed the proxy's buffer. Raise proxy_buffer_size, for example to 16k. On
+    an Ingress, set the annotation nginx.ingress.kubernetes.io/proxy-buffer-size.
   pt-BR:
     advice: >-
       Os cabeçalhos da resposta excedem o buffer do proxy. Aumente proxy_buffer_size, por exemplo
@@ -103,9 +103,9 @@
   any: ["client intended to send too large"]
   kind: proxy
   advice: >-
-    The request body exceeds the limit of the proxy. If such requests are wanted, raise
-    client_max_body_size. An Ingress has the annotation nginx.ingress.kubernetes.io/proxy-body-size
-    for that.
+    The request body exceeds the proxy's limit. If such requests are expected, raise
+    client_max_body_size. On an Ingress, set the annotation
+    nginx.ingress.kubernetes.io/proxy-body-size.
   pt-BR:
     advice: >-
       O corpo da requisição excede o limite do proxy. Se essas requisições forem desejadas, aumente
@@ -120,8 +120,8 @@
     - "upstream sent no valid http/1.0 header"
   kind: proxy
   advice: >-
-    The proxy and its backend use different protocols. Correct the scheme or the port of the
-    backend. An Ingress has the annotation nginx.ingress.kubernetes.io/backend-protocol for that.
+    The proxy and its backend use different protocols. Correct the backend's scheme or port. On an
+    Ingress, set the annotation nginx.ingress.kubernetes.io/backend-protocol.
   pt-BR:
     advice: >-
       O proxy e seu backend usam protocolos diferentes. Corrija o esquema ou a porta do backend. Em
@@ -134,7 +134,7 @@
   any: ["no live upstreams"]
   kind: proxy
   advice: >-
-    The proxy has marked all servers of the upstream as failed. Check them and their addresses.
+    The proxy has marked all upstream servers as failed. Check those servers and their addresses.
     nginx resolves their names only when it starts or reloads.
   fault: failed
   pt-BR:
@@ -147,8 +147,8 @@
 - id: header-with-line-break
   any: ["invalid header field value", "invalid header value", "invalid character in header content"]
   advice: >-
-    A token or another header value probably ends in a line break. Store it without, for example
-    with echo -n.
+    A token or another header value probably ends in a newline. Store the value without the newline,
+    for example with echo -n.
   pt-BR:
     advice: >-
       Um token ou outro valor de cabeçalho provavelmente termina em quebra de linha. Armazene-o sem
@@ -161,8 +161,8 @@
 - id: dns-loop
   any: ["plugin/loop:"]
   advice: >-
-    The DNS server forwards requests to itself. Point resolvConf of the kubelet, or forward in the
-    Corefile, to a resolver that is not a loopback address or the cluster DNS.
+    The DNS server is forwarding requests to itself. Point the kubelet's resolvConf, or forward in
+    the Corefile, to a resolver that is not a loopback address or the cluster DNS.
   pt-BR:
     advice: >-
       O servidor DNS encaminha as requisições para si mesmo. Aponte resolvConf do kubelet, ou
@@ -173,7 +173,7 @@
 
 - id: no-ipv6
   any: ["address family not supported", "eafnosupport", "protocol family unavailable"]
-  advice: The node has no IPv6. Let the application listen on 0.0.0.0 instead of [::].
+  advice: The node has no IPv6. Configure the application to listen on 0.0.0.0 instead of [::].
   pt-BR:
     advice: O nó não tem IPv6. Faça a aplicação escutar em 0.0.0.0 em vez de [::].
   matches:
@@ -185,7 +185,9 @@
 - id: address-not-local
   any: ["cannot assign requested address", "eaddrnotavail"]
   with: ["bind*", "listen"]
-  advice: The address on which it wants to listen is not one of the pod. Let it listen on 0.0.0.0.
+  advice: >-
+    The application is binding to an address that does not belong to the pod. Configure it to listen
+    on 0.0.0.0.
   pt-BR:
     advice: O endereço em que ele quer escutar não é do pod. Faça-o escutar em 0.0.0.0.
   matches:
@@ -218,8 +220,8 @@
 - id: host-not-allowed
   any: ["invalid http_host header"]
   advice: >-
-    Add the host of the request to ALLOWED_HOSTS. A probe sends the address of the pod, unless it
-    has a Host header.
+    Add the request's host to ALLOWED_HOSTS. Probes send the pod's IP address as the host, unless
+    they set a Host header.
   pt-BR:
     advice: >-
       Adicione o host da requisição a ALLOWED_HOSTS. Uma sonda envia o endereço do pod, a menos que

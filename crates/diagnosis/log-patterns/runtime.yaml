@@ -97,7 +97,8 @@
   with: ["no such file"]
   cause: CommandNotFound
   reason: The image lacks its command, or the interpreter or C library that the command needs.
-  advice: Correct the command or the image. A script with Windows line ends also fails in this way.
+  advice: >-
+    Correct the command or the image. A script with Windows line endings causes the same error.
   command: edit
   pt-BR:
     reason: >-
@@ -146,7 +147,8 @@
   cause: InvalidSecurityContext
   reason: It changes a setting of the kernel, which containers may not do.
   advice: >-
-    Set it on the node, in securityContext.sysctls of the pod, or in a privileged init container.
+    Set the kernel parameter on the node, in the pod's securityContext.sysctls, or in a privileged
+    init container.
   command: edit
   pt-BR:
     reason: Ele altera uma configuração do kernel, o que não é permitido a contêineres.
@@ -197,7 +199,7 @@
   any: *permission-errors
   cause: InvalidSecurityContext
   reason: Its security context does not allow a file or port that it needs.
-  advice: Correct the security context, or use an image for users other than root.
+  advice: Correct the security context, or use an image that is built to run as non-root.
   adviser: path
   command: edit
   pt-BR:
@@ -268,7 +270,7 @@
   any: ["no space left on device"]
   with: ["inotify", "fsnotify", "device, watch"]
   advice: >-
-    The node has no free file watch, and its disk is not the reason. Raise the sysctl
+    The node has run out of inotify watches, not disk space. Raise the sysctl
     fs.inotify.max_user_watches on the node, or watch fewer files.
   pt-BR:
     advice: >-
@@ -296,7 +298,8 @@
 
 - id: gpu-not-requested
   any: ["cuda driver version is insufficient", "found no nvidia driver"]
-  advice: Request a GPU in the limits of the container. Only then does it get the driver.
+  advice: >-
+    Request a GPU in the container's limits. Without that, the container does not get the driver.
   adviser: gpu
   pt-BR:
     advice: Solicite uma GPU nos limites do contêiner. Só assim ele recebe o driver.
@@ -310,8 +313,8 @@
     - "failed to initialize nvml"
     - "configure the nvidia container toolkit"
   advice: >-
-    Install the driver and the NVIDIA Container Toolkit on the node, and make its runtime the
-    default or the runtimeClassName of the pod. Keep the pod away from nodes without a GPU.
+    Install the driver and the NVIDIA Container Toolkit on the node. Make the NVIDIA runtime the
+    default, or set it as the pod's runtimeClassName. Keep the pod off nodes without a GPU.
   pt-BR:
     advice: >-
       Instale o driver e o NVIDIA Container Toolkit no nó e use seu runtime como padrão ou como
@@ -333,8 +336,8 @@
     - "failed opening required"
     - "bundler::gemnotfound"
   advice: >-
-    Add the missing module to the image, or correct the path in the command. A volume can also hide
-    it.
+    Add the missing module to the image, or correct the path in the command. Also check whether a
+    volume mount hides the module.
   pt-BR:
     advice: >-
       Adicione o módulo ausente à imagem ou corrija o caminho no comando. Um volume também pode
@@ -387,7 +390,7 @@
 
 - id: argument-unknown
   any: ["flag provided but not defined", "unknown flag: ", "unrecognized arguments: "]
-  advice: Correct the arguments. This version of the program does not know one of them.
+  advice: Correct the arguments. This version of the program does not recognize one of them.
   pt-BR:
     advice: Corrija os argumentos. Esta versão do programa não reconhece um deles.
   matches:
@@ -411,8 +414,8 @@
 - id: configuration-syntax
   any: ["yaml: line ", "yaml: unmarshal errors", "unknown directive"]
   advice: >-
-    Correct the configuration at the place that the error names. It must fit the version of the
-    image.
+    Correct the configuration at the position given in the error. The syntax must be valid for this
+    image version.
   pt-BR:
     advice: >-
       Corrija a configuração no ponto citado no erro. Ela deve ser compatível com a versão da
@@ -438,8 +441,8 @@
     - '\r'': no such file'
     - '\r’: no such file'
   advice: >-
-    A script has Windows line ends (CRLF). Convert them to LF, and build the image or the ConfigMap
-    again.
+    A script has Windows line endings (CRLF). Convert them to LF, and rebuild the image or the
+    ConfigMap.
   pt-BR:
     advice: >-
       Um script tem quebras de linha do Windows (CRLF). Converta-as para LF e gere novamente a
@@ -486,9 +489,7 @@
     - "err_require_esm"
     - "node_module_version"
     - "symbol not found"
-  advice: >-
-    The dependencies in the image do not fit each other. Pin their versions, and build the image
-    again.
+  advice: The dependencies in the image are incompatible. Pin their versions, and rebuild the image.
   pt-BR:
     advice: >-
       As dependências da imagem são incompatíveis entre si. Fixe suas versões e gere a imagem
@@ -514,8 +515,8 @@
     - "fork: resource temporarily"
     - "fork: retry"
   advice: >-
-    The container has reached a limit of processes or threads. Look for a leak, or raise
-    podPidsLimit of the kubelet.
+    The container has reached its process or thread limit. Look for a leak, or raise the kubelet's
+    podPidsLimit.
   pt-BR:
     advice: >-
       O contêiner atingiu um limite de processos ou threads. Procure um vazamento ou aumente
@@ -537,8 +538,8 @@
     - "changing ownership of"
     - "failed (1: operation not permitted)"
   advice: >-
-    The entrypoint changes its user or the owner of files. Set runAsUser to the user of the image,
-    or add the capabilities CHOWN, SETUID and SETGID.
+    The entrypoint is trying to switch users or change file ownership. Set runAsUser to the image's
+    user, or add the capabilities CHOWN, SETUID and SETGID.
   pt-BR:
     advice: >-
       O entrypoint troca de usuário ou altera o dono de arquivos. Defina runAsUser com o usuário da
@@ -562,7 +563,8 @@
 
 - id: cgroup-v2-unsupported
   any: ["cgroupinfo.getmountpoint", "mountpoint for cpu not found"]
-  advice: The program does not support cgroup v2, which the node uses. Upgrade it or its runtime.
+  advice: >-
+    The program does not support cgroup v2, which the node uses. Upgrade the program or its runtime.
   pt-BR:
     advice: >-
       O programa não é compatível com cgroup v2, que o nó usa. Atualize o programa ou seu runtime.
@@ -573,8 +575,8 @@
 - id: worker-timeout
   any: ["worker timeout (pid"]
   advice: >-
-    Gunicorn stops a worker that does not answer in time. Raise --timeout, or find out what it waits
-    for.
+    Gunicorn kills workers that do not respond in time. Raise --timeout, or find out what the worker
+    is waiting for.
   pt-BR:
     advice: >-
       O Gunicorn encerra um worker que não responde a tempo. Aumente --timeout ou descubra o que ele
@@ -585,7 +587,8 @@
 - id: arguments-too-long
   any: ["argument list too long"]
   advice: >-
-    The arguments and variables are too large. With many Services, set enableServiceLinks: false.
+    The arguments and environment variables are too large. If the namespace has many Services, set
+    enableServiceLinks: false.
   pt-BR:
     advice: >-
       Os argumentos e as variáveis são grandes demais. Se houver muitos Services, defina
@@ -596,8 +599,8 @@
 - id: bus-error
   any: ["^bus error", ": bus error", "bus error (core dumped)", "bus error  "]
   advice: >-
-    The program touches memory that it may not use. Request huge pages or turn them off, or enlarge
-    /dev/shm.
+    The program is accessing memory that is not available to it. Request huge pages or turn them
+    off, or enlarge /dev/shm.
   pt-BR:
     advice: >-
       O programa acessa memória que não pode usar. Solicite huge pages ou desative-as, ou aumente

@@ -54,7 +54,8 @@
   cause: CertificateUntrusted
   reason: The certificate of a server is not valid for the address that the container connects to.
   advice: >-
-    Issue the certificate of the server for this address, or connect by a name that it contains.
+    Reissue the server's certificate for this address, or connect with a host name that the
+    certificate covers.
   pt-BR:
     reason: >-
       O certificado de um servidor não é válido para o endereço ao qual o contêiner se conecta.
@@ -92,7 +93,7 @@
     - "trustanchors parameter must be non-empty"
   cause: CertificateUntrusted
   reason: It does not trust the issuer of the certificate of a server.
-  advice: Add the certificate of the issuer to those that the container trusts.
+  advice: Add the issuer's CA certificate to the container's trust store.
   pt-BR:
     reason: Ele não confia no emissor do certificado de um servidor.
     advice: Adicione o certificado do emissor àqueles em que o contêiner confia.
@@ -146,8 +147,8 @@
     - "credentials from the instance profile"
   adviser: awsIdentity
   advice: >-
-    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
-    the pod runs as this account.
+    The application cannot find cloud credentials. Bind its service account to a cloud role, and
+    check that the pod runs as this account.
   pt-BR:
     advice: >-
       Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
@@ -173,8 +174,8 @@
   unless: ["succeeded", "acquired a token"]
   adviser: azureIdentity
   advice: >-
-    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
-    the pod runs as this account.
+    The application cannot find cloud credentials. Bind its service account to a cloud role, and
+    check that the pod runs as this account.
   pt-BR:
     advice: >-
       Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
@@ -194,8 +195,8 @@
     - "application default credentials are not available"
   adviser: googleIdentity
   advice: >-
-    It finds no credentials for the cloud. Bind its service account to a cloud role, and check that
-    the pod runs as this account.
+    The application cannot find cloud credentials. Bind its service account to a cloud role, and
+    check that the pod runs as this account.
   pt-BR:
     advice: >-
       Ele não encontra credenciais para a nuvem. Vincule sua conta de serviço a uma função de nuvem
@@ -226,8 +227,8 @@
 - id: vault-sealed
   any: ["sealed true"]
   advice: >-
-    Unseal it with `vault operator unseal`. That is needed after each restart, unless auto-unseal is
-    set up.
+    Unseal the server with `vault operator unseal`. This is needed after each restart, unless
+    auto-unseal is set up.
   pt-BR:
     advice: >-
       Desbloqueie-o com `vault operator unseal`. Isso é necessário após cada reinício, a menos que o
@@ -239,7 +240,7 @@
 
 - id: storage-key-wrong
   any: ["invalidaccesskeyid", "signaturedoesnotmatch"]
-  advice: Correct the access key for the object storage. Check its Secret for a trailing line break.
+  advice: Correct the access key for the object storage. Check its Secret for a trailing newline.
   pt-BR:
     advice: >-
       Corrija a chave de acesso do armazenamento de objetos. Verifique se há uma quebra de linha no
@@ -266,8 +267,8 @@
 - id: iam-action-denied
   any: ["is not authorized to perform"]
   advice: >-
-    Allow the action that the error names in the IAM policy. If the error names the role of the
-    node, give the service account its own role.
+    In the IAM policy, allow the action named in the error. If the error names the node's role, give
+    the service account its own role.
   pt-BR:
     advice: >-
       Permita na política do IAM a ação citada no erro. Se o erro citar a função do nó, dê à conta
@@ -278,8 +279,8 @@
 - id: metadata-service-unreachable
   any: ["no ec2 imds role found", "operation error ec2imds", "ec2metadataerror"]
   advice: >-
-    The pod gets no answer from the metadata service. Give it a cloud role and its region, or raise
-    the hop limit of IMDSv2 on the node to 2.
+    The metadata service is not responding to the pod. Give the pod a cloud role and a region, or
+    raise the node's IMDSv2 hop limit to 2.
   adviser: awsIdentity
   pt-BR:
     advice: >-
@@ -297,8 +298,8 @@
     - "googleapi: error 403"
     - "authorizationpermissionmismatch"
   advice: >-
-    The pod lacks a cloud identity with this right. Bind its service account with Workload Identity,
-    and grant the IAM role.
+    The pod lacks a cloud identity with this permission. Bind its service account with Workload
+    Identity, and grant the IAM role.
   pt-BR:
     advice: >-
       O pod não tem uma identidade de nuvem com essa permissão. Vincule sua conta de serviço com
@@ -327,8 +328,7 @@
     - "signature not yet current"
     - "token used before issued"
     - "clock skew*"
-  advice: >-
-    The clock of the node differs from that of the server. Check its time synchronization (NTP).
+  advice: The node's clock differs from the server's. Check the node's time synchronization (NTP).
   pt-BR:
     advice: >-
       O relógio do nó difere do relógio do servidor. Verifique a sincronização de horário (NTP).
@@ -370,7 +370,7 @@
     - "private key does not match"
   advice: >-
     The certificate or key is not valid PEM, or they do not match. Check the Secret for swapped or
-    twice encoded values.
+    double-encoded values.
   pt-BR:
     advice: >-
       O certificado ou a chave não é um PEM válido, ou eles não correspondem. Procure no Secret
@@ -411,7 +411,7 @@
 
 - id: ssh-host-key-unknown
   any: ["host key verification failed", "knownhosts: key"]
-  advice: Git does not trust the SSH server. Add its present host key to known_hosts.
+  advice: Git does not trust the SSH server. Add the server's current host key to known_hosts.
   pt-BR:
     advice: O Git não confia no servidor SSH. Adicione a chave de host atual a known_hosts.
   matches:
@@ -425,8 +425,9 @@
     - "has group or world access"
     - "can only be writable by the owner"
   advice: >-
-    Only the owner may have access to this file. Use chmod 600 in an init container, or defaultMode.
-    fsGroup widens the mode at each mount, unless fsGroupChangePolicy is OnRootMismatch.
+    The file must be accessible only to its owner. Use chmod 600 in an init container, or set
+    defaultMode. fsGroup widens the permissions on each mount, unless fsGroupChangePolicy is
+    OnRootMismatch.
   pt-BR:
     advice: >-
       Só o dono pode ter acesso a este arquivo. Use chmod 600 em um contêiner de inicialização, ou

@@ -61,8 +61,8 @@
     - "timed out trying to acquire a postgres advisory lock"
   kind: state
   advice: >-
-    The database holds the lock of a migration, and a rollback does not release it. Make sure that
-    no migration still runs, then release the lock with the migration tool.
+    The database holds a migration lock, and a rollback does not release it. Make sure that no
+    migration is still running, then release the lock with the migration tool.
   noRollback: An earlier version waits for the same lock.
   pt-BR:
     advice: >-
@@ -80,8 +80,8 @@
   kind: state
   waits: true
   advice: >-
-    The database holds the lock of a migration, and a rollback does not release it. Make sure that
-    no migration still runs, then release the lock with the migration tool.
+    The database holds a migration lock, and a rollback does not release it. Make sure that no
+    migration is still running, then release the lock with the migration tool.
   noRollback: An earlier version waits for the same lock.
   pt-BR:
     advice: >-
@@ -112,7 +112,7 @@
   kind: state
   advice: >-
     The data or the schema is from another version, usually a newer one. Run that version, or
-    restore a backup that fits this one.
+    restore a backup that is compatible with the current version.
   adviser: newerImage
   noRollback: Older code can damage newer data.
   pt-BR:
@@ -151,8 +151,8 @@
   kind: state
   advice: >-
     Check whether another process holds the lock, such as an old pod on the same volume. A
-    Deployment needs the strategy Recreate. Only if no process has it, remove the lock file that a
-    crash has left.
+    Deployment needs the Recreate strategy. Remove a lock file left by a crash only if no process
+    holds the lock.
   adviser: lockHolder
   noRollback: An earlier version finds the same lock on the volume.
   pt-BR:
@@ -212,8 +212,8 @@
     - "database system identifier differs"
   kind: state
   advice: >-
-    The state on the volume does not fit the cluster that this member joins. Take a snapshot, then
-    follow the product's procedure to recover or replace a member.
+    The state on the volume does not match the cluster that this member is joining. Take a snapshot,
+    then follow the product's procedure to recover or replace a member.
   noRollback: The identity of the member is on its volume.
   pt-BR:
     advice: >-
@@ -252,7 +252,8 @@
   any: ["not be safe to bootstrap the cluster"]
   kind: state
   advice: >-
-    Bootstrap from the member with the highest seqno. Forcing another one loses the latest writes.
+    Bootstrap from the member with the highest seqno. Forcing a bootstrap from another member loses
+    the latest writes.
   noRollback: The order in which the members stopped is on their volumes.
   pt-BR:
     advice: >-

@@ -27,8 +27,8 @@
 - id: immutable-field
   any: ["field is immutable"]
   advice: >-
-    Revert the change of the immutable field. Or sync with both Replace and Force, which deletes the
-    object and creates it again.
+    Revert the change to the immutable field. Or sync with both Replace and Force, which deletes and
+    recreates the object.
   pt-BR:
     advice: >-
       Reverta a alteração do campo imutável. Ou sincronize com Replace e Force juntos, o que exclui
@@ -38,7 +38,7 @@
 
 - id: unhealthy-objects
   any: ["health is"]
-  advice: Repair the objects of the Application that are not healthy.
+  advice: Fix the Application's unhealthy resources.
   pt-BR:
     advice: Repare os objetos da Application que não estão saudáveis.
   matches:

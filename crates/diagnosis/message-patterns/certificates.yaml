@@ -2,7 +2,7 @@
 
 - id: rate-limit
   any: ["ratelimited"]
-  advice: Wait until the rate limit of the CA ends. New requests do not help.
+  advice: Wait until the CA's rate limit resets. New requests do not help.
   pt-BR:
     advice: Aguarde o fim do limite de requisições da CA. Novas requisições não ajudam.
   matches:

@@ -2,7 +2,7 @@
 
 - id: untrusted-server
   any: ["x509:"]
-  advice: Give the controller the CA of the server, or renew the server's certificate.
+  advice: Add the server's CA to the controller's trust store, or renew the server's certificate.
   pt-BR:
     advice: Forneça ao controlador a CA do servidor ou renove o certificado do servidor.
   matches:
@@ -10,7 +10,7 @@
 
 - id: unreachable-server
   any: ["no such host", "connection refused", "i/o timeout"]
-  advice: Correct the address in the error, or let the controller reach it.
+  advice: Correct the address shown in the error, or allow the controller to reach it.
   pt-BR:
     advice: Corrija o endereço citado no erro ou permita que o controlador o acesse.
   matches:
@@ -20,7 +20,7 @@
 
 - id: exceeded-quota
   any: ["exceeded quota", "quota exceeded", "quotaexceeded", "quota_exceeded"]
-  advice: Raise the quota that the error names, or ask for less.
+  advice: Raise the quota named in the error, or request less.
   pt-BR:
     advice: Aumente a cota citada no erro ou solicite menos.
   matches:
@@ -40,7 +40,9 @@
     - "forbidden"
     - "iam role*"
     - "invalid username or password"
-  advice: Correct the credentials that the controller uses for this object, or grant them the right.
+  advice: >-
+    Correct the credentials that the controller uses for this object, or grant them the missing
+    permission.
   pt-BR:
     advice: Corrija as credenciais que o controlador usa para este objeto ou conceda a elas a permissão.
   matches:

@@ -26,7 +26,7 @@
 
 - id: other-host-name
   any: ["nomatchinglistenerhostname"]
-  advice: Give the route a host name that a listener of the Gateway has.
+  advice: Give the route a host name that matches one of the Gateway's listeners.
   pt-BR:
     advice: Dê à rota um nome de host que exista em um listener do Gateway.
   matches:
@@ -58,7 +58,7 @@
 
 - id: no-controller
   any: ["waiting for controller*"]
-  advice: Correct gatewayClassName, or start the controller of the class.
+  advice: Correct gatewayClassName, or start the controller for that GatewayClass.
   pt-BR:
     advice: Corrija gatewayClassName ou inicie o controlador da classe.
   matches:

@@ -23,7 +23,8 @@
 
 - id: denied
   any: ["accessdenied", "not authorized", "authorizationfailed", "*permission*", "forbidden"]
-  advice: Give the controller of the load balancer the permission at the cloud provider that the error names.
+  advice: >-
+    At the cloud provider, grant the load balancer controller the permission named in the error.
   pt-BR:
     advice: Conceda ao controlador do balanceador de carga, no provedor de nuvem, a permissão citada no erro.
   matches:

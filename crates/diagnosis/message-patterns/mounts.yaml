@@ -43,7 +43,7 @@
   cause: VolumeMountFailed
   reason: something else on the node uses the device
   advice: >-
-    Look for an old mount of the device. If multipathd has claimed it, exclude it in
+    Look for a stale mount of the device. If multipathd has claimed the device, exclude it in
     /etc/multipath.conf.
   pt-BR:
     reason: outra coisa no nó usa o dispositivo
@@ -89,7 +89,9 @@
   any: ["failed to resolve", "could not resolve", "name or service not known"]
   cause: VolumeMountFailed
   reason: the name of the storage server does not resolve
-  advice: Correct the server in the volume. The node resolves this name, and usually cannot resolve Services.
+  advice: >-
+    Correct the server address in the volume spec. The node resolves this name, and nodes usually
+    cannot resolve Service names.
   pt-BR:
     reason: o nome do servidor de armazenamento não é resolvido
     advice: Corrija o servidor no volume. É o nó que resolve esse nome, e ele geralmente não resolve Services.
@@ -101,7 +103,8 @@
   any: ["connection timed out", "no route to host", "host is down", "nfs: connection refused"]
   cause: VolumeMountFailed
   reason: the storage server does not answer
-  advice: Check that the storage server runs, and that its firewall admits the node.
+  advice: >-
+    Check that the storage server is running, and that its firewall allows traffic from the node.
   pt-BR:
     reason: o servidor de armazenamento não responde
     advice: Verifique se o servidor de armazenamento está em execução e se seu firewall admite o nó.

@@ -2,7 +2,9 @@
 
 - id: old-bridge
   any: ["already has an ip address different"]
-  advice: The node has kept the bridge of an earlier pod network. Drain it, then delete the bridge or reboot.
+  advice: >-
+    The node still has the bridge of an earlier pod network. Drain the node, then delete the bridge
+    or reboot.
   pt-BR:
     advice: >-
       O nó manteve a bridge de uma rede de pods anterior. Drene-o e depois exclua a bridge ou
@@ -13,7 +15,7 @@
 - id: missing-program
   any: ["failed to find plugin*"]
   advice: >-
-    Install the CNI program that the error names on the node, or remove its configuration from
+    Install the CNI plugin named in the error on the node, or remove its configuration from
     /etc/cni/net.d.
   pt-BR:
     advice: Instale no nó o programa CNI citado no erro ou remova sua configuração de /etc/cni/net.d.

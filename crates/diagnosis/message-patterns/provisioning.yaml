@@ -21,7 +21,7 @@
     - "authorizationfailed"
     - "unauthenticated"
     - "*credential*"
-  advice: Give the storage driver valid credentials with the right to create volumes.
+  advice: Give the storage driver valid credentials with permission to create volumes.
   pt-BR:
     advice: Forneça ao driver de armazenamento credenciais válidas com permissão para criar volumes.
   matches:

@@ -19,8 +19,8 @@
   cause: AdmissionWebhookUnavailable
   reason: it does not trust its certificate
   advice: >-
-    Set caBundle in the webhook configuration to the issuer of the certificate, which must name
-    the host in the error. Many webhooks renew both when their pods restart.
+    Set caBundle in the webhook configuration to the CA that issued the certificate. The certificate
+    must cover the host in the error. Many webhooks renew both when their pods restart.
   pt-BR:
     reason: não confia no certificado dele
     advice: >-
@@ -35,8 +35,8 @@
   cause: AdmissionWebhookUnavailable
   reason: it gets no answer in time
   advice: >-
-    Check the server of the webhook, and that firewalls and network policies admit the API server
-    to its port.
+    Check the webhook's server, and that firewalls and network policies allow the API server to
+    reach its port.
   pt-BR:
     reason: não recebe resposta a tempo
     advice: >-

@@ -56,7 +56,7 @@ fn reason_after_failed_bind_decides() {
         (
             "Cannot assign requested address (os error 99)",
             Cause::ApplicationCrash,
-            "not one of the pod",
+            "does not belong to the pod",
         ),
         ("Permission denied (os error 13)", Cause::InvalidSecurityContext, "1024"),
     ] {

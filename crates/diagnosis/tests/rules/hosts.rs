@@ -29,7 +29,10 @@ fn ready_server_changes_advice() {
         assert_says(&beside_database(line), &[advice]);
     }
     assert_no_advice(&beside_database("ERROR db:12 pay.example refused the card"));
-    assert_says(&crash("{name: app}", "", REFUSED), &["Check that the database runs"]);
+    assert_says(
+        &crash("{name: app}", "", REFUSED),
+        &["Check that the database is running"],
+    );
 }
 
 #[test]
