@@ -124,7 +124,7 @@ permissions:
 remediation:
   # observe only suggests fixes, approve waits for a person or a policy, and auto applies the proposals of the rules unless they need a person.
   mode: approve
-  # How long a problem must stay away until a fix counts as verified.
+  # How long the workload must stay healthy before a fix counts as verified.
   soakTime: 2m
   # Time after which a fix that has not removed the problem is undone.
   proofTimeout: 5m

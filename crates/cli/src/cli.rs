@@ -86,23 +86,23 @@ pub enum Command {
     Preview(PreviewArgs),
     /// Print the problems of a cluster and their causes.
     Diagnose(DiagnoseArgs),
-    /// Print the recent changes that the objects of a cluster reveal.
+    /// Print the recent changes in a cluster, as reconstructed from its objects.
     Changes(ChangesArgs),
-    /// Watch a deploy, and tell whether it has made anything worse.
+    /// Watch a deploy, and report whether it made anything worse.
     Verify(VerifyArgs),
-    /// Write what the diagnosis reads to a file, for `opsdeck diagnose -f`.
+    /// Save a snapshot of the cluster to a file, for `opsdeck diagnose -f`.
     Record(RecordArgs),
     /// Repair problems: show each change, ask, apply it, and undo it if it does not help.
     Fix(FixArgs),
     #[command(flatten)]
     Remote(RemoteCommand),
-    /// Serve an agent through MCP, with your kubeconfig. You approve its fixes in the browser.
+    /// Run an MCP server for an agent, with your kubeconfig. You approve its fixes in the browser.
     Mcp(McpArgs),
     /// Import custom resources into the embedded store or a cluster, or a recording's incidents.
     Import(ImportArgs),
     /// Print all objects of the embedded store, or the custom resources of a cluster.
     Export(ExportArgs),
-    /// Delete closed incidents and audit events that are older than a period.
+    /// Delete closed incidents and audit events that are older than a given age.
     Prune(PruneArgs),
     /// Manage API keys.
     #[command(subcommand)]
@@ -120,7 +120,7 @@ pub enum Command {
     Healthcheck(HealthcheckArgs),
     /// Print the completion script for a shell.
     Completions(CompletionsArgs),
-    /// Load this machine until a point in time. The stress pods of drills run this command.
+    /// Put load on this machine until a given time. The stress pods of drills run this command.
     #[command(hide = true)]
     Stress(StressArgs),
 }

@@ -10,7 +10,7 @@ pub struct AiopsArgs {
     /// $CHATCLI_OPERATOR_AIOPS_INSTANCE].
     #[arg(long, env = "OPSDECK_AIOPS_INSTANCE", value_name = "NAMESPACE/NAME")]
     pub aiops_instance: Option<InstanceName>,
-    /// The same setting of the ChatCLI operator.
+    /// The ChatCLI operator's name for --aiops-instance.
     #[arg(long, env = "CHATCLI_OPERATOR_AIOPS_INSTANCE", hide = true)]
     pub operator_aiops_instance: Option<String>,
 }

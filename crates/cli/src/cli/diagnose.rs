@@ -52,15 +52,15 @@ pub struct DiagnoseArgs {
     /// Print only the problems of this object, for example deploy/checkout.
     #[arg(value_name = "KIND/NAME", conflicts_with = "web")]
     object: Option<NamedObject>,
-    /// Read a recorded cluster instead of a live one: the output of `opsdeck record`,
-    /// `kubectl get` or `kubectl describe`, a log, a support bundle, a must-gather, or a folder. -
-    /// stands for standard input. Repeat it to add further files, such as signals.csv.
+    /// Read a recorded cluster instead of a live one: the output of `opsdeck record`, `kubectl get`
+    /// or `kubectl describe`, a log, a support bundle, a must-gather, or a folder. - stands for
+    /// standard input. Repeat it to add more files, such as signals.csv.
     #[arg(short, long, conflicts_with_all = ["kubeconfig", "context", "all_contexts", "watch"])]
     pub file: Vec<PathBuf>,
     /// Namespace to check [default: all].
     #[arg(short, long)]
     pub namespace: Option<String>,
-    /// Check all namespaces. Unlike the default, fails if you may read only some.
+    /// Check all namespaces. Unlike the default, this fails if you can read only some of them.
     #[arg(short = 'A', long, conflicts_with = "namespace")]
     all_namespaces: bool,
     #[command(flatten)]
@@ -74,13 +74,13 @@ pub struct DiagnoseArgs {
     /// Keep running, and print the problems again when they change.
     #[arg(short, long)]
     pub watch: bool,
-    /// Show the problems in the dashboard, on this machine only. Prints a link that signs in.
+    /// Show the problems in the dashboard, on this machine only. Prints a sign-in link.
     #[arg(long, conflicts_with_all = ["output", "all", "watch"])]
     pub web: bool,
     #[command(flatten)]
     explain: ExplainArgs,
-    /// Let the model of --model-url investigate the first problem. It only reads, and gets the
-    /// masked logs and objects of the problem's namespace.
+    /// Let the model at --model-url investigate the first problem. The model has read-only access
+    /// to the masked logs and objects in the problem's namespace.
     #[arg(long, conflicts_with_all = ["explain", "dry_run", "watch", "web"])]
     pub investigate: bool,
     #[command(flatten)]

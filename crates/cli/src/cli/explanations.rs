@@ -20,13 +20,13 @@ pub struct ExplanationArgs {
     /// Ask the Instance of --aiops-instance instead of --model-url.
     #[arg(long, env = "OPSDECK_MODEL_FROM_INSTANCE", value_parser = BoolishValueParser::new())]
     pub model_from_instance: bool,
-    /// Ask the model without a request if the diagnosis does not know the cause of an incident.
+    /// Ask the model automatically when the diagnosis finds no cause for an incident.
     #[arg(long, env = "OPSDECK_MODEL_AUTOMATIC", value_parser = BoolishValueParser::new())]
     pub model_automatic: bool,
-    /// Ask the model without a request about every diagnosed incident.
+    /// Ask the model automatically about every diagnosed incident.
     #[arg(long, env = "OPSDECK_MODEL_ALL_INCIDENTS", value_parser = BoolishValueParser::new())]
     pub model_all_incidents: bool,
-    /// Tokens that the model may use on each day in UTC, for all replicas together.
+    /// Token budget of the model per day (UTC), shared by all replicas.
     #[arg(
         long,
         env = "OPSDECK_MODEL_DAILY_TOKENS",
@@ -38,11 +38,11 @@ pub struct ExplanationArgs {
     /// US dollars per million input and output tokens, for the cost in the analytics.
     #[arg(long, env = "OPSDECK_MODEL_PRICES", value_name = "IN,OUT", value_parser = parse_prices)]
     pub model_prices: Option<Prices>,
-    /// Let the model investigate each incident that pages, or whose fix has a remark. Such a run
-    /// only reads.
+    /// Let the model investigate each incident that pages, or whose fix has a remark. These
+    /// investigations are read-only.
     #[arg(long, env = "OPSDECK_INVESTIGATION_AUTOMATIC", value_parser = BoolishValueParser::new())]
     pub investigation_automatic: bool,
-    /// Send the words of a model's finding to the channels of its incident. They can quote logs.
+    /// Send the text of a model's finding to the incident's channels. The text can quote logs.
     #[arg(long, env = "OPSDECK_INVESTIGATION_WORDS_IN_CHANNELS", value_parser = BoolishValueParser::new())]
     pub investigation_words_in_channels: bool,
     #[command(flatten)]
@@ -51,7 +51,7 @@ pub struct ExplanationArgs {
 
 #[derive(Clone, Debug, Args)]
 pub struct RunArgs {
-    /// Replies of the model after which an investigation ends, at most 40.
+    /// Maximum number of model replies in one investigation, up to 40.
     #[arg(
         long = "investigation-steps",
         env = "OPSDECK_INVESTIGATION_STEPS",
@@ -60,7 +60,7 @@ pub struct RunArgs {
         value_parser = RangedU64ValueParser::<usize>::new().range(1..=MAX_STEPS as u64)
     )]
     steps: usize,
-    /// Time after which an investigation ends, including the waits for approvals.
+    /// Timeout for an investigation, including time spent waiting for approvals.
     #[arg(
         long = "investigation-time",
         env = "OPSDECK_INVESTIGATION_TIME",

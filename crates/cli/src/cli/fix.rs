@@ -49,15 +49,15 @@ pub struct FixArgs {
     pub all_namespaces: bool,
     #[command(flatten)]
     pub connection: ConnectionArgs,
-    /// Apply the fixes without asking. Leaves out high-risk fixes, other namespaces, and objects
-    /// that Argo CD, Flux or Helm manage, unless KIND/NAME names the object. Always leaves out fixes
-    /// that have remarks or destroy data.
+    /// Apply the fixes without asking. Skips high-risk fixes, other namespaces, and objects that
+    /// Argo CD, Flux or Helm manage, unless KIND/NAME names the object. Always skips fixes that
+    /// have remarks or destroy data.
     #[arg(short, long)]
     pub yes: bool,
     /// Show the fixes, and change nothing.
     #[arg(long)]
     pub dry_run: bool,
-    /// Apply fixes although a server in the cluster has frozen them.
+    /// Apply fixes even during a freeze set by an Opsdeck server in the cluster.
     #[arg(long)]
     pub ignore_freeze: bool,
     /// Secret with the freezes of the server [default: those found in all namespaces].
@@ -66,13 +66,13 @@ pub struct FixArgs {
     /// Output format. With json, the progress goes to standard error.
     #[arg(short, long, value_enum, default_value_t = FixFormat::Text)]
     pub output: FixFormat,
-    /// Time for which a problem must stay away before it counts as fixed.
+    /// How long the workload must stay healthy before the problem counts as fixed.
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_soak_time)]
     pub soak_time: SignedDuration,
-    /// Time after which a fix that has not ended its problem is undone.
+    /// Undo a fix if it has not resolved the problem within this time.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = parse_proof_timeout)]
     pub proof_timeout: SignedDuration,
-    /// Let the model of --model-url investigate the first problem. You confirm each change.
+    /// Let the model at --model-url investigate the first problem. You confirm each change.
     #[arg(long, conflicts_with = "yes")]
     pub investigate: bool,
     #[command(flatten)]

@@ -32,7 +32,7 @@ pub struct HealthcheckArgs {
     /// The metrics address uses TLS.
     #[arg(long, env = "OPSDECK_METRICS_TLS", value_parser = BoolishValueParser::new())]
     pub metrics_tls: bool,
-    /// Check whether the server is ready instead of alive.
+    /// Check readiness instead of liveness.
     #[arg(long)]
     pub ready: bool,
     /// Request this URL instead, such as http://opsdeck:8090/readyz, or check the dashboard at this

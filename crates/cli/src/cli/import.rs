@@ -36,7 +36,7 @@ pub struct ImportArgs {
     /// standard input.
     #[arg(short, long)]
     pub file: PathBuf,
-    /// Skip invalid objects instead of importing nothing.
+    /// Skip invalid objects instead of aborting the import.
     #[arg(long)]
     pub skip_invalid: bool,
     /// Show what an import into a cluster would do, and write nothing.

@@ -13,7 +13,7 @@ const MAX_TAG_CHARS: usize = 128;
 pub struct InstanceArgs {
     #[command(flatten)]
     pub scope: InstanceScopeArgs,
-    /// Image tag of Instances that name none [default: latest].
+    /// Image tag for Instances that do not set one [default: latest].
     #[arg(long, env = "OPSDECK_INSTANCE_IMAGE_TAG", value_name = "TAG", value_parser = parse_tag)]
     pub instance_image_tag: Option<String>,
     /// For compatibility with the ChatCLI operator. --instance-image-tag takes precedence.
@@ -35,7 +35,7 @@ pub struct InstanceScopeArgs {
         value_delimiter = ','
     )]
     pub manage_instances: Vec<String>,
-    /// Other namespaces than its own that an Instance may watch. The target * stands for all.
+    /// Namespaces that an Instance may watch besides its own. The target * stands for all.
     #[arg(
         long,
         env = "OPSDECK_INSTANCE_WATCH_NAMESPACES",

@@ -38,7 +38,7 @@ pub struct HolderArgs {
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
-    /// Limit the key to these namespaces. `*` stands for any text [default: the whole cluster].
+    /// Limit the key to these namespaces. `*` is a wildcard [default: the whole cluster].
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub namespaces: Option<Vec<String>>,
 }
@@ -47,7 +47,7 @@ pub struct HolderArgs {
 pub struct GenerateKeyArgs {
     #[command(flatten)]
     pub holder: HolderArgs,
-    /// Store the key instead of its hash, for upstream's server or Grafana's signature.
+    /// Store the key instead of its hash, for the ChatCLI operator or Grafana's HMAC signature.
     #[arg(long)]
     pub plain: bool,
 }

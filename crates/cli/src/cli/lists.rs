@@ -19,10 +19,10 @@ pub struct ListArgs {
     /// Do not mask e-mail and IP addresses for models and agents.
     #[arg(long, env = "OPSDECK_MODEL_SEND_ADDRESSES", value_parser = BoolishValueParser::new())]
     model_send_addresses: bool,
-    /// Further command lines that the action ExecDiagnostic may run.
+    /// Additional command lines that the ExecDiagnostic action may run.
     #[arg(long, env = "CHATCLI_ALLOWED_DIAGNOSTIC_COMMANDS", value_name = "COMMAND,…")]
     allowed_diagnostic_commands: Option<String>,
-    /// Further kinds that the action ApplyManifest may apply.
+    /// Additional kinds that the ApplyManifest action may apply.
     #[arg(long, env = "CHATCLI_ALLOWED_RESOURCE_TYPES", value_name = "KIND,…")]
     allowed_resource_types: Option<String>,
 }

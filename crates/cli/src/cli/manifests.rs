@@ -22,14 +22,14 @@ pub struct RbacArgs {
     /// Allow reading these Secrets, which have the kubeconfigs of other clusters.
     #[arg(long, value_name = "NAME,…", value_delimiter = ',', value_parser = NonEmptyStringValueParser::new())]
     pub fleet_secrets: Vec<String>,
-    /// Leave out the permissions to find incidents.
+    /// Omit the permissions that incident detection needs.
     #[arg(long)]
     pub no_diagnosis: bool,
     /// Allow listing ConfigMaps, to remember and show their changes.
     #[arg(long, conflicts_with = "no_diagnosis")]
     pub config_maps: bool,
     /// Allow listing Secrets and ConfigMaps. The permission covers the values of Secrets. Opsdeck
-    /// requests only their metadata and, if it may apply all fixes, the releases of Helm.
+    /// requests only their metadata and, if it may apply all fixes, Helm releases.
     #[arg(long, conflicts_with = "no_diagnosis")]
     pub secret_metadata: bool,
     /// Allow listing all API groups, to check every custom resource. The permission covers Secrets.
@@ -43,7 +43,7 @@ pub struct RbacArgs {
     pub watch_namespaces: Vec<String>,
     #[command(flatten)]
     pub remediation: RightsArgs,
-    /// Allow setting back the custom resources of these API groups. Needs --remediation all.
+    /// Allow reverting custom resources in these API groups. Needs --remediation all.
     #[arg(long, value_name = "GROUP,…", value_delimiter = ',')]
     pub remediation_groups: Vec<String>,
     /// Allow syncing the Argo CD Applications of these namespaces. The permission covers their

@@ -40,25 +40,25 @@ pub struct McpArgs {
     /// among several clusters.
     #[arg(long)]
     context: Vec<String>,
-    /// Time for which a read is repeated while the API server is slow.
+    /// How long to retry reads while the API server is slow.
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_proof_timeout)]
     timeout: SignedDuration,
     /// Objects that approved fixes may change. `all` adds nodes, configuration and commands in
     /// containers.
     #[arg(long, value_name = "RIGHTS", default_value = "workloads", value_parser = super::remediation::rights())]
     pub remediation: Rights,
-    /// Time for which a problem must stay away before it counts as fixed.
+    /// How long the workload must stay healthy before the problem counts as fixed.
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_soak_time)]
     pub soak_time: SignedDuration,
-    /// Time after which a fix that has not ended its problem is undone.
+    /// Undo a fix if it has not resolved the problem within this time.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = parse_proof_timeout)]
     pub proof_timeout: SignedDuration,
-    /// Write the link that signs in to standard error, instead of opening it in the browser. An
-    /// agent that can read this log can approve fixes.
+    /// Write the sign-in link to standard error, instead of opening it in the browser. An agent
+    /// that can read this log can approve fixes.
     #[arg(long)]
     pub no_browser: bool,
-    /// Show logs and lists of objects only where there is a problem, and neither custom resources
-    /// nor the values of ConfigMaps.
+    /// Show logs and lists of objects only where there is a problem, and never show custom
+    /// resources or ConfigMap values.
     #[arg(long)]
     pub incidents_only: bool,
     /// With --incidents-only, still let the agent read the masked logs of all workloads.

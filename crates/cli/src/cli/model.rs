@@ -29,7 +29,7 @@ pub struct EndpointArgs {
     /// File with the API key for --model-url [default: the key in $OPSDECK_MODEL_KEY, or none].
     #[arg(long, env = "OPSDECK_MODEL_KEY_FILE", value_name = "FILE")]
     pub model_key_file: Option<String>,
-    /// Tokens of one answer at --model-url, including the reasoning of the model.
+    /// Maximum tokens per response from --model-url, including reasoning tokens.
     #[arg(
         long,
         env = "OPSDECK_MODEL_MAX_TOKENS",

@@ -29,8 +29,8 @@ use std::{
 
 #[derive(Debug, Args)]
 pub struct NotificationArgs {
-    /// Incoming webhook of Slack that gets all incidents but those of low severity. Prefer the
-    /// variable, because other users of the machine can read flags.
+    /// Slack incoming webhook that gets all incidents except low-severity ones. Prefer the
+    /// environment variable, because other users of the machine can read flags.
     // Checked later, because the errors of clap quote the value.
     #[arg(
         long,
@@ -40,8 +40,8 @@ pub struct NotificationArgs {
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
     )]
     pub slack_webhook_url: Option<SecretString>,
-    /// URL that gets a request every minute while diagnosis and delivery work, so that an
-    /// outside service notices when they do not. Prefer the variable.
+    /// Heartbeat URL for a dead man's switch. Opsdeck calls it every minute while diagnosis and
+    /// delivery are working. Prefer the environment variable.
     #[arg(
         long,
         env = "OPSDECK_HEARTBEAT_URL",
@@ -50,7 +50,7 @@ pub struct NotificationArgs {
         value_parser = |text: &str| Ok::<_, Infallible>(SecretString::from(text.trim()))
     )]
     pub heartbeat_url: Option<SecretString>,
-    /// Method of that request. GoAlert needs POST.
+    /// HTTP method of the heartbeat request. GoAlert needs POST.
     #[arg(
         long,
         env = "OPSDECK_HEARTBEAT_METHOD",
@@ -63,10 +63,10 @@ pub struct NotificationArgs {
     /// messages have buttons. Takes the place of --slack-webhook-url.
     #[arg(long, env = "OPSDECK_SLACK_APP_DIR", value_name = "DIR")]
     pub slack_app_dir: Option<PathBuf>,
-    /// Send the weekly review to that Slack channel, such as "Monday 09:00" [default: never].
+    /// When to send the weekly review to Slack, such as "Monday 09:00" [default: never].
     #[arg(long, env = "OPSDECK_WEEKLY_REVIEW", value_name = "DAY TIME")]
     pub weekly_review: Option<Schedule>,
-    /// YAML file with the iCalendar URLs that tell who is on call.
+    /// YAML file with the iCalendar URLs of the on-call schedules.
     #[arg(long, env = "OPSDECK_ON_CALL", value_name = "FILE")]
     pub on_call: Option<PathBuf>,
     /// Time zone of the weekly review and of all-day shifts, such as Europe/Lisbon [default: UTC].
@@ -75,20 +75,20 @@ pub struct NotificationArgs {
     /// Label of workloads and namespaces that names their owner [default: team].
     #[arg(long, env = "OPSDECK_OWNER_LABEL", value_name = "KEY")]
     pub owner_label: Option<String>,
-    /// Directory with further Slack channels. channels.yaml has their rules by name, such as
+    /// Directory with additional Slack channels. channels.yaml maps each name to its rules, such as
     /// `shop: {namespaces: [shop]}`, and NAME.url has the webhook of each.
     #[arg(long, env = "OPSDECK_SLACK_CHANNELS_DIR", value_name = "DIR")]
     pub slack_channels_dir: Option<PathBuf>,
-    /// Name of the cluster on pages and in notifications. If it is set, an alert with another label
-    /// `cluster` joins no workload: see --cluster-aliases [default: the context of the kubeconfig,
-    /// or the host of --public-url].
+    /// Name of the cluster on pages and in notifications. If it is set, alerts with a different
+    /// `cluster` label are not matched to workloads. See --cluster-aliases [default: the context of
+    /// the kubeconfig, or the host of --public-url].
     #[arg(long, env = "OPSDECK_CLUSTER_NAME", value_name = "NAME")]
     pub cluster_name: Option<String>,
-    /// Further values of the label `cluster` of alerts that mean this cluster, or `*` for all
-    /// [default: none].
+    /// Other values of an alert's `cluster` label that mean this cluster, or `*` for all [default:
+    /// none].
     #[arg(long, env = "OPSDECK_CLUSTER_ALIASES", value_name = "NAME,…", value_delimiter = ',')]
     pub cluster_aliases: Vec<String>,
-    /// Recurring silences and highest severities, as a JSON list of bodies of `POST /silences`
+    /// Recurring silences and severity caps, as a JSON list of `POST /silences` request bodies
     /// [default: none].
     #[arg(long, env = "OPSDECK_SILENCES", value_name = "JSON")]
     pub silences: Option<String>,

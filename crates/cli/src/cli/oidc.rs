@@ -72,7 +72,7 @@ pub struct OidcArgs {
     /// Name of the provider on the sign-in page [default: the host of the issuer].
     #[arg(long, env = "OPSDECK_OIDC_NAME", value_name = "NAME")]
     pub oidc_name: Option<String>,
-    /// Time after which the provider must confirm a signed-in person again. At most 24h.
+    /// How often a session is revalidated with the provider. At most 24h.
     #[arg(
         long,
         env = "OPSDECK_OIDC_SESSION_LIFETIME",
@@ -81,7 +81,7 @@ pub struct OidcArgs {
         value_parser = parse_session_lifetime
     )]
     pub oidc_session_lifetime: SignedDuration,
-    /// Contact that people without a role are told to ask, such as an address or a chat channel.
+    /// Contact shown to users who have no role, such as an address or a chat channel.
     #[arg(long, env = "OPSDECK_OIDC_CONTACT", value_name = "TEXT")]
     pub oidc_contact: Option<String>,
 }

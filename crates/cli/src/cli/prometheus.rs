@@ -25,15 +25,15 @@ use std::{
 // The URL is checked later, because it can contain a password and the errors of clap quote it.
 #[derive(Clone, Debug, Args)]
 pub struct SignalArgs {
-    /// Prometheus for signals and SLOs. The URL can have a path, and a user with a password.
+    /// Prometheus for signals and SLOs. The URL can include a path and basic auth credentials.
     /// Without it, the server reads $PROMETHEUS_URL, and other commands look for a Service.
     #[arg(long, env = "OPSDECK_PROMETHEUS_URL", hide_env_values = true, value_name = "URL", value_parser = secret)]
     prometheus_url: Option<SecretString>,
-    /// File with a bearer token for that URL, or with the password of its user. It is
+    /// File with a bearer token for Prometheus, or with the password of the user in its URL. It is
     /// read for each request.
     #[arg(long, env = "OPSDECK_PROMETHEUS_TOKEN_FILE", value_name = "FILE")]
     prometheus_token_file: Option<PathBuf>,
-    /// Value of the header X-Scope-OrgID for that URL, as Mimir and Cortex need it.
+    /// X-Scope-OrgID header for Prometheus requests, which Mimir and Cortex need.
     #[arg(long, env = "OPSDECK_PROMETHEUS_TENANT", value_name = "TENANT", value_parser = HeaderValue::from_str)]
     prometheus_tenant: Option<HeaderValue>,
     /// Labels that select this cluster in the built-in queries, such as cluster=prod.
@@ -60,8 +60,9 @@ pub struct SignalArgs {
 pub struct PrometheusArgs {
     #[command(flatten)]
     signals: SignalArgs,
-    /// Namespaces whose SLOs may query Prometheus, besides Opsdeck's own. * stands for any text.
-    /// Those that only the entry * matches read their own series, and the others read all.
+    /// Namespaces whose SLOs may query Prometheus, besides Opsdeck's own. * is a wildcard. A
+    /// namespace matched only by a bare * can query just its own series. The other listed
+    /// namespaces can query all series.
     #[arg(
         long,
         env = "OPSDECK_PROMETHEUS_NAMESPACES",
@@ -70,8 +71,8 @@ pub struct PrometheusArgs {
         default_value = "*"
     )]
     pub prometheus_namespaces: Vec<String>,
-    /// Alertmanager to ask which alerts still fire, because it sends no end for a silenced one. The
-    /// URL can have a path, and a user with a password.
+    /// Alertmanager to poll for firing alerts, because it sends no resolved notification for
+    /// silenced alerts. The URL can include a path and basic auth credentials.
     #[arg(long, env = "OPSDECK_ALERTMANAGER_URL", hide_env_values = true, value_name = "URL", value_parser = secret)]
     alertmanager_url: Option<SecretString>,
     /// URL of Prometheus, for compatibility with the ChatCLI operator.

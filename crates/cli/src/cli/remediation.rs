@@ -15,8 +15,8 @@ use std::collections::BTreeSet;
 pub struct RemediationArgs {
     #[command(flatten)]
     pub rights: RightsArgs,
-    /// Only suggest fixes (observe), wait for an approval (approve), or apply the proposals of the
-    /// rules without one unless they need a person (auto).
+    /// Only suggest fixes (observe), wait for an approval (approve), or apply rule-based fixes
+    /// automatically unless they need human review (auto).
     #[arg(
         long,
         env = "OPSDECK_REMEDIATION_MODE",
@@ -25,16 +25,17 @@ pub struct RemediationArgs {
         value_parser = one_of(Mode::ALL, Mode::as_str)
     )]
     pub remediation_mode: Mode,
-    /// How long a problem must stay away until a fix counts as verified.
+    /// How long the workload must stay healthy before a fix counts as verified.
     #[arg(long, env = "OPSDECK_SOAK_TIME", default_value = "2m", value_parser = parse_soak_time)]
     pub soak_time: SignedDuration,
-    /// Time after which a fix that has not removed the problem is undone.
+    /// Undo a fix if it has not resolved the problem within this time.
     #[arg(long, env = "OPSDECK_PROOF_TIMEOUT", default_value = "5m", value_parser = parse_proof_timeout)]
     pub proof_timeout: SignedDuration,
     /// Fixes per hour that may run without a person's approval.
     #[arg(long, env = "OPSDECK_MAX_AUTOMATIC_FIXES", value_name = "N", default_value_t = 5)]
     pub max_automatic_fixes: u32,
-    /// Secret with the key that signs fixes and with the freezes, in the namespace of the server.
+    /// Secret that stores the freezes and the signing key for fixes, in the namespace of the
+    /// server.
     #[arg(
         long,
         env = "OPSDECK_FIXES_SECRET",

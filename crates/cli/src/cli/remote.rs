@@ -60,29 +60,29 @@ pub enum RemoteCommand {
     /// List the fixes that are waiting for approval, most severe first.
     #[command(after_help = "Examples:\n  opsdeck approvals -n shop\n  opsdeck approvals --ended")]
     Approvals(approvals::ApprovalsArgs),
-    /// Show the pending fix, ask, approve exactly that change, and follow its verification.
+    /// Show the pending fix, approve it after confirmation, and follow its verification.
     ///
     /// For a shared incident, this approves the fixes of all its workloads, except those with
     /// remarks, data loss or a long diff. Name such a workload to approve its fix. Add --wait to
     /// follow the verification of all of them.
     Approve(VoteArgs),
-    /// Show the fix that waits for an incident, ask, and reject it.
+    /// Show an incident's pending fix, and reject it after confirmation.
     Reject(VoteArgs),
-    /// Request the undo of the last fix of an incident, show it, ask, and approve it.
+    /// Undo an incident's last fix. Shows the diff and asks for your approval.
     Undo(ConfirmArgs),
-    /// Propose to restart a workload, show the diff, ask, and approve it.
+    /// Restart a workload. Shows the diff and asks for your approval.
     #[command(after_help = "Example:\n  opsdeck restart payments -n billing")]
     Restart(OperationArgs),
-    /// Propose to roll a workload back, show the diff, ask, and approve it.
+    /// Roll back a workload. Shows the diff and asks for your approval.
     #[command(after_help = "Example:\n  opsdeck rollback payments --to-revision 11")]
     Rollback {
         #[command(flatten)]
         operation: OperationArgs,
-        /// Revision to return to [default: the newest one to which a rollback can help].
+        /// Revision to roll back to [default: the newest revision that could fix the problem].
         #[arg(long, value_name = "N", value_parser = clap::value_parser!(i64).range(1..))]
         to_revision: Option<i64>,
     },
-    /// Propose to scale a workload, show the diff, ask, and approve it.
+    /// Scale a workload. Shows the diff and asks for your approval.
     #[command(after_help = "Example:\n  opsdeck scale payments --replicas 5")]
     Scale {
         #[command(flatten)]
@@ -91,11 +91,11 @@ pub enum RemoteCommand {
         #[arg(long, value_name = "N")]
         replicas: u32,
     },
-    /// Hold back the messages and escalations of an incident for a while.
+    /// Snooze an incident's notifications and escalations.
     Snooze {
         #[command(flatten)]
         incident: IncidentArgs,
-        /// Such as 30m or 2h.
+        /// How long to snooze, such as 30m or 2h.
         #[arg(default_value = "1h")]
         duration: String,
     },
@@ -109,7 +109,7 @@ pub enum RemoteCommand {
     },
     /// Acknowledge an incident.
     Ack(IncidentArgs),
-    /// Add a note to an incident. It goes to the incident's chats, too.
+    /// Add a note to an incident. The note is also posted to the incident's chats.
     #[command(after_help = "Example:\n  opsdeck comment 7 'The provider has confirmed an outage'")]
     Comment {
         #[command(flatten)]
@@ -117,16 +117,16 @@ pub enum RemoteCommand {
         /// The note.
         text: String,
     },
-    /// List the silences, create one, or end one.
+    /// List, create or expire silences.
     #[command(after_help = "Example:\n  opsdeck silence -n dev --for 2h --reason 'Load test'")]
     Silence(silences::SilenceArgs),
-    /// End an incident as a false alarm.
+    /// Dismiss an incident as a false alarm.
     #[command(after_help = "Example:\n  opsdeck dismiss 7 --reason 'Load test'")]
     Dismiss(silences::DismissArgs),
     /// Correct the severity or the cause of an incident.
     #[command(after_help = "Example:\n  opsdeck correct 7 --severity low --cause 'Expired license'")]
     Correct(silences::CorrectArgs),
-    /// Open an incident that Opsdeck cannot see.
+    /// Declare an incident that Opsdeck has not detected.
     #[command(after_help = "Example:\n  opsdeck declare 'Customers are charged twice' -n shop")]
     Declare(silences::DeclareArgs),
     /// Show who is on call, and who is next.
@@ -143,7 +143,7 @@ pub enum RemoteCommand {
     /// List the ChatCLI Instances and their problems.
     #[command(after_help = "Example:\n  opsdeck instances -n chatcli")]
     Instances(instances::InstancesArgs),
-    /// Try each configured part of a server. Exits with 1 if one has failed.
+    /// Check each configured component of a server. Exits with 1 if a check fails.
     #[command(after_help = "Example:\n  opsdeck doctor --server https://ops.example.com")]
     Doctor(doctor::DoctorArgs),
     /// Sign in to a server through its OpenID provider.

@@ -39,11 +39,11 @@ const READ_POLL_INTERVAL: Duration = Duration::from_millis(50);
 
 #[derive(Clone, Copy, Debug, Args)]
 pub struct RetentionArgs {
-    /// Delete closed incidents this long after their end, such as 90d, with their plans, approvals
-    /// and deliveries. Post-mortems are kept [default: keep for ever].
+    /// Delete closed incidents this long after they close, such as 90d, with their plans, approvals
+    /// and deliveries. Post-mortems are kept [default: keep forever].
     #[arg(long, env = "OPSDECK_KEEP_INCIDENTS", value_name = "DURATION", value_parser = parse_period)]
     pub keep_incidents: Option<SignedDuration>,
-    /// Delete audit events after this time, such as 400d [default: keep for ever].
+    /// Delete audit events after this time, such as 400d [default: keep forever].
     #[arg(long, env = "OPSDECK_KEEP_AUDIT_EVENTS", value_name = "DURATION", value_parser = parse_period)]
     pub keep_audit_events: Option<SignedDuration>,
 }

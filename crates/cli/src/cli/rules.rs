@@ -13,8 +13,8 @@ use tokio::sync::watch;
 
 #[derive(Clone, Debug, Args)]
 pub struct RuleArgs {
-    /// YAML list of your own log patterns, which come before the built-in ones. The server reloads
-    /// it when it changes.
+    /// YAML list of your own log patterns, which take precedence over the built-in ones. The server
+    /// reloads it when it changes.
     #[arg(long, env = "OPSDECK_RULES", value_name = "FILE")]
     rules: Option<PathBuf>,
 }

@@ -92,13 +92,13 @@ pub struct ServeArgs {
         default_value = "opsdeck-memory"
     )]
     pub memory_secrets: String,
-    /// Helm release of the server, for the commands on the page Settings. The chart sets it.
+    /// Helm release of the server, for the commands on the Settings page. The chart sets it.
     #[arg(long, env = "OPSDECK_HELM_RELEASE", value_name = "NAME")]
     pub helm_release: Option<String>,
-    /// Deployment of the server, for the commands on the page Settings. The chart sets it.
+    /// Deployment of the server, for the commands on the Settings page. The chart sets it.
     #[arg(long, env = "OPSDECK_DEPLOYMENT", value_name = "NAME")]
     pub deployment: Option<String>,
-    /// URL of the server inside the cluster, for the page Settings. The chart sets it.
+    /// URL of the server inside the cluster, for the Settings page. The chart sets it.
     #[arg(long, env = "OPSDECK_SERVICE_URL", value_name = "URL")]
     pub service_url: Option<String>,
     #[command(flatten, next_help_heading = "Access")]
@@ -131,8 +131,7 @@ pub struct ServeArgs {
     /// Open incidents for the problems of the cluster.
     #[arg(long, env = "OPSDECK_DETECT", value_enum, default_value_t = DetectMode::Auto)]
     pub detect: DetectMode,
-    /// Also open incidents for single Jobs and pods that nothing is known to need, such as those of
-    /// CI.
+    /// Also open incidents for standalone Jobs and pods with no known dependents, such as CI runs.
     #[arg(long, env = "OPSDECK_SINGLE_RUN_INCIDENTS", value_parser = BoolishValueParser::new())]
     pub single_run_incidents: bool,
     /// Rate at which each replica samples the logs of ready pods. 0 turns the sampling off.
@@ -205,7 +204,7 @@ pub enum SourceChoice {
 /// Selects whether this server opens incidents.
 #[derive(Clone, Copy, Debug, Eq, PartialEq, ValueEnum)]
 pub enum DetectMode {
-    /// Unless the ChatCLI operator runs, which opens incidents itself.
+    /// On, unless the ChatCLI operator is running and opens incidents itself.
     Auto,
     On,
     Off,

@@ -37,34 +37,37 @@ use tokio::sync::watch;
 
 #[derive(Clone, Debug, Args)]
 pub struct VerifyArgs {
-    /// Verify only the changes of this object and of those that it uses, for example deploy/checkout.
+    /// Verify only changes to this object and its dependencies, for example deploy/checkout.
     #[arg(value_name = "KIND/NAME")]
     object: Option<NamedObject>,
     /// Namespace to watch [default: that of the context].
     #[arg(short, long)]
     namespace: Option<String>,
-    /// Other namespaces with callers [default: those that name a Service, if you may read all].
+    /// Other namespaces with callers [default: those that reference a Service, if you can read all
+    /// namespaces].
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     caller_namespaces: Vec<String>,
     #[command(flatten)]
     connection: ConnectionArgs,
-    /// Age of the oldest change to verify. Around a command, only later changes count.
+    /// Age of the oldest change to verify. If a command is given, only changes after its start
+    /// count.
     #[arg(long, value_name = "DURATION", default_value = "5m", value_parser = parse_proof_timeout, conflicts_with = "command")]
     since: SignedDuration,
-    /// Time for which the workloads and their callers must work after the rollout.
+    /// How long the workloads and their callers must stay healthy after the rollout.
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_soak_time)]
     soak_time: SignedDuration,
-    /// Exit with 2 if there is no verdict after this time. It runs from the end of the command.
-    /// Slow reads are repeated for as long.
+    /// Exit with 2 if there is no verdict after this time. The timer starts when the command exits.
+    /// Slow reads are retried for the same time.
     #[arg(long, value_name = "DURATION", default_value = "10m", value_parser = parse_proof_timeout)]
     timeout: SignedDuration,
     /// Exit with 0 instead of 2 if nothing has changed.
     #[arg(long)]
     allow_unchanged: bool,
-    /// Read no cluster, but warn of values in these manifests that a server has seen fail. - is standard input.
+    /// Check these manifests instead of a cluster, and warn about values that an Opsdeck server has
+    /// seen fail. - is standard input.
     #[arg(short, long, conflicts_with_all = ["object", "command", "since", "soak_time", "timeout", "allow_unchanged", "caller_namespaces"])]
     file: Vec<PathBuf>,
-    /// Exit with 1 if the manifests have such a value.
+    /// Exit with 1 if the manifests contain a value that has failed before.
     #[arg(long, requires = "file")]
     strict: bool,
     #[command(flatten)]
@@ -76,7 +79,7 @@ pub struct VerifyArgs {
     signals: SignalArgs,
     #[command(flatten)]
     rules: RuleArgs,
-    /// The command that deploys. If it fails, its exit code is passed on.
+    /// The deploy command. If it fails, its exit code is passed on.
     #[arg(last = true, value_name = "COMMAND")]
     command: Vec<OsString>,
 }

@@ -37,7 +37,7 @@ pub(super) struct ContextArgs {
     /// Check all contexts of the kubeconfig at once.
     #[arg(long, conflicts_with = "context")]
     all_contexts: bool,
-    /// Time for which a read is repeated while the API server is slow.
+    /// How long to retry reads while the API server is slow.
     #[arg(long, value_name = "DURATION", default_value = "1m", value_parser = parse_proof_timeout)]
     timeout: SignedDuration,
 }

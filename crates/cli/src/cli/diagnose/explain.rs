@@ -25,7 +25,7 @@ use serde::Serialize;
 
 #[derive(Clone, Debug, Args)]
 pub(super) struct ExplainArgs {
-    /// Also ask the model of --model-url about the first N problems [default: 3].
+    /// Also ask the model at --model-url about the first N problems [default: 3].
     #[arg(
         long,
         value_name = "N",

@@ -39,10 +39,10 @@ pub struct IncidentsArgs {
     /// Only the incidents of this workload or node.
     #[arg(long, value_name = "NAME")]
     workload: Option<String>,
-    /// List the latest ended incidents instead, newest first.
+    /// List recently closed incidents instead, newest first.
     #[arg(long)]
     ended: bool,
-    /// The number of ended incidents, at most 100.
+    /// Number of closed incidents to list, at most 100.
     #[arg(long, default_value_t = 20, requires = "ended", value_parser = clap::value_parser!(u8).range(1..=100))]
     limit: u8,
 }

@@ -31,7 +31,7 @@ pub struct LoginArgs {
     /// Only print the link.
     #[arg(long)]
     no_browser: bool,
-    /// Port of 127.0.0.1 to which the browser returns, for `ssh -L` [default: a free one].
+    /// Port on 127.0.0.1 for the sign-in callback, for `ssh -L` [default: a free one].
     #[arg(long)]
     port: Option<u16>,
 }

@@ -38,22 +38,22 @@ pub struct LogsArgs {
     /// Only this pod. Can be repeated [default: up to ten pods, failing ones first].
     #[arg(long, value_name = "NAME")]
     pod: Vec<String>,
-    /// Container to read [default: the one that fails, or else that of the application].
+    /// Container to read [default: the failing container, or else the main one].
     #[arg(short, long, value_name = "NAME")]
     container: Option<String>,
-    /// Read only the runs before the last restart.
+    /// Read the logs of the previous container instance.
     #[arg(short, long, conflicts_with = "follow")]
     previous: bool,
-    /// Only lines with this text, in any case.
+    /// Only lines that contain this text, ignoring case.
     #[arg(long, value_name = "TEXT")]
     search: Option<String>,
-    /// Only lines of this level or a higher one.
+    /// Only lines at this level or above.
     #[arg(long, value_parser = ["warning", "error"])]
     level: Option<String>,
-    /// A duration such as 1h, or a time such as 2026-09-23T12:00:00Z.
+    /// Start of the time range: a duration such as 1h, or a time such as 2026-09-23T12:00:00Z.
     #[arg(long, value_name = "TIME")]
     since: Option<String>,
-    /// The end of the period, written like --since.
+    /// End of the time range, in the same format as --since.
     #[arg(long, value_name = "TIME", conflicts_with = "follow")]
     until: Option<String>,
     /// Number of lines from the end, at most 500.

@@ -25,16 +25,17 @@ pub struct OperationArgs {
     workload: String,
     #[command(flatten)]
     common: CommonArgs,
-    /// Incident that the fix must end [default: the open one of the workload, or else of a caller].
+    /// Incident that the fix must resolve [default: the workload's open incident, or else a
+    /// caller's].
     #[arg(long)]
     incident: Option<String>,
-    /// Propose the fix for no incident, so that only the workload must be healthy afterwards.
+    /// Do not link the fix to an incident. Verification then checks only the workload's health.
     #[arg(long, conflicts_with = "incident")]
     no_incident: bool,
     /// Why the fix should help.
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Open the proposal, and do not vote.
+    /// Create the proposal without approving it.
     #[arg(long, conflicts_with_all = ["yes", "wait"])]
     propose_only: bool,
     #[command(flatten)]

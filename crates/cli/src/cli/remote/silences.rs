@@ -29,7 +29,7 @@ const POLL_INTERVAL: Duration = Duration::from_millis(250);
 pub struct SilenceArgs {
     #[command(flatten)]
     new: NewSilence,
-    /// End the silence with this id.
+    /// Expire the silence with this ID.
     #[arg(long, value_name = "ID", conflicts_with = "NewSilence")]
     end: Option<String>,
     #[command(flatten)]
@@ -63,7 +63,7 @@ struct NewSilence {
     /// End, instead of --for.
     #[arg(long = "until", value_name = "TIME")]
     ends_at: Option<String>,
-    /// Limit the severity instead of stopping the messages. Needs no end.
+    /// Cap the severity instead of muting notifications. No end time is required.
     #[arg(long, value_parser = ["high", "medium", "low"])]
     max_severity: Option<String>,
 }

@@ -29,13 +29,13 @@ pub struct FollowUpArgs {
     /// Add a follow-up with this text.
     #[arg(long, value_name = "TEXT", conflicts_with = "done", required_unless_present_any = ["owner", "due", "done"])]
     add: Option<String>,
-    /// The person who does it.
+    /// Assignee of the follow-up.
     #[arg(long)]
     owner: Option<String>,
     /// The due date, such as 2026-10-31.
     #[arg(long, value_name = "DATE")]
     due: Option<String>,
-    /// Mark it as done.
+    /// Mark the follow-up as done.
     #[arg(long)]
     done: bool,
     #[command(flatten)]

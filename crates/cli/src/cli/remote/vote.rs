@@ -48,7 +48,7 @@ pub(super) struct Consent {
     /// Vote without asking.
     #[arg(short, long)]
     pub yes: bool,
-    /// Follow the fix also with --yes, and exit with 1 unless it succeeds.
+    /// Wait for the fix even with --yes, and exit with 1 unless it succeeds.
     #[arg(long)]
     pub wait: bool,
 }
@@ -89,7 +89,7 @@ struct VoteOptions {
     /// Reason to record with the vote.
     #[arg(long, value_name = "TEXT")]
     reason: Option<String>,
-    /// Name of the approval, if several wait.
+    /// Name of the approval, if several are pending.
     #[arg(long, value_name = "NAME")]
     approval: Option<String>,
 }
