@@ -10,28 +10,29 @@ pages:
       | Event streams | {server/src/http/event_relay.rs::MAX_STREAMS}, and {server/src/http/event_relay.rs::MAX_STREAMS_PER_KEY} for one caller |
       | Exports in progress for one caller | {server/src/http/load_limits.rs::MAX_EXPORTS_PER_KEY} |
       | Incidents in a bulk action | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
-      | Characters of a comment or reason | {server/src/rest/json.rs::MAX_TEXT_CHARS} |
-      | Characters of a text in a post-mortem | {crates/domain/src/postmortem/editing.rs::MAX_CHARS} |
-      | Time for each part of `opsdeck doctor` | {server/src/rest/routes/doctor.rs::PART_TIMEOUT} |
-      | Pause that another service can ask for with `Retry-After` | {crates/outgoing/src/pacing.rs::MAX_DEFAULT_PAUSE}, or {crates/outgoing/src/pacing.rs::MAX_PAUSE} for a channel or a Git server |
-      | Pause for a repository or calendar that keeps responding with 404 | {crates/outgoing/src/pacing.rs::LONG_NOT_FOUND_PAUSE}. A new URL or token is tried at once. |
+      | Approvals in a bulk request | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
+      | Characters in a comment or reason | {server/src/rest/json.rs::MAX_TEXT_CHARS} |
+      | Characters in a post-mortem field | {crates/domain/src/postmortem/editing.rs::MAX_CHARS} |
+      | Timeout for each check of `opsdeck doctor` | {server/src/rest/routes/doctor.rs::PART_TIMEOUT} |
+      | Longest `Retry-After` that Opsdeck honors | {crates/outgoing/src/pacing.rs::MAX_DEFAULT_PAUSE}, or {crates/outgoing/src/pacing.rs::MAX_PAUSE} for a channel or a Git server |
+      | Back-off for a repository or calendar that keeps responding with 404 | {crates/outgoing/src/pacing.rs::LONG_NOT_FOUND_PAUSE}. A new URL or token is tried at once. |
     logs: |
       | What | Limit |
       |---|---|
-      | Pods in the tab Logs | {crates/domain/src/views/workloads/logs.rs::MAX_SOURCES}. Choose others under **Pods**. |
-      | One log in that tab | The last {crates/cluster/src/log_reader/timed.rs::MAX_LINES} lines or {crates/cluster/src/log_reader.rs::MAX_BYTES}. Press **Earlier lines** for more. |
+      | Pods in the Logs tab | {crates/domain/src/views/workloads/logs.rs::MAX_SOURCES}. Choose others under **Pods**. |
+      | One log in the Logs tab | The last {crates/cluster/src/log_reader/timed.rs::MAX_LINES} lines or {crates/cluster/src/log_reader.rs::MAX_BYTES}. Press **Earlier lines** for more. |
       | Lines on a page | {crates/domain/src/views/workloads/logs.rs::MAX_RECORDS} |
-      | Further lines of a stack trace | {crates/domain/src/views/workloads/logs/excerpt.rs::MAX_FURTHER_LINES}. **Download** has more. |
-      | Time for a search | {server/src/rest/routes/workloads/logs/live.rs::SEARCH_TIMEOUT}. Choose a later start, or fewer pods. |
-      | Simultaneous reads in one namespace | {server/src/http/load_limits.rs::MAX_LOG_READS_PER_NAMESPACE}. Others wait for {server/src/http/load_limits.rs::LOG_WAIT_TIMEOUT}, and then get 429. |
+      | Continuation lines of a stack trace | {crates/domain/src/views/workloads/logs/excerpt.rs::MAX_FURTHER_LINES}. **Download** has more. |
+      | Search timeout | {server/src/rest/routes/workloads/logs/live.rs::SEARCH_TIMEOUT}. Choose a later start, or fewer pods. |
+      | Concurrent reads in one namespace | {server/src/http/load_limits.rs::MAX_LOG_READS_PER_NAMESPACE}. Others wait for {server/src/http/load_limits.rs::LOG_WAIT_TIMEOUT}, and then get 429. |
       | Failing containers whose logs one diagnosis reads | {crates/cluster/src/logs.rs::MAX_KEPT_LOGS}. Select a namespace with `-n`. |
-      | Time for a kubelet to return such a log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
+      | Timeout for reading a failing container's log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
       | Patterns of a log | {crates/diagnosis/src/logs/grouping.rs::MAX_PATTERNS} |
       | Lines that an incident stores | {crates/domain/src/incidents/report/log.rs::MAX_LINES} |
-      | Requests a second for the logs of ready pods | {crates/cluster/src/signals.rs::MAX_REQUESTS_PER_SECOND}, unless you set `signals.logRequestsPerSecond` |
+      | Requests per second for the logs of ready pods | {crates/cluster/src/signals.rs::MAX_REQUESTS_PER_SECOND}, unless you set `signals.logRequestsPerSecond` |
       | File of log rules | {crates/diagnosis/src/logs/team.rs::MAX_RULES} rules in {crates/diagnosis/src/logs/team.rs::MAX_BYTES} |
-      | Phrases in a list of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_PHRASES}, each of {crates/diagnosis/src/logs/team.rs::MAX_PHRASE_CHARS} characters |
+      | Phrases in each list of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_PHRASES}, each of {crates/diagnosis/src/logs/team.rs::MAX_PHRASE_CHARS} characters |
       | Characters of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_ID_CHARS} in `id`, {crates/diagnosis/src/logs/team.rs::MAX_TITLE_CHARS} in `title`, {crates/diagnosis/src/logs/team.rs::MAX_TEXT_CHARS} in `advice` and `link` |
       | Saved log rules of a namespace | {crates/domain/src/incidents/log_rules/stored.rs::MAX_NAMESPACE_BYTES}, which is about 30 rules |
       | Recording | {crates/cluster/src/recording.rs::MAX_SIZE} unpacked, and {crates/cluster/src/recording/split.rs::MAX_FRAGMENT_SIZE} for one object |
@@ -42,18 +43,18 @@ pages:
       |---|---|
       | Alerts in a request | {crates/domain/src/incidents/alerts/payload.rs::MAX_ALERTS}, in {server/src/http/load_limits.rs::MAX_ALERT_BYTES} |
       | One alert | {crates/domain/src/incidents/alerts/alert.rs::MAX_ALERT_BYTES} |
-      | Firing alerts of an incident | {crates/domain/src/incidents/alerts/stored.rs::MAX_TRACKED}. Further ones count as `untracked`. |
-      | Life of an alert that is not sent again | {crates/domain/src/incidents/alerts/stored.rs::EXPIRY} |
+      | Firing alerts of an incident | {crates/domain/src/incidents/alerts/stored.rs::MAX_TRACKED}. Additional alerts count as `untracked`. |
+      | Expiry of an alert that is not resent | {crates/domain/src/incidents/alerts/stored.rs::EXPIRY} |
       | Time that less severe alerts keep an incident open | {crates/domain/src/incidents/from_alerts/lifecycle.rs::MAX_WAIT_FOR_MINOR_ALERTS} |
       | Incidents from alerts that get evidence and proposals | {crates/domain/src/incidents/from_alerts/evidence.rs::MAX_WORKLOADS} |
       | Burn-rate alerts of an SLO | {crates/domain/src/monitoring/slo/plan.rs::MAX_ALERTS} |
       | Channels of a team's namespace | {crates/domain/src/notifications/channels.rs::MAX_CHANNELS_PER_NAMESPACE} |
-      | Pages to a pager in a minute | {crates/domain/src/notifications/pagers/limit.rs::MAX_PAGES} to {crates/domain/src/notifications/pagers/limit.rs::MAX_UNRELATED_PAGES} with causes of their own, or else 1. The rest become one summary. |
-      | Open alerts that are ended after the deletion of their incident | {crates/domain/src/notifications/record/open_keys.rs::MAX_KEYS} |
-      | Messages to a chat or mailbox in a minute | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES}, and {crates/domain/src/notifications/pacing.rs::MAX_CRITICAL} more for new critical incidents. The rest become summaries. |
-      | The same, if they are about one or two incidents | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES_OF_FEW} |
-      | Comments of an incident that are sent in an hour | {crates/domain/src/notifications/record/notes.rs::MAX_MESSAGES} |
-      | Retries of a message | {crates/domain/src/notifications/record.rs::MAX_AGE}, or {crates/domain/src/notifications/pacing.rs::MAX_NOT_FOUND_TIME} after 404 from a webhook that is no pager |
+      | Pages per pager per minute | {crates/domain/src/notifications/pagers/limit.rs::MAX_PAGES} to {crates/domain/src/notifications/pagers/limit.rs::MAX_UNRELATED_PAGES} if they have separate causes, otherwise 1. The rest are grouped into one summary. |
+      | Open pager alerts that Opsdeck can resolve after their incidents are deleted | {crates/domain/src/notifications/record/open_keys.rs::MAX_KEYS} |
+      | Messages per chat or mailbox per minute | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES}, and {crates/domain/src/notifications/pacing.rs::MAX_CRITICAL} more for new critical incidents. The rest become summaries. |
+      | Messages per chat or mailbox per minute, if all are about one or two incidents | {crates/domain/src/notifications/pacing.rs::MAX_MESSAGES_OF_FEW} |
+      | Comments forwarded per incident per hour | {crates/domain/src/notifications/record/notes.rs::MAX_MESSAGES} |
+      | How long a message is retried | {crates/domain/src/notifications/record.rs::MAX_AGE}, or {crates/domain/src/notifications/pacing.rs::MAX_NOT_FOUND_TIME} after a 404 from a webhook that is not a pager |
       | Diff that can be approved in Slack | {crates/domain/src/notifications/texts/replies.rs::MAX_DIFF_LINES} lines and {crates/domain/src/notifications/texts/replies.rs::MAX_DIFF_BYTES} |
       | Age of an acknowledgement from PagerDuty | {crates/domain/src/notifications/texts/replies.rs::MAX_REPLY_AGE} |
       | Template of a webhook | {crates/channels/src/webhook/template.rs::MAX_TEMPLATE_BYTES}, with {crates/channels/src/webhook/template.rs::MAX_PLACEHOLDERS} placeholders |
@@ -64,20 +65,20 @@ pages:
       |---|---|
       | Actions of a fix | {crates/remediation/src/actions.rs::MAX_ACTIONS} |
       | A fix with its diff | {crates/domain/src/fixes/waiting.rs::MAX_FIX_BYTES} |
-      | File of a ConfigMap in the editor | Below {crates/domain/src/fixes/proposal.rs::MAX_PARAM_BYTES} |
+      | ConfigMap file in the editor | Below {crates/domain/src/fixes/proposal.rs::MAX_PARAM_BYTES} |
       | Fixes that Opsdeck offers for one problem | {crates/domain/src/fixes/alternatives.rs::MAX_OFFERS} |
-      | Fixes without effect until an incident is `Escalated` | {crates/domain/src/incidents/limits.rs::DEFAULT_MAX_ATTEMPTS} |
+      | Ineffective fixes before an incident becomes `Escalated` | {crates/domain/src/incidents/limits.rs::DEFAULT_MAX_ATTEMPTS} |
       | Runbooks that Opsdeck proposes for an incident | {crates/domain/src/fixes/matching.rs::MAX_PROPOSED_RUNBOOKS} |
-      | Requests for a fix on which nobody votes | {crates/domain/src/fixes/incident/history.rs::MAX_EXPIRED} |
+      | Approval requests for a fix that can expire without a vote | {crates/domain/src/fixes/incident/history.rs::MAX_EXPIRED} |
       | Time until Opsdeck proposes another restart | {crates/domain/src/fixes/incident/history.rs::RESTART_MEMORY} |
       | Failed fixes that stop automatic approval in a namespace | {crates/domain/src/fixes/incident/history.rs::MAX_RECENT_FAILURES} within {crates/domain/src/fixes/incident/history.rs::FAILURE_PERIOD} |
-      | Automatic fixes in one of several namespaces | Half of `remediation.maxAutomaticPerHour` |
+      | Automatic fixes in one namespace, if there are several | Half of `remediation.maxAutomaticPerHour` |
       | Frozen namespaces | {crates/controllers/src/remediation/workflow/freezes.rs::MAX_FREEZES} |
       | Workloads whose signals are compared after a fix | {crates/remediation/src/proof/baseline.rs::MAX_WORKLOADS} |
-      | Wait for the end of an alert after a fix | {crates/domain/src/fixes/alert_proof.rs::TIMEOUT_FACTOR} times `remediation.proofTimeout` |
-      | Outage of the API server that `opsdeck fix` outlasts | {crates/controllers/src/remediation/local.rs::MAX_WRITE_OUTAGE} while it writes, and {crates/controllers/src/remediation/local.rs::MAX_PROOF_OUTAGE} afterwards |
+      | Wait for an alert to resolve after a fix | {crates/domain/src/fixes/alert_proof.rs::TIMEOUT_FACTOR} times `remediation.proofTimeout` |
+      | API server outage that `opsdeck fix` tolerates | {crates/controllers/src/remediation/local.rs::MAX_WRITE_OUTAGE} while it writes, and {crates/controllers/src/remediation/local.rs::MAX_PROOF_OUTAGE} afterwards |
       | Diagnostic command | {crates/cluster/src/executor/exec.rs::COMMAND_TIMEOUT}, and {crates/cluster/src/executor/exec.rs::MAX_OUTPUT_BYTES} of output |
-      | Namespaces of callers that `verify` finds by itself | {crates/cluster/src/callers.rs::MAX_NAMESPACES} |
+      | Caller namespaces that `verify` discovers automatically | {crates/cluster/src/callers.rs::MAX_NAMESPACES} |
       | Time that `verify` gives a pod to start | {crates/remediation/src/proof/trial/bearing.rs::START_TIME}, or {crates/remediation/src/proof/trial/bearing.rs::PROBE_ERROR_TIME} if its probe gets an error |
       | Time until a server's verdict is `Unclear` | {crates/controllers/src/verdicts.rs::MAX_TRIAL_TIME} |
       | Syncs that are searched for a commit | {crates/gitops/src/commits.rs::MAX_REVISIONS}, within {crates/gitops/src/commits.rs::MAX_SYNC_AGE} |
@@ -91,7 +92,7 @@ pages:
       | What | Limit |
       |---|---|
       | Investigations of an incident | {crates/domain/src/investigations/record.rs::MAX_RUNS} |
-      | Investigations that start together | {crates/domain/src/incidents/explanations/budget/runs.rs::MAX_WORKING}. Others wait for up to {crates/domain/src/investigations/queue.rs::MAX_QUEUE_TIME}. |
+      | Concurrent investigations | {crates/domain/src/incidents/explanations/budget/runs.rs::MAX_WORKING}. Others wait for up to {crates/domain/src/investigations/queue.rs::MAX_QUEUE_TIME}. |
       | Share of `model.dailyTokens` for one namespace | Three quarters |
       | Share for automatic investigations | Three quarters in all, half in one namespace, and a quarter for one object |
       | Actions that a model can suggest | {crates/model/src/answer.rs::MAX_ACTIONS} |
@@ -109,12 +110,13 @@ pages:
       | Stored size of all incidents and other objects | 1/{crates/store/src/catalog/room.rs::MEMORY_PER_BYTE} of the memory limit, because a loaded object takes several times its size |
       | One stored object | {crates/store/src/catalog/room.rs::MAX_OBJECT_BYTES}. Opsdeck ignores a larger one. |
       | Annotations of an incident | {crates/domain/src/storage/stored.rs::MAX_ANNOTATIONS_BYTES}. The oldest comments then remain only in the audit log. |
+      | Workloads that a shared incident stores | {crates/domain/src/incidents/members.rs::MAX_BYTES}, which is about 400 workloads |
       | Import | {crates/store/src/source/import.rs::MAX_INPUT_BYTES}, and {crates/store/src/source/import.rs::MAX_OBJECT_BYTES} for one object. Split an export with `--namespace`. |
       | Shortest retention period | {crates/domain/src/maintenance/retention.rs::MIN_PERIOD} |
       | Remembered changes | {crates/cluster/src/journal/state.rs::MAX_AGE}, in {crates/cluster/src/journal/state.rs::MAX_BYTES} of memory |
       | Changes of one object | {crates/cluster/src/journal/record.rs::MAX_CHANGES}, and {crates/cluster/src/journal/record.rs::MAX_CHANGES_PER_FIELD} of one field |
-      | Memory of a failed value | {crates/cluster/src/journal/failures.rs::MAX_AGE}, or until it has run well for {crates/cluster/src/journal/failures.rs::GOOD_TIME} |
+      | How long a failed value is remembered | {crates/cluster/src/journal/failures.rs::MAX_AGE}, or until it has run without problems for {crates/cluster/src/journal/failures.rs::GOOD_TIME} |
       | Namespaces that a command compares with their manifests | {crates/cluster/src/manifests.rs::MAX_NAMESPACES} |
       | Watched kinds of custom resources | {crates/cluster/src/objects/list.rs::MAX_OPTIONAL_WATCHES}. Others are listed every {crates/cluster/src/objects/list.rs::UNWATCHED_INTERVAL}. |
-      | Keys and values of a watched object | {crates/cluster/src/object_limits.rs::MAX_VALUES}. Beyond that, its largest fields are not read. |
-      | Open incidents that a hub keeps of one cluster | {crates/domain/src/fleet/member.rs::MAX_OPEN} |
+      | Keys and values in a watched object | {crates/cluster/src/object_limits.rs::MAX_VALUES}. Beyond that, its largest fields are not read. |
+      | Open incidents that a hub keeps per cluster | {crates/domain/src/fleet/member.rs::MAX_OPEN} |

@@ -17,11 +17,11 @@ files:
 pages:
   docs/reference/thresholds.md:
     rises: |
-      | Signal | Grows by the factor | And by at least |
+      | Signal | Rises by a factor of | And by at least |
       |---|---|---|
       | Share of failed requests | {deviations::FAILURES} | {deviations::FAILURES.1%} of all requests |
       | Share of rejected requests | {deviations::REJECTIONS} | {deviations::REJECTIONS.1%} of all requests |
-      | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it lasts {deviations::MIN_DELAY_TIME} |
+      | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it persists for {deviations::MIN_DELAY_TIME} |
       | Lines of one error | {errors::ERRORS} | {errors::ERRORS.1} a minute |
       | TCP retransmits of a node whose pods are slow or fail | {deviations::RETRANSMITS} | {deviations::RETRANSMITS.1} a second |
 
@@ -45,22 +45,22 @@ pages:
       |---|---|
       | Fewer than {deviations::MIN_TIMED_REQUESTS} requests since the rise | Nothing |
       | Below {deviations::FEW_REQUESTS} requests a second | The median |
-      | Below {deviations::MANY_REQUESTS} requests a second | Also p90 or p95, if it grows by the factor {deviations::CLEAR_FACTOR} |
+      | Below {deviations::MANY_REQUESTS} requests a second | Also p90 or p95, if it rises by a factor of {deviations::CLEAR_FACTOR} |
       | More | The median, p90 or p95 |
     errors: |
       | Error | Is a problem |
       |---|---|
-      | One that rises after {errors::MIN_QUIET_TIME} of logs | after {errors::MIN_ERROR_SECONDS} s |
-      | An exception for half a minute that began with a change | from {totals::OF_EXCEPTIONS} lines a minute, with at most {totals::OF_EXCEPTIONS.1} other lines for each |
-      | Another error in the same situation | from {totals::OF_OTHER_ERRORS} lines a minute, with at most {totals::OF_OTHER_ERRORS.1} other lines for each |
+      | An error whose rate rises after {errors::MIN_QUIET_TIME} of logs | after {errors::MIN_ERROR_SECONDS} s |
+      | An exception that began with a change and persists for half a minute | from {totals::OF_EXCEPTIONS} lines a minute, with at most {totals::OF_EXCEPTIONS.1} other lines for each |
+      | Any other error that began with a change and persists for half a minute | from {totals::OF_OTHER_ERRORS} lines a minute, with at most {totals::OF_OTHER_ERRORS.1} other lines for each |
     usage: |
-      | Use | Is reported |
+      | Usage | Is reported |
       |---|---|
       | CPU is throttled, or at {usage::AT_CPU_LIMIT%} of its limit | if requests are slower |
-      | CPU grows by the factor {usage::STEEP_RISES.1}, to {usage::STEEP_RISES%} of its limit | after {usage::MIN_SURGE_SECONDS} s, if requests take {usage::SLOWDOWN} times as long and {usage::SLOWDOWN.1} s more |
-      | CPU grows by the factor {usage::STEEP_RISES.3}, to {usage::STEEP_RISES.2%} of its limit | in the same way |
+      | CPU rises by a factor of {usage::STEEP_RISES.1}, to {usage::STEEP_RISES%} of its limit | after {usage::MIN_SURGE_SECONDS} s, if requests take {usage::SLOWDOWN} times as long and {usage::SLOWDOWN.1} s more |
+      | CPU rises by a factor of {usage::STEEP_RISES.3}, to {usage::STEEP_RISES.2%} of its limit | under the same conditions as the row above |
       | Memory is at {usage::AT_MEMORY_LIMIT%} of its limit | in the advice for slow requests |
-      | A volume is {signals::FULL_VOLUME%} full | by itself |
+      | A volume is {signals::FULL_VOLUME%} full | even without other symptoms |
     rounds: |
       | | Round | Budget | Time limit for logs |
       |---|---|---|---|
@@ -77,25 +77,25 @@ pages:
     expected: |
       | State | Becomes an incident |
       |---|---|
-      | A Service or route that has served has no ready pod | after {time::MAX_LOSS_TIME} at the latest, or {moves::MOVE_TIME} if a drain or a spot node has taken its last replica |
-      | Its pods fail again, with pauses of less than {time::RECOVERY_TIME} | once the times without a ready pod add up to {time::FLAPPING_DOWNTIME} |
+      | A previously working Service or route has no ready pod | after {time::MAX_LOSS_TIME} at the latest, or {moves::MOVE_TIME} if a drain or a spot node has taken its last replica |
+      | The Service's pods are flapping, with recoveries shorter than {time::RECOVERY_TIME} | once the total downtime reaches {time::FLAPPING_DOWNTIME} |
       | A standby takes over a Service, and its clients fail | after {bounds::SWITCHOVER_TIME} |
       | A cordoned node is not ready, or pods wait for it while other pods are ready | after {time::MAINTENANCE_TIME} |
       | A spot node is not ready | if it is not deleted within {nodes::RECLAIM_TIME} |
-      | A cordoned or spot node takes a last replica with it | after {moves::MOVE_TIME} |
-      | Another node is not ready | after {time::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |
+      | A workload loses its last replica with a cordoned or spot node | after {moves::MOVE_TIME} |
+      | Any other node is not ready | after {time::RETURN_TIME}, or {nodes::HEARTBEAT_SPREAD} if a workload has lost its last replica |
       | A client cannot connect to ready pods whose logs cannot be read, as on a dead node | after {nodes::MARKING_TIME} |
-      | The requests of a client fail, because its server has just lost its last ready pod | after {time::PROBE_REPORT_TIME} at the latest |
+      | A client's requests fail because its server has just lost its last ready pod | after {time::PROBE_REPORT_TIME} at the latest |
       | A node joins | after {node::START_TIME} |
-      | The agents of a node start after a reboot | after {time::RECOVERY_TIME} |
+      | Node agents are starting after a reboot | after {time::RECOVERY_TIME} |
       | Pods have waited for a node, zone or pool that has returned, and are still not scheduled | after {time::SCHEDULING_TIME} |
-      | An only replica is replaced by an equal pod, and its clients fail | after {moves::MOVE_TIME} |
-      | There is no node for that pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
-      | That pod is ready, and its clients reconnect | after {time::RETURN_TIME} to {time::RECOVERY_TIME}, plus the back-off of a crashed container. A client whose log cannot be read gets {moves::MOVE_TIME}. |
-      | A pod starts | after 1.5 times the workload's earlier starts, plus {time::MARGIN} |
-      | A new application has never served | after {waiting::START_TIME}, or {time::RELEASE_TIME} while a dependency starts. A missing image, missing configuration or four restarts end that time. |
-      | A standalone Job or pod fails | if it is a hook of Helm or Argo CD, if an init container names it, or with `incidents.singleRuns` |
-      | A run of a CronJob fails | at once |
-      | A drain or a node takes the pod of that run, and the next run is due soon | {time::EFFECT_TIME} after the last success |
+      | A single replica is replaced by an identical pod, and its clients fail | after {moves::MOVE_TIME} |
+      | There is no node for the replacement pod | after the {moves::AUTOSCALER_DELAY} that an autoscaler needs to request one |
+      | The replacement pod is ready, and its clients are reconnecting | after {time::RETURN_TIME} to {time::RECOVERY_TIME}, plus the back-off of a crashed container. A client whose log cannot be read gets {moves::MOVE_TIME}. |
+      | A pod starts | after 1.5 times the workload's earlier startup time, plus {time::MARGIN} |
+      | A new application has never served traffic | after {waiting::START_TIME}, or {time::RELEASE_TIME} while a dependency starts. A missing image, missing configuration or four restarts cut the wait short. |
+      | A standalone Job or pod fails | if it is a Helm or Argo CD hook, if an init container names it, or with `incidents.singleRuns` |
+      | A CronJob run fails | at once |
+      | A CronJob run loses its pod to a drain or a lost node, and the next run is due soon | {time::EFFECT_TIME} after the last success |
       | A namespace is being deleted | if the deletion is stuck |
       | A DaemonSet selects no node | never, because that is the usual way to stop one |

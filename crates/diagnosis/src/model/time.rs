@@ -29,41 +29,47 @@ macro_rules! named_times {
 }
 
 named_times! {
-    /// A failure that can be the effect of another one waits this long for its cause to show.
+    /// How long Opsdeck waits for a root cause to appear before it reports a likely symptom.
     FIRST_WAIT = SignedDuration::from_secs(6);
-    /// A start, an error or a write of a deploy may be this much later than expected.
+    /// Grace period for a pod start, an error or a deploy's write that comes later than expected.
     MARGIN = SignedDuration::from_secs(30);
-    /// A doubtful conclusion waits this long for more evidence, such as a restart as the last fix.
+    /// How long Opsdeck waits for more evidence before an uncertain conclusion, such as proposing a
+    /// restart as a last resort.
     EVIDENCE_WAIT = SignedDuration::from_secs(45);
-    /// A Service whose pods fail again within `RECOVERY_TIME` is reported once its times without a
-    /// ready pod add up to this.
+    /// A Service whose pods fail again within `RECOVERY_TIME` is reported once its total downtime
+    /// reaches this value.
     FLAPPING_DOWNTIME = SignedDuration::from_secs(45);
-    /// Writes and log lines within this time belong to one step of a person or a pipeline.
+    /// Writes and log lines within this window count as one action by a person or a pipeline.
     SAME_STEP = SignedDuration::from_mins(1);
-    /// A container that has run for this long has started, so its crash is no failed first start.
+    /// A container that has run this long counts as started, so a later crash is not a startup
+    /// failure.
     WORKING_TIME = SignedDuration::from_mins(1);
-    /// A failing probe is reported, with its log, within this time. Its clients wait for that.
+    /// A failing probe is reported, with its log, within this time. Reports about the pod's clients
+    /// are held until then.
     PROBE_REPORT_TIME = SignedDuration::from_secs(75);
-    /// A silent node gets this long to return, and so does a client after a short outage.
+    /// Grace period for an unresponsive node to come back, and for a client to recover from a short
+    /// outage.
     RETURN_TIME = SignedDuration::from_secs(90);
     /// A Service that has lost its last ready pod is reported after this time at the latest, unless
     /// the pod moves to another node. That leaves ten seconds to page within two minutes.
     MAX_LOSS_TIME = SignedDuration::from_secs(110);
-    /// Clients get this long to recover once their server is ready, and agents once their node is.
+    /// Clients get this long to recover once their server is ready, and node agents once their node
+    /// is ready.
     RECOVERY_TIME = SignedDuration::from_mins(2);
-    /// Pods that have waited for a node get this long to be scheduled once it is ready again.
+    /// Pods that have waited for a node get this long to be scheduled once the node is ready again.
     SCHEDULING_TIME = SignedDuration::from_secs(150);
-    /// Failures within this time have begun together, and can share a cause.
+    /// Failures that begin within this window count as simultaneous, and can share a cause.
     SAME_START = SignedDuration::from_mins(5);
-    /// Hooks, migrations, Jobs and notes within this time belong to a release, and can hold its
-    /// fix. A new application gets at most this long to start.
+    /// Hooks, migrations, Jobs and notes within this window count as part of a release, and can put
+    /// a fix for that release on hold. A new application gets at most this long to start.
     RELEASE_TIME = SignedDuration::from_mins(10);
-    /// A change or a disruption explains failures for this long, such as the missed runs of a
+    /// How long a change or a disruption can be blamed for failures, such as the missed runs of a
     /// CronJob whose pods were removed.
     EFFECT_TIME = SignedDuration::from_mins(15);
-    /// A cordoned node may be away for this long, if no Service is lost with it.
+    /// How long a cordoned node may be down, as long as no Service goes down with it.
     MAINTENANCE_TIME = SignedDuration::from_mins(30);
-    /// A release counts as new for this long. A new preview that has never served pages nobody.
+    /// A release counts as new for this long. A new preview environment that has never served
+    /// traffic does not page anyone.
     NEW_RELEASE_AGE = SignedDuration::from_hours(24);
 }
 

@@ -76,15 +76,15 @@ causes! {
     MemoryQuotaExceeded: "memory quota exceeded", pt: "cota de memória excedida", seen: [NoPods],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["limits.memory", "requests.memory", "hard"]).or(DEMAND).or_any(&["ResourceQuota"]);
-    /// The namespace has as many pods as its ResourceQuota allows.
+    /// The namespace has reached the pod limit of its ResourceQuota.
     PodQuotaExceeded: "pod quota exceeded", pt: "cota de pods excedida", seen: [NoPods],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["hard", "replicas"]).or_any(&["ResourceQuota"]);
-    /// The namespace has as many Services as its ResourceQuota allows.
+    /// The namespace has reached the Service limit of its ResourceQuota.
     ServiceQuotaExceeded: "service quota exceeded", pt: "cota de Services excedida", seen: [NoTraffic],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["hard", "replicas"]).or_any(&["ResourceQuota"]);
-    /// A new claim exceeds the storage or the number of claims in a ResourceQuota.
+    /// A new PVC would exceed the storage or PVC count that a ResourceQuota allows.
     StorageQuotaExceeded: "storage quota exceeded", pt: "cota de armazenamento excedida", seen: [NoPods, PendingClaim],
         signal: "pvc_pending", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["hard", "replicas"]).or_any(&["ResourceQuota"]);
@@ -92,41 +92,41 @@ causes! {
     ServiceAccountMissing: "service account missing", pt: "conta de serviço ausente", seen: [NoPods],
         signal: "deploy_failing", settle: 15, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["serviceAccountName", "serviceAccount"]);
-    /// Pod Security admission or a security context constraint refuses the pods.
+    /// Pod Security admission or a security context constraint rejects the pods.
     PodSecurityViolation: "pod security violation", pt: "violação da segurança de pods", seen: [NoPods],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["securityContext", "hostNetwork", "hostPID", "hostIPC", "hostPath", "hostPort"])
             .or(&[CONTAINERS]);
-    /// The requests or limits of a container are outside of a LimitRange.
+    /// The requests or limits of a container violate a LimitRange.
     LimitRangeViolation: "limit range violation", pt: "violação de LimitRange", seen: [NoPods],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["resources"]).or(&[CONTAINERS]);
-    /// The API server cannot call an admission webhook, and so refuses the pods.
+    /// The API server cannot call an admission webhook, so it rejects the pods.
     AdmissionWebhookUnavailable: "admission webhook unavailable", pt: "webhook de admissão indisponível",
         seen: [NoPods],
         signal: "deploy_failing", settle: 15, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_callee();
-    /// A webhook, a policy or the validation of the API server refuses the pods.
+    /// A webhook, a policy or API server validation rejects the pods.
     AdmissionDenied: "pods refused by admission control", pt: "pods recusados pelo controle de admissão",
         seen: [NoPods],
         signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: possibly(&["template"]);
 
     // Scheduling
-    /// No suitable node has as much unrequested CPU as the pod requests.
+    /// No eligible node has enough allocatable CPU left for the pod's request.
     InsufficientCPU: "not enough CPU on any node", pt: "nenhum nó tem CPU suficiente", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["requests.cpu"]).or(DEMAND).or_any(&["Node"]);
-    /// No suitable node has as much unrequested memory as the pod requests.
+    /// No eligible node has enough allocatable memory left for the pod's request.
     InsufficientMemory: "not enough memory on any node", pt: "nenhum nó tem memória suficiente", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["requests.memory"]).or(DEMAND).or_any(&["Node"]);
-    /// No suitable node has enough of another resource, such as GPUs.
+    /// No eligible node has enough of another resource, such as GPUs.
     InsufficientResource: "not enough of a resource on any node", pt: "recurso insuficiente em todos os nós",
         seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: possibly(DEMAND).or_any(&["Node"]);
-    /// All suitable nodes run their maximum number of pods.
+    /// All eligible nodes run their maximum number of pods.
     TooManyPods: "nodes have no room for more pods", pt: "nós sem espaço para mais pods", seen: [Pending],
         signal: "pod_capacity_high", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: possibly(DEMAND).or_any(&["Node"]);
@@ -140,22 +140,22 @@ causes! {
         seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["nodeAffinity"]).or(NODE_CHOICE).or_any(&["Node"]);
-    /// No suitable node is near the pods that the required pod affinity selects.
+    /// No eligible node shares a topology domain with the pods that the pod affinity requires.
     PodAffinityMismatch: "no node satisfies the pod affinity", pt: "nenhum nó atende à afinidade de pod",
         seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["podAffinity"]).or(&["labels"]);
-    /// Each suitable node is near a pod that a required anti-affinity excludes.
+    /// A required pod anti-affinity rules out every eligible node.
     PodAntiAffinityConflict: "pod anti-affinity excludes all nodes", pt: "antiafinidade de pod exclui todos os nós",
         seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["podAntiAffinity"]).or(&["labels", "replicas"]);
-    /// On each suitable node, the pod would violate a topology spread constraint.
+    /// On each eligible node, the pod would violate a topology spread constraint.
     TopologySpreadConflict: "topology spread excludes all nodes", pt: "distribuição por topologia exclui todos os nós",
         seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["topologySpreadConstraints"]).or(NODE_CHOICE).or_any(&["Node"]);
-    /// All suitable nodes have a taint that the pod does not tolerate.
+    /// All eligible nodes have a taint that the pod does not tolerate.
     TaintNotTolerated: "taint not tolerated", pt: "taint não tolerado", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["tolerations", "taints"]).or(&["nodeSelector", "affinity"]).or_any(&["Node"]);
@@ -163,11 +163,11 @@ causes! {
     NodeCordoned: "nodes are cordoned", pt: "nós isolados", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["unschedulable"]).or_any(&["Node"]);
-    /// Another pod uses the same `hostPort` on each suitable node.
+    /// Another pod uses the same `hostPort` on each eligible node.
     HostPortConflict: "host port in use on all nodes", pt: "porta de host em uso em todos os nós", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Room, graph: REQUESTS,
         changes: on(&["hostPort", "hostNetwork"]).or(&["replicas"]);
-    /// No scheduler has looked at the pod: it is down, or `schedulerName` is wrong.
+    /// No scheduler has picked up the pod. The scheduler is down, or `schedulerName` is wrong.
     SchedulerUnavailable: "scheduler unavailable", pt: "agendador indisponível", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["schedulerName"]);
@@ -188,31 +188,31 @@ causes! {
     SchedulingGated: "scheduling gate holds the pod", pt: "scheduling gate retém o pod", seen: [Pending],
         signal: "pod_not_ready", settle: 1800, depth: Root, basis: Wait, lacks: Nothing, graph: REQUESTS,
         changes: on(&["schedulingGates"]);
-    /// The scheduler refuses the pod for another reason, which the finding quotes.
+    /// The pod is unschedulable for another reason, which the finding quotes.
     Unschedulable: "pod cannot be scheduled", pt: "não é possível agendar o pod", seen: [Pending],
         signal: "pod_not_ready", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: possibly(SCHEDULING).or_any(&["Node"]).or_rollout(Rollout::Anything);
 
     // Storage
-    /// The claim's StorageClass does not exist, or there is no default class.
+    /// The PVC's StorageClass does not exist, or there is no default class.
     StorageClassMissing: "storage class missing", pt: "classe de armazenamento ausente", seen: [PendingClaim],
         signal: "pvc_pending", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["persistentVolumeClaim", "ephemeral"]).or(&["nodeSelector", "nodeAffinity"]);
-    /// The free PersistentVolumes are smaller than the claim.
+    /// The free PersistentVolumes are smaller than the PVC requests.
     VolumeTooSmall: "no volume is large enough", pt: "nenhum volume tem tamanho suficiente", seen: [PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_rollout(Rollout::Volumes);
-    /// No free PersistentVolume has the access modes of the claim.
+    /// No free PersistentVolume supports the PVC's access modes.
     VolumeAccessModeMismatch: "no volume has the access mode", pt: "nenhum volume tem o modo de acesso",
         seen: [PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_rollout(Rollout::Volumes);
-    /// No free PersistentVolume has the labels that the claim selects.
+    /// No free PersistentVolume has the labels that the PVC selects.
     VolumeSelectorMismatch: "no volume matches the selector", pt: "nenhum volume atende ao seletor",
         seen: [PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_rollout(Rollout::Volumes);
-    /// The PersistentVolume that would fit belongs to another claim.
+    /// The matching PersistentVolume is bound to another PVC.
     VolumeAlreadyBound: "volume already in use", pt: "volume já em uso", seen: [PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["persistentVolumeClaim", "ephemeral"]).or(&["nodeSelector", "nodeAffinity"]);
@@ -220,19 +220,19 @@ causes! {
     VolumeNodeAffinityConflict: "volume is on another node", pt: "volume está em outro nó", seen: [Pending],
         signal: "pvc_pending", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["persistentVolumeClaim", "ephemeral"]).or(&["nodeSelector", "nodeAffinity"]);
-    /// The provisioner reports an error, or does not handle the claim.
+    /// The provisioner reports an error, or does not pick up the PVC.
     ProvisioningFailed: "volume provisioning failed", pt: "provisionamento do volume falhou", seen: [PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["persistentVolumeClaim", "ephemeral"]).or(&["nodeSelector", "nodeAffinity"]);
-    /// The claim is missing, or is unbound for another reason.
+    /// The PVC is missing, or is unbound for another reason.
     VolumePending: "claim has no volume", pt: "PVC sem volume", seen: [Pending, PendingClaim],
         signal: "pvc_pending", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["persistentVolumeClaim", "ephemeral"]).or(&["nodeSelector", "nodeAffinity"]);
-    /// Filling the volume from a snapshot or another volume takes unusually long.
+    /// Restoring the volume from a snapshot, or cloning it, is taking unusually long.
     VolumeCopySlow: "volume is still being filled", pt: "volume ainda está sendo preenchido", seen: [PendingClaim],
         signal: "pvc_pending", settle: 3600, depth: Root, basis: Wait, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// The claim requests more storage, but its volume has not grown.
+    /// The PVC requests more storage, but its volume has not been expanded.
     VolumeResizeFailed: "volume cannot be enlarged", pt: "não é possível aumentar o volume", seen: [PendingClaim],
         signal: "pvc_pending", settle: 300, depth: Root, basis: State, lacks: Nothing, graph: VOLUME,
         changes: NO_FIELD;
@@ -240,7 +240,7 @@ causes! {
     VolumeMountFailed: "volume cannot be mounted", pt: "não é possível montar o volume", seen: [Creating],
         signal: "pod_not_ready", settle: 30, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(VOLUMES).or(&[DATA]).or_rollout(Rollout::Container);
-    /// The container's user may not read or write a mounted volume.
+    /// The container's user has no permission to read or write a mounted volume.
     VolumePermissionDenied: "no permission to use the volume", pt: "sem permissão para usar o volume", seen: [Crashing],
         signal: "pod_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["securityContext", "volumeMounts"]).or(&["image", "volumes"]).or_rollout(Rollout::Container);
@@ -250,7 +250,7 @@ causes! {
     ImageNotFound: "image not found", pt: "imagem não encontrada", seen: [ImagePull],
         signal: "image_pull_error", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["image", "imagePullPolicy"]).or(&[CONTAINERS]);
-    /// The registry refuses the pull, because the login is missing or wrong.
+    /// The registry denies the pull, because the credentials are missing or wrong.
     ImagePullUnauthorized: "no permission to pull the image", pt: "sem permissão para baixar a imagem",
         seen: [ImagePull],
         signal: "image_pull_error", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
@@ -269,7 +269,7 @@ causes! {
         seen: [ImagePull, Crashing],
         signal: "image_pull_error", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["image", "imagePullPolicy"]).or(&[CONTAINERS]);
-    /// The registry refuses further pulls for some time.
+    /// The registry is rate-limiting pulls.
     ImagePullRateLimited: "image pulls are rate-limited", pt: "limite de downloads de imagens atingido",
         seen: [ImagePull],
         signal: "image_pull_error", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
@@ -313,19 +313,19 @@ causes! {
         changes: NO_FIELD.or_application();
 
     // Runtime
-    /// The container has reached its memory limit, or the program its heap size.
+    /// The container has hit its memory limit, or the program has run out of heap.
     OutOfMemory: "out of memory", pt: "falta de memória", seen: [Crashing, Killed],
         signal: "oom_kill", settle: 0, depth: Root, basis: State, lacks: Limit, graph: MEMORY,
         changes: on(&["limits.memory"]).or(PROGRAM);
-    /// The program ends again and again. The finding quotes the deciding log line.
+    /// The application keeps crashing. The finding quotes the log line with the error.
     ApplicationCrash: "application crashes", pt: "aplicação encerra com falha", seen: [Crashing],
         signal: "crashloop_backoff", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: NO_FIELD.or_application().or_callee();
-    /// An init container fails, or does not end.
+    /// An init container fails, or never completes.
     InitContainerFailed: "init container fails", pt: "contêiner de inicialização falha", seen: [Crashing],
         signal: "crashloop_backoff", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: NO_FIELD.or_application().or_callee();
-    /// The program cannot listen, because another process has its port.
+    /// The program cannot listen, because another process is using its port.
     PortConflict: "port already in use", pt: "porta já em uso", seen: [Crashing],
         signal: "crashloop_backoff", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: on(&["ports", "hostNetwork"]).or(PROGRAM).or_rollout(Rollout::Container);
@@ -333,36 +333,36 @@ causes! {
     ScaledToZero: "scaled to zero", pt: "escalado para zero", seen: [NoPods, NoTraffic],
         signal: "deploy_failing", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["replicas"]);
-    /// Nodes evict the pods, because of their own shortage or a limit of the pod.
+    /// Pods are being evicted, because of node pressure or because they exceed a limit.
     Evicted: "pods evicted", pt: "pods despejados", seen: [Killed],
         signal: "pod_restart", settle: 0, depth: Root, basis: State, lacks: Limit, graph: MEMORY,
         changes: on(&["limits.ephemeral-storage", "sizeLimit"]).or(PROGRAM);
-    /// The kubelet refuses pods that were assigned to its node.
+    /// The kubelet rejects pods that were assigned to its node.
     PodRejected: "node refuses the pods", pt: "nó recusa os pods", seen: [Killed],
         signal: "pod_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["sysctls", "appArmorProfile", "nodeName"])
             .or(&["securityContext", "resources", "nodeSelector", "hostPort"]).or_rollout(Rollout::Anything);
-    /// The log says that a database refuses the login.
+    /// The log says that a database is rejecting the login.
     DatabaseAuthenticationFailed: "database login fails", pt: "login no banco de dados falha", seen: [Crashing, Errors],
         signal: "crashloop_backoff", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: RESTARTS,
         changes: possibly(SETTINGS).or_callee();
-    /// The log says that the program gets no connection to its database.
+    /// The log says that the application cannot connect to its database.
     DatabaseUnreachable: "database unreachable", pt: "banco de dados inacessível", seen: [Crashing, Errors],
         signal: "crashloop_backoff", settle: 0, depth: Symptom, basis: RepeatedError, lacks: Nothing, graph: RESTARTS,
         changes: possibly(SETTINGS).or_any(&["NetworkPolicy"]).or_callee();
-    /// Workloads have failed together, and their errors name this Service or outside host.
+    /// Several workloads began failing together, with errors that name this Service or host.
     DependencyUnavailable: "unavailable to its clients", pt: "indisponível para seus clientes", seen: [Crashing, Errors],
         signal: "network_unavailable", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// Workloads fail alike after the same chart version, base image, sidecar or agent of the nodes.
+    /// Several workloads are failing after the same chart, base image, sidecar or agent update.
     SharedChange: "one change breaks several workloads", pt: "uma mudança quebra várias cargas de trabalho",
         seen: [Crashing, Rollout], signal: "deploy_failing", settle: 0, depth: Root, basis: State, lacks: Nothing,
         graph: REQUESTS, changes: possibly(PROGRAM).or_application().or_rollout(Rollout::Anything);
-    /// Unchanged workloads begin to fail with the same error, and no object or host is to blame.
+    /// Unchanged workloads are failing with the same error, which points to no object or host.
     SharedError: "several workloads fail with the same error", pt: "várias cargas de trabalho falham com o mesmo erro",
         seen: [Crashing, Errors], signal: "error_rate", settle: 0, depth: Effect, basis: State, lacks: Nothing,
         graph: REQUESTS, changes: NO_FIELD;
-    /// The log says that a database refuses writes.
+    /// The log says that a database is rejecting writes.
     DatabaseReadOnly: "database is read-only", pt: "banco de dados somente leitura", seen: [Crashing, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,
         changes: possibly(SETTINGS).or_callee();
@@ -371,7 +371,7 @@ causes! {
         seen: [Crashing, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,
         changes: possibly(SETTINGS).or_callee();
-    /// The log says that the Kubernetes API refuses a request of the pod.
+    /// The log says that the Kubernetes API denies a request from the pod.
     APIAccessDenied: "service account lacks a permission", pt: "conta de serviço sem permissão",
         seen: [Crashing, Errors],
         signal: "crashloop_backoff", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: RESTARTS,
@@ -384,7 +384,7 @@ causes! {
     CPUOverload: "not enough CPU time", pt: "tempo de CPU insuficiente", seen: [Slow],
         signal: "cpu_high", settle: 0, depth: Symptom, basis: Signals, lacks: Limit, graph: CPU,
         changes: on(&["limits.cpu"]).or(PROGRAM);
-    /// The pods became slow or failed their probes after their requests had at least doubled.
+    /// The pods became slow or failed their probes after their traffic at least doubled.
     TrafficOverload: "overloaded by requests", pt: "sobrecarregado por requisições", seen: [Slow, NotReady],
         signal: "latency", settle: 0, depth: Root, basis: Signals, lacks: Limit, graph: TRAFFIC,
         changes: NO_FIELD.or_callee();
@@ -403,12 +403,12 @@ causes! {
         seen: [Crashing],
         signal: "pod_restart", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: on(&["livenessProbe", "startupProbe"]).or_application();
-    /// The liveness probe speaks another protocol than the container.
+    /// The liveness probe uses a different protocol than the container.
     LivenessProbeProtocol: "liveness probe uses the wrong protocol", pt: "sonda de liveness usa o protocolo errado",
         seen: [Crashing],
         signal: "pod_restart", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: on(&["livenessProbe", "startupProbe"]).or_application();
-    /// The liveness probe ends the container before it can answer.
+    /// The liveness probe gets the container killed before it can respond.
     LivenessProbeTiming: "liveness probe is too strict", pt: "sonda de liveness rígida demais", seen: [Crashing],
         signal: "pod_restart", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: RESTARTS,
         changes: on(&["livenessProbe", "startupProbe"]).or_application();
@@ -417,12 +417,12 @@ causes! {
         seen: [NotReady],
         signal: "pod_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["readinessProbe"]).or_application();
-    /// The readiness probe speaks another protocol than the container.
+    /// The readiness probe uses a different protocol than the container.
     ReadinessProbeProtocol: "readiness probe uses the wrong protocol", pt: "sonda de readiness usa o protocolo errado",
         seen: [NotReady],
         signal: "pod_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["readinessProbe"]).or_application();
-    /// The readiness probe gives up before the container answers.
+    /// The readiness probe times out before the container responds.
     ReadinessProbeTiming: "readiness probe is too strict", pt: "sonda de readiness rígida demais", seen: [NotReady],
         signal: "pod_not_ready", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["readinessProbe"]).or_application();
@@ -440,12 +440,12 @@ causes! {
     ServiceSelectorMismatch: "service selects no pods", pt: "Service não seleciona nenhum pod", seen: [NoTraffic],
         signal: "error_rate", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["selector", "template.metadata.labels"]);
-    /// The Service's target port is not one on which its containers listen.
+    /// No container listens on the Service's `targetPort`.
     ServicePortMismatch: "service port does not match the container", pt: "porta do Service não corresponde ao contêiner",
         seen: [NoTraffic],
         signal: "error_rate", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["ports"]);
-    /// The Service and the container disagree about TCP, UDP or SCTP.
+    /// The Service and the container use different protocols (TCP, UDP or SCTP).
     ServiceProtocolMismatch: "service protocol does not match the container", pt: "protocolo do Service não corresponde ao contêiner",
         seen: [NoTraffic],
         signal: "error_rate", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
@@ -455,12 +455,12 @@ causes! {
         seen: [NoTraffic, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: possibly(SETTINGS).or_callee();
-    /// A route sends requests to a Service that is not meant for them.
+    /// A route sends requests to the wrong Service.
     GatewayMisrouted: "gateway sends requests to the wrong service", pt: "gateway envia requisições ao serviço errado",
         seen: [NoTraffic, Errors],
         signal: "error_rate", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: possibly(SETTINGS);
-    /// The pods cannot resolve a name, or the cluster DNS does not answer.
+    /// The pods cannot resolve a name, or the cluster DNS is not responding.
     DNSResolutionFailed: "DNS resolution fails", pt: "resolução de DNS falha", seen: [Crashing, Errors],
         signal: "network_unavailable", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["dnsPolicy", "dnsConfig", "hostAliases", "hostNetwork"]).or(SETTINGS).or_any(&["NetworkPolicy"])
@@ -488,7 +488,7 @@ causes! {
     KubeletUnavailable: "node does not respond", pt: "nó não responde", seen: [Node],
         signal: "node_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: NODE_LOAD,
         changes: NO_FIELD;
-    /// Several nodes of one zone or node pool have stopped together.
+    /// Several nodes of one zone or node pool have gone down together.
     NodeGroupUnavailable: "nodes are not ready", pt: "nós não estão prontos", seen: [Node],
         signal: "node_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
@@ -497,7 +497,7 @@ causes! {
         seen: [Node],
         signal: "node_not_ready", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: NODE_LOAD,
         changes: NO_FIELD;
-    /// kube-proxy does not run on a node, whose pods may not reach Services.
+    /// kube-proxy is not running on a node, so its pods may be unable to reach Services.
     KubeProxyUnavailable: "kube-proxy unavailable", pt: "kube-proxy indisponível", seen: [Node, NoTraffic],
         signal: "network_unavailable", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
@@ -505,7 +505,7 @@ causes! {
     NodeNetworkUnavailable: "node network unavailable", pt: "rede do nó indisponível", seen: [Node, Creating],
         signal: "network_unavailable", settle: 30, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_rollout(Rollout::Anything);
-    /// The node loses packets, and requests to its pods are slow or fail.
+    /// The node is dropping packets, and requests to its pods are slow or failing.
     NodeNetworkDegraded: "node network is unreliable", pt: "rede do nó instável", seen: [Node, Slow],
         signal: "network_unavailable", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: NODE_NETWORK,
         changes: NO_FIELD;
@@ -527,7 +527,7 @@ causes! {
         changes: NO_FIELD;
 
     // Rollouts, jobs, scaling
-    /// The new pods do not replace the old ones.
+    /// The new pods are not replacing the old ones.
     RolloutStuck: "rollout is stuck", pt: "rollout travado", seen: [Rollout],
         signal: "deploy_failing", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_application().or_rollout(Rollout::Anything);
@@ -535,15 +535,15 @@ causes! {
     ChangeNotObserved: "controller has not read the change", pt: "controlador não leu a alteração", seen: [Rollout],
         signal: "deploy_failing", settle: 300, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// A finalizer, a node or remaining content holds up a deletion.
+    /// A finalizer, a node or remaining content is blocking a deletion.
     DeletionStuck: "deletion is stuck", pt: "exclusão travada", seen: [Terminating],
         signal: "deploy_failing", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// The Job has used up its retries or its time.
+    /// The Job has reached its backoff limit or its deadline.
     JobFailed: "job failed", pt: "Job falhou", seen: [Job],
         signal: "job_failed", settle: 0, depth: Effect, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_application();
-    /// The main container has ended, but a sidecar keeps the pod running.
+    /// The main container has exited, but a sidecar keeps the pod running.
     JobBlockedBySidecar: "sidecar keeps the job running", pt: "sidecar impede o fim do Job", seen: [Job],
         signal: "job_failed", settle: 300, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
@@ -567,12 +567,12 @@ causes! {
     AutoscalerInactive: "autoscaler cannot scale", pt: "autoscaler não consegue escalar", seen: [Autoscaler],
         signal: "hpa_maxed", settle: 300, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["scaleTargetRef"]);
-    /// A PodDisruptionBudget allows no eviction, so a drain cannot end.
+    /// A PodDisruptionBudget allows no eviction, so a drain cannot finish.
     DisruptionBudgetBlocksEviction: "disruption budget blocks eviction", pt: "orçamento de interrupção impede o despejo",
         seen: [Terminating],
         signal: "config_drift", settle: 300, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: on(&["minAvailable", "maxUnavailable", "replicas"]);
-    /// Connections take long, although the pods are ready.
+    /// Connections are slow, although the pods are ready.
     NetworkLatency: "connections are slow", pt: "conexões lentas", seen: [Slow],
         signal: "latency", settle: 0, depth: Root, basis: State, lacks: Nothing, graph: LATENCY,
         changes: NO_FIELD;
@@ -606,11 +606,11 @@ causes! {
     GatewayNotReady: "gateway not ready", pt: "gateway não está pronto", seen: [NoTraffic, Resource],
         signal: "ingress_error", settle: 300, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// A Gateway refuses the route, or cannot resolve its backends.
+    /// A Gateway rejects the route, or cannot resolve its backends.
     RouteNotAccepted: "route does not work", pt: "rota não funciona", seen: [NoTraffic, Resource],
         signal: "ingress_error", settle: 60, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// An aggregated API, such as that of metrics-server, does not answer.
+    /// An aggregated API, such as that of metrics-server, is not responding.
     APIServiceUnavailable: "API unavailable", pt: "API indisponível", seen: [Resource],
         signal: "error_rate", settle: 120, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
@@ -618,7 +618,7 @@ causes! {
     HelmReleaseFailed: "Helm release failed", pt: "Release do Helm com falha", seen: [Rollout, Resource],
         signal: "helm_release_failed", settle: 60, depth: Root, basis: Verdict, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
-    /// An interrupted Helm operation blocks all further ones.
+    /// An interrupted Helm operation blocks all further operations on the release.
     HelmReleasePending: "Helm release is stuck", pt: "release do Helm travada", seen: [Rollout, Resource],
         signal: "helm_release_failed", settle: 900, depth: Root, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD;
@@ -636,7 +636,7 @@ causes! {
     CertificateExpired: "certificate expired", pt: "certificado expirado", seen: [Tls, Crashing],
         signal: "certificate_expiring", settle: 0, depth: Root, basis: RepeatedError, lacks: Nothing, graph: REQUESTS,
         changes: possibly(CERTIFICATES);
-    /// The log says that a certificate has an unknown issuer or another name.
+    /// The log says that a certificate has an unknown issuer or the wrong host name.
     CertificateUntrusted: "certificate cannot be verified", pt: "não é possível verificar o certificado",
         seen: [Tls, Crashing],
         signal: "error_rate", settle: 0, depth: Symptom, basis: State, lacks: Nothing, graph: REQUESTS,
@@ -653,7 +653,7 @@ causes! {
         changes: NO_FIELD.or_application();
 
     // No rule knows the cause
-    /// The workload lacks replicas, and no rule knows why.
+    /// The workload has too few ready replicas, and no rule can explain why.
     UnknownCause: "not ready, cause unknown", pt: "não está pronto, causa desconhecida", seen: [NotReady, Creating],
         signal: "pod_not_ready", settle: 120, depth: Unknown, basis: State, lacks: Nothing, graph: REQUESTS,
         changes: NO_FIELD.or_application().or_rollout(Rollout::Anything);
