@@ -52,7 +52,7 @@ fn correction(title: String, correction: Correction) -> AnyView {
 
 pub(crate) fn operations(incident: &IncidentItem) -> [Option<Operation>; 2] {
     let dismiss = Form {
-        consequence: view! { <p>{tr("Ends it as a false alarm, which counts for no MTTR, SLA or SLO.")}</p> },
+        consequence: view! { <p>{tr("Closes the incident as a false alarm, which does not count toward MTTR, SLAs or SLOs.")}</p> },
         fields: vec![required_text("reason", "Why it is a false alarm")],
         button: tr("Dismiss").into(),
     };

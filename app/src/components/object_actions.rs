@@ -83,7 +83,7 @@ pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
 
 fn assign_operation() -> Option<Operation> {
     let form = Form {
-        consequence: view! { <p>{tr("Names the person who works on the incident.")}</p> },
+        consequence: view! { <p>{tr("Assigns the incident to a person.")}</p> },
         fields: vec![FormField::Input {
             name: "assignee",
             label: "Assignee",

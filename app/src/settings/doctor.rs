@@ -30,7 +30,7 @@ pub(super) fn section() -> AnyView {
         <button class="btn" type="submit" name="sendMessages" value="true">{tr("Check, and notify every channel")}</button>
     };
     view! {
-        <p>{tr("Tries each configured part, and names the chart value that helps. Takes up to 25 seconds.")}</p>
+        <p>{tr("Checks each configured component, and names the chart value to fix. Takes up to 25 seconds.")}</p>
         {failure(DOCTOR_PATH)}
         {report.map(|it| view! { <dl class="facts">{it.checks.iter().map(row).collect_view()}</dl> })}
         {form(DOCTOR_PATH, "doctor", buttons)}

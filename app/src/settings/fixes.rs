@@ -93,7 +93,7 @@ fn facts(settings: &FixSettings) -> AnyView {
             {fact(tr("Rights"), set_by(rights.into(), "permissions.remediation"))}
             {fact(tr("Namespaces"), set_by(namespaces, "permissions.remediationNamespaces"))}
             {fact(tr("Mode"), set_by(mode.into(), "remediation.mode"))}
-            {fact(tr("Verification"), set_by(tr_format!("The problem must stay away for {}.", soak), "remediation.soakTime"))}
+            {fact(tr("Verification"), set_by(tr_format!("The problem must not recur for {}.", soak), "remediation.soakTime"))}
             {fact(
                 tr("Limit"),
                 set_by(tr_format!("Automatic fixes per hour: {}.", settings.max_automatic_per_hour), "remediation.maxAutomaticPerHour"),

@@ -48,7 +48,7 @@ pub(super) fn controllers() -> AnyView {
     report.view_or_error(tr("the controllers"), |Single { spec: report, .. }| {
         let operator = match report.operator_active {
             true => tr("The ChatCLI operator runs in this cluster. Opsdeck leaves its work to it."),
-            false => tr("The ChatCLI operator does not run. Opsdeck does not need it."),
+            false => tr("The ChatCLI operator is not running. Opsdeck does not need it."),
         };
         let states = report
             .controllers

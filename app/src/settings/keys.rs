@@ -126,7 +126,7 @@ fn row(key: KeyAccess) -> AnyView {
             <td>{expiry(key.expires_at.as_deref(), expect_context::<PageContext>().now)}</td>
             <td><details>
                 <summary>{tr("Revoke…")}</summary>
-                <p>{tr("This ends every key of this name.")}</p> {revoke}
+                <p>{tr("This revokes all keys with this name.")}</p> {revoke}
             </details></td>
         </tr>
     }

@@ -45,7 +45,7 @@ fn facts(settings: &RetentionSettings) -> AnyView {
     };
     let line = |kinds: &[&str], seconds: Option<i64>| match seconds {
         Some(seconds) => tr_format!("{} stored, kept for {}", count(kinds), format_duration(seconds)),
-        None => tr_format!("{} stored, kept for ever", count(kinds)),
+        None => tr_format!("{} stored, kept forever", count(kinds)),
     };
     let parts = ["RemediationPlan", "ApprovalRequest", "AIInsight", "Anomaly"];
     let dry_run = tr("This is a dry run: the server only logs what it would delete.");

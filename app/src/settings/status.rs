@@ -83,7 +83,7 @@ pub(super) fn headline(data: Data) -> AnyView {
         let fine = levels
             .iter()
             .all(|it| *it >= Level::Working)
-            .then(|| tr("No part reports a problem."));
+            .then(|| tr("No component reports a problem."));
         view! { <p class="state-now"><strong>{broken}</strong> {limited} {fine}</p> }
     })
 }
@@ -141,7 +141,7 @@ async fn own_status(id: &'static str, data: Data) -> Result<Status, ApiError> {
         }
         "cluster" => cluster(&data.diagnosis.get().await?.spec),
         "controllers" => controllers(&data.controllers.get().await?.spec),
-        "doctor" => (Level::Absent, tr("Tries each configured part.").into()),
+        "doctor" => (Level::Absent, tr("Checks each configured component.").into()),
         "kinds" => (Level::Absent, tr("The pages that are not in the navigation.").into()),
         _ => (Level::Absent, String::new()),
     })

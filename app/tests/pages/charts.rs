@@ -22,7 +22,7 @@ async fn approval_page_shows_diff() {
             line(LineChange::Removed, "  image: <b>web:1</b>"),
             line(LineChange::Added, "  image: web:2"),
         ],
-        availability: Some("At least 6 of 9 replicas keep serving.".into()),
+        availability: Some("At least 6 of 9 replicas stay available.".into()),
         undo: vec!["kubectl rollout undo deployment/web".into()],
         managed_by: Some("Argo CD, application web.".into()),
         ..ApprovalDiff::default()
@@ -36,7 +36,7 @@ async fn approval_page_shows_diff() {
     page.assert_contains(
         "<del>-   image: <mark>&lt;b&gt;web:1&lt;/b&gt;</mark></del><ins>+   image: <mark>web:2</mark></ins>",
     );
-    page.assert_contains("At least 6 of 9 replicas keep serving.");
+    page.assert_contains("At least 6 of 9 replicas stay available.");
     page.assert_contains("kubectl rollout undo deployment/web");
     page.assert_contains("Argo CD, application web.");
 

@@ -66,5 +66,5 @@ async fn settings_count_broken_and_limited_parts() {
     ] {
         page.assert_contains(text);
     }
-    page.assert_lacks("No part reports a problem.");
+    page.assert_lacks("No component reports a problem.");
 }

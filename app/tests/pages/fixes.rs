@@ -364,7 +364,7 @@ async fn withheld_objection_links_to_its_run() {
     let mut fix = fix(FixState::WaitingForApproval);
     fix.remarks.push(FixRemark {
         kind: RemarkKind::Model,
-        source: "The model large advises against this fix".into(),
+        source: "A model (large) advises against this fix".into(),
         time: None,
         quote: String::new(),
         object: None,

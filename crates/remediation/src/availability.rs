@@ -19,13 +19,13 @@ pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
     };
     let (available, strategy) = (before.number(available), after.at(strategy));
     if wanted == 0 {
-        return Some("No replica keeps serving.".into());
+        return Some("No replicas stay available.".into());
     }
     if before.template() == after.template() {
         return Some(match (wanted < available, available) {
-            (true, _) => phrase!("{} of {} replicas keep serving.", wanted, available),
+            (true, _) => phrase!("{} of {} replicas stay available.", wanted, available),
             (false, 0) => "No pod is available right now.".into(),
-            (false, _) => phrase!("All {} available replicas keep serving.", available),
+            (false, _) => phrase!("All {} available replicas stay up.", available),
         });
     }
     if *after.at("/spec/paused") == true {
@@ -37,7 +37,7 @@ pub fn describe(before: &Value, after: &Value) -> Option<Phrase> {
         "OnDelete" => "Running pods get the change only when somebody deletes them (strategy OnDelete).".into(),
         _ if serving <= 0 => "All pods may be unavailable while they are replaced.".into(),
         _ => phrase!(
-            "At least {} of {} replicas keep serving while the pods are replaced.",
+            "At least {} of {} replicas stay available while the pods are replaced.",
             serving,
             wanted
         ),
@@ -49,7 +49,7 @@ pub(crate) fn without_pods(pods: &[&Value], deleted: &[&Value]) -> Phrase {
     let remaining = pods.iter().filter(|pod| !deleted.contains(pod));
     match remaining.filter(|pod| pod.condition("Ready").is_some()).count() {
         0 => "No pod is available until a new pod is ready.".into(),
-        serving => phrase!("{} of {} replicas keep serving.", serving, pods.len()),
+        serving => phrase!("{} of {} replicas stay available.", serving, pods.len()),
     }
 }
 

@@ -78,5 +78,5 @@ fn other_edits(step: &Step) -> Option<Phrase> {
     if more > 0 {
         named = phrase!("{named} and {more} more");
     }
-    Some(phrase!("takes back the change of the {named}"))
+    Some(phrase!("reverts the change to the {named}"))
 }

@@ -179,10 +179,10 @@ impl PreparedFix {
                 let writer = last_writer(live, operation.stored_changes());
                 let who = match (writer.and_then(manager::tool_of), writer) {
                     (Some(tool), _) => Phrase::from(tool),
-                    (None, Some(name)) => phrase!("The field manager {}", name),
+                    (None, Some(name)) => phrase!("Another client ({})", name),
                     (None, None) => manager::owner(live).unwrap_or("Somebody").into(),
                 };
-                return Ok(Some(phrase!("{} has reverted the change of {}.", who, object)));
+                return Ok(Some(phrase!("{} has reverted the change to {}.", who, object)));
             }
         }
         Ok(None)

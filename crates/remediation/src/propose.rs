@@ -75,7 +75,7 @@ pub fn rollback(workload: &ResourceRef, revision: i64, reason: Phrase) -> Option
 
 /// Returns None if no action can apply the remedy.
 pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Option<Proposal> {
-    let began = |subject: &Phrase| phrase!("The problem began after the change of the {subject}");
+    let began = |subject: &Phrase| phrase!("The problem began after the change to the {subject}");
     Some(match remedy {
         Remedy::Rollback {
             workload,
@@ -151,7 +151,7 @@ pub fn of_remedy(remedy: &Remedy, finding: &Finding, cluster: &Cluster) -> Optio
         }
         Remedy::Restart { workload, input } => {
             let reason = phrase!(
-                "The pods are older than the last change of {}. A restart treats the symptom.",
+                "The pods are older than the last change to {}. A restart treats the symptom.",
                 input
             );
             Proposal::new(workload, equivalents::restart(built_in_kind(workload)?)?, [], reason)

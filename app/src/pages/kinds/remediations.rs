@@ -21,7 +21,7 @@ pub(super) static VIEW: KindView = KindView {
         plural: "waiting for approval",
     }],
     empty_text: Some("No fix has run yet."),
-    empty_hint: "Opsdeck proposes a fix if it knows one for an incident. You can also propose one on the page of the incident.",
+    empty_hint: "Opsdeck proposes a fix when it finds one for an incident. You can also propose a fix on the incident's page.",
     ..KindView::new(&REMEDIATIONS, "fix", "fixes")
 };
 

@@ -40,7 +40,7 @@ async fn rollback_shows_restored_version() {
             "memory: 768Mi",
         ]
     );
-    let availability = "At least 6 of 9 replicas keep serving while the pods are replaced.";
+    let availability = "At least 6 of 9 replicas stay available while the pods are replaced.";
     assert_eq!(diff["availability"], availability);
     assert!(
         diff["managedBy"]

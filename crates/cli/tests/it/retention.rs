@@ -205,7 +205,7 @@ async fn server_deletes_only_when_told() {
     let off = json!({"name": "retention", "state": "off", "restarts": 0});
     let report = get(&server, "/api/v1/controllers").body;
     assert!(report["spec"]["controllers"].as_array().unwrap().contains(&off));
-    assert!(page(&server, "/settings").contains("4 stored, kept for ever"));
+    assert!(page(&server, "/settings").contains("4 stored, kept forever"));
     drop(server);
 
     let server = installation

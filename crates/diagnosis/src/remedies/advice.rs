@@ -216,9 +216,9 @@ impl<'s, 'a> Advisor<'s, 'a> {
         let object = object.unwrap_or_default();
         match revision.filter(|_| can_roll_back(self.index, resource)) {
             Some(revision) => {
-                phrase!("Roll back to revision {revision}{object}, from before the change of the {subject}.")
+                phrase!("Roll back to revision {revision}{object}, which undoes the change to the {subject}.")
             }
-            None => phrase!("Undo the change of the {subject}{object}."),
+            None => phrase!("Undo the change to the {subject}{object}."),
         }
     }
 

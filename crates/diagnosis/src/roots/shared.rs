@@ -116,9 +116,9 @@ fn title(row: &Row, group: &Group<'_>) -> String {
 
 fn extent(group: &Group<'_>) -> Phrase {
     match (group.size(), namespaces(group.failing()).len()) {
-        (1, _) => "So far, one workload fails.".into(),
-        (count, 1) => phrase!("So far, {count} workloads of one namespace fail."),
-        (count, namespaces) => phrase!("So far, {count} workloads in {namespaces} namespaces fail."),
+        (1, _) => "One workload is failing so far.".into(),
+        (count, 1) => phrase!("{count} workloads in one namespace are failing so far."),
+        (count, namespaces) => phrase!("{count} workloads in {namespaces} namespaces are failing so far."),
     }
 }
 

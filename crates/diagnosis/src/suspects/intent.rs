@@ -58,11 +58,11 @@ impl<'a> Search<'_, 'a> {
         let fact = match change.reopened_by_undo() {
             Some(Reopening::AcceptedCredential | Reopening::Credential) => {
                 phrase!(
-                    "The change of the {subject} of {object} has replaced a credential, so Opsdeck does not propose to undo it."
+                    "The change to the {subject} of {object} has replaced a credential, so Opsdeck does not propose to undo it."
                 )
             }
             _ => phrase!(
-                "The change of the {subject} of {object} restricts access, so Opsdeck does not propose to undo it."
+                "The change to the {subject} of {object} restricts access, so Opsdeck does not propose to undo it."
             ),
         };
         let servers = self.readers_of(object);

@@ -138,7 +138,7 @@ impl<'a> Search<'_, 'a> {
                     other.resource
                 ),
                 false => phrase!(
-                    "The problem began after a change of {}, which uses {shared}.",
+                    "The problem began after a change to {}, which uses {shared}.",
                     other.resource
                 ),
             };
@@ -166,7 +166,7 @@ impl<'a> Search<'_, 'a> {
         let (Some(server), None) = (changed.next(), changed.next()) else {
             return Vec::new();
         };
-        let sentence = phrase!("The connections fail since a change of {}.", server.resource);
+        let sentence = phrase!("Connections have been failing since a change to {}.", server.resource);
         let close = self.of_other(server).into_iter().filter(is_close);
         close
             .map(|it| it.at(Distance::Neighbor).explained(sentence.clone()))

@@ -111,9 +111,9 @@ fn config_advice(config: &UsedConfig, is_restart: bool) -> Option<Phrase> {
     let changed = names(config.changes.iter().map(|change| &change.resource));
     match (changed, is_restart) {
         (Some(changed), true) => Some(phrase!(
-            "Undo the change of {changed}. The pods were only restarted, so a rollback does not help."
+            "Undo the change to {changed}. The pods were only restarted, so a rollback does not help."
         )),
-        (Some(changed), false) => Some(phrase!("Check the last change of {changed}.")),
+        (Some(changed), false) => Some(phrase!("Check the last change to {changed}.")),
         (None, true) => Some(phrase!(
             "The pods were only restarted, so a rollback does not help. Check what they read at their start: {}.",
             names(config.unknown.iter())?

@@ -201,7 +201,7 @@ fn restart(workload: &Workload<'_>, facts: Facts, change: Change) -> Suspect {
     let (workload, input) = (workload.resource.clone(), change.resource.clone());
     let sentence = match input.kind.as_str() {
         "ConfigMap" | "Secret" => phrase!(
-            "The pods of {workload} started before the last change of {input}, and can still have its old values."
+            "The pods of {workload} started before the last change to {input}, and may still have its old values."
         ),
         "Service" => phrase!("The pods of {workload} are older than {input}, and can still use its old address."),
         _ => phrase!(

@@ -81,7 +81,7 @@ fn stored_state_rules_out_rollback() {
         ("# Can't handle RDB format version 12", "a newer one"),
         (
             "FATAL:  lock file \"postmaster.pid\" already exists",
-            "remove the lock file",
+            "Remove a lock file",
         ),
         ("PANIC:  could not locate a valid checkpoint record", "restore a backup"),
     ] {
@@ -519,7 +519,7 @@ fn rollback_command_comes_with_its_advice() {
     let finding = findings(&yaml, &["write /tmp/cache: no space left on device"]).remove(0);
     let fix = serde_json::to_value(finding.fix).unwrap();
     let text = fix["text"].as_str().unwrap();
-    let start = "Roll back to revision 1, from before the change of the image. Otherwise: Free disk space on the node";
+    let start = "Roll back to revision 1, which undoes the change to the image. Otherwise: Free disk space on the node";
     assert!(text.starts_with(start), "{text}");
     let expected = json!({
         "text": text,

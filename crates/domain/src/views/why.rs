@@ -165,7 +165,7 @@ fn folds(observed: &Observed) -> impl Iterator<Item = (&ResourceRef, &ResourceRe
 pub fn link_text(link: FoldReason) -> &'static str {
     match link {
         FoldReason::DeeperCause => "One problem causes the other.",
-        FoldReason::Dependency | FoldReason::Affected => "The failure reaches what depends on it.",
+        FoldReason::Dependency | FoldReason::Affected => "The failure spreads to its dependents.",
         FoldReason::NamedInError => "The errors name the server that fails.",
         FoldReason::FailedTogether => "Workloads that use the same dependency began to fail together.",
         FoldReason::SameChange => "The failures follow the same change.",

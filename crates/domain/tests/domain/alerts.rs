@@ -364,7 +364,7 @@ fn incident_resolves_with_its_last_alert() {
     assert_eq!(stored::alerts(&store.issues[0])[0].name, "B");
     store.send(&[resolved("B", -5)]);
     let status = store.issues[0].status.clone().unwrap();
-    assert_eq!(status.resolution, "recovered: the alert ended at 11:56 UTC");
+    assert_eq!(status.resolution, "recovered: the alert resolved at 11:56 UTC");
     assert_eq!(status.detected_at, Some(noon() - SignedDuration::from_mins(9)));
 }
 

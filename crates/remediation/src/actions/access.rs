@@ -62,7 +62,7 @@ fn check_login(builder: &mut Builder<'_>, object: &ObjectRef, change: &FieldChan
         }
         Reopening::Credential if new.is_none() => return,
         Reopening::Credential | Reopening::AcceptedCredential => phrase!(
-            "With {} of {}, the fix changes a credential. Do not restore a leaked one.",
+            "The fix changes a credential in {} of {}. Do not restore a leaked one.",
             name,
             object
         ),

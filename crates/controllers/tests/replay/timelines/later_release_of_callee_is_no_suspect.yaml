@@ -24,7 +24,7 @@ at 2m8s:
 end: 3m
 expect:
   incidents:
-    - {object: shop/proxy, cause: RequestsFail, text: Undo the change of Secret shop/proxy}
+    - {object: shop/proxy, cause: RequestsFail, text: Undo the change to Secret shop/proxy}
     - {object: team/orders, cause: RequestsFail}
   proposals:
     - {object: team/orders, actions: RollbackDeployment}

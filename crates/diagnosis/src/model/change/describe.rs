@@ -87,12 +87,13 @@ impl Change {
         (container, keyed_label(rest).unwrap_or_else(|| rest.into()))
     }
 
-    /// Returns the name of a field for a title: its [`Self::subject`] if it is one of a container.
+    /// Returns the name of a field for a title. The metadata of a pod template keeps its path, so
+    /// that nobody mistakes it for that of the object.
     pub fn name_of_field(field: &str) -> Phrase {
-        match Self::new(ResourceRef::default(), field).label() {
-            (Some(_), label) if !label.is_empty() => label,
-            _ => Phrase::verbatim(field),
+        if field.contains("template.metadata") {
+            return Phrase::verbatim(field);
         }
+        Self::new(ResourceRef::default(), field).subject()
     }
 
     /// Returns a short name of the field for a sentence: "memory limit".

@@ -88,7 +88,7 @@ pub(crate) fn edit(_: &Context<'_, '_>, failure: &Failure<'_>) -> Vec<Factor> {
     let mut factor = factor("edit", is_quoted);
     factor.object = numbered(&factor.object, hash_of_edit(change));
     vec![factor.with_detail(phrase!(
-        "Workloads fail after the same change of the {}.",
+        "Workloads are failing after the same change to the {}.",
         change.subject()
     ))]
 }

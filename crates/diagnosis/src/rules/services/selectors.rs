@@ -99,7 +99,7 @@ fn select(
     let selected = workloads.filter(|labels| corrected.iter().all(|(key, value)| labels.get(key) == Some(value)));
     let is_certain = is_meant && workload.desired > 0 && selected.count() == 1;
     let field = is_certain.then(|| ("spec.selector", json!(corrected)));
-    let reason = phrase!("This selector fits only the pods of {}.", workload.resource);
+    let reason = phrase!("This selector matches only the pods of {}.", workload.resource);
     Some(fix.edit(service).remedies(Remedy::correct(service, field, &reason)))
 }
 

@@ -48,7 +48,7 @@ fn lowered_limit_has_values_time_and_manager() {
     );
     assert!(
         fix.text
-            .starts_with("Roll back to revision 1, from before the change of the memory limit. Otherwise: ")
+            .starts_with("Roll back to revision 1, which undoes the change to the memory limit. Otherwise: ")
     );
 }
 
@@ -171,7 +171,7 @@ fn restart_is_never_rolled_back() {
             ["data changed, 4 min ago, by kubectl-edit", "pods restarted, 3 min ago"]
         );
         assert_eq!(offered(&finding).as_deref(), None);
-        assert!(fix_text(&finding).starts_with("Undo the change of ConfigMap shop/settings."));
+        assert!(fix_text(&finding).starts_with("Undo the change to ConfigMap shop/settings."));
 
         let finding = workload.finding();
         assert_eq!(offered(&finding).as_deref(), None);
@@ -293,7 +293,7 @@ fn custom_owner_gets_no_rollout_command() {
         ["container app: memory limit 128Mi → 20Mi, 6 min ago"]
     );
     assert_eq!(offered(&finding).as_deref(), None);
-    assert!(fix_text(&finding).starts_with("Undo the change of the memory limit."));
+    assert!(fix_text(&finding).starts_with("Undo the change to the memory limit."));
 }
 
 #[test]

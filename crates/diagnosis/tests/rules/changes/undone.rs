@@ -58,7 +58,7 @@ fn inert_field_does_not_shield_image() {
         for line in ["listening on 9090", "panic: no shards", "panic: cannot serve 9090"] {
             let advice = after_release(edit, line);
             assert!(
-                advice.starts_with("Roll back to revision 2, from before the change of the image."),
+                advice.starts_with("Roll back to revision 2, which undoes the change to the image."),
                 "{advice}"
             );
         }
@@ -74,7 +74,7 @@ fn variable_is_undone_before_image() {
     };
     let advice = after_release(edit, "panic: no shards");
     assert!(
-        advice.starts_with("Undo the change of the variable SHARDS."),
+        advice.starts_with("Undo the change to the variable SHARDS."),
         "{advice}"
     );
 }
@@ -96,7 +96,7 @@ fn short_value_selects_its_key() {
     ] {
         let advice = after_edits(key, value, line);
         assert!(
-            advice.starts_with(&format!("Undo the change of the key {key} of")),
+            advice.starts_with(&format!("Undo the change to the key {key} of")),
             "{advice}"
         );
     }
@@ -106,7 +106,7 @@ fn short_value_selects_its_key() {
 fn each_undone_edit_is_named() {
     let advice = after_edits("SHARDS", "30", "2026/01/30 11:30:05 panic: false start at 10.30.0.7");
     assert!(
-        advice.starts_with("Undo the change of the key ALLOW_REFUNDS and the key SHARDS of"),
+        advice.starts_with("Undo the change to the key ALLOW_REFUNDS and the key SHARDS of"),
         "{advice}"
     );
 }

@@ -150,20 +150,20 @@ fn show(remark: &StoredRemark, scope: &Scope, rights: &QuoteRights) -> FixRemark
 fn show_opinion(opinion: &Opinion, scope: &Scope, rights: &QuoteRights) -> FixRemark {
     let source = match opinion.public.stance {
         Stance::Opposes if opinion.is_wrong => phrase!(
-            "The model {} advises against this fix, but its finding is marked as wrong",
+            "A model ({}) advises against this fix, but its finding is marked as wrong",
             opinion.model
         ),
         Stance::Suggests if opinion.is_wrong => phrase!(
-            "The model {} suggests this fix, but its finding is marked as wrong",
+            "A model ({}) suggests this fix, but its finding is marked as wrong",
             opinion.model
         ),
         Stance::Supports if opinion.is_wrong => phrase!(
-            "The model {} supports this fix, but its finding is marked as wrong",
+            "A model ({}) supports this fix, but its finding is marked as wrong",
             opinion.model
         ),
-        Stance::Opposes => phrase!("The model {} advises against this fix", opinion.model),
-        Stance::Suggests => phrase!("The model {} suggests this fix", opinion.model),
-        Stance::Supports => phrase!("The model {} supports this fix", opinion.model),
+        Stance::Opposes => phrase!("A model ({}) advises against this fix", opinion.model),
+        Stance::Suggests => phrase!("A model ({}) suggests this fix", opinion.model),
+        Stance::Supports => phrase!("A model ({}) supports this fix", opinion.model),
     };
     let may_read = rights.runs.contains(&opinion.namespace) && (rights.source_code || !opinion.quotes_source);
     let quote = if may_read { opinion.reason.as_str() } else { "" };

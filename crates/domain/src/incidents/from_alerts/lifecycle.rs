@@ -169,7 +169,7 @@ fn reopen(issue: &Issue, now: Timestamp) -> Next {
 }
 
 fn resolve(issue: &Issue, record: &AlertRecord, ended_at: Timestamp, now: Timestamp) -> Next {
-    let ended = format!("the alert ended at {}", ended_at.strftime("%H:%M UTC"));
+    let ended = format!("the alert resolved at {}", ended_at.strftime("%H:%M UTC"));
     let (ending, text) = if record.expired {
         (
             Ending::Expired,

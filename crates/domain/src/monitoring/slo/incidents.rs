@@ -152,12 +152,9 @@ pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Ti
         Some(objective) if !objective.spec.enabled => (Ending::Unwatched, "The objective was disabled".to_owned()),
         Some(_) if window == UNMEASURED => (Ending::Recovered, "the objective is measured again".to_owned()),
         Some(_) if window == BUDGET_EXHAUSTED => {
-            (Ending::Recovered, format!("the alert on the budget has ended at {at}"))
+            (Ending::Recovered, format!("the error budget alert resolved at {at}"))
         }
-        Some(_) => (
-            Ending::Recovered,
-            format!("the alert on the burn rate has ended at {at}"),
-        ),
+        Some(_) => (Ending::Recovered, format!("the burn rate alert resolved at {at}")),
     };
     Some(resolved(issue, ending, &text, now))
 }

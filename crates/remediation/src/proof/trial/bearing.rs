@@ -151,7 +151,7 @@ impl<'a> Case<'a> {
         let describe = |&(finding, bearing): &(&Finding, Bearing)| {
             let is_neighbor = finding.resource.namespace == self.write.object.namespace;
             match bearing {
-                Bearing::Old => Some(format!("{}. It is from before the change.", finding.summary)),
+                Bearing::Old => Some(format!("{}. The problem predates the change.", finding.summary)),
                 Bearing::Unrelated if is_neighbor && self.has_settled(finding) => {
                     Some(format!("{}. Nothing connects it with the change.", finding.summary))
                 }

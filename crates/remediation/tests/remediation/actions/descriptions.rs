@@ -92,7 +92,7 @@ fn rolling_update_keeps_minimum() {
 #[test]
 fn scaling_keeps_other_replicas() {
     let serving = |replicas: u32| serving("Deployment", 9, json!({"replicas": replicas}));
-    assert_eq!(serving(0), "No replica keeps serving.");
-    assert_eq!(serving(3), "3 of 9 replicas keep serving.");
-    assert_eq!(serving(12), "All 9 available replicas keep serving.");
+    assert_eq!(serving(0), "No replicas stay available.");
+    assert_eq!(serving(3), "3 of 9 replicas stay available.");
+    assert_eq!(serving(12), "All 9 available replicas stay up.");
 }

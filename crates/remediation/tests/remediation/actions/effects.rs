@@ -27,7 +27,7 @@ fn with_spool(edit: impl Fn(&mut Value)) -> World {
 #[test]
 fn rollback_names_loss_edits_and_pods() {
     let fix = with_spool(|_| {}).prepare("RollbackDeployment", &[]);
-    let edits = "takes back the change of the variable MODE and the imagePullSecrets[registry]";
+    let edits = "reverts the change to the variable MODE and the imagePullSecrets[registry]";
     assert_eq!(effects(&fix), [LOSS, edits, "terminates 2 pods of Deployment web"]);
     assert_contains(&fix.undo, LOSS);
 }

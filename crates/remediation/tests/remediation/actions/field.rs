@@ -219,3 +219,16 @@ fn title_has_short_name_of_field() {
     let fix = deployment().prepare("RevertField", &[("field", &field), ("value", "2Gi")]);
     assert_eq!(fix.title, "Set memory limit of Deployment web");
 }
+
+#[test]
+fn title_drops_start_of_path() {
+    let template_label = "spec.template.metadata.labels[app]";
+    for (field, name) in [
+        ("spec.selector", "selector"),
+        ("spec.template.spec.serviceAccountName", "serviceAccountName"),
+        ("spec.template.spec.containers[app]", "container app"),
+        (template_label, template_label),
+    ] {
+        assert_eq!(&*opsdeck_diagnosis::Change::name_of_field(field), name);
+    }
+}

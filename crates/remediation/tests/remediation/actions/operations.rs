@@ -95,7 +95,7 @@ fn pods_belong_by_owner_reference() {
     let world = deployment();
     let fix = world.prepare("DeletePod", &[]);
     assert_eq!(titles(&fix), ["Delete Pod web-2-b"]);
-    assert_eq!(fix.availability.unwrap(), "1 of 2 replicas keep serving.");
+    assert_eq!(fix.availability.unwrap(), "1 of 2 replicas stay available.");
     assert_contains(
         &world.refusal("DeletePod", &[("pod", "web-admin-7-a")]),
         "has no pod web-admin-7-a",

@@ -101,7 +101,7 @@ fn config_map_is_restored_with_a_restart() {
     assert_eq!(undoing(&cluster), [r#"data.mode="safe", restart web"#]);
     let finding = &diagnose(&cluster, now()).findings[0];
     assert_eq!(finding.changes[0].summary(), "key mode changed");
-    let advice = "Undo the change of the key mode of ConfigMap shop/settings. Then restart Deployment shop/web.";
+    let advice = "Undo the change to the key mode of ConfigMap shop/settings. Then restart Deployment shop/web.";
     assert!(finding.fix.as_ref().unwrap().text.starts_with(advice));
 }
 

@@ -15,7 +15,7 @@ use serde_json::json;
 
 const OF_ARGO_CD: (&str, &str) = ("argocd.argoproj.io/tracking-id", "shop:apps/Deployment:shop/web");
 const REVERTED: &str =
-    "Argo CD has reverted the change of Deployment web. Make the change in its source, with a pull request.";
+    "Argo CD has reverted the change to Deployment web. Make the change in its source, with a pull request.";
 
 async fn break_annotated(case: &Case<'_>, (key, value): (&str, &str)) -> String {
     let mut web = deployment(WEB, true);
