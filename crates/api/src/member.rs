@@ -41,7 +41,7 @@ pub struct IncidentMember {
     pub recovered_at: Option<String>,
     /// The cause of its own failure, such as `ApplicationCrash`.
     pub cause: Option<String>,
-    /// Explains that failure. Only the first workload of each namespace has this and `error`.
+    /// Explains that failure. Only one workload of each namespace has this and `error`.
     pub detail: Option<String>,
     /// The log line or the event that shows the failure.
     pub error: Option<String>,

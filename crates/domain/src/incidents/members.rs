@@ -4,7 +4,11 @@
 use super::{lifecycle::Observation, owners::Owners, recovery, report};
 use crate::formats::text::{clean, shorten};
 use jiff::Timestamp;
-use opsdeck_api::{WorkloadKind, member::IncidentMember};
+use opsdeck_api::{
+    WorkloadKind,
+    diagnosis::{Blame, IncidentChange},
+    member::IncidentMember,
+};
 use opsdeck_diagnosis::{Finding, ResourceRef, Severity};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::json;
@@ -83,10 +87,12 @@ pub(super) fn updated(
     within_limit(members.into_values().collect())
 }
 
-/// Returns whether a workload has joined, recovered or failed again, or has become more severe.
+/// Returns whether a workload has joined, recovered or failed again, has become more severe, or has
+/// another suspected change.
 pub(super) fn have_news(stored: &[IncidentMember], next: &[IncidentMember]) -> bool {
     let state = |it: &IncidentMember| {
-        let details = (it.severity.clone(), it.change.is_some(), it.error.is_some());
+        let changed_at = it.change.as_ref().map(|change| change.time.clone());
+        let details = (it.severity.clone(), changed_at, it.error.is_some());
         (key(it), it.recovered_at.is_some(), details)
     };
     !stored.iter().map(state).eq(next.iter().map(state))
@@ -138,9 +144,19 @@ fn continued(known: IncidentMember, found: IncidentMember, now: Timestamp) -> In
         severity: (severities.min_by_key(|it| opsdeck_resources::Severity::from(it.as_str()))).unwrap_or_default(),
         since: known.since.min(found.since),
         error: found.error.or(known.error),
-        change: known.change.or(found.change),
+        change: suspected_change(known.change, found.change),
         ..found
     }
+}
+
+/// Prefers a later change if the evidence points to it. A rollback is no cause, although the
+/// workload can still fail for a moment after it.
+fn suspected_change(known: Option<IncidentChange>, found: Option<IncidentChange>) -> Option<IncidentChange> {
+    let is_replaced = known.as_ref().zip(found.as_ref()).is_some_and(|(old, new)| {
+        let is_rollback = new.field == old.field && new.to == old.from;
+        new.time > old.time && new.blame == Some(Blame::Evidence) && !is_rollback
+    });
+    if is_replaced { found } else { known.or(found) }
 }
 
 /// Returns the workloads that are starting, or have a problem of their own.
@@ -151,13 +167,21 @@ fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a 
     with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
 }
 
-/// Keeps one text for each namespace. Beyond the limit, each namespace keeps its first workloads.
+/// Keeps one text for each namespace, if possible of a workload that is still down. Beyond the
+/// limit, each namespace keeps its first workloads.
 fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
     let mut ranked = Vec::new();
     for of_namespace in members.chunk_by_mut(|a, b| a.resource.namespace == b.resource.namespace) {
-        let speaker = of_namespace.iter().position(|it| it.error.is_some()).unwrap_or(0);
+        let speaker = (0..of_namespace.len()).min_by_key(|&rank| {
+            let member = &of_namespace[rank];
+            (
+                member.detail.is_none(),
+                member.recovered_at.is_some(),
+                member.error.is_none(),
+            )
+        });
         for (rank, member) in of_namespace.iter_mut().enumerate() {
-            if rank != speaker {
+            if Some(rank) != speaker {
                 (member.detail, member.error) = (None, None);
             }
             ranked.push((rank, key(member), json!(member).to_string().len()));
@@ -177,4 +201,39 @@ fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
 fn key(member: &IncidentMember) -> [String; 3] {
     let resource = &member.resource;
     [&resource.namespace, &resource.name, &resource.kind].map(String::clone)
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn failing_workload_keeps_the_text() {
+        let member = |name: &str| IncidentMember {
+            resource: opsdeck_api::ResourceRef::new("Deployment", "shop", name),
+            detail: Some(format!("{name} crashes.")),
+            ..IncidentMember::default()
+        };
+        let mut members = vec![member("cart"), member("web")];
+        members[0].recovered_at = Some("2026-09-23T12:00:00Z".into());
+        let details: Vec<_> = within_limit(members).into_iter().map(|it| it.detail).collect();
+        assert_eq!(details, [None, Some("web crashes.".to_owned())]);
+    }
+
+    #[test]
+    fn later_change_replaces_unless_it_reverts() {
+        let change = |from: &str, to: &str, time: &str| -> Option<IncidentChange> {
+            let resource = opsdeck_api::ResourceRef::new("Deployment", "shop", "web");
+            let fields = json!({
+                "summary": "", "resource": resource, "field": "image",
+                "from": from, "to": to, "time": time, "blame": "evidence",
+            });
+            Some(serde_json::from_value(fields).unwrap())
+        };
+        let first = change("1.9", "2.0", "2026-09-23T12:00:00Z");
+        let [next, rollback] = ["2.1", "1.9"].map(|tag| change("2.0", tag, "2026-09-23T12:05:00Z"));
+        assert_eq!(suspected_change(first.clone(), next.clone()), next);
+        assert_eq!(suspected_change(first.clone(), rollback), first);
+        assert_eq!(suspected_change(first.clone(), None), first);
+    }
 }

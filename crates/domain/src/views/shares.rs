@@ -120,7 +120,10 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
         (NUMBER_LABEL, root.label(NUMBER_LABEL)),
         (owners::ISSUE_LABEL, owner),
     ];
-    let changes: Vec<_> = members.iter().filter_map(|it| it.change.as_ref()).map(change).collect();
+    // Pages show the first change as the cause, so the workloads that are still down lead.
+    let (down, recovered): (Vec<_>, Vec<_>) = members.iter().partition(|it| it.recovered_at.is_none());
+    let ordered = down.into_iter().chain(recovered);
+    let changes: Vec<_> = ordered.filter_map(|it| it.change.as_ref()).map(change).collect();
     let is_acknowledged = Concern::whole(root, &[])
         .limited_to(|it| it == namespace)
         .is_acknowledged();
@@ -193,10 +196,9 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
             object: Some(member.resource.clone()),
         })
     };
-    let unknown = || phrase!("A problem outside your namespaces affects these workloads.").into();
     let report = IncidentDiagnosis {
         checked_at,
-        cause: speaker.and_then(|it| it.detail.clone()).unwrap_or_else(unknown),
+        cause: explanation(members),
         certainty: Some(Certainty::Likely),
         evidence: speaker.and_then(fact).into_iter().collect(),
         affected: (members.iter().take(report::MAX_AFFECTED))
@@ -220,6 +222,19 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
         ..insight.metadata
     };
     insight
+}
+
+/// Describes the present state. The text of a workload is outdated once that has recovered.
+fn explanation(members: &[IncidentMember]) -> String {
+    let down: Vec<_> = members.iter().filter(|it| it.recovered_at.is_none()).collect();
+    if down.is_empty() {
+        return phrase!("The affected workloads have recovered.").into();
+    }
+    match down.iter().find_map(|it| it.detail.clone()) {
+        Some(detail) => detail,
+        None if down.len() < members.len() => phrase!("Some of the affected workloads are still down.").into(),
+        None => phrase!("A problem outside your namespaces affects these workloads.").into(),
+    }
 }
 
 /// Returns the cause of the workload whose text the share quotes.
@@ -290,4 +305,21 @@ fn string_map<'a>(entries: impl IntoIterator<Item = (&'a str, Option<&'a str>)>)
         .into_iter()
         .filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned())));
     known.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn recovered_workload_explains_nothing() {
+        let mut members = [IncidentMember::default(), IncidentMember::default()];
+        assert!(explanation(&members).starts_with("A problem outside your namespaces"));
+        members[0].detail = Some("The container crashes.".into());
+        assert_eq!(explanation(&members), "The container crashes.");
+        members[0].recovered_at = Some("2026-09-23T12:00:00Z".into());
+        assert_eq!(explanation(&members), "Some of the affected workloads are still down.");
+        members[1].recovered_at = Some("2026-09-23T12:01:00Z".into());
+        assert_eq!(explanation(&members), "The affected workloads have recovered.");
+    }
 }
