@@ -42,6 +42,7 @@ use leptos_axum::render_app_async_with_context;
 use opsdeck_api::{
     Query, Single,
     incident::{IncidentItem, NUMBER_PREFIX},
+    member::is_share,
 };
 use opsdeck_app::{
     Assets, Editor, Language, PageContext, PageStatus, ProviderFailure, PublicUrl, ServerApi, Submission, Theme,
@@ -135,6 +136,10 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
     if let Some(number) = number.filter(|_| auth.0.is_ok()) {
         return redirect_to_incident(&pages, auth, number).await;
     }
+    let uri = request.uri();
+    if let Some(page) = page_of_whole_incident(&pages, &auth, uri).await {
+        return see_other(&pages.app.base_path, &page);
+    }
     let completed = cookies(request.headers()).find_map(|cookie| pages.completed_action(cookie));
     let clear_cookie = completed.is_some().then(|| pages.completed_action_cookie(""));
     let outcome = FormOutcome {
@@ -160,6 +165,24 @@ async fn redirect_to_incident(pages: &Pages, auth: AuthResult, number: &str) -> 
         Err(_) => format!("{base}/incidents?q={number}"),
     };
     see_other(base, &page)
+}
+
+/// Returns the address that replaces that of a share for a caller who sees the whole incident.
+async fn page_of_whole_incident(pages: &Pages, auth: &AuthResult, uri: &Uri) -> Option<String> {
+    let (namespace, rest) = uri.path().strip_prefix("/incidents/")?.split_once('/')?;
+    let (name, subpage) = rest.split_at(rest.find('/').unwrap_or(rest.len()));
+    if !is_share(name) || auth.0.is_err() {
+        return None;
+    }
+    let target = format!("/api/v1/incidents/{name}?namespace={namespace}");
+    let (_, body) = call_api(pages.api.clone(), auth.clone(), Request::default(), target).await;
+    let incident = serde_json::from_slice::<Single<IncidentItem>>(&body).ok()?.spec;
+    if incident.is_share() {
+        return None;
+    }
+    let base = &pages.app.base_path;
+    let page = format!("{base}/incidents/{}/{}{subpage}", incident.namespace, incident.name);
+    Some(Query::parse(uri.query().unwrap_or_default()).on(&page))
 }
 
 /// Redirects bookmarks of upstream's dashboard, as upstream does.

@@ -97,8 +97,15 @@ impl ApiRequest {
         one.into_iter().collect()
     }
 
-    /// Returns the row with this name, in the namespace that the query gives.
+    /// Returns the row with this name, in the namespace that the query gives. The name of a share
+    /// stands for the whole incident if the caller may see that, because teams pass their links on.
     pub(super) fn find<'a, K: Indexed>(&self, snapshot: &'a Snapshot, name: &str) -> Result<&'a Arc<Row<K>>, Error> {
+        if K::KIND == Kind::Issue
+            && let Some((namespace, root)) = snapshot.root_of_share(name)
+            && let Some(row) = snapshot.table::<K>().get(namespace, root)
+        {
+            return Ok(row);
+        }
         find(snapshot, self.params.get("namespace"), name)
     }
 

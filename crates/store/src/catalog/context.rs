@@ -135,7 +135,7 @@ impl<'a> Context<'a> {
 
     /// Returns who sees the incident of a share, and therefore not the share.
     pub(super) fn readers_of_root(&self, share: &Issue) -> Option<&'a Visibility> {
-        self.tables.share_roots.get(share.name())
+        self.tables.share_roots.get(share.name()).map(|(_, readers)| readers)
     }
 
     /// Returns the title of an incident that Opsdeck has opened, if it has the readers of `object`.

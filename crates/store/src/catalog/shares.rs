@@ -24,7 +24,9 @@ pub(super) fn update(tables: &mut Tables, before: &Tables, edit: &mut Edit, now:
         }
         if let Some(root) = present.filter(|_| !objects.is_empty()) {
             let readers = root.visibility(&Context::new(tables, now));
-            tables.share_roots.insert(shares::name(&root), readers);
+            tables
+                .share_roots
+                .insert(shares::name(&root), ((namespace, name), readers));
             let changed = objects
                 .into_iter()
                 .filter(|object| !is_stored(tables, object))

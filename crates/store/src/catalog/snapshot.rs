@@ -105,6 +105,13 @@ impl Snapshot {
         self.table::<K>().iter().map(|row| &*row.object)
     }
 
+    /// Returns the namespace and the name of the incident that a share belongs to, whatever the
+    /// scope.
+    pub fn root_of_share(&self, share: &str) -> Option<(&str, &str)> {
+        let ((namespace, name), _) = self.tables.share_roots.get(share)?;
+        Some((&**namespace, &**name))
+    }
+
     pub fn insight_of(&self, issue: &Issue) -> Option<&AIInsight> {
         self.get(issue.namespace(), &insight_name(issue))
     }

@@ -58,8 +58,8 @@ macro_rules! kinds {
             pub(super) scope: Scope,
             /// True for the writer, which also needs the shares that a cluster-wide caller lacks.
             has_all_rows: bool,
-            /// The visibility of each incident that has shares, by their name.
-            pub(super) share_roots: imbl::OrdMap<String, Visibility>,
+            /// The id and the visibility of each incident that has shares, by their name.
+            pub(super) share_roots: imbl::OrdMap<String, (ObjectId, Visibility)>,
             pub(super) instance_choice: Arc<InstanceChoice>,
             /// None for an embedded store.
             pub(super) own_namespace: Option<Arc<str>>,
