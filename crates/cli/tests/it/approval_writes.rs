@@ -97,6 +97,10 @@ async fn bulk_approval_explains_bad_bodies() {
         (json!({"items": []}), "between 1 and 500"),
         (json!({"items": vec![&item; 501]}), "between 1 and 500"),
         (json!({"items": [{"namespace": "shop", "name": REQUEST}]}), "planHash"),
+        (
+            json!({"items": [&item, {"namespace": "shop", "name": REQUEST, "planHash": ""}]}),
+            "items[1].planHash is required",
+        ),
         (json!({"items": [&item], "all": true}), "all"),
     ] {
         let response = app.post("/approvals/bulk", OPERATOR, &body.to_string()).await;

@@ -155,6 +155,7 @@ async fn bulk_reports_each_incident() {
     }
     let refused = log.lines("write refused");
     assert_eq!(refused.len(), 3, "{refused:?}");
+    assert_eq!(log.lines("1 of 5 items not found").len(), 1, "{refused:?}");
     let refused_resolved = log.lines("name=\"resolved\"");
     assert!(
         matches!(&*refused_resolved, [line] if line.contains("sre-mira") && line.contains("409")),

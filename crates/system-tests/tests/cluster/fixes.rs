@@ -66,6 +66,7 @@ scenarios! {
     returning_problem_is_escalated,
     undo_keeps_change_of_person,
     changed_object_gets_new_request,
+    bulk_approval_applies_each_read_fix,
     rejected_proposal_does_not_return,
     recovery_withdraws_proposal,
     quorum_excludes_proposer,
@@ -395,6 +396,31 @@ async fn changed_object_gets_new_request(case: &Case<'_>) {
     case.approve(MIRA, &renewed).await;
     case.wait_for_state(&renewed, "Verifying").await;
     assert_eq!(case.web().await, ("new".into(), 3));
+}
+
+async fn bulk_approval_applies_each_read_fix(case: &Case<'_>) {
+    let (mut fixes, mut votes) = (Vec::new(), Vec::new());
+    for name in ["cart", "search", "stale"] {
+        case.apply("Deployment", deployment(name, false)).await;
+        case.report(name, "Deployment", name).await;
+        let fix = case.propose_image(name, "new").await;
+        let approval = &fix["approval"];
+        let path = format!("/approvals/{}", text(&approval["name"]));
+        wait_until("the request exists", async || case.get(&path).status == 200).await;
+        votes.push(json!({"namespace": case.namespace, "name": approval["name"], "planHash": approval["planHash"]}));
+        fixes.push(fix);
+    }
+    votes[2]["planHash"] = votes[0]["planHash"].clone();
+    let result = case.post(MIRA, "/approvals/bulk", json!({"items": votes, "approver": "Mira"}));
+    let codes = [0, 1, 2].map(|index| result.body["items"][index]["code"].as_u64());
+    assert_eq!(codes, [200, 200, 409].map(Some), "{result:?}");
+
+    let image = "/spec/template/spec/containers/0/image";
+    for name in ["cart", "search"] {
+        case.wait_for("Deployment", name, image, json!("shop:new")).await;
+    }
+    case.wait_for_state(&fixes[2], "WaitingForApproval").await;
+    assert_eq!(workloads::image(&case.object("Deployment", "stale").await), "shop:good");
 }
 
 async fn rejected_proposal_does_not_return(case: &Case<'_>) {

@@ -12,6 +12,7 @@ use crate::rest::{
 };
 use axum::{Extension, response::Response};
 use futures_util::{StreamExt as _, stream};
+use http::StatusCode;
 use opsdeck_api::{
     Query,
     bulk::{BulkItem, BulkResult, MAX_BULK_ITEMS},
@@ -25,10 +26,13 @@ use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};
 use tokio::time::Instant;
 
 const MAX_CONCURRENT_WRITES: usize = 8;
+/// A vote spends most of its time waiting for the controller to copy it to its request. All fixes
+/// on one page of a shared incident start at once, so none of them can be too late.
+const MAX_CONCURRENT_VOTES: usize = 32;
 /// No further write is started after this time. Proxies close connections that are silent for a
 /// minute, and a started write can take most of that.
 const START_TIMEOUT: Duration = Duration::from_secs(10);
-const TOO_LATE: &str = "not started, because the other updates took too long";
+const TOO_LATE: &str = "not started, because the other updates took too long; try this one again";
 
 /// Namespace and name of an incident, and the incident or the reason why it was not found.
 type BulkTarget = (String, String, Result<Arc<Issue>, Error>);
@@ -63,7 +67,7 @@ pub(crate) async fn update_incidents(
         }
     });
     let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
-    json(&BulkResult::of(items))
+    respond(attempt, items)
 }
 
 /// Approve several requests
@@ -82,6 +86,10 @@ pub(crate) async fn approve_several(
             format!("select between 1 and {MAX_BULK_ITEMS} fixes"),
         ));
     }
+    if let Some(index) = body.items.iter().position(|it| it.plan_hash.trim().is_empty()) {
+        let field = format!("items[{index}].planHash");
+        return Err(Error::invalid(&field, format!("{field} is required")));
+    }
     let (request, attempt, start) = (&request, &attempt, Instant::now());
     let (approver, reason) = (&body.approver, &body.reason);
     let results = stream::iter(body.items).map(|item| async move {
@@ -97,7 +105,20 @@ pub(crate) async fn approve_several(
         };
         bulk_item(attempt, item.namespace, item.name, result.map(drop))
     });
-    let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
+    let items = results.buffered(MAX_CONCURRENT_VOTES).collect().await;
+    respond(attempt, items)
+}
+
+/// Logs one line for all unknown names, because a request can have hundreds.
+fn respond(attempt: &Attempt, items: Vec<BulkItem>) -> Result<Response, Error> {
+    let unknown = items
+        .iter()
+        .filter(|it| it.code == StatusCode::NOT_FOUND.as_u16())
+        .count();
+    if unknown > 0 {
+        let error = Error::not_found(format!("{unknown} of {} items not found", items.len()));
+        attempt.log_refusal(None, &error);
+    }
     json(&BulkResult::of(items))
 }
 
@@ -200,10 +221,12 @@ fn check_count(count: usize, field: &str) -> Result<(), Error> {
     Ok(())
 }
 
-/// Returns the result for one object. Logs errors, like the route for a single one.
+/// Returns the result for one object. Logs why an existing object was refused.
 fn bulk_item(attempt: &Attempt, namespace: String, name: String, result: Result<(), Error>) -> BulkItem {
     let error = result.err();
-    if let Some(error) = &error {
+    if let Some(error) = &error
+        && error.status() != StatusCode::NOT_FOUND
+    {
         attempt.log_refusal(Some((&namespace, &name)), error);
     }
     BulkItem {
