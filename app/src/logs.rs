@@ -58,8 +58,8 @@ pub(crate) fn logs() -> AnyView {
             Ok(diagnosis) => diagnosis.pods,
             Err(error) => return view! { <ErrorNotice what=tr("the log") error=error /> },
         };
-        pods.retain(|pod| pod.namespace == object.get_untracked().0);
         let log = log.get().await;
+        pods.retain(|pod| pod.namespace == object.get_untracked().0);
         content(
             pods.iter().map(|pod| [pod.name.as_str(); 2]).collect(),
             log,

@@ -294,6 +294,9 @@ fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resou
 }
 
 /// Renders the result of `view`. While data is loading, the previous result stays on the page.
+///
+/// `view` must read signals after its last `.await`. Leptos subscribes to them only when the future
+/// ends, so a change during an await starts no new render.
 pub(crate) fn transition<Fut>(view: impl Fn() -> Fut + Send + Sync + 'static) -> AnyView
 where
     Fut: Future<Output = AnyView> + Send + 'static,

@@ -76,9 +76,9 @@ fn list_page(kind: &'static KindView) -> AnyView {
         {filter_bar(kind)}
         <div class="list">
             {transition(move || async move {
+                let (effects, list) = (effects.get().await.unwrap_or_default(), list.get().await);
                 let query = query.get_untracked();
-                let effects = effects.get().await.unwrap_or_default();
-                match list.get().await {
+                match list {
                     Ok(list) => list_panel(kind, list, &effects, rows, &query),
                     Err(error) => list_error(kind, error, &query),
                 }
@@ -182,11 +182,14 @@ fn hidden_counts(kind: &'static KindView) -> Option<AnyView> {
     Some(quiet_transition(move || {
         let counts = counts.clone();
         async move {
+            let mut loaded = Vec::new();
+            for (flag, count) in counts {
+                loaded.push((flag, count.get().await.unwrap_or_default()));
+            }
             let query = query.get_untracked().without("page");
             let mut links = Vec::new();
-            for (flag, count) in counts {
-                let Ok(count @ 1..) = count.get().await else { continue };
-                if query.first(flag.name).is_some() {
+            for (flag, count) in loaded {
+                if count == 0 || query.first(flag.name).is_some() {
                     continue;
                 }
                 let separator = if links.is_empty() { tr("Hidden: ") } else { ", " };
