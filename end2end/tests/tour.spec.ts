@@ -55,3 +55,20 @@ test("tour solves the unknown cause", { tag: "@slow" }, async ({ page }) => {
   await page.getByRole("button", { name: "Approve", exact: true }).click();
   await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 30_000 });
 });
+
+test("tour fixes the shared incident as a team", async ({ page }) => {
+  await using preview = await startPreview();
+  // The page selects only the fixes that wait when it opens.
+  const pending = () => fetch(`${preview.url}/api/v1/approvals?state=Pending&namespace=analytics`, { headers: { "X-API-Key": KEY.viewer } });
+  await expect.poll(async () => (await (await pending()).json()).items).toHaveLength(2);
+  await page.goto(preview.url);
+  await signIn(page, KEY.team);
+  await hydrated(page);
+  await page.locator(".urgent").getByRole("link", { name: "logship 2.0 broke 2 workloads in analytics" }).click();
+  const table = page.getByRole("region", { name: "Workloads" });
+  await expect(table).toContainText("Not included: statements.");
+  await table.getByText("Read 1 remark first").click();
+  await page.getByLabel("Include the fix of statements").check();
+  await table.getByRole("button", { name: "Approve 2 fixes" }).click();
+  await expect(table.getByRole("heading", { level: 2 })).toHaveText("2 recovered", { timeout: 30_000 });
+});

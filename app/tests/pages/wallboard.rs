@@ -1,6 +1,7 @@
 //! The page for a team screen.
 
 use super::*;
+use opsdeck_api::remark::{FixRemark, RemarkKind};
 
 pub(super) async fn render(api: MockApi) -> RenderedPage {
     let (api, context) = api.into_context().await;
@@ -54,4 +55,25 @@ async fn failed_count_on_wallboard_is_not_zero() {
     let page = render(api).await;
     page.assert_contains("<b>?</b> Critical");
     page.assert_contains("Could not be loaded: the catalog is not ready.");
+}
+
+#[tokio::test]
+async fn wallboard_and_approvals_mark_remarks() {
+    let mut remarked = approval();
+    remarked.remarks.push(FixRemark {
+        kind: RemarkKind::Note,
+        source: "Annotation note".into(),
+        time: None,
+        quote: "Do not roll back.".into(),
+        object: None,
+        withheld: false,
+        model: None,
+    });
+    for (item, is_marked) in [(approval(), false), (remarked, true)] {
+        let approvals = list("ApprovalRequestList", 1, vec![item]);
+        let api = || MockApi::signed_in().with("/approvals", &approvals);
+        for page in [render(api()).await, api().render("/approvals").await] {
+            assert_eq!(page.text().contains("Has remarks"), is_marked, "{}", page.html);
+        }
+    }
 }
