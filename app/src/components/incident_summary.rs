@@ -67,7 +67,11 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                 // An alert also ends if its rule is deleted, or if its sender falls silent.
                 None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
                 None if incident.ending == Some(IncidentEnding::Superseded) => {
-                    tr_format!("This problem ended{}, but {} had another one.", duration, what)
+                    tr_format!(
+                        "Moved to another incident{}, while {} was still affected.",
+                        duration,
+                        what
+                    )
                 }
                 None if incident.ending == Some(IncidentEnding::Deleted) => tr_format!("{} was deleted.", what),
                 None => tr_format!("{} has recovered{}.", what, duration),

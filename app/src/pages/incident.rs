@@ -201,7 +201,7 @@ fn page(logs: Option<AnyView>) -> AnyView {
         tab_title.set(
             details
                 .as_ref()
-                .map_or_else(|_| object.1.clone(), |it| headline(&it.incident)),
+                .map_or_else(|_| object.1.clone(), |it| it.tab.title(headline(&it.incident))),
         );
         let missing = |error| missing(&INCIDENTS, &object, tr("this incident"), tr("All incidents"), error);
         details.err().map(missing).into_any()

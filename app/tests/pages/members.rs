@@ -82,7 +82,7 @@ async fn row_has_team_state_and_fix() {
     };
     let page = render(MockApi::signed_in(), vec![member(1), recovered], 2).await;
     page.assert_sequence(&[
-        "1 still down, 1 recovered",
+        "2 affected: 1 still down, 1 recovered",
         r#"value="shop/approval-1/hash1" checked"#,
         ">shop/web-1<",
         ">storefront<",
@@ -94,6 +94,21 @@ async fn row_has_team_state_and_fix() {
         "Approve selected",
     ]);
     assert_eq!(page.text().matches(CHECKBOX).count(), 1);
+}
+
+#[tokio::test]
+async fn failed_fix_has_reason_and_next_step() {
+    let mut failed = member(1);
+    let fix = failed.fix.as_mut().unwrap();
+    fix.state = FixState::Failed;
+    fix.ended_at = Some("2026-09-23T11:58:00Z".into());
+    fix.message = "The new pods crash too.".into();
+    let page = render(MockApi::signed_in(), vec![failed.clone()], 1).await;
+    page.assert_sequence(&["The new pods crash too.", "Open the workload to try another fix."]);
+
+    failed.recovered_at = Some("2026-09-23T11:59:00Z".into());
+    let page = render(MockApi::signed_in(), vec![failed], 1).await;
+    page.assert_lacks("Open the workload to try another fix.");
 }
 
 #[tokio::test]

@@ -58,7 +58,7 @@ async fn only_recovery_is_called_recovered() {
         (json!({"annotations": manual}), "Resolved by mira."),
         (
             json!({"ending": superseded}),
-            "This problem ended, but Deployment web in shop had another one.",
+            "Moved to another incident, while Deployment web in shop was still affected.",
         ),
     ] {
         members["status"] = json!(status(Stage::Resolved, "2026-09-23T11:48:00Z", None));

@@ -77,11 +77,21 @@ pub struct IncidentBrief {
     pub namespace: String,
     pub name: String,
     pub resource: ResourceRef,
+    /// Present if `resource` stands for a group of workloads, whose name is only an identifier.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub title: Option<String>,
     pub severity: String,
     pub status: IncidentStatus,
     pub ending: Option<IncidentEnding>,
     /// The change to which the evidence points.
     pub change: Option<ChangeMark>,
+}
+
+impl IncidentBrief {
+    /// Returns the name for people.
+    pub fn label(&self) -> &str {
+        self.title.as_deref().unwrap_or(&self.resource.name)
+    }
 }
 
 /// One or more writes, with the time and the object of the first.

@@ -206,6 +206,12 @@ pub(crate) fn approval_form(content: AnyView) -> AnyView {
     view! { <div class="acts">{form} {result}</div> }
 }
 
+/// Returns a function that tells whether the [`approval_form`] waits for its response.
+pub(crate) fn is_approving() -> impl Fn() -> bool + Copy + Send + Sync {
+    let state = expect_context::<FormState>();
+    move || state.is_sending(BULK_APPROVAL_PATH)
+}
+
 /// A checkbox is rendered once for its value, so its tick never moves to another fix or diff.
 pub(crate) fn approval_checkbox(value: String, label: String, selected: RwSignal<Vec<String>>) -> AnyView {
     let key = value.clone();

@@ -9,7 +9,7 @@ use crate::{
         cluster_name::cluster_badge,
         diff::changed_values,
         fix::{preview, state_label},
-        form::bulk::{approval_checkbox, approval_form},
+        form::bulk::{approval_checkbox, approval_form, is_approving},
         format::plural,
         icon::Icon,
         link::{object_href, object_path, optional_link, resource_href, workload_tab_href},
@@ -21,7 +21,7 @@ use leptos::prelude::*;
 use opsdeck_api::{
     Query, Role,
     bulk::approval_value,
-    fix::Fix,
+    fix::{Fix, FixState},
     incident::IncidentItem,
     member::{IncidentMember, IncidentMembers},
     remark::EffectKind,
@@ -90,7 +90,7 @@ pub(super) fn table(details: &IncidentDetails) -> Option<AnyView> {
         (_, 0) if !details.incident.is_open() => plural(total as u64, "workload", "workloads"),
         (down, 0) => tr_format!("{} down", down),
         (0, recovered) => tr_format!("{} recovered", recovered),
-        (down, recovered) => tr_format!("{} still down, {} recovered", down, recovered),
+        (down, recovered) => tr_format!("{} affected: {} still down, {} recovered", total, down, recovered),
     };
     let heading = |is_shown: bool, label: &'static str| is_shown.then(|| view! { <th scope="col">{tr(label)}</th> });
     let table = view! {
@@ -158,7 +158,10 @@ fn row(member: &IncidentMember, details: &IncidentDetails, has_owners: bool, has
             Some(approval) => view! { {changed_values(&fix.diff())} {approval.vote_refusal.as_ref().map(|it| view! { <p class="dim">{tr(it).to_owned()}</p> })} },
             None => view! { <State label=state_label(fix) /> },
         };
-        view! { <div class="plain-fix"><a href=page>{fix.title.clone()}</a> <div>{detail}</div></div> }
+        let is_down = member.recovered_at.is_none() && details.incident.is_open();
+        let has_not_helped = fix.ended_at.is_some() && fix.state != FixState::Fixed;
+        let outcome = (is_down && has_not_helped).then(|| outcome(fix, member));
+        view! { <div class="plain-fix"><a href=page>{fix.title.clone()}</a> <div>{detail}</div></div> {outcome} }
     });
     let tick = if needs_reading {
         Some(Icon::Alert.view())
@@ -173,6 +176,15 @@ fn row(member: &IncidentMember, details: &IncidentDetails, has_owners: bool, has
             {has_fixes.then(|| view! { <td class="c-fix">{fix_cell}</td> })}
         </tr>
     }
+}
+
+/// Tells how a fix has ended that has left its workload down, and leads to the next attempt.
+fn outcome(fix: &Fix, member: &IncidentMember) -> AnyView {
+    let next = optional_link(
+        resource_href(&member.resource),
+        tr("Open the workload to try another fix.").to_owned(),
+    );
+    view! { <p class="dim">{fix.message.clone()} " " {next}</p> }
 }
 
 /// The checkbox follows what the approver has to read.
@@ -204,7 +216,9 @@ fn footer(offered: Vec<(String, String)>, selection: Selection) -> AnyView {
             .get()
             .then(|| Vec::from_iter(others.map(|(name, _)| name.clone())))
     });
+    let is_sending = is_approving();
     let label = move || match left_out.get() {
+        _ if is_sending() => tr("Approving…").to_owned(),
         Some(names) if names.len() < total => {
             tr_format!("Approve {}", plural((total - names.len()) as u64, "fix", "fixes"))
         }
@@ -217,7 +231,7 @@ fn footer(offered: Vec<(String, String)>, selection: Selection) -> AnyView {
     view! {
         <footer id="decision" tabindex="-1">
             <input type="hidden" name="approver" value=user_name() />
-            <button class="btn go" type="submit">{label}</button>
+            <button class="btn go" type="submit" aria-disabled=move || is_sending().then_some("true")>{label}</button>
             <p class="dim">{others} {tr("Opsdeck verifies each fix separately.")}</p>
             {cluster_badge()}
         </footer>

@@ -121,7 +121,7 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
     let subject = if is_hidden {
         view! { <b class="name">{tr("Cause outside your namespaces")}</b> }
     } else if incident.resource.is_group() {
-        view! { <b class="name">{tr("Same failure")}</b> }
+        view! { <b class="name">{group_name(incident, diagnosis)}</b> }
     } else {
         name(&incident.resource, incident)
     };
@@ -137,6 +137,17 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
         </section>
     };
     column(title, vec![stop])
+}
+
+/// Names the image that has broken a group, or else its first workloads.
+fn group_name(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> String {
+    let blamed = diagnosis.changes.iter().filter(|it| it.blame.is_some());
+    let image = common_image(blamed.map(|it| (it.field.as_str(), it.to.as_deref())));
+    image.unwrap_or_else(|| match &incident.shared {
+        Some(shared) if shared.count > shared.workloads.len() => shared.workloads.join(", ") + ", …",
+        Some(shared) => shared.workloads.join(", "),
+        None => headline(incident),
+    })
 }
 
 /// Dates the diagnosis if the graph has a newer share of failed requests than its text.

@@ -43,6 +43,14 @@ impl Tab {
         found.map_or(Self::Overview, |(tab, ..)| *tab)
     }
 
+    /// Returns the title of the document.
+    pub(super) fn title(self, headline: String) -> String {
+        match self {
+            Self::Overview => headline,
+            _ => format!("{} · {headline}", tr(TABS[self as usize].2)),
+        }
+    }
+
     pub(super) fn href(self, incident: &IncidentItem) -> String {
         let page = &object_href("/incidents", &incident.namespace, &incident.name);
         // A shared incident has no pods of its own.

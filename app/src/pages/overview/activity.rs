@@ -3,7 +3,7 @@
 use crate::{
     components::{
         badge::severity_class,
-        format::{plural, resource_label, resource_name},
+        format::{plural, resource_label},
         link::{href, object_href},
         time::{Clock, DAY, HOUR, format_age, format_short_date, format_time, parse_time},
     },
@@ -108,13 +108,16 @@ impl Axis {
             Some(time) if incident.ending == Some(IncidentEnding::Fixed) => {
                 ("past", tr_format!("fixed after {}", time))
             }
+            Some(_) if incident.ending == Some(IncidentEnding::Superseded) => {
+                ("past", tr("moved to another incident").to_owned())
+            }
             Some(time) => ("past", tr_format!("ended after {}", time)),
         };
         let bar = self.bar(start, end.unwrap_or(self.now), class);
         let mut marks = vec![view! { <g class=severity_class(&incident.severity)>{bar}</g> }];
         marks.extend(incident.change.iter().filter_map(|it| self.change(it, "write blamed")));
         let page = object_href("/incidents", &incident.namespace, &incident.name);
-        Some(lane(page, resource_name(&incident.resource).to_owned(), note, marks))
+        Some(lane(page, incident.label().to_owned(), note, marks))
     }
 
     fn bar(self, start: i64, end: i64, class: &'static str) -> AnyView {

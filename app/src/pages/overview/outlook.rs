@@ -4,7 +4,6 @@ use super::activity::subject;
 use crate::{
     components::{
         field::non_empty,
-        format::resource_name,
         health::{gauge, pips, reason, shape},
         link::{href, object_href, workload_href},
         time::{Ago, format_duration},
@@ -48,7 +47,7 @@ pub(super) fn outlook(overview: &Overview, silences: &[Silence]) -> AnyView {
             _ => tr_format!("ended after {}", duration),
         };
         view! {
-            <li><p><b>{resource_name(&incident.resource).to_owned()}</b> " " {result}</p></li>
+            <li><p><b>{incident.label().to_owned()}</b> " " {result}</p></li>
             <li class="dim"><Ago at=incident.status.ended_at.clone().unwrap_or_default() /></li>
             <li><a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{tr("Open the incident")}</a></li>
         }

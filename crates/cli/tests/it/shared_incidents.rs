@@ -155,6 +155,8 @@ async fn share_recovers_before_other_teams() {
     assert_eq!(preview.approve(TEAM, &votes).body["metadata"]["succeeded"], 2);
     wait_until("the team has recovered", async || preview.members(TEAM)["down"] == 0).await;
     assert_eq!(preview.members(ADMIN)["down"], 2);
+    let summary = preview.incident(TEAM)["causeSummary"].take();
+    assert_eq!(summary, "The affected workloads have recovered.");
     assert_eq!(preview.incident(ADMIN)["description"], "logship 2.0 broke 4 workloads");
 }
 
@@ -177,6 +179,41 @@ async fn admin_lists_no_share() {
         assert!(!answer.contains(SHARE_TITLE), "{path}");
         assert!(!answer.contains(text(&preview.incident(TEAM)["name"])), "{path}");
     }
+}
+
+#[tokio::test]
+async fn link_of_share_opens_whole_incident() {
+    let preview = Preview::start().await;
+    let (whole, share) = (preview.incident(ADMIN), preview.incident(TEAM));
+    let page = |it: &Value| format!("/incidents/{}/{}?tab=why", text(&it["namespace"]), text(&it["name"]));
+    let response = preview.send(ADMIN, "GET", &page(&share), "");
+    assert_eq!(response.status, 303);
+    assert_eq!(response.header("location"), Some(page(&whole).as_str()));
+    assert_eq!(
+        preview.get(ADMIN, &route(&share, "")).body["spec"]["name"],
+        whole["name"]
+    );
+    assert_eq!(
+        preview.send(ADMIN, "POST", &route(&share, "/resolve"), "{}").status,
+        404
+    );
+    assert_only_own("why", &preview.get(TEAM, &page(&share)).text);
+}
+
+#[tokio::test]
+async fn shared_incident_is_named_by_content() {
+    let preview = Preview::start().await;
+    let whole = preview.incident(ADMIN);
+    let overview = preview.get(ADMIN, "/api/v1/overview").body;
+    let lanes = overview["spec"]["activity"]["incidents"].as_array().unwrap();
+    assert!(lanes.iter().any(|it| it["title"] == whole["description"]), "{overview}");
+    let page = format!("/incidents/{}/{}", text(&whole["namespace"]), text(&whole["name"]));
+    let html = preview.get(ADMIN, &page).text;
+    assert!(html.contains(r#"<b class="name">logship 2.0"#), "{html}");
+    let html = preview.get(ADMIN, &format!("{page}?tab=timeline")).text;
+    assert!(html.contains("Timeline · logship 2.0 broke 4 workloads"), "{html}");
+    let shown = preview.run(ADMIN, &format!("show {}", text(&whole["name"])));
+    assert!(shown.contains(", 4 workloads, began"), "{shown}");
 }
 
 #[tokio::test]
@@ -222,7 +259,9 @@ async fn no_route_of_share_names_others() {
     for list in ["approvals", "remediations", "aiinsights", "audit", "workloads"] {
         assert_only_own(list, &preview.get(TEAM, &format!("/api/v1/{list}?pageSize=100")).text);
     }
-    assert_eq!(preview.send(TEAM, "GET", &route(&whole, "/members"), "").status, 404);
+    let hidden = preview.send(TEAM, "GET", &route(&whole, "/members"), "");
+    assert_eq!(hidden.status, 404);
+    assert!(hidden.text.contains("incident not found"), "{}", hidden.text);
     assert_eq!(preview.send(TEAM, "POST", &route(&share, "/resolve"), "{}").status, 403);
 }
 

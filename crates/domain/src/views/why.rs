@@ -14,6 +14,7 @@ use crate::{
 use opsdeck_api::{
     Phrase,
     access::Scope,
+    incident::NUMBER_LABEL,
     why::{NO_SETTING, WhyAnswer, WhyQuestion as Question},
 };
 use opsdeck_diagnosis::{Cause, Decision, FoldReason, Outcome, Reason, ResourceRef, WithholdReason};
@@ -39,6 +40,16 @@ pub fn joined(issue: &Issue, observed: Option<&Observed>, scope: &Scope) -> Vec<
         }
     }
     answers
+}
+
+/// Names the open incident that stands for a merged one.
+pub fn continued_in(root: &Issue) -> WhyAnswer {
+    let number = root.label(NUMBER_LABEL).unwrap_or(root.name());
+    let answer = Question::PartOf.answer(
+        "The outage is tracked in that incident, which is still open.",
+        NO_SETTING,
+    );
+    answer.about(&format!("{number}: {}", root.spec.description))
 }
 
 /// Returns the incident that stands for a workload, and the answers about the workload itself.

@@ -2,6 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
+use http::StatusCode;
 use opsdeck_api::{
     Single,
     diagnosis::ReplicaCount,
@@ -29,7 +30,13 @@ use std::collections::BTreeSet;
 pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let snapshot = request.snapshot();
-    let issue = request.find::<Issue>(&snapshot, &name)?.stored();
+    let issue = match request.find::<Issue>(&snapshot, &name) {
+        // Only released routes have to call an incident an issue.
+        Err(error) if error.status() == StatusCode::NOT_FOUND => {
+            return Err(Error::not_found(format!("incident not found: {name}")));
+        }
+        found => found?.stored(),
+    };
     let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
     let stored = members::stored(insight.map(|row| &**row.stored()));
     let mut all = members::of(issue, redaction::members(stored, &request.scope()));

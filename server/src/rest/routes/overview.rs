@@ -7,7 +7,7 @@ use crate::{
 use axum::response::Response;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
-    Role, Single,
+    ResourceRef, Role, Single,
     diagnosis::Blame,
     incident::{IncidentEnding, UNRESOLVED},
     overview::{Activity, Expiry, IncidentBrief, Overview},
@@ -75,6 +75,7 @@ fn overview(request: &ApiRequest) -> Result<Overview, Error> {
         expiring: expiring(request),
         last_ended: closed
             .iter()
+            .filter(|row| ending::of(&row.object) != Some(IncidentEnding::Superseded))
             .max_by_key(|row| end(row))
             .and_then(|row| request.brief(row)),
         ..request.with_workloads(|view| view.map()).unwrap_or_default()
@@ -106,7 +107,9 @@ impl ApiRequest {
         let is_blamed =
             |it: &&Change| it.blame == Some(Blame::Evidence) && self.scope().contains(&it.resource.namespace);
         let stored = changes::stored(&row.object);
+        let spec = &row.object.spec;
         Some(IncidentBrief {
+            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.clone()),
             change: marks(stored.first().into_iter().filter(is_blamed), SignedDuration::ZERO).pop(),
             ..serde_json::from_slice(&row.item).ok()?
         })

@@ -11,7 +11,10 @@ use opsdeck_api::{
     member::is_share,
     why::{Why, WhyAnswer, WhyQuestion},
 };
-use opsdeck_domain::views::{shares, why};
+use opsdeck_domain::{
+    incidents::{responses, status},
+    views::{shares, why},
+};
 use opsdeck_resources::{Issue, Typed as _};
 use std::sync::Arc;
 
@@ -71,10 +74,25 @@ async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> 
     // A tenant can write an Issue about any object.
     let uses_diagnosis = request.snapshot().believes(&issue) && !current_status(request).stale;
     let observed = if uses_diagnosis { request.app.observed() } else { None };
-    let mut answers = why::joined(&issue, observed.as_deref(), &request.scope());
+    let mut answers = match continuation(request, &issue) {
+        Some(answer) => vec![answer],
+        None => why::joined(&issue, observed.as_deref(), &request.scope()),
+    };
     answers.extend(request.fixes().why_no_fix(&issue, observed.as_deref()).await);
     answers.extend(request.paging_answers(issue).await);
     answers
+}
+
+/// Names the open incident that a closed one was merged into, or else the caller's share of it.
+fn continuation(request: &ApiRequest, merged: &Issue) -> Option<WhyAnswer> {
+    if status::is_open(merged) {
+        return None;
+    }
+    let (all, visible) = (request.unrestricted_catalog().snapshot(), request.snapshot());
+    let root = responses::root_of(merged, all.believed_issues())?;
+    let whole = visible.get::<Issue>(root.namespace(), root.name());
+    let shown = whole.or_else(|| visible.get::<Issue>(merged.namespace(), &shares::name(root)))?;
+    Some(why::continued_in(shown))
 }
 
 fn respond(answers: Vec<WhyAnswer>) -> Result<Response, Error> {

@@ -65,6 +65,7 @@ fn translate_item(path: &[&str], item: &mut Value) {
             );
         }
         ["audit", ..] => audit_event(item),
+        ["overview"] => replace(item, "activity.incidents.title lastEnded.title", title),
         ["incidents", _, "diagnosis"] => diagnosis(item),
         ["incidents"] | ["incidents", _] if item["labels"]["app.kubernetes.io/managed-by"] == "opsdeck" => {
             replace(item, "description", title);

@@ -203,9 +203,17 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
         let age = Timestamp::now().duration_since(time.parse::<Timestamp>().ok()?);
         Some(format!("{verb} {} ago", format_age(age)))
     };
+    // An incident of no single namespace is stored in Opsdeck's own, which says nothing about it.
+    let place = match &incident.shared {
+        Some(shared) if incident.resource.namespace.is_empty() => match shared.count {
+            1 => "1 workload".to_owned(),
+            count => format!("{count} workloads"),
+        },
+        _ => format!("namespace {}", incident.namespace),
+    };
     let facts = [
         Some(incident.status.stage.label().to_owned()),
-        Some(format!("namespace {}", incident.namespace)),
+        Some(place),
         incident.is_share().then(|| "shared with other namespaces".to_owned()),
         incident.owner.as_ref().map(|owner| format!("owner {owner}")),
         ago("began", &incident.status.began_at),

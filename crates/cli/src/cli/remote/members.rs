@@ -49,6 +49,9 @@ pub(super) fn write(text: &mut Text, members: &[IncidentMember]) {
                 .fix
                 .as_ref()
                 .map(|fix| format!("{} ({})", fix.title, fix.state.label())),
+            (member.fix.as_ref())
+                .filter(|fix| fix.ended_at.is_some() && member.recovered_at.is_none())
+                .map(|fix| fix.message.clone()),
         ];
         let facts = Vec::from_iter(facts.into_iter().flatten()).join(", ");
         format!("{}: {facts}", name(member)).replace('\n', " ")
