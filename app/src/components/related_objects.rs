@@ -99,8 +99,7 @@ fn add_incident(timeline: &mut TimelineBuilder, incident: &IncidentItem) {
 fn add_changes(timeline: &mut TimelineBuilder, incident: &IncidentItem, audit: &[AuditEventItem]) {
     for event in audit.iter().rev() {
         let by = Some(&*event.actor_name).filter(|_| event.actor_type.as_str() == "user");
-        let is_confirmation = event.detail.contains("confirmsFinding=true");
-        let kind = if is_confirmation {
+        let kind = if event.confirms_finding {
             "issue_confirmed"
         } else {
             &event.event_type

@@ -180,6 +180,9 @@ pub struct AuditEventItem {
     /// The resolution, reason or assignee that a person has entered for an incident, or the report
     /// of `opsdeck fix`.
     pub note: String,
+    /// A person has confirmed the finding of a model as the cause. Absent if false.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub confirms_finding: bool,
     /// Time as stored, which may not be valid RFC 3339.
     pub timestamp: String,
     #[schema(format = DateTime)]

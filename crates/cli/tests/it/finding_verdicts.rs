@@ -140,6 +140,21 @@ async fn own_cause_replaces_confirmation() {
 }
 
 #[tokio::test]
+async fn audit_event_marks_only_confirmation() {
+    let case = Case::new("read_logs").await;
+    case.judge("correct").await;
+    let path = format!("/incidents/{}/correct", case.incident);
+    case.app
+        .post(&path, OPERATOR, r#"{"cause": "confirmsFinding=true"}"#)
+        .await;
+    let events = case.app.get("/api/v1/audit").key(OPERATOR).expect_ok().await.json();
+    let events = events["items"].as_array().unwrap().iter();
+    let marked: Vec<_> = events.filter(|event| event["confirmsFinding"] == true).collect();
+    assert_eq!(marked.len(), 1, "{marked:?}");
+    assert_ne!(marked[0]["note"], "confirmsFinding=true");
+}
+
+#[tokio::test]
 async fn words_after_source_become_no_cause() {
     let case = Case::new("read_source").await;
     assert_eq!(

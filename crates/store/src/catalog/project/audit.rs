@@ -45,6 +45,7 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         resource_namespace: spec.resource.namespace.clone(),
         detail: pairs.join("; "),
         note: note.cloned().or_else(|| reported::describe(event)).unwrap_or_default(),
+        confirms_finding: details.get("confirmsFinding").is_some_and(|value| value == "true"),
         timestamp: match &spec.timestamp {
             Some(text) if !text.as_str().is_empty() => text.as_str().to_owned(),
             _ => wire::created(meta),
