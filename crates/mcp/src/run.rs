@@ -1,7 +1,7 @@
 //! The reading tools, as the model of an investigation gets them: bound to one incident.
 
 mod parts;
-mod records;
+pub(crate) mod records;
 mod surroundings;
 
 pub use surroundings::Surroundings;

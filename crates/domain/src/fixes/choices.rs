@@ -58,6 +58,10 @@ impl Incident<'_> {
         let Some(latest) = latest.filter(|it| !it.is_outdated) else {
             return Vec::new();
         };
+        // The rules have taken their proposal back. One that was only replaced can still help.
+        if latest.state() == FixState::Withdrawn && latest.unsupported_since.is_some() {
+            return Vec::new();
+        }
         let is_spent = |proposal: &Proposed| {
             let mut same = records().filter(|record| record.proposal.is_same(proposal));
             same.any(|record| record.is_attempt() || matches!(record.state(), FixState::Rejected | FixState::Refused))

@@ -2,6 +2,32 @@
 
 use std::collections::HashMap;
 
+/// Covers an exception with its causes.
+const MAX_MESSAGES: usize = 8;
+
+/// Returns the last `count` lines. If they start inside of a record, such as a stack trace, its
+/// messages come first, without the frames between them.
+pub(crate) fn last_lines(lines: &[&str], count: usize) -> Vec<String> {
+    let (earlier, last) = lines.split_at(lines.len().saturating_sub(count));
+    let mut cut = earlier;
+    for record in split(lines) {
+        match cut.get(record.len()..) {
+            Some(rest) => cut = rest,
+            None => break,
+        }
+    }
+    let messages = cut.iter().filter(|line| !line.starts_with(char::is_whitespace));
+    let mut shown: Vec<_> = messages.take(MAX_MESSAGES).map(ToString::to_string).collect();
+    if cut.len() > shown.len() {
+        shown.push(format!(
+            "[{} lines of this record are left out]",
+            cut.len() - shown.len()
+        ));
+    }
+    shown.extend(last.iter().map(ToString::to_string));
+    shown
+}
+
 /// Returns the last record of each kind, newest first. A record of more than `max_bytes` falls
 /// apart into its lines.
 pub(super) fn folded(lines: &[&str], max_bytes: usize) -> Vec<Vec<String>> {
@@ -63,4 +89,20 @@ fn fold(group: &[&[&str]]) -> Vec<String> {
         ));
     }
     lines
+}
+
+#[cfg(test)]
+mod tests {
+    use super::last_lines;
+
+    #[test]
+    fn cut_trace_keeps_its_messages() {
+        let (error, cause) = ("2026-01-01 ERROR order failed", "Caused by: pool is closed");
+        let frames = vec!["  at a frame"; 70];
+        let log = [vec!["2026-01-01 started", error], frames.clone(), vec![cause], frames].concat();
+        let left_out = "[139 lines of this record are left out]";
+        assert_eq!(last_lines(&log, 1), [error, cause, left_out, "  at a frame"]);
+        assert_eq!(last_lines(&log, 142), log[1..]);
+        assert_eq!(last_lines(&log, 200), log);
+    }
 }

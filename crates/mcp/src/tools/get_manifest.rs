@@ -54,7 +54,7 @@ impl Tool for GetManifest {
         let yaml = opsdeck_masking::for_model(found.yaml.as_deref().unwrap_or_default());
         let mut warning = found.notice;
         if let (Some(text), "ConfigMap") = (&mut warning, found.resource.kind.as_str()) {
-            text.push_str(" get_objects returns its values, or names the setting that they need.");
+            text.push_str(" No tool returns its values unless Opsdeck runs with --read-objects.");
         }
         Ok(Manifest {
             note: DATA_NOTE,

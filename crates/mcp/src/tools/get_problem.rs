@@ -3,6 +3,7 @@
 use super::{
     Tool,
     fix::{Briefing, Outcome},
+    get_workload::describe_signal,
     list_problems::Problem,
     model_finding::FindingSummary,
 };
@@ -16,7 +17,7 @@ use opsdeck_api::{
     clue::{IncidentCheck, IncidentClue},
     diagnosis::{Certainty, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentPod},
     fix::{ActionInfo, ActionParam, Fix, FixSettings, IncidentFixes},
-    graph::{IncidentGraph, SeriesView},
+    graph::IncidentGraph,
     incident::IncidentItem,
     investigation::IncidentInvestigations,
     member::{IncidentMember, IncidentMembers},
@@ -208,7 +209,7 @@ impl From<&IncidentDiagnosis> for Facts {
                 .map(|fix| for_model(&fix.marked_text()))
                 .filter(|text| !text.is_empty()),
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
-            signals: first_lines(signals.map(SeriesView::summary), MAX_ITEMS),
+            signals: first_lines(signals.map(describe_signal), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),
             clues: clues.take(MAX_ITEMS).map(clue).collect(),
             ruled_out: first_lines(diagnosis.ruled_out.iter().map(check), MAX_CHECKS),

@@ -81,7 +81,7 @@ impl Tool for GetWorkload {
 }
 
 /// Starts with a gap, because the values before it would read like the present state.
-fn describe_signal(view: &SeriesView) -> String {
+pub(super) fn describe_signal(view: &SeriesView) -> String {
     if view.latest.is_some() {
         return view.summary();
     }

@@ -3,12 +3,16 @@
 use super::Tool;
 use crate::{
     client::{Client, Object, Result},
+    run::records::last_lines,
     text::DATA_NOTE,
 };
 use opsdeck_api::{Query, log::PodLog};
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
+const DEFAULT_LINES: usize = 50;
+/// The most that the API returns. The start of a stack trace can be far above the wanted lines.
+const READ_LINES: &str = "200";
 const EMPTY: &str = "This run has logged nothing. Try `previous`, or search_logs for other pods and workloads.";
 
 #[derive(Debug, Deserialize, JsonSchema)]
@@ -59,16 +63,20 @@ impl Tool for ReadLogs {
                 "previous",
                 &self.previous.map(|flag| flag.to_string()).unwrap_or_default(),
             )
-            .with("lines", &self.lines.map(|lines| lines.to_string()).unwrap_or_default());
+            .with("lines", READ_LINES);
         let log: PodLog = client.spec(&incident.target_with("/logs", query)).await?;
         let warning = log.notice.or_else(|| log.lines.is_empty().then(|| EMPTY.into()));
+        let wanted = self.lines.and_then(|lines| usize::try_from(lines).ok());
+        let wanted = wanted.filter(|lines| *lines > 0).unwrap_or(DEFAULT_LINES);
+        let lines: Vec<_> = log.lines.iter().map(String::as_str).collect();
+        let lines = last_lines(&lines, wanted);
         Ok(Log {
             note: DATA_NOTE,
             pod: log.pod,
             container: log.container,
             previous: log.previous,
             warning,
-            lines: log.lines.iter().map(|line| opsdeck_masking::for_model(line)).collect(),
+            lines: lines.iter().map(|line| opsdeck_masking::for_model(line)).collect(),
         })
     }
 }

@@ -85,7 +85,9 @@ async fn nobody_reads_more_without_the_setting() {
             assert_has(answer, "--read-objects");
         }
         let settings = json!({"namespace": "shop", "name": "store", "object": "ConfigMap/settings"});
-        assert_has(call(&app, key, "get_manifest", &settings).await, "Only the names");
+        let manifest = call(&app, key, "get_manifest", &settings).await;
+        assert_has(manifest.clone(), "Only the names");
+        assert_has(manifest, "--read-objects");
         assert_has(call(&app, key, "list_changes", &json!({})).await, "0 of 0");
         let of_incident = json!({"namespace": "travel", "kind": "Deployment", "name": "booking-api"});
         let answer = call(&app, key, "get_objects", &of_incident).await.unwrap();

@@ -99,6 +99,20 @@ fn prepared_fix_keeps_its_value_hidden() {
 }
 
 #[test]
+fn fix_withdrawn_by_rules_is_not_offered() {
+    with_incident(&[], |incident| {
+        for (unsupported_since, count) in [(None, 1), (Some(noon()), 0)] {
+            let mut of_rules = record(Origin::Rules);
+            of_rules.proposal.target = ResourceRef::new("Deployment", "shop", "web");
+            opsdeck_testkit::fixtures::force_state(&mut of_rules, FixState::Withdrawn);
+            of_rules.unsupported_since = unsupported_since;
+            let plans = [stored(of_rules, 1)];
+            assert_eq!(with_plans(&plans, &incident).choices().len(), count);
+        }
+    });
+}
+
+#[test]
 fn annotated_target_is_refused() {
     let metadata = json!({"name": "export", "namespace": "shop", "annotations": {"opsdeck.io/hold": "FIN-7"}});
     let mut cluster = Cluster::default();
