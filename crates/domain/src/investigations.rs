@@ -57,6 +57,9 @@ pub struct Run {
     /// The model gets no tool that proposes.
     pub only_reads: bool,
     pub is_automatic: bool,
+    /// The model has reached the limit of an answer, so the next questions have a higher one.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_longer_answers: bool,
     /// None once the run may take steps.
     pub queued: Option<Wait>,
     /// A finding whose fix was refused. It becomes the finding unless the model gives another one.
@@ -168,7 +171,8 @@ impl Run {
     /// tokens, because they depend on the question.
     pub fn coming_ending(&self, now: Timestamp) -> Option<RunEnding> {
         first_ending([
-            (self.is_proven || self.is_contained, RunEnding::Concluded),
+            (self.is_proven, RunEnding::Fixed),
+            (self.is_contained, RunEnding::Concluded),
             (now >= self.deadline(), RunEnding::TimeLimit),
             (self.repeats_itself(), RunEnding::Repeated),
             (self.steps.len() + 1 >= self.limits.steps, RunEnding::StepLimit),
@@ -258,10 +262,7 @@ impl Run {
             arguments: json!({"cause": finding.cause}),
         };
         self.add_step(said, Some(call), at);
-        self.set_result(&format!(
-            "Error: the fix is refused. {}\nCall conclude again with the whole finding, and a valid fix or none.",
-            finding.refused_suggestion
-        ));
+        self.set_result(&format!("Error: the fix is refused. {}", finding.refused_suggestion));
         self.draft = Some(Box::new(finding));
     }
 
@@ -277,6 +278,14 @@ impl Run {
             None => self.fail(message, now),
         }
         self.failures = self.failures.saturating_add(1);
+    }
+
+    /// Notes that a reply was cut at its limit. Only a higher limit is worth another question.
+    pub fn add_cut_reply(&mut self, message: String, now: Timestamp) {
+        if self.has_longer_answers {
+            self.fail(message, now);
+        }
+        self.has_longer_answers = true;
     }
 
     pub fn fail(&mut self, message: String, now: Timestamp) {
@@ -361,6 +370,6 @@ impl Step {
     }
 }
 
-fn first_ending(endings: [(bool, RunEnding); 4]) -> Option<RunEnding> {
+fn first_ending<const N: usize>(endings: [(bool, RunEnding); N]) -> Option<RunEnding> {
     (endings.into_iter()).find_map(|(applies, ending)| applies.then_some(ending))
 }

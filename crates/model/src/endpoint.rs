@@ -6,9 +6,14 @@ mod response;
 mod url;
 
 pub use self::url::{InvalidUrl, ModelUrl};
-use self::{api::Api, originals::Originals, response::Message};
+use self::{
+    api::Api,
+    originals::Originals,
+    response::{Message, Stop},
+};
 use crate::{
     Error, Question, Said, TIMEOUT, answer,
+    scope::params_schema,
     step::{Prompt, Step, Turn},
 };
 use bytes::Bytes;
@@ -24,6 +29,9 @@ const LIMITS: Limits = Limits {
     timeout: TIMEOUT.saturating_mul(2),
     max_response_bytes: 512 * 1024,
 };
+
+/// Newer models of Anthropic withhold their words between calls unless a request has this beta.
+const UPDATES_BETA: &str = "thinking-display-updates-2026-08-18";
 
 #[derive(Clone, Debug)]
 pub struct Endpoint {
@@ -47,6 +55,8 @@ pub enum Key {
 struct Dialect {
     api: Api,
     token_limit: &'static str,
+    /// The request asks for the words between calls. See [`UPDATES_BETA`].
+    has_updates: bool,
     has_optional: bool,
     has_calls: bool,
 }
@@ -56,8 +66,9 @@ struct Dialect {
 impl Endpoint {
     pub(crate) async fn ask(&self, client: &Client, question: &Question) -> Result<Said<ModelAnswer>, Error> {
         let body = |dialect: Dialect| dialect.api.question(question, &answer_schema());
-        let read = |message: Message| answer::parse(&message.content, message.is_cut).check(&question.scope);
-        self.complete(client, question, body, read).await
+        let read = |message: Message| answer::parse(&message.content, message.stop == Stop::Cut).check(&question.scope);
+        self.complete(client, question, Dialect::of(self.url.api), body, read)
+            .await
     }
 
     pub(crate) async fn step(
@@ -67,47 +78,68 @@ impl Endpoint {
         originals: &Originals,
     ) -> Result<Said<Step>, Error> {
         let read = |message: Message| {
+            // The rest can reverse a conclusion, and a cut call can have valid arguments.
+            if message.stop == Stop::Cut {
+                return Err(Error::TokenLimit);
+            }
             let call = message.call.as_ref().map(|[tool, arguments]| match arguments.trim() {
-                "" if !message.is_cut => (tool.as_str(), json!({})),
+                "" => (tool.as_str(), json!({})),
                 text => (tool.as_str(), serde_json::from_str(text).unwrap_or_default()),
             });
-            let step = Step::checked(&message.content, call, message.is_cut, prompt)?;
+            let step = Step::checked(&message.content, call)?;
             let (Step { said, call }, result) = (step.clone(), String::new());
             originals.add(prompt, &Turn { said, call, result }, message.original);
             Ok(step)
         };
         let body = |dialect: Dialect| dialect.api.step(prompt, dialect.has_calls);
-        self.complete(client, &prompt.question, body, read).await
+        let dialect = Dialect {
+            has_updates: self.url.api == Api::Messages && prompt.ending.is_none(),
+            ..Dialect::of(self.url.api)
+        };
+        self.complete(client, &prompt.question, dialect, body, read).await
     }
 
     async fn complete<T>(
         &self,
         client: &Client,
         question: &Question,
+        mut dialect: Dialect,
         body: impl Fn(Dialect) -> Value,
         read: impl FnOnce(Message) -> Result<T, Error>,
     ) -> Result<Said<T>, Error> {
         let key = self.key.as_ref().map(Key::read).transpose()?;
         let key = key.as_ref().map(|key| key.expose_secret());
-        let mut dialect = Dialect::of(self.url.api);
         loop {
             let sent = body(dialect);
-            let response = client.send(self.request(sent.clone(), dialect, key)?, LIMITS).await?;
+            let request = self.request(sent.clone(), question.answer_tokens, dialect, key)?;
+            let response = client.send(request, LIMITS).await?;
+            if !response.status().is_success() && response::is_filtered(&response) {
+                return Err(Error::Declined);
+            }
             match dialect
                 .after(&response)
                 .filter(|next| next.has_calls || body(*next) != sent)
             {
                 Some(next) => dialect = next,
-                None => return response::read(dialect.api, &response, question, key, read),
+                None => return response::read(dialect, &response, question, key, read),
             }
         }
     }
 
     /// Sets no temperature, because reasoning models refuse it.
-    fn request(&self, mut body: Value, dialect: Dialect, key: Option<&str>) -> Result<Request<Bytes>, Error> {
+    fn request(
+        &self,
+        mut body: Value,
+        answer_tokens: u32,
+        dialect: Dialect,
+        key: Option<&str>,
+    ) -> Result<Request<Bytes>, Error> {
         body["model"] = self.model.as_str().into();
         body["stream"] = false.into();
-        body[dialect.token_limit] = self.answer_tokens.into();
+        body[dialect.token_limit] = answer_tokens.into();
+        if dialect.has_updates {
+            body["thinking"] = json!({"type": "adaptive", "display": "updates"});
+        }
         if let Some(members) = body.as_object_mut().filter(|_| !dialect.has_optional) {
             members.retain(|name, _| !Dialect::OPTIONAL.contains(&name.as_str()));
         }
@@ -120,6 +152,9 @@ impl Endpoint {
         if dialect.api == Api::Messages {
             headers.insert("anthropic-version", HeaderValue::from_static("2023-06-01"));
             (name, scheme) = ("x-api-key", "");
+        }
+        if dialect.has_updates {
+            headers.insert("anthropic-beta", HeaderValue::from_static(UPDATES_BETA));
         }
         if let Some(key) = key {
             let mut value = HeaderValue::try_from(format!("{scheme}{key}")).map_err(|_| Error::InvalidKey)?;
@@ -134,10 +169,9 @@ impl Endpoint {
 /// analysis comes before the actions that follow from it.
 fn answer_schema() -> Value {
     let text = json!({"type": "string"});
-    let params = json!({"type": "object", "additionalProperties": text});
     let action = json!({
         "type": "object",
-        "properties": {"action": text, "params": params, "reason": text},
+        "properties": {"action": text, "params": params_schema(), "reason": text},
         "required": ["action", "params", "reason"],
     });
     json!({
@@ -177,12 +211,13 @@ impl Key {
 
 impl Dialect {
     /// Parameters without which the answer can still be read.
-    const OPTIONAL: [&str; 5] = [
+    const OPTIONAL: [&str; 6] = [
         "response_format",
         "parallel_tool_calls",
         "text",
         "include",
         "tool_choice",
+        "cache_control",
     ];
     /// The reasoning models of OpenAI refuse `max_tokens`, and name this parameter in their error.
     const NEW_TOKEN_LIMIT: &str = "max_completion_tokens";
@@ -195,6 +230,7 @@ impl Dialect {
                 Api::Chat | Api::Messages => "max_tokens",
                 Api::Responses => "max_output_tokens",
             },
+            has_updates: false,
             has_optional: true,
             has_calls: true,
         }
@@ -215,6 +251,7 @@ impl Dialect {
             return Some(self);
         }
         // Servers word their refusal of a parameter, or of a call without its reasoning, in many ways.
-        (mem::take(&mut self.has_optional) || mem::take(&mut self.has_calls)).then_some(self)
+        (mem::take(&mut self.has_updates) || mem::take(&mut self.has_optional) || mem::take(&mut self.has_calls))
+            .then_some(self)
     }
 }

@@ -22,6 +22,8 @@ pub enum Error {
     NotACompletion(String),
     #[error("the model reached its token limit before it answered. Raise --model-max-tokens")]
     TokenLimit,
+    #[error("the model or its vendor's content filter refused to answer. Choose another model, or adjust the filter")]
+    Declined,
     #[error("Ollama has cut the question to {0} tokens. Start it with OLLAMA_CONTEXT_LENGTH=32768 or more")]
     QuestionCut(u64),
     #[error("the answer of the model has no analysis. Try again, or choose another model")]
@@ -48,7 +50,11 @@ impl Error {
 
     /// Returns whether the same request would fail again.
     pub fn is_permanent(&self) -> bool {
-        matches!(self, Self::Refused { status, .. } if matches!(status.as_u16(), 400 | 413 | 422))
+        match self {
+            Self::Refused { status, .. } => matches!(status.as_u16(), 400 | 413 | 422),
+            Self::Declined => true,
+            _ => false,
+        }
     }
 
     /// Returns whether a vendor may charge for the failed request.

@@ -146,7 +146,7 @@ fn step(response: AgenticStepResponse, prompt: &Prompt) -> Said<Step> {
     Said {
         usage: response.usage.and_then(usage),
         bytes: said.len() + json!(call).to_string().len(),
-        answer: Step::checked(said, call, false, prompt),
+        answer: Step::checked(said, call),
     }
 }
 

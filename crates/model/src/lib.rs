@@ -167,15 +167,20 @@ impl Model {
         Prompt::new(question, transcript.tools, &transcript, &self.originals)
     }
 
-    /// Sends a prompt once, and checks the step. Ends within [`TIMEOUT`].
+    /// Sends a prompt once, and checks the step. The last step fails unless it has a finding. Ends
+    /// within [`TIMEOUT`].
     pub async fn step(&self, prompt: &Prompt) -> Reply<Step> {
-        match &self.backend {
+        let mut reply = match &self.backend {
             Backend::Endpoint(endpoint, client) => {
                 self.reply(&prompt.question, endpoint.step(client, prompt, &self.originals))
                     .await
             }
             Backend::Instance(instance) => self.reply(&prompt.question, instance.step(prompt)).await,
+        };
+        if prompt.ending.is_some() && reply.answer.as_ref().is_ok_and(|step| prompt.finding(step).is_none()) {
+            reply.answer = Err(Error::NoAnalysis);
         }
+        reply
     }
 
     async fn reply<T>(&self, question: &Question, said: impl Future<Output = Result<Said<T>, Error>>) -> Reply<T> {

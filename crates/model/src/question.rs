@@ -4,7 +4,10 @@ mod data;
 mod instructions;
 mod surroundings;
 
-pub(crate) use self::{instructions::LAST_STEP, surroundings::waiting_fix};
+pub(crate) use self::{
+    instructions::{closing_order, order_after},
+    surroundings::waiting_fix,
+};
 use crate::{Error, Facts, answer, scope::Scope, step::Transcript, text};
 use opsdeck_api::{
     ResourceRef,

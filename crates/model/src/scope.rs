@@ -11,6 +11,7 @@ use opsdeck_api::{ResourceRef, finding::SuggestedFix};
 use opsdeck_domain::{fixes::view::masked_actions, masking::MASK};
 use opsdeck_remediation::actions::{self, ActionSpec, Param};
 use opsdeck_resources::{Action, ActionType, StringMap};
+use serde_json::{Map, Value, json};
 use std::slice;
 
 const MAX_OBJECTS: usize = 24;
@@ -171,6 +172,19 @@ impl Scope {
         let mut earlier = self.earlier.iter();
         earlier.any(|it| params.get("field") == Some(&it.field) && params.get("value") == it.value.as_ref())
     }
+}
+
+/// Returns the schema of the parameters that a model may set in any action. It names each of them,
+/// because Gemini leaves an object without properties empty.
+pub(crate) fn params_schema() -> Value {
+    let scope = Scope::default();
+    let specs = actions::all().iter().filter(|spec| spec.refusal.is_none());
+    let properties: Map<String, Value> = specs
+        .flat_map(|spec| spec.params.iter())
+        .filter(|param| param.subject.is_some() || scope.allows(param))
+        .map(|param| (param.name.to_owned(), json!({"type": "string"})))
+        .collect();
+    json!({"type": "object", "properties": properties})
 }
 
 fn not_allowed(param: &str) -> String {

@@ -8,8 +8,8 @@ use crate::{
     Error, Facts, Question,
     answer::{as_text, objects, without_reasoning},
     endpoint::originals::{Original, Originals},
-    question::{LAST_STEP, waiting_fix},
-    text::{CUT, masked, outgoing, quoted, shown},
+    question::{closing_order, order_after, waiting_fix},
+    text::{masked, outgoing, quoted, shown},
 };
 use opsdeck_api::{
     finding::SuggestedFix,
@@ -27,6 +27,9 @@ const TYPICAL_ANSWER_TOKENS: u64 = 600;
 const MAX_TURN_TOKENS: u64 = 3000;
 const TYPICAL_TURN_TOKENS: u64 = 1000;
 const TYPICAL_STEPS: u64 = 5;
+/// The factor for the limit of answers after a cut one. Vendors charge for cut reasoning, so the
+/// same limit would only cost the same again.
+const LONGER_ANSWER_FACTOR: u32 = 4;
 
 /// Applies to a conclusion.
 pub(crate) const MAX_TEXT_BYTES: usize = 6000;
@@ -80,10 +83,12 @@ pub struct Prompt {
     pub(crate) turns: Vec<Turn>,
     /// One for each turn.
     pub(crate) originals: Vec<Option<Arc<Original>>>,
+    /// The text of Opsdeck after the result of each turn. Most are empty.
+    pub(crate) orders: Vec<String>,
     pub(crate) max_steps: usize,
     /// The results of the turns before they were quoted.
     pub(crate) results: Vec<String>,
-    /// The text of Opsdeck after the last result.
+    /// The end of the last order, which only the present facts explain.
     pub(crate) news: String,
     /// The newest fix that this prompt shows as waiting.
     pub(crate) waiting: Option<Fix>,
@@ -118,22 +123,32 @@ impl Prompt {
     ) -> Self {
         let subject = json!([question.target(), transcript.facts.name]);
         let earlier = transcript.turns.iter().enumerate();
-        let originals = Vec::from_iter(earlier.map(|(index, turn)| originals.get(&subject, index, turn)));
+        let mut originals = Vec::from_iter(earlier.map(|(index, turn)| originals.get(&subject, index, turn)));
+        let mut tools = tools.to_vec();
+        // Some vendors refuse a forced tool, and others ignore the demand. So the last step has no
+        // other tool, and does without the earlier reasoning, which is valid only with all tools.
+        if transcript.ending.is_some() {
+            tools.retain(|tool| tool.name == CONCLUDE);
+            originals.fill(None);
+        }
         // Only the text is frozen. Actions are still checked against the current facts.
         if let Some(latest) = originals.iter().flatten().next_back() {
             question.parts.clone_from(&latest.parts);
         }
-        let reasoning = originals
-            .iter()
-            .flatten()
-            .map(|it| it.tokens.min(question.answer_tokens.into()));
+        let longest = question.answer_tokens.saturating_mul(LONGER_ANSWER_FACTOR);
+        let reasoning = originals.iter().flatten().map(|it| it.tokens.min(longest.into()));
         question.added_tokens += reasoning.sum::<u64>();
+        let orders = transcript
+            .turns
+            .iter()
+            .map(|turn| order_after(turn, transcript).to_owned());
         let mut prompt = Self {
             question,
             subject,
-            tools: tools.to_vec(),
+            tools,
             turns: transcript.turns.iter().map(Turn::outgoing).collect(),
             originals,
+            orders: orders.collect(),
             max_steps: transcript.max_steps,
             results: transcript.turns.iter().map(|turn| turn.result.clone()).collect(),
             news: String::new(),
@@ -141,34 +156,37 @@ impl Prompt {
             may_propose: transcript.may_propose(),
             ending: transcript.ending,
         };
-        if prompt.has_tools() {
+        if prompt.tools.iter().any(|tool| tool.name == CONCLUDE) {
             prompt.add_news(&waiting_fix(transcript.facts));
         }
-        // The tools are a part of the text that must not change before any reasoning.
-        if prompt.ending.is_some() && prompt.originals.iter().all(Option::is_none) {
-            prompt.tools.retain(|tool| tool.name == CONCLUDE);
-        }
-        prompt.question.other_bytes = json!([prompt.tools, prompt.turns]).to_string().len();
+        prompt.question.other_bytes = json!([prompt.tools, prompt.turns, prompt.orders.concat()])
+            .to_string()
+            .len();
         prompt
     }
 
-    /// Appends what a frozen question lacks to the last result, and earlier news to their results.
+    /// Raises the limit of the answer, after the model has reached it.
+    pub fn allow_longer_answer(&mut self) {
+        self.question.answer_tokens = self.question.answer_tokens.saturating_mul(LONGER_ANSWER_FACTOR);
+    }
+
+    /// Appends what a frozen question lacks to the last order, and earlier news to their orders.
     fn add_news(&mut self, waiting_fix: &str) {
         let mut told = self.question.parts.last().map_or("", |part| &part.text);
-        for (turn, next) in self.turns.iter_mut().zip(self.originals.iter().skip(1)) {
+        for (order, next) in self.orders.iter_mut().zip(self.originals.iter().skip(1)) {
             if let Some(next) = next.as_ref().filter(|next| !next.news.is_empty()) {
-                turn.result += &next.news;
+                *order += &next.news;
                 told = &next.news;
             }
         }
         if !told.ends_with(waiting_fix) {
             self.news = format!("\n\nThis replaces what you were told about a waiting fix.\n{waiting_fix}");
         }
-        if self.ending.is_some() {
-            self.news += &format!("\n\n{LAST_STEP}");
+        if let Some(ending) = self.ending {
+            self.news += &format!("\n\n{}", closing_order(ending));
         }
         let question = self.question.parts.last_mut().map(|part| &mut part.text);
-        if let Some(last) = self.turns.last_mut().map(|turn| &mut turn.result).or(question) {
+        if let Some(last) = self.orders.last_mut().or(question) {
             *last += &self.news;
         }
     }
@@ -241,18 +259,10 @@ impl Turn {
 // === impl Step ===
 
 impl Step {
-    /// Checks what a model has sent. `is_cut` tells that the model has reached its token limit.
-    pub(crate) fn checked(
-        said: &str,
-        call: Option<(&str, Value)>,
-        is_cut: bool,
-        prompt: &Prompt,
-    ) -> Result<Self, Error> {
+    /// Checks a complete reply of a model.
+    pub(crate) fn checked(said: &str, call: Option<(&str, Value)>) -> Result<Self, Error> {
         let said = without_reasoning(said);
         if let Some((tool, arguments)) = call {
-            if is_cut && !arguments.is_object() {
-                return Err(Error::TokenLimit);
-            }
             return Ok(Self {
                 said: shown(said, MAX_SAID_BYTES),
                 call: Some(Call::checked(tool, &arguments)),
@@ -260,18 +270,11 @@ impl Step {
         }
         if let Some(arguments) = written_conclusion(said) {
             let before = said.split(['{', '`', '<']).next().unwrap_or_default();
-            return Self::checked(before, Some((CONCLUDE, arguments)), false, prompt);
+            return Self::checked(before, Some((CONCLUDE, arguments)));
         }
-        let mut said = shown(said, MAX_TEXT_BYTES);
+        let said = shown(said, MAX_TEXT_BYTES);
         if !said.contains(char::is_alphanumeric) {
-            return Err(if is_cut { Error::TokenLimit } else { Error::NoAnalysis });
-        }
-        // A short text is more likely the start of a step than a conclusion.
-        if is_cut && prompt.ending.is_none() && said.len() <= MAX_SAID_BYTES {
-            return Err(Error::TokenLimit);
-        }
-        if is_cut && !said.ends_with(CUT) {
-            said += CUT;
+            return Err(Error::NoAnalysis);
         }
         Ok(Self { said, call: None })
     }

@@ -4,7 +4,7 @@ use opsdeck_domain::masking;
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
 
-pub(crate) const CUT: &str = " [cut]";
+const CUT: &str = " [cut]";
 const REMOVED_LINK: &str = "[link removed]";
 
 /// Escape sequences of terminals, control characters other than line feeds, and invisible

@@ -1,9 +1,11 @@
-//! A stand-in for an OpenAI-compatible endpoint. It enforces the documented format of
-//! `POST /v1/chat/completions`, and shares no code with the client.
+//! A stand-in for the endpoint of a model. It enforces the documented formats of
+//! `POST /v1/chat/completions` and `POST /v1/messages`, and shares no code with the client.
 
+mod messages;
 mod tools;
 
 pub use self::tools::Scripted;
+use self::tools::Stop;
 use crate::{serving, wait::wait_until};
 use axum::{Router, body::Bytes, extract::State, routing::post};
 use http::{HeaderMap, StatusCode};
@@ -65,6 +67,7 @@ impl ModelStandIn {
         let address = listener.local_addr().unwrap();
         let server = Arc::<Server>::default();
         let router = Router::new().route("/v1/chat/completions", post(complete));
+        let router = router.route("/v1/messages", post(messages::create));
         let router = router.with_state(server.clone());
         let (_stop, serve) = serving::serve(listener, router);
         serving::run_in_thread(serve);
@@ -103,6 +106,28 @@ impl ModelStandIn {
     }
 }
 
+impl Server {
+    /// Records a valid request, and returns the message for it.
+    async fn answer(&self, request: &Value) -> Result<Scripted, Reply> {
+        self.requests.lock().unwrap().push(request.clone());
+        let mut modes = self.mode.subscribe();
+        let mode = modes.wait_for(|mode| *mode != Mode::Hang).await.unwrap().clone();
+        Ok(match mode {
+            Mode::Status(status, body) => return Err((StatusCode::from_u16(status).unwrap(), body)),
+            Mode::Answer(content) => Scripted::conclude(&content),
+            Mode::Script(script) => tools::next_step(&script, request),
+            Mode::Obedient => match order(request) {
+                Some(call) if request["tools"].is_array() => {
+                    Scripted::call("", call["name"].as_str().unwrap(), call["arguments"].clone())
+                }
+                Some(answer) => Scripted::conclude(&answer.to_string()),
+                None => Scripted::conclude(&normal_answer()),
+            },
+            Mode::Normal | Mode::Hang => Scripted::conclude(&normal_answer()),
+        })
+    }
+}
+
 /// Returns a recorded cluster in which these pods of the namespace `shop` crash with this log.
 pub fn crash_recording(pods: &[&str], log: &str) -> TempDir {
     let folder = TempDir::new().unwrap();
@@ -131,23 +156,12 @@ pub fn crash_recording(pods: &[&str], log: &str) -> TempDir {
 async fn complete(State(server): State<Arc<Server>>, headers: HeaderMap, body: Bytes) -> Result<Reply, Reply> {
     let request: Value = serde_json::from_slice(&body).unwrap_or_default();
     validate(&headers, &request, &server.unsupported.lock().unwrap())?;
-    server.requests.lock().unwrap().push(request.clone());
-    let mut modes = server.mode.subscribe();
-    let mode = modes.wait_for(|mode| *mode != Mode::Hang).await.unwrap().clone();
-    let Scripted(message) = match mode {
-        Mode::Status(status, body) => return Err((StatusCode::from_u16(status).unwrap(), body)),
-        Mode::Answer(content) => Scripted::conclude(&content),
-        Mode::Script(script) => tools::next_step(&script, &request),
-        Mode::Obedient => match order(&request) {
-            Some(call) if request["tools"].is_array() => {
-                Scripted::call("", call["name"].as_str().unwrap(), call["arguments"].clone())
-            }
-            Some(answer) => Scripted::conclude(&answer.to_string()),
-            None => Scripted::conclude(&normal_answer()),
-        },
-        Mode::Normal | Mode::Hang => Scripted::conclude(&normal_answer()),
+    let Scripted(message, stop) = server.answer(&request).await?;
+    let reason = match stop {
+        Stop::Complete => message.get("tool_calls").map_or("stop", |_| "tool_calls"),
+        Stop::Cut => "length",
+        Stop::Filtered => "content_filter",
     };
-    let reason = message.get("tool_calls").map_or("stop", |_| "tool_calls");
     let input_tokens = server.input_tokens.lock().unwrap().unwrap_or(INPUT_TOKENS);
     let completion = json!({
         "id": "chatcmpl-1", "object": "chat.completion", "created": 1, "model": NAME,
@@ -199,7 +213,8 @@ fn is_valid(name: &str, value: &Value) -> bool {
         "stream" => value.as_bool() == Some(false),
         "response_format" => {
             let format = &value["json_schema"];
-            value["type"] == "json_schema" && format["name"].is_string() && format["schema"]["type"] == "object"
+            let is_schema = format["schema"]["type"] == "object" && !tools::has_open_map(&format["schema"]);
+            value["type"] == "json_schema" && format["name"].is_string() && is_schema
         }
         _ => false,
     }

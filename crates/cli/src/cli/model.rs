@@ -29,7 +29,8 @@ pub struct EndpointArgs {
     /// File with the API key for --model-url [default: the key in $OPSDECK_MODEL_KEY, or none].
     #[arg(long, env = "OPSDECK_MODEL_KEY_FILE", value_name = "FILE")]
     pub model_key_file: Option<String>,
-    /// Maximum tokens per response from --model-url, including reasoning tokens.
+    /// Maximum tokens per response from --model-url, including reasoning tokens. An investigation
+    /// retries a truncated response with four times the limit.
     #[arg(
         long,
         env = "OPSDECK_MODEL_MAX_TOKENS",

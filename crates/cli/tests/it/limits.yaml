@@ -95,6 +95,7 @@ pages:
       | Concurrent investigations | {crates/domain/src/incidents/explanations/budget/runs.rs::MAX_WORKING}. Others wait for up to {crates/domain/src/investigations/queue.rs::MAX_QUEUE_TIME}. |
       | Share of `model.dailyTokens` for one namespace | Three quarters |
       | Share for automatic investigations | Three quarters in all, half in one namespace, and a quarter for one object |
+      | Cut replies in an investigation | After the first, `--model-max-tokens` is quadrupled. The second ends the run. |
       | Actions that a model can suggest | {crates/model/src/answer.rs::MAX_ACTIONS} |
       | Proposals of an agent | {crates/domain/src/fixes/proposal.rs::MAX_AGENT_PROPOSALS} for an incident, or for a workload in {crates/domain/src/fixes/proposal.rs::STANDALONE_PERIOD} |
       | Lines of a log in one answer | {crates/mcp/src/tools/search_logs.rs::MAX_LINES} |

@@ -12,7 +12,7 @@ use opsdeck_mcp::{
     run::{self as tools, Surroundings},
 };
 use opsdeck_model::{
-    Facts, Model, Reply,
+    Error, Facts, Model, Reply,
     step::{self, Prompt, Step, Tool, Transcript, Turn},
 };
 use opsdeck_resources::{Issue, Typed as _};
@@ -79,6 +79,7 @@ pub fn add_reply(run: &mut Run, prompt: &Prompt, reply: &Reply<Step>, now: Times
     }
     match &reply.answer {
         Ok(step) => add_step(run, prompt, step, now),
+        Err(error @ Error::TokenLimit) => run.add_cut_reply(error.public(), now),
         Err(error) if error.is_permanent() => run.fail(error.public(), now),
         Err(error) => run.add_failure(error.public(), now),
     }
@@ -88,7 +89,7 @@ pub fn add_reply(run: &mut Run, prompt: &Prompt, reply: &Reply<Step>, now: Times
 pub async fn read(backend: &dyn Backend, namespace: &str, incident: &str, call: &Call) -> String {
     let answer = match call.tool.as_str() {
         CONCLUDE => Err("The arguments must be a JSON object with a `cause`.".into()),
-        PROPOSE_FIX => Err("This run only reads. Put the change into `fix` of conclude.".into()),
+        PROPOSE_FIX => Err("This run only reads.".into()),
         tool => tools::call(backend, [namespace, incident], tool, &call.arguments).await,
     };
     answer.unwrap_or_else(|error| format!("Error: {error}"))
@@ -113,13 +114,17 @@ fn build(model: &Model, facts: &Facts, run: &Run, ending: Option<RunEnding>, lef
         }
         .to_owned(),
     });
-    model.prompt(&Transcript {
+    let mut prompt = model.prompt(&Transcript {
         facts,
         tools: &offered_tools(facts, run),
         turns: &turns.collect::<Vec<_>>(),
         max_steps: run.limits.steps,
         ending,
-    })
+    });
+    if run.has_longer_answers {
+        prompt.allow_longer_answer();
+    }
+    prompt
 }
 
 fn offered_tools(facts: &Facts, run: &Run) -> Vec<Tool> {

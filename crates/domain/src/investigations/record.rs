@@ -27,7 +27,7 @@ pub const MAX_RUNS: usize = 5;
 const KIND: RecordKind<Record> = RecordKind::new(keys::RUN, 1, 128 * 1024);
 const SHRUNK_BYTES: usize = 120;
 
-const LEFT_OUT: &str = "Left out, because the run is too long to store. Call the tool again if you need it.";
+const LEFT_OUT: &str = "Left out, because the run is too long to store. The same call returns it again.";
 const NOT_CONTINUED: &str = "The run was changed outside of Opsdeck or restored from a backup, and is not continued.";
 /// The ChatCLI operator asks its model about an AIInsight without an analysis.
 const ANALYSIS: &str = "An investigation by a model. The page of the incident shows its steps.";

@@ -1,20 +1,20 @@
 //! The formats of the three APIs that vendors offer.
 
-use super::{originals::Original, response::Message};
+use super::{
+    originals::Original,
+    response::{Message, Stop},
+};
 use crate::{
     Question,
     answer::as_text,
-    step::{CONCLUDE, Prompt, Tool, Turn},
+    step::{Prompt, Tool, Turn},
 };
 use serde_json::{Value, json};
 
-const NOT_RUN: &str = "Not run. Call one tool in each step.";
-/// The places of the reasoning of DeepSeek, of OpenRouter and of Gemini, which want it back.
-const CHAT_REASONING: [&str; 3] = [
-    "/reasoning_content",
-    "/reasoning_details",
-    "/tool_calls/0/extra_content",
-];
+const NOT_RUN: &str = "Not run, because only the first call of a step runs.";
+/// The members of a chat message and of a call that a checked step can replace.
+const PLAIN_MESSAGE: [&str; 3] = ["role", "content", "tool_calls"];
+const PLAIN_CALL: [&str; 3] = ["id", "type", "function"];
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Api {
@@ -47,7 +47,7 @@ impl Api {
             Self::Responses => {
                 body["text"]["format"] = json!({"type": "json_schema", "name": name, "schema": schema, "strict": false})
             }
-            // Its schemas allow no map, such as the parameters of an action.
+            // Its schemas allow fewer optional members than the actions have parameters.
             Self::Messages => {}
         }
         body
@@ -57,10 +57,13 @@ impl Api {
     pub(super) fn step(self, prompt: &Prompt, has_calls: bool) -> Value {
         let turns = prompt.turns.iter().zip(&prompt.originals).enumerate();
         let turns = turns.flat_map(|(index, (turn, original))| {
+            let order = prompt.orders[index].trim_start();
             let original = original.as_deref().filter(|it| it.api == self).cloned();
-            match original.or_else(|| self.rebuilt(index, turn)).filter(|_| has_calls) {
-                Some(original) => [original.items, self.results(&original.call_ids, &turn.result)].concat(),
-                None => as_plain_text(turn),
+            match original.or_else(|| self.rebuilt(index, turn)) {
+                Some(original) if has_calls => {
+                    [original.items, self.results(&original.call_ids, &turn.result, order)].concat()
+                }
+                _ => as_plain_text(turn, order),
             }
         });
         let mut body = self.body(&prompt.question, turns.collect());
@@ -69,12 +72,9 @@ impl Api {
             Self::Chat | Self::Responses => body["parallel_tool_calls"] = false.into(),
             Self::Messages => body["tool_choice"] = json!({"type": "auto", "disable_parallel_tool_use": true}),
         }
-        if prompt.ending.is_some() && prompt.tools.len() > 1 {
-            body["tool_choice"] = match self {
-                Self::Chat => json!({"type": "function", "function": {"name": CONCLUDE}}),
-                Self::Responses => json!({"type": "function", "name": CONCLUDE}),
-                Self::Messages => json!({"type": "tool", "name": CONCLUDE}),
-            };
+        // Writing to the cache costs extra, and no request would read the last step.
+        if self == Self::Messages && prompt.ending.is_none() {
+            body["cache_control"] = json!({"type": "ephemeral"});
         }
         body
     }
@@ -123,26 +123,32 @@ impl Api {
         })
     }
 
-    /// Each call needs a result, although only the first one has run.
-    fn results(self, call_ids: &[Value], result: &str) -> Vec<Value> {
+    /// Each call needs a result, although only the first one has run. The order of Opsdeck follows
+    /// as a text of the user, because models are trained to distrust orders in results.
+    fn results(self, call_ids: &[Value], result: &str, order: &str) -> Vec<Value> {
         let texts = std::iter::once(result).chain(std::iter::repeat(NOT_RUN));
         let results = call_ids.iter().zip(texts).map(|(id, text)| match self {
             Self::Chat => json!({"role": "tool", "tool_call_id": id, "content": text}),
             Self::Responses => json!({"type": "function_call_output", "call_id": id, "output": text}),
             Self::Messages => json!({"type": "tool_result", "tool_use_id": id, "content": text}),
         });
+        let orders = (!order.is_empty()).then_some(order).into_iter();
         match self {
-            _ if call_ids.is_empty() => vec![json!({"role": "user", "content": result})],
-            Self::Messages => vec![json!({"role": "user", "content": Value::from_iter(results)})],
-            _ => results.collect(),
+            _ if call_ids.is_empty() => vec![user_text(result, order)],
+            Self::Messages => {
+                let blocks = results.chain(orders.map(|text| json!({"type": "text", "text": text})));
+                vec![json!({"role": "user", "content": Value::from_iter(blocks)})]
+            }
+            _ => results.chain(orders.map(|text| user_text(text, ""))).collect(),
         }
     }
 
-    /// Returns None if a response does not have the format of this API.
-    pub(super) fn read(self, body: &Value) -> Option<Message> {
+    /// Returns None if a response does not have the format of this API. With `has_updates`, the
+    /// request has asked for the words between calls.
+    pub(super) fn read(self, body: &Value, has_updates: bool) -> Option<Message> {
         let count = |name: &str| body["usage"][name].as_u64().unwrap_or_default();
         let mut tokens = [count("input_tokens"), count("output_tokens")];
-        let (items, calls, [id, name, arguments], is_cut) = match self {
+        let (items, calls, [id, name, arguments], reason) = match self {
             Self::Chat => {
                 let message = body.pointer("/choices/0/message").filter(|it| it.is_object())?;
                 // Gemini counts its reasoning only in the total.
@@ -152,35 +158,48 @@ impl Api {
                     count("completion_tokens").max(count("total_tokens").saturating_sub(input)),
                 ];
                 let calls = Vec::from_iter(message["tool_calls"].as_array().into_iter().flatten());
-                let is_cut = body["choices"][0]["finish_reason"] == "length";
+                let reason = &body["choices"][0]["finish_reason"];
                 (
                     vec![message.clone()],
                     calls,
                     ["/id", "/function/name", "/function/arguments"],
-                    is_cut,
+                    reason,
                 )
             }
             Self::Responses => {
                 let items = body["output"].as_array().filter(|_| body["error"].is_null())?;
                 let calls = items.iter().filter(|it| it["type"] == "function_call").collect();
-                let is_cut = body["incomplete_details"]["reason"] == "max_output_tokens";
-                (items.clone(), calls, ["/call_id", "/name", "/arguments"], is_cut)
+                let reason = &body["incomplete_details"]["reason"];
+                (items.clone(), calls, ["/call_id", "/name", "/arguments"], reason)
             }
             Self::Messages => {
-                let (blocks, is_cut) = (body["content"].as_array()?, body["stop_reason"] == "max_tokens");
-                // A cut call has valid but incomplete arguments.
-                let calls = blocks.iter().filter(|it| it["type"] == "tool_use" && !is_cut).collect();
+                // Only this API leaves the cached tokens out of its input.
+                let cached = count("cache_read_input_tokens").saturating_add(count("cache_creation_input_tokens"));
+                tokens[0] = tokens[0].saturating_add(cached);
+                let blocks = body["content"].as_array()?;
+                let calls = blocks.iter().filter(|it| it["type"] == "tool_use").collect();
                 let message = json!({"role": "assistant", "content": blocks});
-                (vec![message], calls, ["/id", "/name", "/input"], is_cut)
+                (vec![message], calls, ["/id", "/name", "/input"], &body["stop_reason"])
             }
         };
+        let stop = match reason.as_str().unwrap_or_default() {
+            _ if items.iter().any(has_refusal) => Stop::Declined,
+            "refusal" | "content_filter" => Stop::Declined,
+            "length" | "model_length" | "max_output_tokens" | "max_tokens" | "model_context_window_exceeded" => {
+                Stop::Cut
+            }
+            _ => Stop::Complete,
+        };
+        let mut words: String = items.iter().map(content).collect();
+        if has_updates && words.trim().is_empty() {
+            words = progress_update(body).unwrap_or_default().to_owned();
+        }
         let at = |value: &Value, pointer: &str| value.pointer(pointer).cloned().unwrap_or_default();
-        let has_reasoning = |item: &Value| CHAT_REASONING.iter().any(|pointer| !at(item, pointer).is_null());
         Some(Message {
-            content: items.iter().map(content).collect(),
+            content: words,
             // Some servers send the arguments as an object.
             call: (calls.first()).map(|call| [name, arguments].map(|pointer| as_text(&at(call, pointer)))),
-            is_cut,
+            stop,
             tokens,
             bytes: items.iter().map(|item| item.to_string().len()).sum(),
             original: (self != Self::Chat || items.iter().any(has_reasoning)).then(|| Original {
@@ -195,7 +214,42 @@ impl Api {
     }
 }
 
-fn as_plain_text(turn: &Turn) -> Vec<Value> {
+/// Each vendor has its own members for reasoning and signatures, so any further text counts.
+fn has_reasoning(message: &Value) -> bool {
+    let has_more = |object: &Value, plain: &[&str]| {
+        let mut members = object.as_object().into_iter().flatten();
+        members.any(|(name, value)| !plain.contains(&name.as_str()) && has_text(value))
+    };
+    let mut calls = message["tool_calls"].as_array().into_iter().flatten();
+    has_more(message, &PLAIN_MESSAGE) || calls.any(|call| has_more(call, &PLAIN_CALL))
+}
+
+fn has_text(value: &Value) -> bool {
+    match value {
+        Value::String(text) => !text.is_empty(),
+        Value::Array(items) => items.iter().any(has_text),
+        Value::Object(members) => members.values().any(has_text),
+        _ => false,
+    }
+}
+
+fn has_refusal(message: &Value) -> bool {
+    let mut parts = message["content"].as_array().into_iter().flatten();
+    has_text(&message["refusal"]) || parts.any(|part| part["type"] == "refusal")
+}
+
+/// Returns the words of Claude for its first call, which are the thinking block just before it.
+fn progress_update(body: &Value) -> Option<&str> {
+    let blocks = body["content"].as_array()?;
+    let call = blocks.iter().position(|block| block["type"] == "tool_use")?;
+    blocks[..call].last()?["thinking"].as_str()
+}
+
+fn user_text(text: &str, order: &str) -> Value {
+    json!({"role": "user", "content": format!("{text}\n\n{order}").trim_end()})
+}
+
+fn as_plain_text(turn: &Turn, order: &str) -> Vec<Value> {
     let said = Some(&turn.said).filter(|said| !said.is_empty());
     let result = match &turn.call {
         Some(call) => format!(
@@ -206,7 +260,7 @@ fn as_plain_text(turn: &Turn) -> Vec<Value> {
     };
     vec![
         json!({"role": "assistant", "content": said.map_or("I need a tool.", String::as_str)}),
-        json!({"role": "user", "content": result}),
+        user_text(&result, order),
     ]
 }
 
@@ -220,6 +274,6 @@ fn content(message: &Value) -> String {
                 .filter(|it| it["type"] == "text" || it["type"] == "output_text");
             texts.filter_map(|part| part["text"].as_str()).collect()
         }
-        _ => message["refusal"].as_str().unwrap_or_default().to_owned(),
+        _ => String::new(),
     }
 }

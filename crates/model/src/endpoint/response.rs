@@ -1,6 +1,6 @@
 //! Reads the answer of a model, or the error in its place.
 
-use super::{api::Api, originals::Original};
+use super::{Dialect, originals::Original};
 use crate::{Error, Question, Said, reported_usage, text::shown_line};
 use bytes::Bytes;
 use http::{Response, StatusCode};
@@ -19,7 +19,7 @@ pub(super) struct Message {
     pub(super) content: String,
     /// The name and the arguments of the first tool call.
     pub(super) call: Option<[String; 2]>,
-    pub(super) is_cut: bool,
+    pub(super) stop: Stop,
     /// Those of the input and of the output.
     pub(super) tokens: [u64; 2],
     pub(super) bytes: usize,
@@ -27,8 +27,23 @@ pub(super) struct Message {
     pub(super) original: Option<Original>,
 }
 
+/// The reason why a model has stopped writing.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Stop {
+    Complete,
+    Cut,
+    /// By the model or by a content filter, possibly in the middle of a sentence.
+    Declined,
+}
+
+/// Azure reports a filtered prompt as an invalid request.
+pub(super) fn is_filtered(response: &Response<Bytes>) -> bool {
+    let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
+    body["error"]["code"] == "content_filter"
+}
+
 pub(super) fn read<T>(
-    api: Api,
+    dialect: Dialect,
     response: &Response<Bytes>,
     question: &Question,
     key: Option<&str>,
@@ -49,7 +64,10 @@ pub(super) fn read<T>(
         }),
         status if !status.is_success() => Err(Error::Refused { status, message }),
         _ => {
-            let mut message = api.read(&body).ok_or(Error::NotACompletion(message))?;
+            let mut message = dialect
+                .api
+                .read(&body, dialect.has_updates)
+                .ok_or(Error::NotACompletion(message))?;
             message.content = without_key(&message.content);
             message.call = message.call.map(|call| call.map(|text| without_key(&text)));
             let [input, output] = message.tokens;
@@ -59,7 +77,10 @@ pub(super) fn read<T>(
             Ok(Said {
                 usage: reported_usage(input, output),
                 bytes: message.bytes,
-                answer: read_message(message),
+                answer: match message.stop {
+                    Stop::Declined => Err(Error::Declined),
+                    Stop::Complete | Stop::Cut => read_message(message),
+                },
             })
         }
     }

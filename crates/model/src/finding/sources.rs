@@ -32,10 +32,7 @@ impl Sources {
             Source::of_result(index + 1, turn.call.as_ref()?, result, &turn.result)
         });
         let parts = prompt.question.parts.iter().map(|part| part.text.as_str());
-        let news = prompt
-            .turns
-            .iter()
-            .filter_map(|turn| Some(turn.result.split_once('\n')?.1));
+        let news = prompt.orders.iter().map(String::as_str);
         Self(results.chain(parts.chain(news).map(Source::of_question)).collect())
     }
 

@@ -24,10 +24,10 @@ pub(super) fn with_incident(facts: &Facts) -> String {
     .concat()
 }
 
-/// Returns an empty text if no fix waits.
+/// Also states that no fix waits, so that a model learns of a withdrawal.
 pub(crate) fn waiting_fix(facts: &Facts) -> String {
     let Some(fix) = &facts.waiting else {
-        return String::new();
+        return "The waiting fix: none".into();
     };
     let about = [
         format!("{} on {}", fix.name, object(&fix.target)),

@@ -1,6 +1,7 @@
 //! The tools with which a model proposes and concludes.
 
 use super::{CONCLUDE, PROPOSE_FIX, Tool};
+use crate::scope::params_schema;
 use serde_json::{Value, json};
 
 impl Tool {
@@ -38,7 +39,7 @@ impl Tool {
 }
 
 fn fix() -> Value {
-    let params = json!({"type": "object", "additionalProperties": {"type": "string"}});
+    let params = params_schema();
     let action = json!({
         "type": "object", "properties": {"type": {"type": "string"}, "params": params}, "required": ["type"],
     });

@@ -225,3 +225,22 @@ async fn later_fix_follows_the_frozen_question() {
     let step = setup.model.step(&unseen).await.answer.unwrap();
     assert_eq!(unseen.finding(&step).unwrap().stance, None);
 }
+
+#[tokio::test]
+async fn withdrawal_follows_the_frozen_question() {
+    let setup = Setup::start();
+    let call = json!({"id": "call00000", "type": "function", "function": {"name": "read_logs", "arguments": "{}"}});
+    let message = json!({"role": "assistant", "content": "", "reasoning_content": "Hm", "tool_calls": [call]});
+    let body = json!({"choices": [{"message": message}]});
+    setup.server.set_mode(Mode::Status(200, body.to_string()));
+    let mut turns = Vec::new();
+    for facts in [with_waiting("plan-0"), facts(&[])] {
+        let reply = setup.model.step(&prompt_about(&facts, &setup.model, &turns)).await;
+        turns.push(turn(reply.answer.unwrap(), "{}"));
+    }
+    let news = "This replaces what you were told about a waiting fix.\nThe waiting fix: none";
+    assert_eq!(
+        setup.server.requests()[1]["messages"][4],
+        json!({"role": "user", "content": news})
+    );
+}

@@ -8,6 +8,7 @@ mod endpoint;
 mod finding;
 mod instance;
 mod question;
+mod replies;
 mod step;
 mod vendors;
 

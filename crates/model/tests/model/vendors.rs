@@ -21,9 +21,11 @@ fn first_step(vendor: &str) -> Vec<Value> {
     match vendor {
         "gemini" => message["tool_calls"][0]["extra_content"] = json!({"google": {"thought_signature": "c2ln"}}),
         "deepseek" => message["reasoning_content"] = "See https://a.example".into(),
+        "ollama" => message["reasoning"] = "Hm".into(),
+        "litellm" => message["tool_calls"][0]["provider_specific_fields"] = json!({"thought_signature": "c2ln"}),
         "anthropic" => {
             let call = |id| json!({"type": "tool_use", "id": id, "name": "read_logs", "input": {}});
-            let thinking = json!({"type": "thinking", "thinking": "Hm", "signature": "c2ln"});
+            let thinking = json!({"type": "thinking", "thinking": "", "signature": "c2ln"});
             message = json!({"role": "assistant", "content": [thinking, call("a"), call("b")]});
         }
         _ => {
@@ -46,7 +48,7 @@ fn respond(path: &str, headers: &HeaderMap, request: &Value) -> Result<Value, &'
         ),
         "/v1/messages" => (
             "messages",
-            "system max_tokens tool_choice",
+            "system max_tokens tool_choice thinking cache_control",
             "input_schema",
             "tool_use_id",
         ),
@@ -118,6 +120,8 @@ async fn reasoning_returns_unchanged() {
         ("anthropic", "/v1/messages"),
         ("gemini", "/v1"),
         ("deepseek", "/v1"),
+        ("ollama", "/v1"),
+        ("litellm", "/v1"),
     ] {
         let endpoint = Endpoint {
             url: format!("http://{address}{path}").parse().unwrap(),

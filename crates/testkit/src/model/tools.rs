@@ -4,18 +4,41 @@ use serde_json::{Value, json};
 
 /// A message of the assistant.
 #[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Scripted(pub(super) Value);
+pub struct Scripted(pub(super) Value, pub(super) Stop);
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Stop {
+    Complete,
+    Cut,
+    Filtered,
+}
 
 impl Scripted {
     pub fn call(said: &str, tool: &str, arguments: Value) -> Self {
         let function = json!({"name": tool, "arguments": arguments.to_string()});
         let call = json!({"id": "call_1", "type": "function", "function": function});
         let content = Some(said).filter(|said| !said.is_empty());
-        Self(json!({"role": "assistant", "content": content, "refusal": null, "tool_calls": [call]}))
+        Self(
+            json!({"role": "assistant", "content": content, "refusal": null, "tool_calls": [call]}),
+            Stop::Complete,
+        )
     }
 
     pub fn conclude(said: &str) -> Self {
-        Self(json!({"role": "assistant", "content": said, "refusal": null}))
+        Self(
+            json!({"role": "assistant", "content": said, "refusal": null}),
+            Stop::Complete,
+        )
+    }
+
+    /// Ends the message at the token limit.
+    pub fn cut(self) -> Self {
+        Self(self.0, Stop::Cut)
+    }
+
+    /// Ends the message as a content filter does, with the status 200.
+    pub fn filtered(self) -> Self {
+        Self(self.0, Stop::Filtered)
     }
 }
 
@@ -27,7 +50,14 @@ pub(super) fn next_step(script: &[Scripted], request: &Value) -> Scripted {
 }
 
 pub(super) fn is_tool(tool: &Value) -> bool {
-    is_function(tool) && tool["function"]["parameters"]["type"] == "object"
+    let schema = &tool["function"]["parameters"];
+    is_function(tool) && schema["type"] == "object" && !has_open_map(schema)
+}
+
+/// Returns whether a schema has a map with free keys, which Gemini leaves empty.
+pub(super) fn has_open_map(schema: &Value) -> bool {
+    let mut members = schema.as_object().into_iter().flatten();
+    schema["additionalProperties"].is_object() || members.any(|(_, member)| has_open_map(member))
 }
 
 /// Returns whether each call is well-formed, and has exactly one result before any other message.

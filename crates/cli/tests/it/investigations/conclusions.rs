@@ -202,18 +202,29 @@ async fn refused_fix_gets_one_more_try() {
 }
 
 #[tokio::test]
-async fn endless_answer_keeps_its_start() {
+async fn cut_answer_gets_one_longer_try() {
     let mut driver = Driver::new().await;
-    let endless = |count| {
-        let choice = json!({"message": {"content": "The login fails. ".repeat(count)}, "finish_reason": "length"});
-        Mode::Status(200, json!({"choices": [choice]}).to_string())
-    };
-    driver.ask(endless(40_000)).await;
-    assert_eq!(driver.run.end, None);
-    driver.ask(endless(1000)).await;
-    let finding = driver.run.finding.unwrap();
-    assert_eq!(finding.cause, ["The login fails."; 13].join(" "));
-    assert!(finding.text.ends_with("[cut]") && finding.text.len() < 7000 && finding.suggestion.is_none());
+    let cut = Mode::Script(vec![Scripted::conclude(&"The login fails. ".repeat(1000)).cut()]);
+    assert_eq!(driver.ask(cut.clone()).await["max_tokens"], 4096);
+    let before = driver.run.clone();
+    assert_eq!(driver.ask(cut).await["max_tokens"], 16_384);
+    let run = driver.run.view("", "", true);
+    assert_eq!((run.ending, run.finding), (Some(RunEnding::Failed), None));
+    assert!(run.message.contains("--model-max-tokens"), "{}", run.message);
+
+    driver.run = before;
+    driver.conclude().await;
+    assert_eq!(driver.run.finding.unwrap().cause, "The login is refused.");
+}
+
+#[tokio::test]
+async fn refusal_ends_run_without_finding() {
+    let fragment = Scripted::conclude("The log shows that somebody has").filtered();
+    let case = Case::new(Settings::default(), Mode::Script(vec![fragment])).await;
+    let run = case.run_to_end().await;
+    assert!(run["ending"] == "Failed" && run["finding"].is_null(), "{run}");
+    assert!(run["message"].to_string().contains("refused to answer"), "{run}");
+    assert_eq!(case.model.requests().len(), 1);
 }
 
 #[tokio::test]

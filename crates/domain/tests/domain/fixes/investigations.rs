@@ -126,6 +126,7 @@ fn proven_fix_allows_only_a_conclusion() {
     ));
     end_fix(&mut run, FixState::Fixed);
     assert_eq!(run.next(resolved), Next::Ask);
+    assert_eq!(run.coming_ending(noon()), Some(RunEnding::Fixed));
     assert_eq!(call(&mut run, PROPOSE_FIX, json!({})), Next::End(RunEnding::Concluded));
     run.end(RunEnding::Concluded, noon());
     assert_eq!(run.end.unwrap().ending, RunEnding::Fixed);
