@@ -36,11 +36,16 @@ impl ApiRequest {
         self.app.mcp || self.caller.grants.role_in(namespace) >= Some(Role::Operator)
     }
 
-    /// Follows [`Self::may_read_logs`]. The values of ConfigMaps are only for those who can vote.
+    /// Follows [`Self::may_read_logs`]. The values of ConfigMaps are only for those who can vote,
+    /// and viewers get no log of a workload without an incident.
     fn quote_rights(&self) -> QuoteRights {
         let operated = self.caller.grants.scope(Role::Operator);
         QuoteRights {
             logs: if self.app.mcp { self.scope() } else { operated.clone() },
+            job_logs: self
+                .caller
+                .grants
+                .scope(if self.app.mcp { Role::Agent } else { Role::Operator }),
             config_maps: operated,
             runs: self.scope_of_model_words(),
             source_code: true,

@@ -14,6 +14,8 @@ use opsdeck_resources::{Kind, moment};
 #[derive(Clone, Debug)]
 pub struct QuoteRights {
     pub logs: Scope,
+    /// The end of the log of a Job or a one-off pod, which has no incident of its own.
+    pub job_logs: Scope,
     pub config_maps: Scope,
     /// The words of a model.
     pub runs: Scope,
@@ -24,12 +26,14 @@ pub struct QuoteRights {
 impl QuoteRights {
     pub const ALL: Self = Self {
         logs: Scope::Cluster,
+        job_logs: Scope::Cluster,
         config_maps: Scope::Cluster,
         runs: Scope::Cluster,
         source_code: true,
     };
     pub const NONE: Self = Self {
         logs: Scope::Namespaces(Vec::new()),
+        job_logs: Scope::Namespaces(Vec::new()),
         config_maps: Scope::Namespaces(Vec::new()),
         runs: Scope::Namespaces(Vec::new()),
         source_code: false,
@@ -43,6 +47,7 @@ impl QuoteRights {
         }
         Self {
             logs: Scope::Cluster,
+            job_logs: Scope::Cluster,
             runs: if sends_model_words {
                 Scope::Cluster
             } else {
@@ -57,6 +62,7 @@ impl QuoteRights {
         let quotes_log = !matches!(remark.kind, RemarkKind::Note | RemarkKind::Deploy | RemarkKind::Event);
         let namespace = &remark.object.namespace;
         (!quotes_log || self.logs.contains(namespace))
+            && (remark.kind != RemarkKind::Job || self.job_logs.contains(namespace))
             && (!remark.quotes_config_map || self.config_maps.contains(namespace))
     }
 }

@@ -296,6 +296,20 @@ fn stored_objects_reveal_no_remark() {
 }
 
 #[test]
+fn log_of_job_needs_its_own_right() {
+    let mut record = requested();
+    record.add_remarks(&[remark(Job, "end"), remark(Log, "line")], "shop", noon());
+    let viewer = QuoteRights {
+        logs: Scope::Cluster,
+        ..QuoteRights::NONE
+    };
+    for (rights, expected) in [(QuoteRights::ALL, ["end", "line"]), (viewer, ["", "line"])] {
+        let shown = record.remarks.shown(&Scope::Cluster, &rights);
+        assert_eq!(shown.iter().map(|it| &it.quote).collect::<Vec<_>>(), expected);
+    }
+}
+
+#[test]
 fn quotes_follow_rights_of_reader() {
     let (mut record, shop) = (requested(), Scope::Namespaces(vec!["shop".into()]));
     let value = Remark {
