@@ -20,7 +20,7 @@ use hyper::body::Bytes;
 use kube::Client;
 use opsdeck_diagnosis::{ContainerRef, is_output};
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_masking::{Credentials, Unmasked};
+use opsdeck_masking::{Credentials, Unmasked, UnmaskedObject};
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::timeout;
@@ -126,12 +126,12 @@ impl LogReader {
     }
 
     /// Reads a whole object from the list at `path`. Returns None if that fails.
-    pub async fn read_object(&self, path: &str, name: &str) -> Option<Value> {
+    pub async fn read_object(&self, path: &str, name: &str) -> Option<UnmaskedObject> {
         if !is_name(name) {
             return None;
         }
         let object: Value = get_json(&self.client, &format!("{path}/{name}"), TIMED_READ_TIMEOUT).await?;
-        (object["metadata"]["name"] == name).then_some(object)
+        (object["metadata"]["name"] == name).then(|| object.into())
     }
 }
 

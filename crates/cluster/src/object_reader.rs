@@ -10,6 +10,7 @@ use kube::{
     core::{GroupVersion, Request},
 };
 use opsdeck_diagnosis::ResourceRef;
+use opsdeck_masking::UnmaskedObject;
 use serde::{Deserialize, de::DeserializeOwned};
 use serde_json::Value;
 use std::{fmt, time::Duration};
@@ -86,7 +87,7 @@ impl ObjectReader {
     }
 
     /// Returns the unmasked object, or None if it does not exist.
-    pub async fn read(&self, kind: &ApiKind, object: &ResourceRef) -> Result<Option<Value>, ReadError> {
+    pub async fn read(&self, kind: &ApiKind, object: &ResourceRef) -> Result<Option<UnmaskedObject>, ReadError> {
         let request = list_of(&kind.api_version(), &kind.plural, &object.namespace)?.list(&with_name(&object.name));
         let page: Page<Value> = self.send(request).await?;
         let Some(Value::Object(mut members)) = page.items.unwrap_or_default().pop() else {
@@ -95,11 +96,11 @@ impl ObjectReader {
         // The items of built-in lists have no type.
         members.insert("apiVersion".into(), kind.api_version().into());
         members.insert("kind".into(), kind.kind.clone().into());
-        Ok(Some(members.into()))
+        Ok(Some(Value::Object(members).into()))
     }
 
     /// Returns the first ConfigMaps of a namespace, unmasked.
-    pub async fn config_maps(&self, namespace: &str) -> Result<Vec<Value>, ReadError> {
+    pub async fn config_maps(&self, namespace: &str) -> Result<Vec<UnmaskedObject>, ReadError> {
         let request = list_of("v1", "configmaps", namespace)?.list(&ListParams::default().limit(MAX_CONFIG_MAPS));
         Ok(self.send(request).await?.items.unwrap_or_default())
     }

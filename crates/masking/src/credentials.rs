@@ -2,7 +2,7 @@
 
 use crate::{
     MASK, assignments::EXPLANATIONS, escapes::Unescaped, files::secret_settings, is_sensitive_name,
-    is_sensitive_variable, json_value, names::is_choice, private_keys::is_marker,
+    is_sensitive_variable, json_value, manifests::secret_values, names::is_choice, pieces, private_keys::is_marker,
 };
 use aho_corasick::{AhoCorasick, AhoCorasickKind};
 use opsdeck_resources::limits;
@@ -16,12 +16,12 @@ use std::{
 };
 
 /// Shorter values would match ordinary numbers and words, so only their own field is masked.
-const MIN_LENGTH: usize = 4;
+pub(crate) const MIN_LENGTH: usize = 4;
 /// Shorter values are masked only as whole words.
 const MIN_LENGTH_WITHIN_WORD: usize = 8;
 /// Every page shows these members. If a variable could mask them, a proposer could hide a new image
 /// from the approvers.
-const PUBLIC_MEMBERS: [&str; 4] = ["image", "kind", "name", "namespace"];
+pub(crate) const PUBLIC_MEMBERS: [&str; 4] = ["image", "kind", "name", "namespace"];
 /// Settings and sample passwords that errors use as words.
 const COMMON_WORDS: [&str; 6] = ["disabled", "enabled", "password", "required", "secret", "token"];
 /// Bounds the memory that the objects of a tenant can take.
@@ -50,12 +50,6 @@ impl Candidates {
     /// Leaves out words, ports, paths and placeholders, which explain the errors of other
     /// workloads.
     pub fn of(object: &Value) -> Self {
-        let is_common = |value: &str| {
-            (COMMON_WORDS.iter().chain(EXPLANATIONS)).any(|word| value.eq_ignore_ascii_case(word))
-                || value.parse::<u16>().is_ok()
-                || (value.starts_with('/') && !value.contains(char::is_uppercase))
-                || value.starts_with("${")
-        };
         Self {
             found: Credentials::new(shortest(find(object).iter().filter(|value| !is_common(value)))),
             public: public_texts(object),
@@ -84,7 +78,14 @@ impl Credentials {
         Self::unless_public(shortest(found), &public)
     }
 
-    fn unless_public(mut found: BTreeSet<String>, public: &str) -> Self {
+    pub(crate) fn unless_public(mut found: BTreeSet<String>, public: &str) -> Self {
+        let pieces = Vec::from_iter(
+            found
+                .iter()
+                .flat_map(|value| pieces::random_pieces(value))
+                .map(str::to_owned),
+        );
+        found.extend(pieces);
         found.retain(|value| value.len() >= MIN_LENGTH);
         let public = Self::new(found.clone()).within(public).values;
         // Commands and errors quote JSON, and JSON within JSON.
@@ -97,8 +98,7 @@ impl Credentials {
 
     /// Finds the credentials in configuration files.
     pub fn of_files<'a>(texts: impl IntoIterator<Item = &'a str>) -> Self {
-        let file = |text: &str| json!({"text": text, "password": Vec::from_iter(secret_settings(text))});
-        Self::of(&Vec::from_iter(texts.into_iter().map(file)))
+        Self::unless_public(texts.into_iter().flat_map(find_in_file).collect(), "")
     }
 
     pub fn is_empty(&self) -> bool {
@@ -159,7 +159,8 @@ impl Credentials {
             let found = self.merged_matches(&unescaped.text).into_iter();
             ranges.extend(found.map(|range| unescaped.original_range(range)));
         }
-        crate::text(&crate::replace_ranges(text, ranges)).into_owned()
+        let masked = crate::tokens::mask_shapes(&crate::replace_ranges(text, ranges)).into_owned();
+        pieces::mask(text, &masked).unwrap_or(masked)
     }
 
     fn merged_matches(&self, text: &str) -> Vec<Range<usize>> {
@@ -269,7 +270,14 @@ fn shortest<'a>(values: impl IntoIterator<Item = &'a String>) -> BTreeSet<String
     values.into_iter().cloned().collect()
 }
 
-fn public_texts(object: &Value) -> String {
+pub(crate) fn is_common(value: &str) -> bool {
+    (COMMON_WORDS.iter().chain(EXPLANATIONS)).any(|word| value.eq_ignore_ascii_case(word))
+        || value.parse::<u16>().is_ok()
+        || (value.starts_with('/') && !value.contains(char::is_uppercase))
+        || value.starts_with("${")
+}
+
+pub(crate) fn public_texts(object: &Value) -> String {
     let mut public = String::new();
     visit_texts("", object, &mut |name, text| {
         if PUBLIC_MEMBERS.contains(&name) {
@@ -279,7 +287,12 @@ fn public_texts(object: &Value) -> String {
     public
 }
 
-fn find(object: &Value) -> BTreeSet<String> {
+pub(crate) fn find_in_file(text: &str) -> BTreeSet<String> {
+    let values = Vec::from_iter(secret_settings(text).chain(secret_values(text)));
+    find(&json!({"text": text, "password": values}))
+}
+
+pub(crate) fn find(object: &Value) -> BTreeSet<String> {
     find_in_layer(object, 0)
 }
 
@@ -341,7 +354,7 @@ fn compare(value: &Value, masked: &Value, layer: usize, found: &mut BTreeSet<Str
 }
 
 /// Returns the parts of a text in whose place `masked` has the mask.
-fn masked_parts<'a>(text: &'a str, masked: &str) -> Vec<&'a str> {
+pub(crate) fn masked_parts<'a>(text: &'a str, masked: &str) -> Vec<&'a str> {
     let Some(((start, _), (_, end))) = masked.split_once(MASK).zip(masked.rsplit_once(MASK)) else {
         return Vec::new();
     };

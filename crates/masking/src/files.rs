@@ -5,15 +5,24 @@ use regex::Regex;
 use std::sync::LazyLock;
 
 /// Each pattern captures a name and its value.
-static PAIRS: LazyLock<[Regex; 5]> = LazyLock::new(|| {
+static PAIRS: LazyLock<[Regex; 7]> = LazyLock::new(|| {
     [
         r"<([A-Za-z0-9_.:-]+)(?: [^<>]*)?>(?:<!\[CDATA\[)?([^<>]+?)(?:\]\]>)?</",
         r"<name>([^<>]+)</name>\s*<value>([^<>]+)<",
         r#"(?:name|key)="([^"]+)"\s*(?:value="|>)([^"<]+)"#,
-        r"name: +(\S+)\s+value: +(.+)",
+        r"(?:name|key): +([^\s,]+)\s+value: +(.+)",
+        r#"\{\s*"?(?:name|key)"?: *["']?([A-Za-z0-9_.-]+)["']?,\s*"?value"?: *("[^"]*"|[^\s,{}][^,}\n]*)"#,
+        // A block with a label, as in HCL. It can have blocks of its own.
+        r#""([A-Za-z0-9_.-]+)" *\{(?:[^{}]|\{[^{}]*\})*?(?-u:\b)(?:default|value) *= *"((?:[^"\\\n]|\\.)+)""#,
         r"(?i)(password|identified by) +'([^']+)'",
     ]
     .map(|pattern| Regex::new(pattern).expect("the pattern is valid"))
+});
+
+/// Captures the password of `host:port:database:user:password`, which only its position names.
+static LOGIN_RECORD: LazyLock<Regex> = LazyLock::new(|| {
+    let pattern = r"(?mR)^[ \t]*[^\s:#]+:(?:[0-9]{4,5}|\*):[^\s:]+:[^\s:]+:((?:[^:\\\r\n]|\\.)+)$";
+    Regex::new(pattern).expect("the pattern is valid")
 });
 
 pub(crate) fn secret_settings(file: &str) -> impl Iterator<Item = &str> {
@@ -24,7 +33,9 @@ pub(crate) fn secret_settings(file: &str) -> impl Iterator<Item = &str> {
     let captures = PAIRS.iter().flat_map(|pattern| pattern.captures_iter(file));
     let pairs = of_lines.chain(captures.map(|it| it.extract::<2>().1.into()));
     let values = pairs.filter_map(|(name, value)| is_secret(name).then_some(value));
-    (values.chain(secret_blocks(file))).map(|value| value.trim().trim_matches([' ', '\t', '=', '"', '\'', ';']))
+    let logins = LOGIN_RECORD.captures_iter(file).map(|it| it.extract::<1>().1[0]);
+    (values.chain(logins).chain(secret_blocks(file)))
+        .map(|value| value.trim().trim_matches([' ', '\t', '=', '"', '\'', ';']))
 }
 
 fn is_secret(name: &str) -> bool {

@@ -9,27 +9,33 @@ mod credentials;
 mod errors;
 mod escapes;
 mod files;
+mod manifests;
 mod markup;
 mod names;
+mod objects;
 mod pairs;
 mod personal;
+mod pieces;
 mod policy;
 mod private_keys;
+mod source;
 mod tokens;
 mod unmasked;
 mod variables;
 
 pub use credentials::{Candidates, Credentials, unmasks};
 pub use errors::{api_error, cut, without_values};
+pub use manifests::has_secret_manifest;
 pub use names::is_sensitive_name;
+pub use objects::{ObjectClass, UnmaskedObject};
 pub use personal::{Scrubber, for_model};
 pub use policy::{mask_urls, policy};
 pub use tokens::text;
-pub use unmasked::{Unmasked, original_positions, without_first_word, without_last_word};
+pub use unmasked::{Unmasked, UnmaskedText, original_positions, without_first_word, without_last_word};
 pub use variables::is_sensitive_variable;
 
 use opsdeck_resources::audit_event::Actor;
-use serde_json::Value;
+use serde_json::{Map, Value};
 use std::{collections::BTreeMap, mem, ops::Range};
 
 /// Replaces a credential.
@@ -125,9 +131,7 @@ pub fn json_value(value: &mut Value) {
     match value {
         Value::Object(members) => {
             let is_secret = members.get("kind").is_some_and(|kind| kind == "Secret");
-            // Environment variables: {"name": "DB_PASSWORD", "value": "…"}.
-            let name = members.get("name").and_then(Value::as_str);
-            let has_sensitive_name = name.is_some_and(is_sensitive_name);
+            let has_sensitive_name = pair_name(members).is_some_and(is_sensitive_name);
             for (name, member) in members {
                 if is_sensitive_name(name)
                     || (is_secret && ["data", "stringData"].contains(&name.as_str()))
@@ -158,6 +162,19 @@ pub fn json_value(value: &mut Value) {
         }
         Value::String(string) => *string = text(string).into_owned(),
         Value::Number(_) | Value::Bool(_) | Value::Null => {}
+    }
+}
+
+/// Returns the name of the member `value`, as in `{"name": "DB_PASSWORD", "value": "…"}`.
+fn pair_name(members: &Map<String, Value>) -> Option<&str> {
+    let text = |member: &str| members.get(member).and_then(Value::as_str);
+    // The key of a taint or a selector is a label.
+    let is_label = members.contains_key("operator") || members.contains_key("effect");
+    match text("key") {
+        Some(key) if !is_label && is_sensitive_variable(key, "") && !text("name").is_some_and(is_sensitive_name) => {
+            Some(key)
+        }
+        _ => text("name"),
     }
 }
 

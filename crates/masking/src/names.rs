@@ -86,6 +86,18 @@ pub fn is_sensitive_name(name: &str) -> bool {
             || words.iter().any(|word| SENSITIVE_WORDS.contains(&word.as_str())))
 }
 
+/// Recognizes `setPassword`, but neither `TokenError` nor `containsKey`.
+pub(crate) fn ends_with_credential(name: &str) -> bool {
+    let words = words(name);
+    let joined = words.concat();
+    SENSITIVE
+        .iter()
+        .any(|sensitive| joined.trim_end_matches('s').ends_with(sensitive.trim_end_matches('s')))
+        || words
+            .last()
+            .is_some_and(|word| SENSITIVE_WORDS.contains(&word.as_str()))
+}
+
 /// Recognizes `TOKEN_STORE=memory`. The field is masked, but other texts keep the word.
 pub(crate) fn is_choice(name: &str, value: &str) -> bool {
     if value.len() > MAX_CHOICE_LENGTH || !value.chars().all(|c| c.is_ascii_lowercase()) {

@@ -1,6 +1,7 @@
 //! Credentials that are recognized by their shape.
 
 use regex::{Regex, RegexSet};
+use serde::de::IgnoredAny;
 use std::{borrow::Cow, sync::LazyLock};
 
 /// Shapes of credentials in texts. The groups `keep` and `rest` stay visible.
@@ -84,7 +85,14 @@ static REGEXES: LazyLock<Vec<Regex>> = LazyLock::new(|| {
 
 /// Masks credentials with a known shape in a text, or in serialized JSON.
 pub fn text(text: &str) -> Cow<'_, str> {
-    ignoring_colors(text, mask_shapes)
+    ignoring_colors(text, |text| {
+        let masked = mask_shapes(text);
+        match crate::pieces::mask(text, &masked) {
+            // A response has the texts of many namespaces, and none may hide the words of another.
+            Some(without_pieces) if serde_json::from_str::<IgnoredAny>(text).is_err() => without_pieces.into(),
+            _ => masked,
+        }
+    })
 }
 
 /// Applies a mask to a text without its colors. A text without credentials keeps them.
@@ -104,7 +112,7 @@ pub(crate) fn without_colors(text: &str) -> Cow<'_, str> {
     COLOR.replace_all(text, "")
 }
 
-fn mask_shapes(text: &str) -> Cow<'_, str> {
+pub(crate) fn mask_shapes(text: &str) -> Cow<'_, str> {
     // Keys come first, because the others would mask only the start of `token=-----BEGIN …`.
     let mut masked = crate::private_keys::mask(text).map_or(Cow::Borrowed(text), Cow::Owned);
     for index in &SET.matches(text) {

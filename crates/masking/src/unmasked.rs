@@ -1,6 +1,8 @@
 //! Texts that can have credentials.
 
-use crate::Credentials;
+use crate::{Credentials, MASK, has_secret_manifest, is_sensitive_variable, variables::random_words};
+use serde::{Deserialize, Serialize};
+use serde_json::json;
 use std::fmt;
 
 /// The lines that a program has written. Only masking gives access to them, because a credential
@@ -58,6 +60,51 @@ impl Extend<String> for Unmasked {
 impl fmt::Debug for Unmasked {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Unmasked({} lines)", self.0.len())
+    }
+}
+
+/// A text that a person has written under a name, such as an annotation. It is serialized in clear.
+#[derive(Clone, Deserialize, PartialEq, Serialize)]
+#[serde(transparent)]
+pub struct UnmaskedText(String);
+
+impl UnmaskedText {
+    pub fn is_empty(&self) -> bool {
+        self.0.is_empty()
+    }
+
+    pub fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    /// Returns the text as it may be shown. `name` is its key, or empty. `known` has the
+    /// credentials of its namespace.
+    pub fn mask(&self, name: &str, known: &Credentials) -> String {
+        if is_sensitive_variable(name, "") || has_secret_manifest(&self.0) {
+            return format!("{name}: {MASK}").trim_start_matches(": ").to_owned();
+        }
+        let text = known.mask(&self.0);
+        // The link to a ticket can have a random id.
+        let words = text.split_whitespace().filter(|word| !word.contains("://"));
+        let random = Vec::from_iter(words.flat_map(|word| random_words(name, word)));
+        Credentials::of([&json!({"text": self.0, "password": random})]).mask(&text)
+    }
+
+    /// Returns the text with its credentials, for a decision. Nothing of it may be shown.
+    pub fn real_value(&self) -> &str {
+        &self.0
+    }
+}
+
+impl From<&str> for UnmaskedText {
+    fn from(text: &str) -> Self {
+        Self(text.to_owned())
+    }
+}
+
+impl fmt::Debug for UnmaskedText {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        write!(f, "UnmaskedText({} bytes)", self.0.len())
     }
 }
 

@@ -21,6 +21,13 @@ pub fn is_sensitive_variable(name: &str, value: &str) -> bool {
     is_sensitive_name(name) || ends_with(SENSITIVE_ENDINGS) || (looks_secret && !ends_with(PUBLIC_ENDINGS))
 }
 
+/// Returns the words of a message that look like a credential. `name` is that of the message.
+pub(crate) fn random_words<'a>(name: &str, text: &'a str) -> impl Iterator<Item = &'a str> {
+    let words = text.split(|c: char| c.is_whitespace() || "\"'=,;".contains(c));
+    let words = words.map(|word| word.trim_end_matches(['.', ':']));
+    words.filter(move |word| is_sensitive_variable(name, word))
+}
+
 /// Recognizes `Tr0ub4dor&3`, but no options, paths, addresses or lists.
 pub(crate) fn is_password(value: &str) -> bool {
     let classes = [char::is_ascii_lowercase, char::is_ascii_uppercase, char::is_ascii_digit];

@@ -101,6 +101,7 @@ pages:
       | Lines of a log in one answer | {crates/mcp/src/tools/search_logs.rs::MAX_LINES} |
       | Objects in a list | {crates/cluster/src/object_reader.rs::MAX_NAMES} |
       | One object | {crates/domain/src/views/workloads/objects.rs::MAX_MANIFEST_BYTES} |
+      | Credentials in one object | {crates/masking/src/objects.rs::MAX_CREDENTIAL_BYTES}. Beyond that, all texts but names and images are masked. |
       | Seconds that `wait_for_fix` waits | {crates/mcp/src/tools/wait_for_fix.rs::MAX_SECONDS} |
       | Lines of source code in one answer | {crates/gitops/src/code.rs::MAX_LINES} |
       | Commits between two revisions | {crates/gitops/src/forge/history.rs::LOG_LENGTH}, each with {crates/gitops/src/code/commits.rs::MAX_LINES_PER_COMMIT} lines of diff |

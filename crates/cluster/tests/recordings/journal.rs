@@ -349,7 +349,7 @@ fn notes(journal: &Journal) -> Vec<(String, Option<Timestamp>)> {
     cluster
         .observed_notes
         .into_iter()
-        .map(|note| (note.text, note.time))
+        .map(|note| (note.text.real_value().to_owned(), note.time))
         .collect()
 }
 

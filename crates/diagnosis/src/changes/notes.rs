@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 
 use jiff::Timestamp;
 use opsdeck_fields::Step;
+use opsdeck_masking::has_secret_manifest;
 use serde_json::Value;
 
 use super::observed::ObjectVersion;
@@ -90,6 +91,8 @@ fn texts(map: &Value) -> impl Iterator<Item = (&str, &str)> {
 
 /// Returns each new comment of a file, and then its other new lines with words as one text.
 fn added_texts(name: &str, old: &str, new: &str) -> impl Iterator<Item = (NotePlace, String)> {
+    // A single line would not show that it belongs to a Secret.
+    let new = if has_secret_manifest(new) { "" } else { new };
     // A setting that has become a comment is no new text, nor is a header with a new build number.
     let known: BTreeSet<u64> = old
         .lines()

@@ -1,6 +1,7 @@
 //! A text that a person can have written beside a change.
 
 use jiff::Timestamp;
+use opsdeck_masking::{Credentials, UnmaskedText};
 use serde::{Deserialize, Serialize};
 
 use super::resource::ResourceRef;
@@ -11,8 +12,7 @@ const MAX_NOTE_BYTES: usize = 4000;
 pub struct Note {
     pub object: ResourceRef,
     pub place: NotePlace,
-    /// Not masked.
-    pub text: String,
+    pub text: UnmaskedText,
     pub time: Option<Timestamp>,
 }
 
@@ -32,8 +32,21 @@ impl Note {
         Self {
             object: object.clone(),
             place,
-            text: first_words(text).to_owned(),
+            text: first_words(text).into(),
             time,
+        }
+    }
+
+    /// Returns the text as it may be shown, masked by its key and with known credentials.
+    pub(crate) fn masked(&self, known: &Credentials) -> String {
+        self.text.mask(self.key(), known)
+    }
+
+    /// Returns the name of the annotation, key or variable. A description has none.
+    pub(crate) fn key(&self) -> &str {
+        match &self.place {
+            NotePlace::Annotation(key) | NotePlace::Comment(key) | NotePlace::Value(key) => key,
+            NotePlace::Release(_) => "",
         }
     }
 

@@ -173,7 +173,9 @@ fn mask_change(change: &mut Change) {
             .chain(&change.to)
             .any(|value| !value.starts_with('{') && masking::is_sensitive_variable(name, value))
     });
-    let is_sensitive = is_secret_variable || name.is_some_and(masking::is_sensitive_name);
+    let annotation = change.field.key_after("annotations");
+    let is_secret_annotation = annotation.is_some_and(|key| masking::is_sensitive_variable(key, ""));
+    let is_sensitive = is_secret_variable || is_secret_annotation || name.is_some_and(masking::is_sensitive_name);
     for value in [&mut change.from, &mut change.to].into_iter().flatten() {
         if is_sensitive {
             masking::MASK.clone_into(value);
@@ -319,6 +321,7 @@ mod tests {
                 "postgres://shop:hunter2@db",
                 "postgres://shop:***@db",
             ),
+            ("annotations[example.test/db-key]", "hunter2", "***"),
             ("containers[token].image", "shop:2", "shop:2"),
             ("volumes[tls].secret.secretName", "shop-tls", "shop-tls"),
         ] {

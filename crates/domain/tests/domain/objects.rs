@@ -19,7 +19,7 @@ fn search(kind: Option<&str>, name: Option<&str>, reads_all: bool) -> Search {
 }
 
 fn shown(object: Value) -> String {
-    let found = search(None, None, true).show(&Cluster::default(), vec![ResourceRef::default()], Some(object));
+    let found = search(None, None, true).show(&Cluster::default(), vec![ResourceRef::default()], Some(object.into()));
     found.manifest.unwrap()
 }
 

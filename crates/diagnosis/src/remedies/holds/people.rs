@@ -22,12 +22,12 @@ impl Review<'_, '_> {
             // A pod that crashes is restarted anyway.
             Act::Restart => effect.restarted.iter().any(|it| self.runs(it)),
         };
-        let forbids = |note: &Note| forbidden_by(&note.text).into_iter().any(is_done);
+        let forbids = |note: &Note| forbidden_by(note.text.real_value()).into_iter().any(is_done);
         // A note on a database, or for the whole namespace, can be about anything else.
         let is_about_fix = |note: &Note| {
             let is_other_workload =
                 self.index.workload(&note.object).is_some() && !around.fix.objects.contains(&note.object);
-            (around.related.contains(&note.object) && !is_other_workload) || around.is_named_in(&note.text)
+            (around.related.contains(&note.object) && !is_other_workload) || around.is_named_in(note.text.real_value())
         };
         let standing = around
             .standing_notes()
@@ -51,7 +51,7 @@ impl Review<'_, '_> {
                 "Opsdeck does not propose to change {object}, because a text in {place} forbids it."
             ));
         }
-        let text = around.quote(&object.namespace, &note.text);
+        let text = around.quote(&object.namespace, &around.masked(&note));
         if is_hold(&note) {
             return Some(phrase!(
                 "Opsdeck does not propose this fix, because {place} has the annotation opsdeck.io/hold: “{text}”."

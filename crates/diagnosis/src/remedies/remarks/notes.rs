@@ -30,21 +30,25 @@ pub(super) fn remarks(around: &Surroundings<'_, '_>, routine: &Routine<'_, '_, '
     let mut notes = around.new_notes();
     notes.truncate(MAX_REMARKS);
     // A person can request a held fix, and its approver must learn why it was held.
-    let can_hold = |note: &Note| is_hold(note) || !forbidden_by(&note.text).is_empty();
+    let can_hold = |note: &Note| is_hold(note) || !forbidden_by(note.text.real_value()).is_empty();
     notes.extend(around.standing_notes().into_iter().filter(can_hold).take(MAX_REMARKS));
-    let remark = |note: Note| Remark {
+    let remark = |(quote, note): (String, Note)| Remark {
         // Helm gives one description to all objects, and a pipeline can repeat an annotation.
-        id: format!("note {:x}", wording(&around.quote(&note.object.namespace, &note.text))),
+        id: format!("note {:x}", wording(&around.quote(&note.object.namespace, &quote))),
         kind: RemarkKind::Note,
         reporter: String::new(),
         source: source(&note),
         quotes_config_map: around.is_restricted(&note),
         is_routine: !can_hold(&note) && routine.is_routine_note(&note),
         object: note.object,
-        quote: note.text,
+        quote,
         time: note.time,
     };
-    notes.into_iter().map(remark).collect()
+    notes
+        .into_iter()
+        .map(|note| (around.masked(&note), note))
+        .map(remark)
+        .collect()
 }
 
 pub(in crate::remedies) fn is_hold(note: &Note) -> bool {
@@ -62,6 +66,16 @@ fn source(note: &Note) -> Phrase {
 }
 
 impl Surroundings<'_, '_> {
+    pub(in crate::remedies) fn masked(&self, note: &Note) -> String {
+        let object = &note.object;
+        let namespace = if object.kind == "Namespace" {
+            &object.name
+        } else {
+            &object.namespace
+        };
+        note.masked(&self.credentials_in(namespace))
+    }
+
     /// Returns the notes that came with the change or after it, those on related objects first.
     pub(in crate::remedies) fn new_notes(&self) -> Vec<Note> {
         let namespaces = self.namespaces();
@@ -199,18 +213,20 @@ impl Surroundings<'_, '_> {
         // A ConfigMap that no workload reads can be there for people.
         let is_for_everybody = object.kind == "Namespace" || (object.kind == "ConfigMap" && !is_related && !is_read());
         match note.place {
-            NotePlace::Release(_) if !says_more_than_version(&note.text) => return None,
+            NotePlace::Release(_) if !says_more_than_version(note.text.real_value()) => return None,
             NotePlace::Value(_) if is_for_everybody => {
-                let is_for_people = self.is_named_in(&note.text) || note.text.lines().any(is_prose);
+                let is_for_people =
+                    self.is_named_in(note.text.real_value()) || note.text.real_value().lines().any(is_prose);
                 return is_for_people.then_some(note);
             }
             NotePlace::Value(_) => {
                 let is_for_people = |line: &&str| is_prose(line) || !forbidden_by(line).is_empty();
-                note.text = note.text.lines().filter(is_for_people).collect::<Vec<_>>().join("\n");
+                let lines: Vec<_> = note.text.real_value().lines().filter(is_for_people).collect();
+                note.text = lines.join("\n").as_str().into();
             }
             _ => {}
         }
-        let is_about_fix = is_related || is_for_everybody || self.is_named_in(&note.text);
+        let is_about_fix = is_related || is_for_everybody || self.is_named_in(note.text.real_value());
         (is_about_fix && !note.text.is_empty()).then_some(note)
     }
 }

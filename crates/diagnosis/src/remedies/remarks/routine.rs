@@ -16,7 +16,7 @@ use crate::{
     },
     model::{
         ResourceRef,
-        note::{Note, NotePlace},
+        note::Note,
         time::{MARGIN, SAME_STEP, WORKING_TIME, after},
     },
     remedies::surroundings::Surroundings,
@@ -30,10 +30,7 @@ pub(super) struct Routine<'s, 'r, 'a> {
 }
 
 pub(super) fn mark_of(note: &Note) -> Mark {
-    match &note.place {
-        NotePlace::Annotation(key) | NotePlace::Comment(key) | NotePlace::Value(key) => Mark::of_note(key, &note.text),
-        NotePlace::Release(_) => Mark::of_note("", &note.text),
-    }
+    Mark::of_note(note.key(), note.text.real_value())
 }
 
 /// Returns whether an Event has occurred after a change. One that repeats all the time also does

@@ -5,7 +5,7 @@ use crate::{
     fixes::Observed,
     formats::text::{printable, shorten},
     incidents::report::resource,
-    masking::MASK,
+    masking::{MASK, UnmaskedObject},
 };
 use opsdeck_api::{
     access::Scope,
@@ -126,8 +126,18 @@ impl KnownObject {
     }
 
     /// Returns the unmasked copy, with a sentence about what it lacks.
-    pub(super) fn into_copy(self) -> (Option<&'static str>, Value) {
-        (Some(if self.is_config() { ONLY_KEYS } else { TRIMMED }), self.object)
+    pub(super) fn into_copy(self) -> (Option<&'static str>, UnmaskedObject) {
+        (
+            Some(if self.is_config() { ONLY_KEYS } else { TRIMMED }),
+            self.object.into(),
+        )
+    }
+
+    /// Leaves out the annotations, and all other metadata but the name and the labels.
+    pub(super) fn with_only_labels(mut self) -> Self {
+        let metadata = &mut self.object["metadata"];
+        *metadata = json!({"name": metadata["name"], "labels": metadata["labels"]});
+        self
     }
 
     fn is_config(&self) -> bool {
@@ -136,7 +146,7 @@ impl KnownObject {
 }
 
 /// Returns an unmasked object of a recording that was read with all its fields.
-pub fn whole_object(cluster: &Cluster, wanted: &ResourceRef) -> Option<Value> {
+pub fn whole_object(cluster: &Cluster, wanted: &ResourceRef) -> Option<UnmaskedObject> {
     serde_json::from_str(cluster.whole_objects.get(wanted)?).ok()
 }
 
@@ -163,7 +173,7 @@ pub struct Selected {
     pub resource: ResourceRef,
     pub known: Option<KnownObject>,
     /// The whole object, if the API server has sent it.
-    pub current: Option<Value>,
+    pub current: Option<UnmaskedObject>,
 }
 
 pub fn manifest(
@@ -185,11 +195,11 @@ pub fn manifest(
     let Some(known) = selected.known else {
         return manifest;
     };
-    let (notice, mut object) = match selected.current {
+    let (notice, object) = match selected.current {
         Some(current) => (None, current),
         None => known.into_copy(),
     };
-    mask(&mut object, &observed.cluster, &workload.namespace);
+    let object = mask(object, &observed.cluster, &workload.namespace);
     manifest.containers = containers(&object);
     manifest.conditions = conditions(&object);
     if detail == Detail::State {
@@ -206,11 +216,10 @@ pub fn manifest(
 
 /// Returns the masked conditions of an object of the latest diagnosis.
 pub(super) fn conditions_of(cluster: &Cluster, resource: &ResourceRef) -> Vec<ObjectCondition> {
-    let Some(mut known) = KnownObject::find(cluster, resource) else {
+    let Some(known) = KnownObject::find(cluster, resource) else {
         return Vec::new();
     };
-    mask(&mut known.object, cluster, &resource.namespace);
-    conditions(&known.object)
+    conditions(&mask(known.object.into(), cluster, &resource.namespace))
 }
 
 fn text(value: &Value) -> String {

@@ -4,9 +4,12 @@ use super::{
     manifest::{KnownObject, whole_object},
     mask::mask,
 };
-use crate::formats::{
-    kind_names::names_kind,
-    text::{printable, shorten},
+use crate::{
+    formats::{
+        kind_names::names_kind,
+        text::{printable, shorten},
+    },
+    masking::UnmaskedObject,
 };
 use opsdeck_api::{access::Scope, investigation::IncidentObjects};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, ResourceRef, SummarizedObject, Visitor, visit_kinds};
@@ -105,7 +108,12 @@ impl Search {
     }
 
     /// Lists objects, and adds the manifest if there is only one. `current` is its live version.
-    pub fn show(&self, cluster: &Cluster, mut objects: Vec<ResourceRef>, current: Option<Value>) -> IncidentObjects {
+    pub fn show(
+        &self,
+        cluster: &Cluster,
+        mut objects: Vec<ResourceRef>,
+        current: Option<UnmaskedObject>,
+    ) -> IncidentObjects {
         objects.sort_by_key(|object| object.kind == "Pod");
         let mut found = IncidentObjects {
             items: self.page_of(&objects).map(|object| self.label(object)).collect(),
@@ -120,7 +128,13 @@ impl Search {
         found
     }
 
-    fn add_manifest(&self, found: &mut IncidentObjects, cluster: &Cluster, of: &ResourceRef, current: Option<Value>) {
+    fn add_manifest(
+        &self,
+        found: &mut IncidentObjects,
+        cluster: &Cluster,
+        of: &ResourceRef,
+        current: Option<UnmaskedObject>,
+    ) {
         if !self.reads_all && matches!(&*of.kind, "ConfigMap" | "ControllerRevision" | "Secret") {
             return add_notice(found, NEEDS_SETTING);
         }
@@ -133,13 +147,10 @@ impl Search {
                 .or_else(|| Some((Some(SUMMARIZED), summary(cluster, of)?)))
                 .or_else(trimmed)
         } else {
-            trimmed()
+            KnownObject::find(cluster, of).map(|known| known.with_only_labels().into_copy())
         };
-        let Some((mut notice, mut object)) = copy else { return };
-        if !self.reads_all {
-            object["metadata"] = json!({"name": of.name, "labels": object["metadata"]["labels"]});
-        }
-        mask(&mut object, cluster, &of.namespace);
+        let Some((mut notice, object)) = copy else { return };
+        let mut object = mask(object, cluster, &of.namespace);
         for limits in CUTS {
             if object.to_string().len() > MAX_MANIFEST_BYTES {
                 cut(&mut object, limits);
@@ -298,10 +309,10 @@ pub fn add_notice(found: &mut IncidentObjects, sentence: &str) {
 }
 
 /// Returns what the diagnosis keeps of a custom resource.
-fn summary(cluster: &Cluster, wanted: &ResourceRef) -> Option<Value> {
+fn summary(cluster: &Cluster, wanted: &ResourceRef) -> Option<UnmaskedObject> {
     let mut objects = cluster.dynamic_objects.iter();
     let object = objects.find(|it| it.kind == wanted.kind && it.resource() == *wanted)?;
-    Some(json!(SummarizedObject::from(&**object)))
+    Some(json!(SummarizedObject::from(&**object)).into())
 }
 
 fn cut(value: &mut Value, (chars, count, depth): (usize, usize, usize)) {

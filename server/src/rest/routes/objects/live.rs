@@ -2,8 +2,7 @@
 
 use opsdeck_cluster::object_reader::{ApiKind, ObjectReader, ReadError};
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_domain::{formats::kind_names::names_kind, views::workloads::objects::Search};
-use serde_json::Value;
+use opsdeck_domain::{formats::kind_names::names_kind, masking::UnmaskedObject, views::workloads::objects::Search};
 use std::collections::BTreeSet;
 
 /// Each group with a kind of the selected name takes one request for each namespace.
@@ -15,8 +14,8 @@ const ONLY_WORKLOADS: &str = "Only the namespaces with workloads were searched."
 #[derive(Default)]
 pub(super) struct Read {
     pub objects: Vec<ResourceRef>,
-    /// The unmasked object, if there is only one.
-    pub only: Option<Value>,
+    /// The object, if there is only one.
+    pub only: Option<UnmaskedObject>,
     /// The reasons why objects can be missing.
     pub gaps: BTreeSet<String>,
 }

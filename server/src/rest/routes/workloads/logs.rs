@@ -18,10 +18,9 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::{ContainerRef, WorkloadPod, workload_pods};
 use opsdeck_domain::{
-    masking::{Candidates, Credentials},
+    masking::Credentials,
     views::workloads::logs::{LogFilter, Logs, MAX_RECORDS, MAX_SOURCES, SourceLog, SourceRun},
 };
-use serde_json::Value;
 
 const MAX_LISTED_PODS: usize = 50;
 const MAX_SEARCH_BYTES: usize = 200;
@@ -109,7 +108,7 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
     }
     let mask = move |request: &ApiRequest| {
         let credentials = target.observed.cluster.credentials(&target.resource.namespace);
-        let credentials = credentials.and(&credentials_of(&config_maps));
+        let credentials = credentials.and(&Credentials::of_config_maps(&config_maps));
         let logs = Logs::new(choice.logs(request, &target, current, now), credentials, now);
         // The permits also limit the memory for the lines.
         Ok((logs, choice, permits))
@@ -133,12 +132,6 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
         Ok(request.with_warnings(json(&Single::<_, ()>::report("WorkloadLogs", page))?))
     };
     request.run_blocking(respond).await
-}
-
-fn credentials_of(config_maps: &[Value]) -> Credentials {
-    let search = |map: &Value| Candidates::of(&serde_json::json!({"kind": "ConfigMap", "data": map["data"]}));
-    let found: Vec<_> = config_maps.iter().map(search).collect();
-    Credentials::of_namespace(&found.iter().collect::<Vec<_>>())
 }
 
 fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {

@@ -4,7 +4,10 @@ use super::{Target, objects::detail};
 use crate::rest::{Error, request::ApiRequest};
 use opsdeck_api::ResourceRef;
 use opsdeck_diagnosis::mentions;
-use opsdeck_domain::views::workloads::manifest::{Detail, whole_object};
+use opsdeck_domain::{
+    masking::UnmaskedObject,
+    views::workloads::manifest::{Detail, whole_object},
+};
 
 /// Searches only the settings that the caller may read.
 pub(super) async fn find(request: ApiRequest, name: String) -> Result<(ApiRequest, Vec<ResourceRef>), Error> {
@@ -37,6 +40,8 @@ pub(super) async fn find(request: ApiRequest, name: String) -> Result<(ApiReques
                 (cluster.whole_objects.keys()).filter(|it| it.kind == "ConfigMap" && it.namespace == *namespace);
             maps.extend(recorded.filter_map(|map| whole_object(cluster, map)));
         }
+        // The search returns only the names of objects.
+        let maps: Vec<_> = maps.into_iter().map(UnmaskedObject::into_real_value).collect();
         let found = mentions(cluster, &target.resource, &maps, target.observed.time);
         Ok(found
             .iter()

@@ -195,3 +195,23 @@ fn notes_come_first_and_mark_config_maps() {
         .collect();
     assert_eq!(kinds, ["Note true", "Event false", "Job false"]);
 }
+
+#[test]
+fn annotation_is_masked_by_its_key() {
+    let key = "example.test/api-key";
+    for (kind, name) in [("Deployment", "web"), ("Namespace", "shop")] {
+        for value in ["swordfish", "correct horse battery staple"] {
+            let cluster = observed(kind, name, [json!({}), json!({ key: value })], 2);
+            assert_eq!(
+                shown(&cluster),
+                format!("Annotation {key} of {kind} {name}: {key}: ***")
+            );
+        }
+    }
+}
+
+#[test]
+fn secret_in_config_map_is_no_note() {
+    let manifest = "kind: Secret\nstringData:\n  login: correct horse battery staple\n";
+    assert_eq!(shown(&new_config_map(manifest)), "");
+}
