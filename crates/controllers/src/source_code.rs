@@ -10,9 +10,9 @@ use crate::{
     remediation::access::{connect, general_credential},
     tracker::Target,
 };
-use opsdeck_cluster::executor::FixCluster;
+use opsdeck_cluster::{blocking, executor::FixCluster};
 use opsdeck_diagnosis::{Cluster, ResourceRef, workload_versions};
-use opsdeck_domain::{fixes::Observed, storage::object::resource, views::workloads::revisions::commit_in_tag};
+use opsdeck_domain::{fixes::Observed, storage::object::resource, views::workloads::revisions::possible_commit_in_tag};
 use opsdeck_gitops::{
     Error,
     code::{COMMIT_ANNOTATION, Code, Release, grant::Grant},
@@ -80,13 +80,14 @@ pub fn releases(observed: &Observed, workload: &ResourceRef) -> Vec<Release> {
 fn release(number: Option<i64>, template: &Value) -> Release {
     let annotation = template["metadata"]["annotations"][COMMIT_ANNOTATION].as_str();
     let image = template["spec"]["containers"][0]["image"].as_str();
-    let commit = annotation.or(image.and_then(commit_in_tag)).map(str::to_owned);
+    let commit = annotation.or(image.and_then(possible_commit_in_tag)).map(str::to_owned);
     Release { number, commit }
 }
 
 /// Limits the time of all requests of one read together.
 pub async fn in_time<T>(read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
-    timeout(READ_TIMEOUT, read).await.map_err(|_| {
+    // Parsing and searching the lists of files takes too long for a worker of the runtime.
+    timeout(READ_TIMEOUT, blocking::drive(read)).await.map_err(|_| {
         let seconds = READ_TIMEOUT.as_secs();
         Error::Unavailable(format!(
             "The Git server needs more than {seconds} seconds. In a large repository, narrower paths help."

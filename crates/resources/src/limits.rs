@@ -10,6 +10,8 @@ use std::{iter::Sum, ops::Sub};
 pub const MAX_VALUES: usize = 100_000;
 /// Twice the size of the largest ConfigMap.
 const MAX_EXPANDED_BYTES: usize = 2 << 20;
+/// serde_json refuses further levels, but its error does not name the limit.
+const MAX_DEPTH: usize = 127;
 
 /// The size of parsed data, or the room that is left for it.
 #[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
@@ -84,6 +86,29 @@ pub fn json_object(text: &str) -> Option<Value> {
     serde_json::from_str(text).ok()
 }
 
+/// The limit that an input exceeds.
+#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+pub enum Exceeded {
+    #[error("it is larger than {0} MiB")]
+    Mebibytes(usize),
+    #[error("it has more than {0} keys and values")]
+    Values(usize),
+    #[error("it has more than {0} levels")]
+    Depth(usize),
+}
+
+/// Returns the number of values of a JSON text that is cheap enough to parse. Allocates nothing.
+pub fn check_json(json: &[u8], max_values: usize) -> Result<usize, Exceeded> {
+    let shape = JsonShape::of(json);
+    if shape.values > max_values {
+        return Err(Exceeded::Values(max_values));
+    }
+    if shape.depth > MAX_DEPTH {
+        return Err(Exceeded::Depth(MAX_DEPTH));
+    }
+    Ok(shape.values)
+}
+
 /// The cost of parsing a JSON text.
 #[derive(Clone, Copy, Debug)]
 pub struct JsonShape {
@@ -93,9 +118,9 @@ pub struct JsonShape {
 
 impl JsonShape {
     /// Counts the punctuation that comes before a key or a value.
-    pub fn of(text: &str) -> Self {
+    pub fn of(text: &(impl AsRef<[u8]> + ?Sized)) -> Self {
         let mut shape = Self { values: 1, depth: 0 };
-        let (mut bytes, mut is_quoted, mut depth) = (text.bytes(), false, 0_usize);
+        let (mut bytes, mut is_quoted, mut depth) = (text.as_ref().iter().copied(), false, 0_usize);
         while let Some(byte) = bytes.next() {
             match byte {
                 b'\\' => _ = bytes.next(),
@@ -119,6 +144,16 @@ impl JsonShape {
 mod tests {
     use super::*;
     use serde_json::json;
+
+    #[test]
+    fn checked_depth_is_that_of_parser() {
+        let nested = |levels: usize| "[".repeat(levels) + &"]".repeat(levels);
+        assert!(nested(MAX_DEPTH).parse::<Value>().is_ok());
+        assert!(check_json(nested(MAX_DEPTH).as_bytes(), MAX_VALUES).is_ok());
+        assert!(nested(MAX_DEPTH + 1).parse::<Value>().is_err());
+        let error = check_json(nested(MAX_DEPTH + 1).as_bytes(), MAX_VALUES).unwrap_err();
+        assert_eq!(error.to_string(), "it has more than 127 levels");
+    }
 
     #[test]
     fn json_limit_ignores_quoted_punctuation() {

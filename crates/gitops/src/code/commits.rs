@@ -5,14 +5,20 @@
 use super::{Code, Lookup, Release, frame, masked};
 use crate::{
     Error,
-    commits::{Commit, History as _},
+    commits::Commit,
+    edit::MAX_FILE_BYTES,
     forge::{BlobIds, LOG_LENGTH},
 };
 use futures_util::future::{try_join, try_join_all};
 use opsdeck_api::workload::source::{SourceCommit, SourceCommits};
 use opsdeck_masking::Credentials;
 use opsdeck_resources::moment;
-use std::{collections::BTreeSet, fmt, sync::Arc};
+use std::{
+    collections::BTreeSet,
+    fmt,
+    sync::Arc,
+    time::{Duration, Instant},
+};
 
 const COMMITS_PER_PAGE: usize = 5;
 /// Each diff takes two requests.
@@ -20,6 +26,10 @@ const MAX_DIFFS_PER_COMMIT: usize = 5;
 const MAX_NAMED_FILES: usize = 20;
 /// The files of a commit share these lines.
 const MAX_LINES_PER_COMMIT: usize = 200;
+/// Applies to all old and new texts of a page, because masking them takes most of its time.
+const MAX_PAGE_BYTES: usize = 2 << 20;
+/// No further diff of a page is started after this time. Each can take a second.
+const DIFFS_TIMEOUT: Duration = Duration::from_secs(10);
 
 /// Commits with whole files. Masking them can block a thread, so that is a step of its own.
 pub struct UnmaskedCommits {
@@ -32,6 +42,8 @@ struct ReadCommit {
     paths: Vec<String>,
     /// The texts before and after, for the first paths. None for a large or binary file.
     texts: Vec<Option<(String, String)>>,
+    /// The positions of the texts for which the page had no room.
+    left_out: BTreeSet<usize>,
 }
 
 impl Code {
@@ -63,8 +75,12 @@ impl Code {
         }
         if let Some(frame) = frame {
             // Only the earlier commit has a deleted file.
-            let mut files = self.files(list.from.as_ref(), &list.paths).await?;
-            files.extend(self.files(Some(&list.to), &list.paths).await?);
+            let lists = try_join(
+                self.files(list.from.as_ref(), &list.paths),
+                self.files(Some(&list.to), &list.paths),
+            );
+            let (mut files, later_files) = lists.await?;
+            files.extend(later_files);
             list.paths = vec![frame::locate(frame, files.keys())?.path.to_owned()];
         }
         let all = self.range(&mut list).await?;
@@ -97,24 +113,30 @@ impl Code {
     }
 
     async fn read_commits(&self, commits: Vec<Commit>, scope: &[String]) -> Result<Vec<ReadCommit>, Error> {
-        let mut read = Vec::new();
-        // The parent of a commit is mostly the next one.
-        let mut last_parent: Option<(String, BlobIds)> = None;
-        for commit in commits {
-            let after = match last_parent {
-                Some((id, files)) if id == commit.id => files,
-                _ => self.files(Some(&commit.id), scope).await?,
-            };
-            let before = self.files(commit.parents.first(), scope).await?;
-            let paths = changed_paths(&before, &after);
+        let changes = self.repository.changes(&commits, scope).await?;
+        let (mut read, mut room) = (Vec::new(), MAX_PAGE_BYTES);
+        for (commit, files) in commits.into_iter().zip(changes) {
             let mut reads = Vec::new();
-            for path in paths.iter().take(MAX_DIFFS_PER_COMMIT) {
-                reads.push(try_join(self.text(before.get(path)), self.text(after.get(path))));
+            for file in files.values().take(MAX_DIFFS_PER_COMMIT) {
+                reads.push(self.repository.texts(file));
             }
-            let texts = try_join_all(reads).await?;
-            let texts = texts.into_iter().map(|(old, new)| old.zip(new)).collect();
-            last_parent = commit.parents.first().map(|id| (id.clone(), before));
-            read.push(ReadCommit { commit, paths, texts });
+            let (mut texts, mut left_out) = (try_join_all(reads).await?, BTreeSet::new());
+            for (position, both) in texts.iter_mut().enumerate() {
+                let bytes = both.as_ref().map_or(0, |(before, after)| before.len() + after.len());
+                if bytes > room {
+                    *both = None;
+                    left_out.insert(position);
+                } else {
+                    room -= bytes;
+                }
+            }
+            let paths = files.into_keys().collect();
+            read.push(ReadCommit {
+                commit,
+                paths,
+                texts,
+                left_out,
+            });
         }
         Ok(read)
     }
@@ -125,26 +147,18 @@ impl Code {
             None => Ok(BlobIds::new()),
         }
     }
-
-    async fn text(&self, blob: Option<&String>) -> Result<Option<String>, Error> {
-        match blob {
-            Some(blob) => self.repository.text(blob).await,
-            None => Ok(Some(String::new())),
-        }
-    }
-}
-
-fn changed_paths(before: &BlobIds, after: &BlobIds) -> Vec<String> {
-    let all: BTreeSet<_> = before.keys().chain(after.keys()).collect();
-    let changed = all.into_iter().filter(|path| before.get(*path) != after.get(*path));
-    changed.cloned().collect()
 }
 
 impl UnmaskedCommits {
     /// Returns the commits with their diffs. `known` has the credentials of the namespace.
     pub fn mask(self, known: &Arc<Credentials>) -> SourceCommits {
+        let deadline = Instant::now() + DIFFS_TIMEOUT;
         SourceCommits {
-            commits: self.commits.iter().map(|commit| commit.mask(known.clone())).collect(),
+            commits: self
+                .commits
+                .iter()
+                .map(|commit| commit.mask(known.clone(), deadline))
+                .collect(),
             ..self.list
         }
     }
@@ -157,7 +171,7 @@ impl fmt::Debug for UnmaskedCommits {
 }
 
 impl ReadCommit {
-    fn mask(&self, mut credentials: Arc<Credentials>) -> SourceCommit {
+    fn mask(&self, mut credentials: Arc<Credentials>, deadline: Instant) -> SourceCommit {
         let mut withheld = BTreeSet::new();
         // A commit can move a credential to a place where nothing marks it as one.
         for (path, texts) in self.paths.iter().zip(&self.texts) {
@@ -174,12 +188,27 @@ impl ReadCommit {
             let (is_withheld, path) = (withheld.contains(path), masked::start(path));
             match self.texts.get(position) {
                 _ if is_withheld => diff.push(format!("# {path} (too many credentials to mask)")),
+                _ if self.left_out.contains(&position) => {
+                    let limit = MAX_PAGE_BYTES >> 20;
+                    diff.push(format!(
+                        "# {path} (this page has over {limit} MiB of files; pass it as `path`)"
+                    ));
+                }
+                Some(Some(_)) if Instant::now() >= deadline => {
+                    let limit = DIFFS_TIMEOUT.as_secs();
+                    diff.push(format!(
+                        "# {path} (this page needs over {limit} seconds; pass it as `path`)"
+                    ));
+                }
                 Some(Some((before, after))) => {
                     let max_lines = MAX_LINES_PER_COMMIT / self.texts.len();
                     diff.push(format!("# {path}"));
                     diff.extend(masked::diff(before, after, &credentials, max_lines));
                 }
-                Some(None) => diff.push(format!("# {path} (binary or too large)")),
+                Some(None) => diff.push(format!(
+                    "# {path} (binary, or larger than {} KiB)",
+                    MAX_FILE_BYTES >> 10
+                )),
                 None => diff.push(format!("# {path} (pass it as `path` for its diff)")),
             }
         }

@@ -9,6 +9,7 @@ use opsdeck_outgoing::{
     Client, Limits,
     pacing::{LONG_NOT_FOUND_PAUSE, Pacing, retry_after},
 };
+use opsdeck_resources::limits::check_json;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use secrecy::{ExposeSecret as _, SecretString};
 use serde_json::Value;
@@ -19,6 +20,8 @@ const LIMITS: Limits = Limits {
     // GitHub truncates a list of files at 7 MB.
     max_response_bytes: 8 * 1024 * 1024,
 };
+/// The longest list of files from GitHub has fewer values.
+const MAX_RESPONSE_VALUES: usize = 600_000;
 /// GitHub asks for this pause after a rate limit that names no time.
 const DEFAULT_PAUSE: Duration = Duration::from_secs(60);
 /// A GitHub App asks for this path before any other of a repository.
@@ -138,6 +141,18 @@ impl Api {
         Ok(self.send(Method::GET, path, Bytes::new()).await?.into_body())
     }
 
+    /// Like [`Self::get`], for a response that is of no use beyond a smaller size.
+    pub(super) async fn get_at_most(&self, path: &str, max_response_bytes: usize) -> Result<Value, Failure> {
+        let limits = Limits {
+            max_response_bytes,
+            ..LIMITS
+        };
+        Ok(self
+            .exchange(Method::GET, path, Bytes::new(), limits)
+            .await?
+            .into_body())
+    }
+
     pub(super) async fn get_if_exists(&self, path: &str) -> Result<Option<Value>, Failure> {
         match self.get(path).await {
             Err(failure) if failure.is_not_found() => Ok(None),
@@ -153,21 +168,36 @@ impl Api {
     }
 
     pub(super) async fn send(&self, method: Method, path: &str, body: Bytes) -> Result<Response<Value>, Failure> {
+        self.exchange(method, path, body, LIMITS).await
+    }
+
+    async fn exchange(
+        &self,
+        method: Method,
+        path: &str,
+        body: Bytes,
+        limits: Limits,
+    ) -> Result<Response<Value>, Failure> {
         let is_write = method != Method::GET;
         let request = self
             .request(method, path, body)
             .map_err(|_| self.unexpected_response())?;
-        let (head, body) = self.client.send(request, LIMITS).await?.into_parts();
-        let json = serde_json::from_slice::<Value>(&body);
+        let (head, body) = self.client.send(request, limits).await?.into_parts();
+        let checked = check_json(&body, MAX_RESPONSE_VALUES);
+        let json = checked.ok().and_then(|_| serde_json::from_slice::<Value>(&body).ok());
         if !head.status.is_success() {
             return Err(Failure {
                 status: Some(head.status),
                 error: self.explain(head.status, &head.headers, &json.unwrap_or_default(), is_write),
             });
         }
+        checked.map_err(|limit| Failure {
+            status: Some(StatusCode::PAYLOAD_TOO_LARGE),
+            error: Error::Refused(format!("The Git server gave no usable response: {limit}.")),
+        })?;
         Ok(Response::from_parts(
             head,
-            json.map_err(|_| self.unexpected_response())?,
+            json.ok_or_else(|| self.unexpected_response())?,
         ))
     }
 
@@ -328,6 +358,10 @@ fn requested_pause(response: &Response<Bytes>) -> Option<Duration> {
 impl Failure {
     pub(super) fn is_not_found(&self) -> bool {
         self.status == Some(StatusCode::NOT_FOUND)
+    }
+
+    pub(super) fn is_too_large(&self) -> bool {
+        self.status == Some(StatusCode::PAYLOAD_TOO_LARGE)
     }
 
     /// Returns whether the status can mean that the object exists already.

@@ -13,12 +13,13 @@ use crate::{
 };
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
-use http::StatusCode;
 use std::collections::BTreeMap;
 
 /// Each file takes one request, and GitHub allows 900 per minute.
 const MAX_FILES: usize = 500;
 const CONCURRENT_READS: usize = 8;
+/// Base64 and its line breaks add less than the size of a file.
+const MAX_CONTENT_RESPONSE_BYTES: usize = 2 * edit::MAX_FILE_BYTES;
 
 /// The ids of blobs by the paths of their files.
 pub(crate) type BlobIds = BTreeMap<String, String>;
@@ -121,23 +122,34 @@ impl Repository {
 
     /// Returns the path and text of a file, or None if it is too large or not UTF-8.
     pub(super) async fn read(&self, entry: Entry) -> Result<Option<(String, String)>, Failure> {
-        let path = match self.api.kind {
-            Kind::GitHub | Kind::Gitea => format!("/git/blobs/{}", encode(&entry.blob)),
-            Kind::GitLab => format!("/repository/blobs/{}", encode(&entry.blob)),
-        };
-        let blob = match self.api.get(&path).await {
-            Err(failure) if failure.status == Some(StatusCode::PAYLOAD_TOO_LARGE) => return Ok(None),
+        let text = self.text_at(&self.blob_url(&entry.blob)).await?;
+        Ok(text.map(|text| (entry.path, text)))
+    }
+
+    pub(super) fn blob_url(&self, blob: &str) -> String {
+        match self.api.kind {
+            Kind::GitHub | Kind::Gitea => format!("/git/blobs/{}", encode(blob)),
+            Kind::GitLab => format!("/repository/blobs/{}", encode(blob)),
+        }
+    }
+
+    /// Reads a file from its URL in the API. Returns None if it is too large or not UTF-8.
+    pub(super) async fn text_at(&self, url: &str) -> Result<Option<String>, Failure> {
+        let blob = match self.api.get_at_most(url, MAX_CONTENT_RESPONSE_BYTES).await {
+            Err(failure) if failure.is_too_large() => return Ok(None),
             blob => blob?,
         };
-        // Gitea leaves out the content of large files, and GitHub wraps the lines.
+        // GitHub wraps the lines.
         let encoded = blob["content"].as_str().unwrap_or_default().replace('\n', "");
         let bytes = BASE64_STANDARD
             .decode(encoded)
             .map_err(|_| self.api.unexpected_response())?;
-        let text = String::from_utf8(bytes)
-            .ok()
-            .filter(|text| text.len() <= edit::MAX_FILE_BYTES);
-        Ok(text.map(|text| (entry.path, text)))
+        // Of a file above its own limit, Gitea sends the size without the content.
+        let is_withheld = bytes.is_empty() && blob["size"].as_u64().is_some_and(|size| size > 0);
+        if is_withheld || bytes.len() > edit::MAX_FILE_BYTES {
+            return Ok(None);
+        }
+        Ok(String::from_utf8(bytes).ok())
     }
 }
 

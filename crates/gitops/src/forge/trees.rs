@@ -4,10 +4,13 @@ use super::{
     Entry, Kind,
     api::{Api, Failure, encode},
 };
+use opsdeck_resources::limits::Size;
 use serde_json::Value;
 
 /// Gitea sends 1000 entries per page.
 const MAX_PAGES: usize = 100;
+/// Applies to all pages together, because a repository chooses the length of its paths.
+const MAX_LIST_BYTES: usize = 32 << 20;
 
 /// Returns the files below a directory, or None if the server cannot list them all.
 pub(super) async fn list(api: &Api, commit: &str, directory: &str) -> Result<Option<Vec<Entry>>, Failure> {
@@ -38,11 +41,15 @@ pub(super) async fn list(api: &Api, commit: &str, directory: &str) -> Result<Opt
 async fn items(api: &Api, tree: &str, is_recursive: bool) -> Result<Option<Vec<Value>>, Failure> {
     // GitHub takes any value of the parameter as true.
     let recursive = if is_recursive { "&recursive=true" } else { "" };
-    let mut items = Vec::new();
+    let (mut items, mut bytes) = (Vec::new(), 0);
     for page in 1..=MAX_PAGES {
         let response = api
             .get(&format!("/git/trees/{}?page={page}{recursive}", encode(tree)))
             .await?;
+        bytes += Size::of(&response).bytes;
+        if bytes > MAX_LIST_BYTES {
+            break;
+        }
         let listed = response["tree"].as_array().cloned().unwrap_or_default();
         let is_last = response["truncated"] != true || listed.is_empty();
         items.extend(listed);

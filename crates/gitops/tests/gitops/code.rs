@@ -3,11 +3,12 @@
 mod frames;
 mod grants;
 pub(crate) mod history;
+mod limits;
 
 use crate::{
     forges::assert_error,
     registration::registration,
-    stand_in::{self, TOKEN},
+    stand_in::{self, Forge, TOKEN},
 };
 use history::id;
 use opsdeck_api::workload::source::{SourceCommits, SourceFile};
@@ -18,7 +19,7 @@ use opsdeck_gitops::{
 };
 use opsdeck_outgoing::Client;
 use serde_json::json;
-use std::sync::Arc;
+use std::sync::{Arc, Mutex};
 
 const KINDS: [Kind; 2] = [Kind::GitHub, Kind::GitLab];
 const CART: &str = "shop/cart.py";
@@ -29,8 +30,12 @@ const COMMITS: &[&[(&str, &str)]] = &[
     &[("shop/main.py", "total()\n")],
 ];
 
-/// Grants the directory `shop`. One further commit is on no branch, like that of a fork.
 async fn open(kind: Kind, commits: &[&[(&str, &str)]]) -> Code {
+    open_with_forge(kind, commits).await.0
+}
+
+/// Grants the directory `shop`. One further commit is on no branch, like that of a fork.
+async fn open_with_forge(kind: Kind, commits: &[&[(&str, &str)]]) -> (Code, Arc<Mutex<Forge>>) {
     let (url, forge) = stand_in::start(kind, Files::new()).await;
     {
         let (mut forge, mut files) = (forge.lock().unwrap(), Files::new());
@@ -45,7 +50,7 @@ async fn open(kind: Kind, commits: &[&[(&str, &str)]]) -> Code {
     let registration = registration(json!({"url": url, "paths": ["shop"]})).unwrap();
     let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
     let repository = Repository::connect(client, registration, Login::Token(TOKEN.into())).await;
-    Code::open(repository.unwrap()).await.unwrap()
+    (Code::open(repository.unwrap()).await.unwrap(), forge)
 }
 
 fn release(commit: &str) -> Release {

@@ -16,6 +16,8 @@ use opsdeck_resources::moment;
 const MAX_CHANGES: usize = 20;
 const SHORT_COMMIT_CHARS: usize = 7;
 const COMMIT_CHARS: usize = 40;
+/// Words that mark the next one as a hash, as in the tags of docker/metadata-action.
+const HASH_PREFIXES: [&str; 3] = ["sha", "git", "commit"];
 /// A controller creates a revision within this time of the write.
 const ROLLOUT_DELAY: SignedDuration = SignedDuration::from_secs(30);
 
@@ -99,26 +101,67 @@ pub fn commit_link(repository: &str, images: &[String]) -> Option<ToolLink> {
 }
 
 /// Returns the hash in the tag of an image.
-pub fn commit_in_tag(image: &str) -> Option<&str> {
-    let name = image.split('@').next()?.rsplit('/').next()?;
-    let (_, tag) = name.split_once(':')?;
-    // Digits alone are a date or the number of a build.
-    tag.split(['-', '_', '.']).find(|word| {
-        (SHORT_COMMIT_CHARS..=COMMIT_CHARS).contains(&word.len())
-            && word.chars().all(|c| c.is_ascii_hexdigit())
-            && !word.chars().all(|c| c.is_ascii_digit())
-    })
+fn commit_in_tag(image: &str) -> Option<&str> {
+    let (mut previous, mut unmarked) = ("", None);
+    for word in words_of_tag(image) {
+        // `git describe` puts the number of commits and `g` before the hash.
+        let described = word.strip_prefix('g').filter(|hash| is_hash(hash));
+        if described.is_some() && is_number(previous) {
+            return described;
+        }
+        if is_hash(word) && HASH_PREFIXES.contains(&previous) {
+            return Some(word);
+        }
+        // Digits alone can be a date or the number of a build.
+        if is_hash(word) && !is_number(word) {
+            unmarked = unmarked.or(Some(word));
+        }
+        previous = word;
+    }
+    unmarked
+}
+
+/// Returns the hash in a tag, for a caller that asks the repository whether the commit exists.
+/// One short hash in 27 has only digits.
+pub fn possible_commit_in_tag(image: &str) -> Option<&str> {
+    let is_short_hash = |word: &&str| word.len() == SHORT_COMMIT_CHARS && is_number(word);
+    commit_in_tag(image).or_else(|| words_of_tag(image).find(is_short_hash))
+}
+
+fn words_of_tag(image: &str) -> impl Iterator<Item = &str> {
+    let name = image.split('@').next().and_then(|name| name.rsplit('/').next());
+    let (_, tag) = name.and_then(|name| name.split_once(':')).unwrap_or_default();
+    tag.split(['-', '_', '.'])
+}
+
+fn is_hash(word: &str) -> bool {
+    (SHORT_COMMIT_CHARS..=COMMIT_CHARS).contains(&word.len()) && word.chars().all(|c| c.is_ascii_hexdigit())
+}
+
+fn is_number(word: &str) -> bool {
+    !word.is_empty() && word.chars().all(|c| c.is_ascii_digit())
 }
 
 #[cfg(test)]
 mod tests {
-    use super::commit_link;
+    use super::{commit_link, possible_commit_in_tag};
+
+    #[test]
+    fn seven_digits_can_be_commit() {
+        assert_eq!(possible_commit_in_tag("web:main-1234567"), Some("1234567"));
+        assert_eq!(possible_commit_in_tag("web:1234567-9f2c41a"), Some("9f2c41a"));
+        assert_eq!(possible_commit_in_tag("web:main-20261224"), None);
+    }
 
     #[test]
     fn only_hash_in_tag_is_commit() {
         for (image, commit) in [
             ("acme/web:9f2c41a", Some("9f2c41a")),
             ("registry:5000/web:1.4.0-sha-9f2c41ab@sha256:0a1b2c3d", Some("9f2c41ab")),
+            ("acme/web:sha-1234567", Some("1234567")),
+            ("acme/web:v1.2.0-3-g555c3f9218", Some("555c3f9218")),
+            ("acme/web:v1.2.0-3-g1234567-dirty", Some("1234567")),
+            ("acme/web:main-1234567", None),
             ("acme/web:main-20261224", None),
             ("acme/web@sha256:0a1b2c3d", None),
             ("abcdef12:5000/web", None),
