@@ -16,6 +16,7 @@ mod transport;
 
 pub use self::kubeconfig::{ClusterAccess, runs_in_pod};
 pub use self::member::member_client;
+pub(crate) use self::pages::MAX_PAGE_BYTES;
 pub use self::pages::with_small_pages;
 pub use opsdeck_outgoing::root_cause;
 

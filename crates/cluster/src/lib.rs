@@ -1,6 +1,7 @@
 //! Access to Kubernetes clusters and their recordings.
 
 pub mod blocking;
+pub mod bounded;
 mod callers;
 pub mod chatcli;
 pub mod client;

@@ -10,10 +10,10 @@ pub use self::{
     timed::{LogPeriod, RunLog, TimedLog},
 };
 use crate::{
-    ClusterAccess, ClusterConfigError,
+    ClusterAccess, ClusterConfigError, blocking,
+    bounded::{self, ReadError},
     logs::{read_pod, request_log},
     object_reader::ObjectReader,
-    signals::get_json,
 };
 use http::StatusCode;
 use hyper::body::Bytes;
@@ -87,11 +87,11 @@ impl LogReader {
             return Err(LogError::Missing("the name of the pod or container is invalid".into()));
         }
         let object = read_pod(&self.client, namespace, pod).await;
-        let container = container.or_else(|| default_container(object.as_ref()?));
+        let container = container.or_else(|| default_container(object.as_ref().ok()?));
         let selection = container.map(|name| format!("&container={name}")).unwrap_or_default();
         let query = format!("previous={previous}&tailLines={lines}&limitBytes={MAX_BYTES}{selection}");
         let body = self.request(namespace, pod, &query).await?;
-        let object = object.as_ref().ok_or_else(unread_pod)?;
+        let object = object.as_ref().map_err(unread_pod)?;
         let text = String::from_utf8_lossy(&body);
         if text.lines().count() == 1 && !text.trim().is_empty() && !is_output(&text) {
             return Err(unread_log());
@@ -104,7 +104,7 @@ impl LogReader {
         Ok(RawLog {
             container: container.map(str::to_owned),
             containers: containers(object).map(str::to_owned).collect(),
-            credentials: Credentials::of([object]),
+            credentials: blocking::run(|| Credentials::of([object])),
             text,
             is_cut,
             lacks_start,
@@ -125,13 +125,13 @@ impl LogReader {
         }
     }
 
-    /// Reads a whole object from the list at `path`. Returns None if that fails.
-    pub async fn read_object(&self, path: &str, name: &str) -> Option<UnmaskedObject> {
+    /// Reads a whole object from the list at `path`. Returns None for an invalid name.
+    pub async fn read_object(&self, path: &str, name: &str) -> Result<Option<UnmaskedObject>, ReadError> {
         if !is_name(name) {
-            return None;
+            return Ok(None);
         }
-        let object: Value = get_json(&self.client, &format!("{path}/{name}"), TIMED_READ_TIMEOUT).await?;
-        (object["metadata"]["name"] == name).then(|| object.into())
+        let object = bounded::get(&self.client, &format!("{path}/{name}"), TIMED_READ_TIMEOUT).await?;
+        Ok((object["metadata"]["name"] == name).then(|| object.into()))
     }
 }
 
@@ -144,7 +144,10 @@ fn unread_log() -> LogError {
     LogError::Missing("the node cannot read the log of this container".into())
 }
 
-fn unread_pod() -> LogError {
+fn unread_pod(error: &ReadError) -> LogError {
+    if let ReadError::TooLarge(limit) = error {
+        return LogError::Missing(format!("the pod is too large to mask its log: {limit}"));
+    }
     LogError::Unavailable("the pod cannot be read, so its log cannot be masked".into())
 }
 

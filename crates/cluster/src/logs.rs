@@ -1,5 +1,6 @@
 //! Reads the logs of unhealthy containers, and keeps them between two diagnoses.
 
+use crate::bounded::{self, ReadError};
 use futures_util::{StreamExt as _, future::join_all, stream::FuturesUnordered};
 use http::{Request, StatusCode};
 use http_body_util::BodyExt as _;
@@ -12,7 +13,7 @@ use std::{
     collections::{BTreeMap, HashMap, HashSet},
     time::Duration,
 };
-use tokio::time::{Instant, timeout, timeout_at};
+use tokio::time::{Instant, timeout_at};
 
 /// Log lines to read from each container.
 const LOG_LINES: usize = 200;
@@ -255,9 +256,13 @@ pub(crate) async fn request_log(
 }
 
 /// Reads a whole pod, whose log can repeat the credentials in its variables and arguments.
-pub(crate) async fn read_pod(client: &Client, namespace: &str, pod: &str) -> Option<Value> {
-    let request = Request::get(format!("/api/v1/namespaces/{namespace}/pods/{pod}")).body(Vec::new());
-    timeout(POD_TIMEOUT, client.request(request.ok()?)).await.ok()?.ok()
+pub(crate) async fn read_pod(client: &Client, namespace: &str, pod: &str) -> Result<Value, ReadError> {
+    bounded::get(
+        client,
+        &format!("/api/v1/namespaces/{namespace}/pods/{pod}"),
+        POD_TIMEOUT,
+    )
+    .await
 }
 
 /// Returns the resourceVersion of the pod of each container.

@@ -9,7 +9,7 @@ pub mod release;
 
 pub use self::descriptions::HelmDescriptions;
 
-use crate::ObjectWatches;
+use crate::{ObjectWatches, blocking, bounded};
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
@@ -22,7 +22,6 @@ use kube::{
 use opsdeck_diagnosis::{Cause, Cluster, DNS_NAMESPACE, Diagnosis, Drift, LiveObjects, NamespacedKind, ObjectVersion};
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_remediation::WorkloadKind;
-use serde_json::Value;
 use std::{
     collections::{BTreeMap, BTreeSet},
     hash::{DefaultHasher, Hash as _, Hasher as _},
@@ -173,23 +172,26 @@ async fn list<'a>(client: &Client, of: &'a NamespacedKind) -> Option<LiveObjects
     };
     let request = Request::new(DynamicObject::url_path(&resource, Some(&of.namespace)));
     let (mut params, mut objects, mut bytes) = (ListParams::default().limit(PAGE_SIZE), Vec::new(), 0);
+    let (mut room, mut has_gap) = (bounded::MAX_LIST_VALUES, false);
     for _ in 0..MAX_PAGES {
-        let text = client.request_text(request.list(&params).ok()?).await.ok()?;
-        let mut page: Value = serde_json::from_str(&text).ok()?;
-        for object in page.get_mut("items")?.as_array_mut()? {
+        let json = bounded::fetch(client, request.list(&params).ok()?, READ_TIMEOUT)
+            .await
+            .ok()?;
+        let page = blocking::run(|| bounded::page(&json, &mut room)).ok()?;
+        for mut object in page.objects {
             // The items of built-in lists have no type.
             let types = [("apiVersion", &of.api_version), ("kind", &of.kind)];
             (object.as_object_mut()?).extend(types.map(|(field, value)| (field.to_owned(), value.as_str().into())));
-            objects.push(ObjectVersion::new(object.take())?);
+            objects.push(ObjectVersion::new(object)?);
         }
-        let next = page["metadata"]["continue"].as_str().filter(|token| !token.is_empty());
-        params.continue_token = next.map(Into::into);
-        bytes += text.len();
-        if next.is_none() || bytes > MAX_LIST_BYTES {
+        has_gap |= page.exceeded.is_some();
+        params.continue_token = Some(page.next_page).filter(|token| !token.is_empty());
+        bytes += json.len();
+        if params.continue_token.is_none() || bytes > MAX_LIST_BYTES {
             break;
         }
     }
-    let is_complete = params.continue_token.is_none();
+    let is_complete = params.continue_token.is_none() && !has_gap;
     Some(LiveObjects {
         of,
         objects,

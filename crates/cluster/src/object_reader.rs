@@ -2,8 +2,12 @@
 //!
 //! Only the verb `list` is used: a role with `get` on all resources would grant `nodes/proxy`.
 
-pub use crate::objects::discovery::ApiKind;
-use crate::{client::with_small_pages, log_reader::is_name, manifests::Manifests, objects::discovery::stored_kinds};
+use crate::{
+    blocking, bounded, log_reader::is_name, manifests::Manifests, object_limits::MAX_VALUES,
+    objects::discovery::stored_kinds,
+};
+pub use crate::{bounded::ReadError, objects::discovery::ApiKind};
+use hyper::body::Bytes;
 use kube::{
     Client,
     api::ListParams,
@@ -11,7 +15,7 @@ use kube::{
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_masking::UnmaskedObject;
-use serde::{Deserialize, de::DeserializeOwned};
+use serde::Deserialize;
 use serde_json::Value;
 use std::{fmt, time::Duration};
 use tokio::time::timeout;
@@ -20,23 +24,9 @@ const MAX_NAMES: u32 = 2000;
 const MAX_CONFIG_MAPS: u32 = 200;
 const READ_TIMEOUT: Duration = Duration::from_secs(5);
 
-pub struct ObjectReader(pub(crate) Client);
+type ListRequest = Result<http::Request<Vec<u8>>, kube::core::request::Error>;
 
-#[derive(Debug, thiserror::Error)]
-pub enum ReadError {
-    #[error("the name of the namespace is invalid")]
-    InvalidNamespace,
-    #[error(
-        "Opsdeck may not list this kind here. Select a namespace, or grant the verb list. The Helm chart does so \
-         with permissions.configMaps or permissions.allGroups"
-    )]
-    Forbidden,
-    #[error("the API server does not respond")]
-    Timeout,
-    /// The source is not shown, because the error of a parser can quote an object.
-    #[error("the request to the API server has failed")]
-    Failed(#[source] Box<kube::Error>),
-}
+pub struct ObjectReader(pub(crate) Client);
 
 #[derive(Debug)]
 pub struct Names {
@@ -44,10 +34,11 @@ pub struct Names {
     pub is_complete: bool,
 }
 
+/// Needs no limit on values, because the parser skips all but the names.
 #[derive(Deserialize)]
-struct Page<T> {
+struct NamesPage {
     metadata: Metadata,
-    items: Option<Vec<T>>,
+    items: Option<Vec<Named>>,
 }
 
 #[derive(Deserialize)]
@@ -67,7 +58,9 @@ struct Metadata {
 impl ObjectReader {
     /// Returns the kinds that can be read, which excludes Secrets and Opsdeck's own resources.
     pub async fn kinds(&self) -> Result<Vec<ApiKind>, ReadError> {
-        let mut kinds = in_time(stored_kinds(&self.0)).await?;
+        let mut kinds = timeout(READ_TIMEOUT, stored_kinds(&self.0))
+            .await
+            .map_err(|_| ReadError::Timeout)??;
         kinds.retain(|it| it.group != opsdeck_resources::GROUP && (&*it.group, &*it.kind) != ("", "Secret"));
         Ok(kinds)
     }
@@ -76,7 +69,8 @@ impl ObjectReader {
     pub async fn names(&self, kind: &ApiKind, namespace: &str, name: Option<&str>) -> Result<Names, ReadError> {
         let params = name.map(with_name).unwrap_or_default().limit(MAX_NAMES);
         let request = list_of(&kind.api_version(), &kind.plural, namespace)?.list_metadata(&params);
-        let page: Page<Named> = self.send(request).await?;
+        let json = self.send(request).await?;
+        let page: NamesPage = blocking::run(|| serde_json::from_slice(&json))?;
         let items = page.items.into_iter().flatten();
         Ok(Names {
             objects: items
@@ -89,8 +83,11 @@ impl ObjectReader {
     /// Returns the unmasked object, or None if it does not exist.
     pub async fn read(&self, kind: &ApiKind, object: &ResourceRef) -> Result<Option<UnmaskedObject>, ReadError> {
         let request = list_of(&kind.api_version(), &kind.plural, &object.namespace)?.list(&with_name(&object.name));
-        let page: Page<Value> = self.send(request).await?;
-        let Some(Value::Object(mut members)) = page.items.unwrap_or_default().pop() else {
+        let mut page = self.page(request).await?;
+        if let Some(exceeded) = page.exceeded {
+            return Err(exceeded.into());
+        }
+        let Some(Value::Object(mut members)) = page.objects.pop() else {
             return Ok(None);
         };
         // The items of built-in lists have no type.
@@ -102,20 +99,21 @@ impl ObjectReader {
     /// Returns the first ConfigMaps of a namespace, unmasked.
     pub async fn config_maps(&self, namespace: &str) -> Result<Vec<UnmaskedObject>, ReadError> {
         let request = list_of("v1", "configmaps", namespace)?.list(&ListParams::default().limit(MAX_CONFIG_MAPS));
-        Ok(self.send(request).await?.items.unwrap_or_default())
+        let page = self.page(request).await?;
+        Ok(page.objects.into_iter().map(UnmaskedObject::from).collect())
     }
 
     pub fn manifests(&self) -> Manifests {
         Manifests::with_client(self.0.clone())
     }
 
-    async fn send<T: DeserializeOwned>(
-        &self,
-        request: Result<http::Request<Vec<u8>>, kube::core::request::Error>,
-    ) -> Result<Page<T>, ReadError> {
-        let client = with_small_pages(self.0.clone());
-        let text = in_time(client.request_text(request.map_err(kube::Error::BuildRequest)?)).await?;
-        Ok(serde_json::from_str(&text).map_err(kube::Error::SerdeError)?)
+    async fn page(&self, request: ListRequest) -> Result<bounded::Page, ReadError> {
+        let (json, mut room) = (self.send(request).await?, MAX_VALUES);
+        blocking::run(|| bounded::page(&json, &mut room))
+    }
+
+    async fn send(&self, request: ListRequest) -> Result<Bytes, ReadError> {
+        bounded::fetch(&self.0, request.map_err(kube::Error::BuildRequest)?, READ_TIMEOUT).await
     }
 }
 
@@ -132,15 +130,6 @@ impl ApiKind {
 
     fn api_version(&self) -> String {
         GroupVersion::gv(&self.group, &self.version).api_version()
-    }
-}
-
-impl From<kube::Error> for ReadError {
-    fn from(error: kube::Error) -> Self {
-        match error {
-            kube::Error::Api(status) if status.code == http::StatusCode::FORBIDDEN.as_u16() => Self::Forbidden,
-            other => Self::Failed(Box::new(other)),
-        }
     }
 }
 
@@ -161,8 +150,4 @@ fn with_name(name: &str) -> ListParams {
     // The name of a role can have the characters that separate selectors.
     let escaped = name.replace('\\', r"\\").replace(',', r"\,").replace('=', r"\=");
     ListParams::default().fields(&format!("metadata.name={escaped}"))
-}
-
-async fn in_time<T>(request: impl Future<Output = kube::Result<T>>) -> Result<T, ReadError> {
-    Ok(timeout(READ_TIMEOUT, request).await.map_err(|_| ReadError::Timeout)??)
 }

@@ -1,6 +1,7 @@
 //! Limits for expensive requests: CPU-bound work, and responses that clients read for a long time.
 
-use crate::auth::authentication::AuthResult;
+use crate::auth::authentication::{AuthResult, Caller};
+use opsdeck_api::{Role, access::Scope};
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, PoisonError},
@@ -20,6 +21,8 @@ pub(crate) const MAX_WAITS_PER_KEY: usize = 8;
 const MAX_OPEN_RESPONSES_PER_KEY: usize = 32;
 /// How long a request waits for a thread for CPU-bound work, or for the end of other requests.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(2);
+/// The time for a whole request that only reads, including its waits.
+pub(crate) const READ_TIMEOUT: Duration = Duration::from_secs(30);
 /// The largest webhook, and the sum of all webhooks in progress. Enough for 10 000 alerts of
 /// Grafana.
 pub(crate) const MAX_ALERT_BYTES: usize = 32 << 20;
@@ -29,22 +32,21 @@ pub(crate) const MAX_SIGNED_ALERT_BYTES: usize = 16 << 20;
 /// Requests for the logs of a workload. Each holds 1 MiB for each run of ten containers, its masked
 /// copy, and the matches of a search.
 const MAX_LOG_READS: usize = 4;
-const MAX_LOG_READS_PER_KEY: usize = 2;
+const MAX_LOG_READS_PER_TEAM: usize = 2;
 const MAX_LOG_READS_PER_NAMESPACE: usize = 1;
 /// Searches of a whole period take much longer, so they have their own turns.
 const MAX_LOG_SCANS: usize = 2;
-const MAX_LOG_SCANS_PER_KEY: usize = 1;
-/// Requests for source code. Each holds up to 50 files of 512 KiB.
+const MAX_LOG_SCANS_PER_TEAM: usize = 1;
+/// Requests for source code. Each holds up to 15 files of 512 KiB.
 const MAX_SOURCE_READS: usize = 3;
-const MAX_SOURCE_READS_PER_KEY: usize = 2;
+const MAX_SOURCE_READS_PER_TEAM: usize = 2;
 /// Longer than a read that waits for a broken node.
 const LOG_WAIT_TIMEOUT: Duration = Duration::from_secs(8);
 
 /// The limits that all requests share.
 #[derive(Debug)]
 pub struct LoadLimits {
-    /// Threads for CPU-bound work. The other half of the cores serves requests.
-    pub(crate) threads: Arc<Semaphore>,
+    pub(crate) threads: Threads,
     pub(crate) exports: KeyPermits,
     pub(crate) waits: KeyPermits,
     responses: KeyPermits,
@@ -69,10 +71,22 @@ pub(crate) struct KeyPermits {
     by_key: Mutex<HashMap<String, Arc<Semaphore>>>,
 }
 
-/// The turns for reading logs or source code. No namespace and no caller can take all of them.
+/// The callers that have the same namespaces. Each caller with a cluster-wide role is a team of its
+/// own.
+#[derive(Debug, Eq, PartialEq)]
+pub(crate) struct Team(String);
+
+/// The threads for CPU-bound work. Two busy teams leave one for the others.
+#[derive(Debug)]
+pub(crate) struct Threads {
+    teams: KeyPermits,
+    all: Arc<Semaphore>,
+}
+
+/// The turns for reading logs or source code. No namespace and no team can take all of them.
 #[derive(Debug)]
 pub(crate) struct LogLimits {
-    keys: KeyPermits,
+    teams: KeyPermits,
     namespaces: KeyPermits,
     all: Arc<Semaphore>,
 }
@@ -81,15 +95,16 @@ pub(crate) struct LogLimits {
 
 impl Default for LoadLimits {
     fn default() -> Self {
-        let threads = available_parallelism().map_or(1, |cores| cores.get().div_ceil(2));
+        // The other half of the cores serves requests.
+        let threads_per_team = available_parallelism().map_or(1, |cores| cores.get().div_ceil(2));
         Self {
-            threads: Arc::new(Semaphore::new(threads)),
+            threads: Threads::new(threads_per_team),
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
             waits: KeyPermits::new(MAX_WAITS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
-            logs: LogLimits::new(MAX_LOG_READS, MAX_LOG_READS_PER_KEY),
-            log_scans: LogLimits::new(MAX_LOG_SCANS, MAX_LOG_SCANS_PER_KEY),
-            source_code: LogLimits::new(MAX_SOURCE_READS, MAX_SOURCE_READS_PER_KEY),
+            logs: LogLimits::new(MAX_LOG_READS, MAX_LOG_READS_PER_TEAM),
+            log_scans: LogLimits::new(MAX_LOG_SCANS, MAX_LOG_SCANS_PER_TEAM),
+            source_code: LogLimits::new(MAX_SOURCE_READS, MAX_SOURCE_READS_PER_TEAM),
             alert_bytes: Arc::new(Semaphore::new(MAX_ALERT_BYTES)),
             unverified_alert_bytes: Arc::new(Semaphore::new(2 * MAX_SIGNED_ALERT_BYTES)),
         }
@@ -112,24 +127,67 @@ impl LoadLimits {
     }
 }
 
+// === impl Team ===
+
+impl Team {
+    pub(crate) fn of(caller: &Caller) -> Self {
+        Self::new(caller.grants.scope(Role::Viewer), &caller.id)
+    }
+
+    fn new(scope: Scope, caller_id: &str) -> Self {
+        let Scope::Namespaces(mut patterns) = scope else {
+            return Self(format!("caller:{caller_id}"));
+        };
+        patterns.sort();
+        patterns.dedup();
+        Self(format!("namespaces:{}", patterns.join(",")))
+    }
+
+    /// Returns a name that no namespace has.
+    pub(crate) fn name(&self) -> &str {
+        &self.0
+    }
+}
+
+// === impl Threads ===
+
+impl Threads {
+    fn new(per_team: usize) -> Self {
+        Self {
+            teams: KeyPermits::new(per_team),
+            all: Arc::new(Semaphore::new(2 * per_team + 1)),
+        }
+    }
+
+    /// Waits for a thread. Returns None after a timeout.
+    pub(crate) async fn acquire(&self, team: &Team) -> Option<[OwnedSemaphorePermit; 2]> {
+        // The shared permit comes last, so that a request holds none while it waits for its team's.
+        let permits = async {
+            let of_team = self.teams.semaphore(team.name()).acquire_owned().await.ok()?;
+            Some([of_team, self.all.clone().acquire_owned().await.ok()?])
+        };
+        timeout(WAIT_TIMEOUT, permits).await.ok()?
+    }
+}
+
 // === impl LogLimits ===
 
 impl LogLimits {
-    fn new(all: usize, per_key: usize) -> Self {
+    fn new(all: usize, per_team: usize) -> Self {
         Self {
-            keys: KeyPermits::new(per_key),
+            teams: KeyPermits::new(per_team),
             namespaces: KeyPermits::new(MAX_LOG_READS_PER_NAMESPACE),
             all: Arc::new(Semaphore::new(all)),
         }
     }
 
     /// Waits for a turn. Returns None after a timeout.
-    pub(crate) async fn acquire(&self, key_id: &str, namespace: &str) -> Option<[OwnedSemaphorePermit; 3]> {
+    pub(crate) async fn acquire(&self, team: &Team, namespace: &str) -> Option<[OwnedSemaphorePermit; 3]> {
         // The shared permit comes last, so that a request holds none while it waits for its own.
         let permits = async {
-            let of_key = self.keys.semaphore(key_id).acquire_owned().await.ok()?;
+            let of_team = self.teams.semaphore(team.name()).acquire_owned().await.ok()?;
             let of_namespace = self.namespaces.semaphore(namespace).acquire_owned().await.ok()?;
-            Some([of_key, of_namespace, self.all.clone().acquire_owned().await.ok()?])
+            Some([of_team, of_namespace, self.all.clone().acquire_owned().await.ok()?])
         };
         timeout(LOG_WAIT_TIMEOUT, permits).await.ok()?
     }
@@ -169,25 +227,50 @@ impl KeyPermits {
 
 #[cfg(test)]
 mod tests {
-    use super::{KeyPermits, LoadLimits};
+    use super::{KeyPermits, LoadLimits, Scope, Team, Threads};
+
+    fn team(namespaces: &[&str]) -> Team {
+        Team::new(
+            Scope::Namespaces(namespaces.iter().map(|&name| name.into()).collect()),
+            "key",
+        )
+    }
+
+    #[test]
+    fn further_key_gets_no_further_share() {
+        let other_key = Team::new(Scope::Namespaces(vec!["b".into(), "a".into(), "b".into()]), "other");
+        assert_eq!(team(&["a", "b"]), other_key);
+        assert_ne!(Team::new(Scope::Cluster, "ana"), Team::new(Scope::Cluster, "ben"));
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn busy_teams_leave_a_thread() {
+        let (threads, [shop, bank, zoo]) = (Threads::new(1), ["shop", "bank", "zoo"].map(|name| team(&[name])));
+        let (first, second) = (threads.acquire(&shop).await, threads.acquire(&bank).await);
+        assert!(first.is_some() && second.is_some());
+        let (own, other) = tokio::join!(threads.acquire(&shop), threads.acquire(&zoo));
+        assert!(own.is_none() && other.is_some());
+        let (waited, ()) = tokio::join!(threads.acquire(&shop), async { drop(first) });
+        assert!(waited.is_some(), "a released permit goes to the next request");
+    }
 
     #[tokio::test(start_paused = true)]
     async fn busy_tenant_leaves_log_turns() {
         let limits = LoadLimits::default().logs;
-        let first = limits.acquire("a", "shop").await;
-        assert!(limits.acquire("b", "shop").await.is_none());
-        let second = limits.acquire("a", "shop-staging").await;
+        let first = limits.acquire(&team(&["a"]), "shop").await;
+        assert!(limits.acquire(&team(&["b"]), "shop").await.is_none());
+        let second = limits.acquire(&team(&["a"]), "shop-staging").await;
         assert!(first.is_some() && second.is_some());
-        assert!(limits.acquire("a", "shop-test").await.is_none());
-        assert!(limits.acquire("c", "bank").await.is_some());
+        assert!(limits.acquire(&team(&["a"]), "shop-test").await.is_none());
+        assert!(limits.acquire(&team(&["c"]), "bank").await.is_some());
     }
 
     #[tokio::test(start_paused = true)]
     async fn scan_leaves_turn_of_its_namespace() {
         let limits = LoadLimits::default();
-        let scan = limits.log_scans.acquire("a", "shop").await;
-        assert!(scan.is_some() && limits.logs.acquire("a", "shop").await.is_some());
-        assert!(limits.log_scans.acquire("a", "bank").await.is_none());
+        let scan = limits.log_scans.acquire(&team(&["a"]), "shop").await;
+        assert!(scan.is_some() && limits.logs.acquire(&team(&["a"]), "shop").await.is_some());
+        assert!(limits.log_scans.acquire(&team(&["a"]), "bank").await.is_none());
     }
 
     #[test]

@@ -1,16 +1,11 @@
 //! Limits for expensive requests: CPU-bound work, and responses that clients read for a long time.
 
 use super::{Error, request::ApiRequest};
-use crate::http::load_limits::{MAX_EXPORTS_PER_KEY, ResponsePermit, WAIT_TIMEOUT};
+use crate::http::load_limits::{MAX_EXPORTS_PER_KEY, READ_TIMEOUT, ResponsePermit, Team};
 use axum::response::Response;
 use opsdeck_resources::Kind;
 use opsdeck_store::catalog::Snapshot;
-use std::sync::Arc;
-use tokio::{
-    sync::{OwnedSemaphorePermit, Semaphore},
-    task::spawn_blocking,
-    time::timeout,
-};
+use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
 
 /// A trait object, because tokio compiles its task again for each type of closure.
 type Work = dyn FnOnce(&ApiRequest) -> Result<Response, Error> + Send;
@@ -18,6 +13,10 @@ type Work = dyn FnOnce(&ApiRequest) -> Result<Response, Error> + Send;
 // === impl ApiRequest ===
 
 impl ApiRequest {
+    pub(super) fn team(&self) -> Team {
+        Team::of(&self.caller)
+    }
+
     /// Runs CPU-bound work on a thread that serves no other requests.
     pub(super) async fn run_blocking(
         self,
@@ -31,7 +30,7 @@ impl ApiRequest {
         self,
         work: impl FnOnce(&Self) -> Result<T, Error> + Send + 'static,
     ) -> Result<(Self, T), Error> {
-        let permit = acquire_thread(&self.app.load_limits.threads).await?;
+        let permit = self.acquire_thread().await?;
         let prepared = spawn_blocking(move || {
             let _permit = permit;
             work(&self).map(|result| (self, result))
@@ -40,7 +39,7 @@ impl ApiRequest {
     }
 
     async fn run_boxed(self, work: Box<Work>) -> Result<Response, Error> {
-        let permit = acquire_thread(&self.app.load_limits.threads).await?;
+        let permit = self.acquire_thread().await?;
         let response = spawn_blocking(move || {
             // Held until the work ends, even if the client disconnects.
             let _permit = permit;
@@ -68,15 +67,23 @@ impl ApiRequest {
             ))
         })
     }
+
+    async fn acquire_thread(&self) -> Result<[OwnedSemaphorePermit; 2], Error> {
+        let permits = self.app.load_limits.threads.acquire(&self.team()).await;
+        permits.ok_or_else(|| {
+            Error::unavailable("too many searches, sorted lists, reports and exports at the same time; try again")
+        })
+    }
 }
 
-async fn acquire_thread(threads: &Arc<Semaphore>) -> Result<OwnedSemaphorePermit, Error> {
-    match timeout(WAIT_TIMEOUT, threads.clone().acquire_owned()).await {
-        Ok(Ok(permit)) => Ok(permit),
-        _ => Err(Error::unavailable(
-            "too many searches, sorted lists, reports and exports at the same time; try again",
-        )),
-    }
+/// Ends a request that only reads at its deadline. A streamed body can take longer.
+pub(super) async fn within_deadline<T>(response: impl Future<Output = T>) -> Result<T, Error> {
+    timeout(READ_TIMEOUT, response).await.map_err(|_| {
+        let seconds = READ_TIMEOUT.as_secs();
+        Error::unavailable(format!(
+            "the request needs more than {seconds} seconds; select less, or try again"
+        ))
+    })
 }
 
 #[cfg(test)]
@@ -86,13 +93,10 @@ mod tests {
     use http::{StatusCode, header::RETRY_AFTER};
 
     #[tokio::test(start_paused = true)]
-    async fn work_without_free_thread_returns_503() {
-        let threads = Arc::new(Semaphore::new(1));
-        let taken = acquire_thread(&threads).await.unwrap();
-        let error = acquire_thread(&threads).await.unwrap_err();
+    async fn endless_read_names_the_deadline() {
+        let error = within_deadline(std::future::pending::<()>()).await.unwrap_err();
         assert_eq!(error.status(), StatusCode::SERVICE_UNAVAILABLE);
+        assert!(error.message().contains("more than 30 seconds"));
         assert!(error.into_response().headers().contains_key(RETRY_AFTER));
-        let (waited, ()) = tokio::join!(acquire_thread(&threads), async { drop(taken) });
-        assert!(waited.is_ok(), "a released permit goes to the next request");
     }
 }

@@ -2,6 +2,7 @@
 
 use super::{
     Error,
+    limits::within_deadline,
     middleware::{request_id, truncated},
     path,
     scope::missing_role,
@@ -110,7 +111,9 @@ async fn authorize(role: RequiredRole, mut request: Request, next: Next) -> Resp
     request.extensions_mut().insert(role);
     if request.method().is_safe() {
         return match is_allowed {
-            Ok(()) => next.run(request).await,
+            Ok(()) => within_deadline(next.run(request))
+                .await
+                .unwrap_or_else(Error::into_response),
             Err(error) => error.into_response(),
         };
     }

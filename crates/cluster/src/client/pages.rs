@@ -10,7 +10,7 @@ use std::sync::{
 };
 use tower::{BoxError, service_fn};
 
-const MAX_PAGE_BYTES: usize = 8 << 20;
+pub(crate) const MAX_PAGE_BYTES: usize = 8 << 20;
 
 /// Returns a client that asks for fewer objects while the pages are too large.
 pub fn with_small_pages(client: Client) -> Client {

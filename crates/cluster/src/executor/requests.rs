@@ -1,11 +1,12 @@
 //! The requests of fixes to the API server, and the meaning of its errors.
 
 use super::ExecutorError;
-use crate::client::root_cause;
+use crate::{blocking, bounded::MAX_LIST_VALUES, client::root_cause, object_limits::MAX_VALUES};
 use http::{Method, header::CONTENT_TYPE};
 use kube::{Client, Resource as _, api::DynamicObject};
 use opsdeck_masking::{Credentials, api_error};
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef, Operation, Query, Refusal, Request, Selector};
+use opsdeck_resources::limits::{Exceeded, check_json};
 use serde_json::{Value, json};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -26,6 +27,8 @@ pub(super) enum Rejection {
     Throttled(String),
     /// Validation or admission has refused the request.
     Invalid(String),
+    /// The response to a read has too many values or levels.
+    TooLarge(Exceeded),
     Unavailable(String),
 }
 
@@ -72,6 +75,7 @@ impl Rejection {
             Self::Invalid(message) => {
                 Refusal::new(with(format!("The API server refuses to {request}"), &message)).into()
             }
+            Self::TooLarge(limit) => Refusal::new(format!("The response is too large to {request}: {limit}")).into(),
             Self::Conflict(message) | Self::Throttled(message) | Self::Unavailable(message) => {
                 ExecutorError::Unavailable(with(format!("Cannot {request} at present"), &message))
             }
@@ -108,7 +112,12 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
             (object, url, format!("list the objects of kind {kind}"))
         }
     };
-    let mut response = match call(client, Method::GET, &url, None).await {
+    let max_values = if matches!(query, Query::Get(_)) {
+        MAX_VALUES
+    } else {
+        MAX_LIST_VALUES
+    };
+    let mut response = match get(client, &url, max_values).await {
         Ok(response) => response,
         Err(Rejection::Conflict(_)) => return Ok(Vec::new()),
         Err(rejection) => return Err(rejection.describe(&request)),
@@ -131,7 +140,7 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
 async fn read_custom(client: &Client, object: &ObjectRef) -> Result<Vec<Value>, Rejection> {
     let collection = collection_url(client, object).await?;
     let url = format!("{collection}?fieldSelector=metadata.name%3D{}", object.name);
-    let list = call(client, Method::GET, &url, None).await?;
+    let list = get(client, &url, MAX_VALUES).await?;
     Ok(list["items"].as_array().cloned().unwrap_or_default())
 }
 
@@ -151,7 +160,7 @@ async fn list_custom(
         return Ok(Vec::new());
     };
     let collection = DynamicObject::url_path(resource, Some(namespace).filter(|name| !name.is_empty()));
-    let list = call(client, Method::GET, &format!("{collection}?{query}"), None).await?;
+    let list = get(client, &format!("{collection}?{query}"), MAX_LIST_VALUES).await?;
     Ok(list["items"].as_array().cloned().unwrap_or_default())
 }
 
@@ -210,6 +219,19 @@ pub(super) async fn send(
 }
 
 pub(super) async fn call(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<Value, Rejection> {
+    parse(&call_for_text(client, method, url, body).await?)
+}
+
+/// Only reads have a limit, because an error after a write would hide that it has succeeded.
+async fn get(client: &Client, url: &str, max_values: usize) -> Result<Value, Rejection> {
+    let text = call_for_text(client, Method::GET, url, None).await?;
+    blocking::run(|| {
+        check_json(text.as_bytes(), max_values).map_err(Rejection::TooLarge)?;
+        parse(&text)
+    })
+}
+
+async fn call_for_text(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<String, Rejection> {
     let content_type = match method {
         Method::PATCH => "application/merge-patch+json",
         _ => "application/json",
@@ -221,6 +243,9 @@ pub(super) async fn call(client: &Client, method: Method, url: &str, body: Optio
     let request = request.body(body.map(|body| body.to_string().into_bytes()).unwrap_or_default());
     let request = request.map_err(|error| Rejection::Invalid(error.to_string()))?;
     // `Client::request` would log a response that it cannot parse, which can be a Secret.
-    let text = client.request_text(request).await?;
-    serde_json::from_str(&text).map_err(|error| Rejection::Unavailable(format!("invalid response: {error}")))
+    Ok(client.request_text(request).await?)
+}
+
+fn parse(text: &str) -> Result<Value, Rejection> {
+    serde_json::from_str(text).map_err(|error| Rejection::Unavailable(format!("invalid response: {error}")))
 }

@@ -5,7 +5,7 @@ use super::{
     runs::{Interruption, Run, served_runs},
     unread_log, unread_pod, whole_lines,
 };
-use crate::logs::read_pod;
+use crate::{blocking, logs::read_pod};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{ContainerRef, is_output, split_time};
 use opsdeck_masking::{Credentials, Unmasked};
@@ -81,7 +81,7 @@ impl LogReader {
             )
         };
         let (pod, newest) = timeout_at(deadline, reads).await.map_err(|_| no_response())?;
-        let (newest, pod) = (newest?, pod.ok_or_else(unread_pod)?);
+        let (newest, pod) = (newest?, pod.map_err(|error| unread_pod(&error))?);
         let runs = served_runs(&pod, &of.container, previous);
         let mut log = TimedLog {
             is_empty: newest.text.is_empty()
@@ -89,7 +89,7 @@ impl LogReader {
                 && runs
                     .first()
                     .is_some_and(|run| is_late(run, run.finished.unwrap_or(now))),
-            credentials: Credentials::of([&pod]),
+            credentials: blocking::run(|| Credentials::of([&pod])),
             ..TimedLog::default()
         };
         let mut oldest = runs.last();

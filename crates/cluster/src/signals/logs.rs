@@ -265,7 +265,7 @@ async fn fetch(client: &Client, query: &Query<'_>) -> Option<Outcome> {
     {
         is_rotated = time_of(&String::from_utf8_lossy(&head)).is_none_or(|first| first >= query.since);
     }
-    let pod = read_pod(client, namespace, pod).await?;
+    let pod = read_pod(client, namespace, pod).await.ok()?;
     Some(Outcome::Read(log, is_rotated, Credentials::of([&pod])))
 }
 

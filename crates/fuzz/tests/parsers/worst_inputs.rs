@@ -1,6 +1,7 @@
 //! Gives the parsers their most expensive inputs, in a process with little memory and CPU time.
 
 use opsdeck_cluster::{
+    bounded::{self, ReadError},
     manifests::release::{DecodeError, Keep, MAX_SIZE, decode},
     object_limits,
 };
@@ -140,6 +141,23 @@ fn worst_objects_fit_the_caps() {
         let annotation = small_maps(105_000);
         opsdeck_masking::json_text(&annotation);
         Credentials::of([&json!({"metadata": {"annotations": {"a": annotation}}})]);
+    });
+}
+
+#[test]
+#[ignore = "slow: parses the largest objects"]
+fn worst_requested_objects_fit_the_caps() {
+    capped(|| {
+        let [fitting, huge] = [object_limits::MAX_VALUES - 100, 10 * object_limits::MAX_VALUES].map(small_maps);
+        assert!(bounded::object(fitting.as_bytes()).is_ok());
+        assert!(matches!(bounded::object(huge.as_bytes()), Err(ReadError::TooLarge(_))));
+        let list = format!(
+            r#"{{"metadata":{{}},"items":[{huge},{}]}}"#,
+            [fitting.as_str(); 10].join(",")
+        );
+        let mut room = object_limits::MAX_VALUES;
+        let page = bounded::page(list.as_bytes(), &mut room).unwrap();
+        assert!(page.objects.len() == 1 && page.exceeded.is_some());
     });
 }
 

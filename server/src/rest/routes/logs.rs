@@ -20,6 +20,7 @@ const FILTERED_LINES: usize = 2000;
 
 const NO_READER: &str = "Opsdeck reads no live cluster";
 const NO_ROLE: &str = "live logs need the operator role in this namespace";
+const BUSY: &str = "too many logs are being read at the same time; try again";
 const RESOLVED: &str = "the incident is resolved";
 const ONLY_END: &str = "Earlier lines are missing, because only the end of this log was read.";
 const CUT: &str = "The newest lines are missing, because the lines of this log are very long.";
@@ -103,6 +104,8 @@ async fn read_current(request: &ApiRequest, issue: &Issue, log: &PodLog, lines: 
         Some(_) if !is_open(issue) => Err(LogError::Missing(RESOLVED.into())),
         Some(_) if !request.may_read_logs(namespace) => Err(LogError::Missing(NO_ROLE.into())),
         Some(reader) => {
+            let turn = request.app.load_limits.logs.acquire(&request.team(), namespace).await;
+            let _turn = turn.ok_or_else(|| LogError::Unavailable(BUSY.into()))?;
             let read = |lines| reader.read(namespace, &log.pod, container, log.previous, lines);
             match read(lines).await? {
                 // The size limit cuts the newest lines, which matter more than a long search.

@@ -124,12 +124,8 @@ impl ApiRequest {
     /// Limits the reads of whole objects, which share the memory for the reads of logs.
     pub(super) async fn take_turn_to_read(&self) -> Result<impl Send + use<>, Error> {
         // The limits keep an entry for each namespace, and here the caller could invent names.
-        let permits = self
-            .app
-            .load_limits
-            .logs
-            .acquire(&self.caller.id, &self.caller.id)
-            .await;
+        let team = self.team();
+        let permits = self.app.load_limits.logs.acquire(&team, team.name()).await;
         permits.ok_or_else(|| Error::too_many(BUSY))
     }
 }

@@ -64,7 +64,13 @@ pub(super) async fn read(
         read.gaps.insert(TOO_MANY.into());
     }
     if let (Some(kind), [only]) = (found_kind, read.objects.as_slice()) {
-        read.only = reader.read(kind, only).await?;
+        match reader.read(kind, only).await {
+            Err(ReadError::TooLarge(limit)) => {
+                read.gaps
+                    .insert(format!("The object is too large to read in full: {limit}."));
+            }
+            object => read.only = object?,
+        }
     }
     Ok(read)
 }

@@ -85,7 +85,7 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
     } else {
         &request.app.load_limits.logs
     };
-    let permits = limits.acquire(&request.caller.id, &target.resource.namespace).await;
+    let permits = limits.acquire(&request.team(), &target.resource.namespace).await;
     let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
     access::audit(&request, &target).await?;
     let sources = Vec::from_iter(choice.sources.iter().map(|(position, container)| {

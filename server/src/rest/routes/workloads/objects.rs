@@ -7,6 +7,7 @@ use opsdeck_api::{
     Role, Single,
     workload::objects::{WorkloadEvents, WorkloadManifest, WorkloadRevisions},
 };
+use opsdeck_cluster::bounded::ReadError;
 use opsdeck_controllers::tracker;
 use opsdeck_domain::views::workloads::{
     events::{EventFilter, events},
@@ -99,13 +100,23 @@ pub(crate) async fn get_workload_manifest(Path(name): Path<String>, request: Api
     let (request, (target, mut selected)) = request.prepare_blocking(select).await?;
     let detail = detail(&request, &selected.resource.namespace);
     let path = selected.known.as_ref().and_then(|it| it.list_path(detail));
+    let (mut turn, mut exceeded) = (None, None);
     if let (Some(reader), Some(path)) = (&request.app.logs, path) {
-        selected.current = reader.read_object(path, &selected.resource.name).await;
+        turn = Some(request.take_turn_to_read().await?);
+        match reader.read_object(path, &selected.resource.name).await {
+            Err(ReadError::TooLarge(limit)) => exceeded = Some(limit),
+            // The copy of the diagnosis stands in for an object that cannot be read.
+            object => selected.current = object.ok().flatten(),
+        }
     } else if path.is_some() {
         selected.current = whole_object(&target.observed.cluster, &selected.resource);
     }
     let respond = move |request: &ApiRequest| {
-        let manifest = manifest(&target.observed, &target.resource, &request.scope(), selected, detail);
+        let _turn = turn;
+        let mut manifest = manifest(&target.observed, &target.resource, &request.scope(), selected, detail);
+        if let (Some(limit), Some(_)) = (exceeded, &manifest.yaml) {
+            manifest.notice = Some(format!("The object is too large to read in full: {limit}."));
+        }
         json(&Single::<_, ()>::report("WorkloadManifest", manifest))
     };
     request.run_blocking(respond).await

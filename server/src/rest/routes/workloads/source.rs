@@ -51,7 +51,7 @@ pub(crate) async fn get_workload_source(Path(name): Path<String>, request: ApiRe
     let release = &source.releases[source.position(&request, "revision")?.unwrap_or_default()];
     let line = request.params.positive_integer("line");
     let limits = &request.app.load_limits.source_code;
-    let permits = limits.acquire(&request.caller.id, &source.namespace).await;
+    let permits = limits.acquire(&request.team(), &source.namespace).await;
     let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
     let read = async { source.code.open(source.grant).await?.file(release, frame, line).await };
     let file = in_time(read).await.map_err(refused)?;
@@ -87,7 +87,7 @@ pub(crate) async fn list_workload_commits(Path(name): Path<String>, request: Api
     let (earlier, later) = (source.releases.get(from), &source.releases[to]);
     let (frame, page) = (frame(&request)?, request.params.positive_integer("page").unwrap_or(1));
     let limits = &request.app.load_limits.source_code;
-    let permits = limits.acquire(&request.caller.id, &source.namespace).await;
+    let permits = limits.acquire(&request.team(), &source.namespace).await;
     let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
     let read = async {
         let code = source.code.open(source.grant).await?;
