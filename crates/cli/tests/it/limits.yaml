@@ -7,6 +7,8 @@ pages:
       | Items on a page of a list | {server/src/rest/params.rs::MAX_PAGE_SIZE} |
       | Headers of a request | {server/src/http/listen.rs::MAX_HEADER_BYTES} |
       | Body of a request | {server/src/http/payload.rs::MAX_BODY_BYTES}, within {server/src/http/payload.rs::BODY_TIMEOUT} |
+      | Time for a request that only reads | {server/src/http/load_limits.rs::READ_TIMEOUT}, then 503. Event streams and downloads can continue. |
+      | Searches, reports and masking of one team | Half of the cores. Further requests wait for {server/src/http/load_limits.rs::WAIT_TIMEOUT}, and then get 503. Callers with the same namespaces are a team. |
       | Event streams | {server/src/http/event_relay.rs::MAX_STREAMS}, and {server/src/http/event_relay.rs::MAX_STREAMS_PER_KEY} for one caller |
       | Exports in progress for one caller | {server/src/http/load_limits.rs::MAX_EXPORTS_PER_KEY} |
       | Incidents in a bulk action | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
@@ -25,6 +27,7 @@ pages:
       | Continuation lines of a stack trace | {crates/domain/src/views/workloads/logs/excerpt.rs::MAX_FURTHER_LINES}. **Download** has more. |
       | Search timeout | {server/src/rest/routes/workloads/logs/live.rs::SEARCH_TIMEOUT}. Choose a later start, or fewer pods. |
       | Concurrent reads in one namespace | {server/src/http/load_limits.rs::MAX_LOG_READS_PER_NAMESPACE}. Others wait for {server/src/http/load_limits.rs::LOG_WAIT_TIMEOUT}, and then get 429. |
+      | Concurrent reads of one team | {server/src/http/load_limits.rs::MAX_LOG_READS_PER_TEAM}, including those of whole objects |
       | Failing containers whose logs one diagnosis reads | {crates/cluster/src/logs.rs::MAX_KEPT_LOGS}. Select a namespace with `-n`. |
       | Timeout for reading a failing container's log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
@@ -100,11 +103,14 @@ pages:
       | Proposals of an agent | {crates/domain/src/fixes/proposal.rs::MAX_AGENT_PROPOSALS} for an incident, or for a workload in {crates/domain/src/fixes/proposal.rs::STANDALONE_PERIOD} |
       | Lines of a log in one answer | {crates/mcp/src/tools/search_logs.rs::MAX_LINES} |
       | Objects in a list | {crates/cluster/src/object_reader.rs::MAX_NAMES} |
+      | Object that is read on request | {crates/cluster/src/client/pages.rs::MAX_PAGE_BYTES}, {crates/cluster/src/object_limits.rs::MAX_VALUES} keys and values, and {crates/resources/src/limits.rs::MAX_DEPTH} levels. Use kubectl for a larger one. |
       | One object | {crates/domain/src/views/workloads/objects.rs::MAX_MANIFEST_BYTES} |
       | Credentials in one object | {crates/masking/src/objects.rs::MAX_CREDENTIAL_BYTES}. Beyond that, all texts but names and images are masked. |
       | Seconds that `wait_for_fix` waits | {crates/mcp/src/tools/wait_for_fix.rs::MAX_SECONDS} |
       | Lines of source code in one answer | {crates/gitops/src/code.rs::MAX_LINES} |
       | Commits between two revisions | {crates/gitops/src/forge/history.rs::LOG_LENGTH}, each with {crates/gitops/src/code/commits.rs::MAX_LINES_PER_COMMIT} lines of diff |
+      | Old and new files for a page of commits | {crates/gitops/src/code/commits.rs::MAX_PAGE_BYTES}, and {crates/gitops/src/code/commits.rs::DIFFS_TIMEOUT} for their diffs. Select a file with `path`. |
+      | Time for the Git server in one read of code | {crates/controllers/src/source_code.rs::READ_TIMEOUT} |
       | `paths` of a granted repository | {crates/gitops/src/code/grant.rs::MAX_PATHS} |
     storage: |
       | What | Limit |

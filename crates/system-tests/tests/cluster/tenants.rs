@@ -4,6 +4,7 @@
 mod claims;
 mod lab;
 mod large;
+mod reads;
 mod relocation;
 
 use self::lab::{AGENT, Lab, NODE, OPERATOR};
