@@ -163,7 +163,9 @@ terms:
   versions: [version, format, schema, migration, incompatible, revision]
   storedData: [data, database, schema, files, directory, stored, storage, index]
   # A lack of room, which is a queue only if other runs have that room.
-  noRoom: [insufficient, too many pods, gang, pod group, podgroup, sibling pods]
+  noRoom: [insufficient, too many pods]
+  # A scheduler that speaks of these admits whole groups, one after the other.
+  podGroups: [gang, pod group, podgroup, sibling pods]
   # An image lacks one of its parts, which every language words differently.
   partsOfImage:
     - [x509, pkix, certificate, certificates, ssl, openssl]

@@ -79,6 +79,7 @@ pub(crate) struct TermLists {
     pub versions: Terms,
     pub stored_data: Terms,
     pub no_room: Terms,
+    pub pod_groups: Terms,
     pub parts_of_image: Vec<Terms>,
     pub code_errors: Terms,
     pub tls_errors: Terms,

@@ -8,9 +8,7 @@ use crate::{
         Index, PodContext,
         event::event_message,
         metadata::controller,
-        pod::{
-            DEFAULT_SCHEDULER, condition, is_working, node_name, not_ready_since, runs_to_completion, scheduler_name,
-        },
+        pod::{condition, is_working, node_name, not_ready_since, runs_to_completion, scheduler_name},
     },
     logs::vocabulary::TERMS,
     model::{Cause, Symptom, settings::words, text::has_any, time::after},
@@ -82,15 +80,17 @@ fn is_held_back(pod: &PodContext<'_, '_>) -> bool {
     if tells_of_queue(message) {
         return true;
     }
-    TERMS.no_room.occur_in(&own_words(message)) && !TERMS.dead_end.occur_in(&words(message)) && follows_other_runs(pod)
+    !TERMS.dead_end.occur_in(&words(message)) && follows_other_runs(pod, &own_words(message))
 }
 
-/// Returns whether a pod gets room when runs of its own Job or batch scheduler end.
-fn follows_other_runs(pod: &PodContext<'_, '_>) -> bool {
+/// Returns whether a pod gets room when runs of its own Job or earlier groups end. `reason` has the
+/// words of the scheduler.
+fn follows_other_runs(pod: &PodContext<'_, '_>, reason: &[String]) -> bool {
+    let waits_as_group = TERMS.pod_groups.occur_in(reason);
     // The pods of a group wait for each other, so only those of a Job take turns.
     if pod.workload.is_batch() && pod.workload.pods.iter().any(|other| is_working(other)) {
-        return true;
+        return waits_as_group || TERMS.no_room.occur_in(reason);
     }
-    let scheduler = scheduler_name(pod.pod);
-    scheduler != DEFAULT_SCHEDULER && pod.index.has_working_pod_of(scheduler) && !usable_nodes(pod).is_empty()
+    // The name of a scheduler shows no queue, because providers rename the ordinary one.
+    waits_as_group && pod.index.has_working_pod_of(scheduler_name(pod.pod)) && !usable_nodes(pod).is_empty()
 }

@@ -117,6 +117,21 @@ fn run_in_queue_of_scheduler_is_healthy() {
 }
 
 #[test]
+fn name_of_scheduler_shows_no_queue() {
+    for name in ["default-scheduler", "gke.io/optimize-utilization-scheduler", "batch"] {
+        let scheduler = format!("schedulerName: {name}");
+        let message = "reason: Unschedulable, message: '0/3 nodes are available: 3 Insufficient cpu.'";
+        let other = format!(
+            "\n---\n{{kind: Pod, metadata: {{name: export, namespace: bank}}, status: {{phase: Running}},
+            spec: {{restartPolicy: Never, {scheduler}, nodeName: one, containers: [{{name: app}}]}}}}"
+        );
+        let yaml = run("2026-01-01", &scheduler, message) + &nodes() + &other;
+        let finding = assert_cause(&yaml, "wind-42", Cause::InsufficientCPU);
+        assert!(finding.is_relevant(), "{name}");
+    }
+}
+
+#[test]
 fn record_of_queue_is_healthy() {
     let record = |message| object("example.com/Admission", "train", "", &not_ready("NoQuota", message));
     let waiting = record("insufficient unused quota for cpu in flavor spot, 4 more needed");
