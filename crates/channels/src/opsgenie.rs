@@ -70,7 +70,10 @@ impl Opsgenie {
             Action::Acknowledge => "acknowledge",
             Action::Resolve => "close",
         };
-        let note = format!("{}\n{}", content.title, content.text);
+        self.with_note(page, operation, &format!("{}\n{}", content.title, content.text))
+    }
+
+    fn with_note(&self, page: &Page<'_>, operation: &str, note: &str) -> Request<Bytes> {
         let body = json!({"source": SOURCE, "note": note.trim_end()});
         self.endpoint.request(Method::POST, &path(page, operation), &body)
     }
@@ -98,7 +101,7 @@ impl Opsgenie {
         let mut alert = json!({
             "alias": page.key,
             "message": cut(&content.title, MAX_MESSAGE_CHARS, char::len_utf16),
-            "description": format!("{}\n\n{}", content.title, content.plain_text()),
+            "description": description(content),
             "priority": priority(page.severity()),
             "source": SOURCE,
             "details": details,
@@ -134,12 +137,26 @@ impl Pager for Opsgenie {
             return outcome;
         }
         let rewritten = self.rewrite(client, page, now).await;
-        match rewritten.verdict {
-            // Jira Service Management does not document these requests.
-            Verdict::Refused | Verdict::NotFound => outcome.with_hint("The receiver has refused to change the title"),
-            _ => rewritten,
+        if !is_refused(&rewritten) {
+            return rewritten;
         }
+        // The integration API of Jira Service Management documents notes, but no change of a text.
+        let note = description(&Content::escaped(page.message, break_markup));
+        let request = self.with_note(page, "notes", &note);
+        let noted = self.endpoint.call(client, request, judge).await;
+        if is_refused(&noted) {
+            return outcome.with_hint("The receiver has refused to change the title");
+        }
+        noted
     }
+}
+
+fn is_refused(outcome: &Outcome) -> bool {
+    matches!(outcome.verdict, Verdict::Refused | Verdict::NotFound)
+}
+
+fn description(content: &Content) -> String {
+    format!("{}\n\n{}", content.title, content.plain_text())
 }
 
 fn path(page: &Page<'_>, operation: &str) -> String {

@@ -74,11 +74,26 @@ async fn merge_rewrites_the_open_opsgenie_alert() {
     let alert = fixture.receiver.alerts().remove(0);
     assert!(alert.message.contains(&merged.title), "{alert:?}");
     assert!(alert.description.contains("The broker is down"), "{alert:?}");
+    assert!(alert.notes.is_empty(), "{alert:?}");
 
     // The outage lasts, so an alert that somebody has closed opens again.
     fixture.deliver(&incident(EventKind::Resolved), None).await;
     fixture.deliver(&merged, None).await;
     assert_eq!(states(&fixture), [AlertState::Resolved, AlertState::Open]);
+}
+
+#[tokio::test]
+async fn jira_gets_found_cause_as_note() {
+    let receiver = Receiver::start(Vendor::Opsgenie).without_rate_limit();
+    let url = format!("{}/jsm/ops/integration", receiver.url());
+    let fixture = Fixture::with(receiver, &[("base_url", &url)]);
+    fixture.deliver(&incident(EventKind::Opened), None).await;
+    let merged = incident_with(EventKind::CauseFound, |facts| facts.cause = "The broker is down".into());
+    fixture.deliver(&merged, None).await;
+    assert_eq!(states(&fixture), [AlertState::Open]);
+    let alert = fixture.receiver.alerts().remove(0);
+    assert_eq!(alert.notes.len(), 1, "{alert:?}");
+    assert!(alert.notes[0].contains("The broker is down"), "{alert:?}");
 }
 
 #[tokio::test]

@@ -15,6 +15,8 @@ pub struct Alert {
     /// The message and the description in Opsgenie. Empty in PagerDuty.
     pub message: String,
     pub description: String,
+    /// The notes that were added to an alert of Opsgenie by requests of their own.
+    pub notes: Vec<String>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -84,9 +86,12 @@ pub(super) fn opsgenie(server: &mut Server, request: &Received) -> Handled {
     let key = request.header("authorization").strip_prefix("GenieKey ");
     check(key == Some(SECRET), 401, "Could not authenticate")?;
     check(is_alert(body), 422, "Request body is not processable")?;
-    // Jira Service Management has the same paths below a prefix.
-    let path = request.path.trim_start_matches("/jsm/ops/integration");
-    let path: Vec<_> = path.split('/').skip(1).collect();
+    // Below its prefix, Jira Service Management documents only how to create, acknowledge and close
+    // an alert, and how to add a note. Its response to other requests is a guess.
+    let in_jira = request.path.strip_prefix("/jsm/ops/integration");
+    let is_documented = in_jira.is_none() || request.method.as_str() == "POST";
+    check(is_documented, 404, "No handler found")?;
+    let path: Vec<_> = in_jira.unwrap_or(&request.path).split('/').skip(1).collect();
     match (request.method.as_str(), path.as_slice()) {
         ("POST", ["v2", "alerts"]) => {
             check(!body["message"].is_null(), 422, "Message can not be empty.")?;
@@ -98,6 +103,12 @@ pub(super) fn opsgenie(server: &mut Server, request: &Received) -> Handled {
         }
         ("POST", ["v2", "alerts", alias, "close?identifierType=alias"]) => {
             set_state(&mut server.alerts, alias, AlertState::Resolved);
+        }
+        ("POST", ["v2", "alerts", alias, "notes?identifierType=alias"]) => {
+            check(!text(&body["note"]).is_empty(), 422, "Note can not be empty.")?;
+            if let Some(alert) = find_open(&mut server.alerts, alias) {
+                alert.notes.push(text(&body["note"]).into());
+            }
         }
         ("PUT", ["v2", "alerts", alias, "priority?identifierType=alias"]) => {
             if let Some(alert) = find_open(&mut server.alerts, alias) {
@@ -149,6 +160,7 @@ fn open(alerts: &mut Vec<Alert>, key: &str, priority: &str, texts: &Value) {
             priority: priority.into(),
             message: text(&texts["message"]).into(),
             description: text(&texts["description"]).into(),
+            notes: Vec::new(),
         });
     }
 }

@@ -17,7 +17,7 @@ pagerduty:
   group_pages: &grouping With `"false"` in `config`, a page waits for [a summary](../how-to/notifications.md#one-outage-pages-once) only in a storm.
 opsgenie:
   api_key: The key of an API integration. The severities become P1 to P4. Acknowledging in Opsgenie does not change the incident.
-  base_url: For the EU, `https://api.eu.opsgenie.com`. For Jira Service Management, `https://api.atlassian.com/jsm/ops/integration`.
+  base_url: For the EU, `https://api.eu.opsgenie.com`. For Jira Service Management, `https://api.atlassian.com/jsm/ops/integration`. If the receiver refuses to change the title of an alert, a cause that is found later becomes a note.
   api_url: An alias of `base_url`.
   tags: Tags, separated by commas.
   responders: 'JSON, such as `[{"type": "team", "name": "sre"}]`.'
