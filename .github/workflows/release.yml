@@ -21,6 +21,7 @@ jobs:
   draft:
     needs: test
     runs-on: ubuntu-24.04
+    timeout-minutes: 10
     permissions:
       contents: write
     steps:
@@ -43,10 +44,13 @@ jobs:
   binary:
     needs: draft
     strategy:
+      # The other builds continue, so that "Re-run failed jobs" repeats only the failed one.
+      fail-fast: false
       matrix:
         runner: [ubuntu-24.04, ubuntu-24.04-arm, macos-26, macos-26-intel]
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 60
+    # A build without a cache takes over an hour of CPU, and Intel Macs can be three times slower.
+    timeout-minutes: 240
     permissions:
       contents: write
     steps:
@@ -74,17 +78,18 @@ jobs:
         run: |
           make dist
           scripts/test-archive.sh target/dist/*.tar.gz
-      - run: gh release upload "$VERSION" target/dist/*.tar.gz
+      - run: gh release upload --clobber "$VERSION" target/dist/*.tar.gz
 
   image:
     needs: draft
     strategy:
+      fail-fast: false
       matrix:
         include:
           - { runner: ubuntu-24.04, arch: amd64 }
           - { runner: ubuntu-24.04-arm, arch: arm64 }
     runs-on: ${{ matrix.runner }}
-    timeout-minutes: 90
+    timeout-minutes: 240
     permissions:
       contents: read
       packages: write
@@ -145,5 +150,5 @@ jobs:
             sed --in-place "s|SHA256_OF_$file|$checksum|" opsdeck.yaml
           done <checksums.txt
           if grep SHA256_OF_ opsdeck.yaml; then exit 1; fi
-          gh release upload "$VERSION" checksums.txt checksums.txt.sigstore.json opsdeck.yaml
+          gh release upload --clobber "$VERSION" checksums.txt checksums.txt.sigstore.json opsdeck.yaml
           gh release edit "$VERSION" --draft=false
