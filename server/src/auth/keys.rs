@@ -1,5 +1,8 @@
 //! API keys: the YAML list of keys, and the set in memory, which holds digests only.
 
+mod restrictions;
+
+pub use self::restrictions::Restriction;
 use super::{cipher::CookieSecret, key_changes::SHARED_BYTES, namespaces::NamespacesField};
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
@@ -37,9 +40,6 @@ const CROWDED_BYTES: usize = SHARED_BYTES / 5 * 4;
 const CROWDED: &str = "The list of API keys is nearly full, so the admins of namespaces can add only a few. Revoke \
                        unused keys.";
 
-/// `name` needs six edits to become `namespaces`.
-const MAX_MISSPELLING_EDITS: usize = 3;
-
 /// HMAC key of the browser sessions. Its length is the block size of SHA-256.
 pub type SessionSecret = [u8; 64];
 
@@ -73,9 +73,9 @@ pub struct Key {
 pub enum NoRole {
     #[error("has the unknown role {0:?}")]
     Unknown(String),
-    /// With its role, the key would cover the whole cluster.
-    #[error("has a field that resembles `namespaces`")]
-    MisspelledNamespaces,
+    /// With its role, the key would cover the whole cluster or never expire.
+    #[error("has a field that resembles `{}`", .0.field())]
+    Misspelled(Restriction),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -121,7 +121,7 @@ struct KeyEntry {
     created_by: Value,
     creator_id: Value,
     #[serde(skip)]
-    has_misspelled_namespaces: bool,
+    misspelled: Option<Restriction>,
 }
 
 #[derive(Debug)]
@@ -138,14 +138,14 @@ impl NoRole {
     pub fn name(&self) -> &str {
         match self {
             Self::Unknown(role) => role,
-            Self::MisspelledNamespaces => "none",
+            Self::Misspelled(_) => "none",
         }
     }
 
     pub fn advice(&self) -> String {
         match self {
             Self::Unknown(_) => format!("Valid roles: {}", Role::names()),
-            Self::MisspelledNamespaces => "Write it as `namespaces: [shop]`, or remove it".into(),
+            Self::Misspelled(meant) => format!("Write it as `{}: {}`, or remove it", meant.field(), meant.example()),
         }
     }
 }
@@ -303,7 +303,7 @@ impl KeySet {
         for (index, entry) in entries.unwrap_or_default().into_iter().enumerate() {
             let mut entry = entry.unwrap_or_default();
             let mut fields = unknown.get(index).into_iter().flatten();
-            entry.has_misspelled_namespaces = fields.any(|field| resembles_namespaces(field));
+            entry.misspelled = fields.find_map(|field| Restriction::resembling(field));
             let key = entry
                 .into_key(shared_secret)
                 .map_err(|error| InvalidKeyList(format!("entry {}: {error}", index + 1)))?;
@@ -435,9 +435,9 @@ impl KeyEntry {
         let expires_at = non_empty(self.expires_at)
             .map(|text| moment::parse(&text).ok_or("expiresAt must be an RFC 3339 time"))
             .transpose()?;
-        let role = match self.has_misspelled_namespaces {
-            true => Err(NoRole::MisspelledNamespaces),
-            false => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
+        let role = match self.misspelled {
+            Some(restriction) => Err(NoRole::Misspelled(restriction)),
+            None => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
         };
         if let Err(reason) = &role {
             tracing::warn!(
@@ -491,11 +491,6 @@ fn unknown_fields(yaml: &str) -> Result<Vec<Vec<String>>, InvalidKeyList> {
     Ok(names.map(|names| names.filter(is_unknown).collect()).collect())
 }
 
-fn resembles_namespaces(field: &str) -> bool {
-    let word = field.to_lowercase().replace(['_', '-', ' '], "");
-    word == "ns" || word.contains("namespace") || strsim::osa_distance(&word, "namespaces") <= MAX_MISSPELLING_EDITS
-}
-
 /// Unknown fields are not an error, because the ChatCLI operator accepts them. The text does not
 /// name them, because `{key:abc}` is a field without a value.
 fn describe_unknown_fields(unknown: &[Vec<String>]) -> Option<String> {
@@ -505,7 +500,7 @@ fn describe_unknown_fields(unknown: &[Vec<String>]) -> Option<String> {
         let (numbers, fields) = (numbers.join(", "), FIELDS.join(", "));
         format!(
             "The list of API keys has unknown fields, which are ignored: {numbers}. A key with a misspelled \
-             namespaces has no permissions. Valid fields: {fields}."
+             namespaces or expiresAt has no permissions. Valid fields: {fields}."
         )
     })
 }

@@ -160,6 +160,30 @@ fn misspelled_namespaces_grants_nothing() {
 }
 
 #[test]
+fn misspelled_expiry_grants_nothing() {
+    let role = |field: &str| {
+        let set = keys(&format!("- {{key: a, role: admin, {field}: '2030-01-01T00:00:00Z'}}"));
+        set.find("a", now()).unwrap().role.clone()
+    };
+    let misspelled = NoRole::Misspelled(Restriction::Expiry);
+    for field in [
+        "expires_at",
+        "ExpiresAt",
+        "expires",
+        "expiry",
+        "expirationDate",
+        "exipresAt",
+        "exp",
+    ] {
+        assert_eq!(role(field), Err(misspelled.clone()), "{field}");
+    }
+    for field in ["expiresAt", "createdAt", "issuedAt", "extra"] {
+        assert_eq!(role(field), Ok(Role::Admin), "{field}");
+    }
+    assert_eq!(misspelled.to_string(), "has a field that resembles `expiresAt`");
+}
+
+#[test]
 fn unknown_field_is_reported_without_text() {
     let set =
         keys("- {key: a, role: admin}\n- {key: b, role: admin, namespace: shop}\n-\n- {key:planted, role: admin}");

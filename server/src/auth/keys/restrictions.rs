@@ -1,0 +1,39 @@
+//! The optional fields that limit an API key. Ignoring a misspelled one would widen the key.
+
+/// `name` needs six edits to become `namespaces`.
+const MAX_MISSPELLING_EDITS: usize = 3;
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Restriction {
+    Namespaces,
+    Expiry,
+}
+
+impl Restriction {
+    /// Returns the restriction that the name of an unknown field probably stands for.
+    pub(super) fn resembling(field: &str) -> Option<Self> {
+        let word = field.to_lowercase().replace(['_', '-', ' '], "");
+        [Self::Namespaces, Self::Expiry].into_iter().find(|restriction| {
+            let (abbreviation, stem) = match restriction {
+                Self::Namespaces => ("ns", "namespace"),
+                Self::Expiry => ("exp", "expir"),
+            };
+            let edits = strsim::osa_distance(&word, &restriction.field().to_lowercase());
+            word == abbreviation || word.contains(stem) || edits <= MAX_MISSPELLING_EDITS
+        })
+    }
+
+    pub(super) fn field(self) -> &'static str {
+        match self {
+            Self::Namespaces => "namespaces",
+            Self::Expiry => "expiresAt",
+        }
+    }
+
+    pub(super) fn example(self) -> &'static str {
+        match self {
+            Self::Namespaces => "[shop]",
+            Self::Expiry => "2027-03-31T00:00:00Z",
+        }
+    }
+}
