@@ -14,7 +14,7 @@ use rustls::{
     sign::{CertifiedKey, SingleCertAndKey},
 };
 use std::{
-    env, fs, io,
+    env, io,
     net::SocketAddr,
     sync::{Arc, LazyLock},
     time::Duration,
@@ -101,7 +101,10 @@ fn authorities(target: &Target) -> Result<Vec<CertificateDer<'static>>, Error> {
         return certificates(pem, "ca.crt of the TLS Secret");
     }
     match env::var_os(CA_FILE_VARIABLE).filter(|file| !file.is_empty()) {
-        Some(file) => certificates(&fs::read(file).unwrap_or_default(), "The file $CHATCLI_GRPC_TLS_CA"),
+        Some(file) => certificates(
+            &opsdeck_settings::read_bytes(file).unwrap_or_default(),
+            "The file $CHATCLI_GRPC_TLS_CA",
+        ),
         None => Ok(SYSTEM_AUTHORITIES.clone()),
     }
 }

@@ -541,6 +541,7 @@ pub(crate) fn store_directory(args: &StoreArgs) -> Result<PathBuf, ConfigError> 
 
 fn read_session_secret(path: &Path) -> Result<Arc<[u8]>, ConfigError> {
     let error = |message: String| ConfigError(format!("--session-secret-file: {message}"));
+    // The secret can be random bytes, so its start is never taken for a byte order mark.
     let secret = fs::read(path).map_err(|cause| error(format!("cannot read {}: {cause}", path.display())))?;
     // Editors and `echo` add a newline, which must not make the secrets of two replicas differ.
     let secret = secret.strip_suffix(b"\n").unwrap_or(&secret);

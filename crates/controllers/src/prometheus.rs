@@ -137,7 +137,8 @@ impl Prometheus {
         let mut request = Request::get(format!("{}{path}", self.url.base));
         if let Some(file) = &self.token_file {
             // The kubelet replaces the token of a service account before it expires.
-            let token = match (tokio::fs::read_to_string(file).await, &self.url.user) {
+            let content = tokio::fs::read(file).await.and_then(opsdeck_settings::decode);
+            let token = match (content, &self.url.user) {
                 (Ok(password), Some(user)) => {
                     let password = utf8_percent_encode(password.trim(), NON_ALPHANUMERIC);
                     basic_authorization(&format!("{}:{password}", user.expose_secret())).map_err(|it| it.to_string())

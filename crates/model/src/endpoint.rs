@@ -192,7 +192,7 @@ impl Key {
     pub fn read(&self) -> Result<SecretString, Error> {
         let text = match self {
             Self::Value(key) => key.clone(),
-            Self::File(path) => std::fs::read_to_string(path)
+            Self::File(path) => opsdeck_settings::read_text(path)
                 .map_err(|error| Error::KeyFile {
                     path: path.clone(),
                     cause: error.to_string(),

@@ -25,7 +25,8 @@ pub fn extra_certificates() -> Result<Vec<CertificateDer<'static>>, ExtraCaError
 }
 
 fn read(file: &Path) -> Result<Vec<CertificateDer<'static>>, pem::Error> {
-    let certificates: Vec<_> = CertificateDer::pem_file_iter(file)?.collect::<Result<_, _>>()?;
+    let content = opsdeck_settings::read_bytes(file).map_err(pem::Error::Io)?;
+    let certificates: Vec<_> = CertificateDer::pem_slice_iter(&content).collect::<Result<_, _>>()?;
     if certificates.is_empty() {
         return Err(pem::Error::NoItemsFound);
     }

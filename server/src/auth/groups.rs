@@ -8,7 +8,7 @@ use opsdeck_api::{
     access::{Grant, Grants, GroupAccess},
 };
 use serde::Deserialize;
-use std::{cmp::Reverse, fs, path::PathBuf, sync::Arc};
+use std::{cmp::Reverse, path::PathBuf, sync::Arc};
 
 /// Maps groups to roles. A group can have several entries.
 #[derive(Debug, Default)]
@@ -148,7 +148,8 @@ impl GroupFile {
     }
 
     fn load(&self) -> Result<(), GroupFileError> {
-        let yaml = fs::read_to_string(&self.path).map_err(|error| GroupFileError::Read(self.path.clone(), error))?;
+        let yaml =
+            opsdeck_settings::read_text(&self.path).map_err(|error| GroupFileError::Read(self.path.clone(), error))?;
         let mapping = GroupMapping::parse(&yaml).map_err(|error| GroupFileError::Parse(self.path.clone(), error))?;
         self.mapping.store(Arc::new(mapping));
         Ok(())

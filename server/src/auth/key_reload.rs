@@ -10,7 +10,7 @@ use opsdeck_store::{
 };
 use std::{
     collections::HashMap,
-    fmt, fs, io,
+    fmt, io,
     path::PathBuf,
     sync::{Arc, Mutex},
     time::Duration,
@@ -94,7 +94,8 @@ impl KeyFile {
     }
 
     pub fn read(&self) -> Result<KeySet, KeyFileError> {
-        let yaml = fs::read_to_string(&self.path).map_err(|error| KeyFileError::Read(self.path.clone(), error))?;
+        let yaml =
+            opsdeck_settings::read_text(&self.path).map_err(|error| KeyFileError::Read(self.path.clone(), error))?;
         KeySet::parse(&yaml, self.session_secret.as_deref())
             .map_err(|error| KeyFileError::Parse(self.path.clone(), error))
     }
@@ -186,7 +187,7 @@ fn report_failure(error: impl fmt::Display, metrics: &KeyMetrics) {
 mod tests {
     use super::*;
     use jiff::Timestamp;
-    use std::os::unix::fs::symlink;
+    use std::{fs, os::unix::fs::symlink};
     use tokio::time::{sleep, timeout};
 
     fn contains(keys: &ArcSwap<KeySet>, key: &str) -> bool {

@@ -89,8 +89,8 @@ pub fn change_file<T>(
     create: bool,
     edit: impl FnOnce(&mut StoredKeys) -> Result<T, BoxError>,
 ) -> Result<T, BoxError> {
-    let file = lock_file(path, create)?;
-    let mut stored = list(io::read_to_string(&file)?);
+    let _locked = lock_file(path, create)?;
+    let mut stored = list(opsdeck_settings::read_text(path)?);
     let result = edit(&mut stored)?;
     files::replace(path, stored.yaml.as_bytes(), Access::Unchanged)?;
     Ok(result)

@@ -155,12 +155,8 @@ impl NoRole {
 impl InvalidKeyList {
     /// Reports the position only: the parser's message quotes the text, which may be a key.
     fn at(error: &serde_saphyr::Error) -> Self {
-        let position = error.location().map_or_else(String::new, |location| {
-            format!("line {}, column {}: ", location.line(), location.column())
-        });
-        Self(format!(
-            "{position}expected entries such as `- {{key: …, role: …, name: …}}`"
-        ))
+        let expected = "entries such as `- {key: …, role: …, name: …}`";
+        Self(opsdeck_settings::yaml_error(error, expected))
     }
 }
 

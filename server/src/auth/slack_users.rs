@@ -8,7 +8,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::access::principal::person_id;
 use serde::Deserialize;
-use std::{collections::BTreeMap, fs, path::Path};
+use std::{collections::BTreeMap, path::Path};
 
 const FILE: &str = "users.yaml";
 const EXAMPLE: &str = "an entry looks like `- {id: U0123, workspace: T0123, name: mira, role: operator}`";
@@ -55,7 +55,7 @@ impl SlackUsers {
     /// Reads the list in the directory of the Slack app. `issuer` is that of single sign-on.
     pub fn read(directory: &Path, issuer: Option<&str>) -> Result<Self, String> {
         let path = directory.join(FILE);
-        let yaml = fs::read_to_string(&path).map_err(|error| error.to_string());
+        let yaml = opsdeck_settings::read_text(&path).map_err(|error| error.to_string());
         (yaml.and_then(|yaml| Self::parse(&yaml, issuer)))
             .map_err(|error| format!("cannot read {}: {error}", path.display()))
     }

@@ -11,7 +11,7 @@ use axum::{
 };
 use http::{HeaderValue, StatusCode, header};
 use sha2::{Digest as _, Sha256};
-use std::{fs, io, path::PathBuf};
+use std::{io, path::PathBuf};
 use subtle::ConstantTimeEq as _;
 
 /// The file of `--metrics-key-file`.
@@ -34,7 +34,8 @@ impl MetricsKey {
     }
 
     fn read(&self) -> Result<Vec<u8>, MetricsKeyError> {
-        let content = fs::read(&self.0).map_err(|error| MetricsKeyError::Read(self.0.clone(), error))?;
+        let content =
+            opsdeck_settings::read_bytes(&self.0).map_err(|error| MetricsKeyError::Read(self.0.clone(), error))?;
         match content.trim_ascii() {
             key if !key.is_empty() && key.iter().all(u8::is_ascii_graphic) => Ok(key.to_vec()),
             _ => Err(MetricsKeyError::Invalid(self.0.clone())),

@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use opsdeck_outgoing::Client;
 use opsdeck_resources::StringMap;
 use serde_json::json;
-use std::{fs, io::ErrorKind, path::PathBuf, sync::Arc};
+use std::{io::ErrorKind, path::PathBuf, sync::Arc};
 use tokio::sync::watch;
 
 const POST_EPHEMERAL: &str = "/chat.postEphemeral";
@@ -93,7 +93,7 @@ impl SlackApp {
     fn read(&self, required: &[&str]) -> Result<StringMap, InvalidSettings> {
         let read = |key: &&str| {
             let path = self.directory.join(key);
-            let problem = match fs::read_to_string(&path) {
+            let problem = match opsdeck_settings::read_text(&path) {
                 Ok(text) if !text.trim().is_empty() => return Some(Ok(((*key).to_owned(), text))),
                 Ok(_) => "the file is empty".to_owned(),
                 Err(error) if error.kind() == ErrorKind::NotFound && !required.contains(key) => return None,

@@ -62,9 +62,9 @@ fn read(args: &ConvertArgs) -> Result<Map<String, Value>, BoxError> {
     } else {
         bytes = fs::read(&args.file)?;
     }
-    // A byte order mark selects UTF-16, which Windows PowerShell writes.
-    let (text, _, is_malformed) = encoding_rs::UTF_8.decode(&bytes);
-    if is_malformed || text.contains('\0') {
+    let text = opsdeck_settings::decode(bytes)?;
+    // UTF-16 without a byte order mark can be valid UTF-8.
+    if text.contains('\0') {
         return Err("unknown encoding. Save the file as UTF-8".into());
     }
     if text.trim().is_empty() {

@@ -18,11 +18,11 @@ use opsdeck_domain::notifications::{
 };
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, is_dns_label};
+use opsdeck_settings::{read_text, yaml_error};
 use secrecy::{ExposeSecret as _, SecretString};
 use std::{
     collections::BTreeMap,
     convert::Infallible,
-    fs,
     path::{Path, PathBuf},
     sync::Arc,
 };
@@ -176,10 +176,10 @@ fn open_slack_app(directory: PathBuf) -> Result<SlackApp, ConfigError> {
 
 /// The errors quote neither the path nor the file, because both can be the URL of a calendar.
 fn read_calendars(path: PathBuf) -> Result<Arc<Calendars>, ConfigError> {
-    const EXPECTED: &str = "expected YAML such as {calendars: [{url: URL, owner: payments}], slackIds: {Ana: U0123}}";
+    const EXPECTED: &str = "YAML such as {calendars: [{url: URL, owner: payments}], slackIds: {Ana: U0123}}";
     let invalid = |problem: &str| ConfigError(format!("--on-call: {problem}"));
-    let yaml = fs::read_to_string(path).map_err(|error| invalid(&format!("cannot read the file: {error}")))?;
-    let calendars: Calendars = serde_saphyr::from_str(&yaml).map_err(|_| invalid(EXPECTED))?;
+    let yaml = read_text(path).map_err(|error| invalid(&format!("cannot read the file: {error}")))?;
+    let calendars: Calendars = serde_saphyr::from_str(&yaml).map_err(|error| invalid(&yaml_error(&error, EXPECTED)))?;
     calendars.mistake().map(invalid).map_or(Ok(Arc::new(calendars)), Err)
 }
 
@@ -189,9 +189,10 @@ fn slack_webhook(url: &str) -> Result<Channel, &'static str> {
 }
 
 fn read_slack_channels(directory: &Path) -> Result<Vec<(SlackRule, Channel)>, String> {
-    let read = |file: &str| fs::read_to_string(directory.join(file)).map_err(|error| format!("{file}: {error}"));
+    const EXPECTED: &str = "entries such as `shop: {namespaces: [shop]}`";
+    let read = |file: &str| read_text(directory.join(file)).map_err(|error| format!("{file}: {error}"));
     let rules: BTreeMap<String, SlackRule> = serde_saphyr::from_str(&read("channels.yaml")?)
-        .map_err(|_| "channels.yaml: expected entries such as `shop: {namespaces: [shop]}`")?;
+        .map_err(|error| format!("channels.yaml: {}", yaml_error(&error, EXPECTED)))?;
     let channels = rules.into_iter().map(|(name, mut own)| {
         if name == FLAG_CHANNEL || !is_dns_label(&name) {
             return Err("channels.yaml: expected names such as shop-team, other than slack".to_owned());

@@ -17,7 +17,6 @@ use opsdeck_server::{
 };
 use secrecy::{ExposeSecret as _, SecretString};
 use std::{
-    fs,
     ops::RangeInclusive,
     path::{Path, PathBuf},
 };
@@ -159,9 +158,9 @@ fn parse_session_lifetime(text: &str) -> Result<SignedDuration, &'static str> {
 
 fn read_secret(path: &Path) -> Result<SecretString, ConfigError> {
     let error = |message: String| ConfigError(format!("--oidc-client-secret-file: {message}"));
-    let text = fs::read_to_string(path).map_err(|cause| error(format!("cannot read {}: {cause}", path.display())))?;
-    // Some editors start a file with a byte order mark.
-    let secret = non_blank(Some(text.trim_start_matches('\u{feff}'))).map(SecretString::from);
+    let text =
+        opsdeck_settings::read_text(path).map_err(|cause| error(format!("cannot read {}: {cause}", path.display())))?;
+    let secret = non_blank(Some(text.as_str())).map(SecretString::from);
     secret.ok_or_else(|| {
         error(format!(
             "{} is empty; omit the flag for a public client",

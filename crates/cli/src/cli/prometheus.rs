@@ -17,7 +17,6 @@ use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
 use std::{
     convert::Infallible,
-    fs,
     io::{self, Write as _},
     path::{Path, PathBuf},
 };
@@ -133,7 +132,7 @@ impl SignalArgs {
             if url.has_password() {
                 return Err(invalid("the URL has a password, too. Remove one of them".into()));
             }
-            bearer_authorization(fs::read_to_string(path)).map_err(invalid)?;
+            bearer_authorization(opsdeck_settings::read_text(path)).map_err(invalid)?;
         }
         Ok(Some(Prometheus {
             url,
@@ -172,7 +171,7 @@ impl PrometheusArgs {
 
 fn read_queries(path: &Path) -> Result<Vec<Source>, ConfigError> {
     let invalid = |reason: String| ConfigError(format!("--prometheus-queries-file {}: {reason}", path.display()));
-    let text = fs::read_to_string(path).map_err(|error| invalid(error.to_string()))?;
+    let text = opsdeck_settings::read_text(path).map_err(|error| invalid(error.to_string()))?;
     let queries: Vec<OwnQuery> = serde_saphyr::from_str(&text).map_err(|error| invalid(error.to_string()))?;
     let sources = queries.into_iter().map(Source::try_from);
     sources.collect::<Result<_, _>>().map_err(invalid)

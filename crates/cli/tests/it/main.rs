@@ -82,6 +82,7 @@ mod runbook_writes;
 mod saved_rules;
 mod search;
 mod sessions;
+mod settings_files;
 mod shared_incidents;
 mod shutdown;
 mod silences;

@@ -130,6 +130,7 @@ async fn key_rotates_and_is_never_shown() {
     assert!(matches!(ask("two\nlines").await, Err(Error::InvalidKey)));
     server.set_mode(Mode::Answer(format!("You sent {KEY}.")));
     assert_eq!(ask(&format!("{KEY}\n")).await.unwrap().analysis, "You sent ***.");
+    assert!(ask(&format!("\u{feff}{KEY}\r\n")).await.is_ok());
     assert!(!format!("{:?}", model(endpoint(&server))).contains(KEY));
 }
 

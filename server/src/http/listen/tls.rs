@@ -11,7 +11,7 @@ use rustls::{
     sign::CertifiedKey,
     version::TLS13,
 };
-use std::{fs, io, path::PathBuf, sync::Arc};
+use std::{io, path::PathBuf, sync::Arc};
 use x509_parser::prelude::{FromDer as _, X509Certificate};
 
 /// PEM files of the certificate chain and its private key.
@@ -101,7 +101,9 @@ impl ResolvesServerCert for Certificate {
 
 impl CertificateFiles {
     fn read(&self) -> Result<CertifiedKey, CertificateError> {
-        let read = |path: &PathBuf| fs::read(path).map_err(|error| CertificateError::Read(path.clone(), error));
+        let read = |path: &PathBuf| {
+            opsdeck_settings::read_bytes(path).map_err(|error| CertificateError::Read(path.clone(), error))
+        };
         let (cert, key) = (read(&self.cert)?, read(&self.key)?);
         let chain: Vec<_> = CertificateDer::pem_slice_iter(&cert)
             .collect::<Result<_, _>>()
