@@ -294,6 +294,8 @@ impl Diagnoser {
         let mut scope = mem::take(&mut self.scope);
         let diagnosed = spawn_blocking(move || {
             let (diagnosis, is_partial) = scope.diagnose(&cluster, part.as_ref(), now);
+            // scripts/costs counts these lines.
+            tracing::debug!(is_partial, "diagnosed");
             if let Some(journal) = journal.filter(|_| !is_partial) {
                 journal.follow(&Standings::new(&cluster, &diagnosis), now);
             }
