@@ -41,7 +41,10 @@ fn resumable(error: BoxError) -> BoxError {
 }
 
 fn config(kubeconfig: &[u8]) -> Result<Config, String> {
-    let file: Value = serde_saphyr::from_slice(kubeconfig).map_err(|_| "it is not valid YAML")?;
+    let file: Value = serde_saphyr::from_slice(kubeconfig).map_err(|error| match error.location() {
+        Some(at) => format!("it is not valid YAML at line {}, column {}", at.line(), at.column()),
+        None => "it is not valid YAML".to_owned(),
+    })?;
     let context = entry(&file, "context", &file["current-context"])?;
     let cluster = entry(&file, "cluster", &context["cluster"])?;
     let user = entry(&file, "user", &context["user"])?;

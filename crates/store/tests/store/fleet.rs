@@ -329,6 +329,14 @@ fn secret_must_name_its_registration() {
     }
 }
 
+#[test]
+fn invalid_kubeconfig_names_its_line() {
+    let error = member_client(b"current-context: a\nusers: hunter2: b\n")
+        .err()
+        .expect("an error");
+    assert!(error.contains("at line 2, ") && !error.contains("hunter2"), "{error}");
+}
+
 /// Sends no request.
 #[test]
 fn kubeconfig_with_other_fields_is_refused() {
