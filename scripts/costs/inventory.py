@@ -10,6 +10,12 @@ CREATED = "2025-01-01T08:00:00Z"
 # The replicas of a team's Deployments, which gives 280 of them for 1 000 pods.
 REPLICAS = [2, 2, 2, 3, 3, 3, 4, 4, 5, 8]
 REVISIONS = 4
+APPS = [f"app-{number}" for number in range(len(REPLICAS))]
+# A webhook adds a proxy to these pods, so their templates lack it.
+MESHED_APPS = APPS[2::3]
+SIDECAR = "istio-proxy"
+# Kubernetes generates no names with 0, 1 or 3, and the queries for Prometheus rely on that.
+GENERATED_DIGITS = str.maketrans("013", "bcd")
 
 
 def managed(value: Any) -> Json:
@@ -69,6 +75,19 @@ def pod_spec(app: str, revision: int) -> Json:
     return {"containers": [container], "securityContext": {}, "terminationGracePeriodSeconds": 30, **defaults}
 
 
+def sidecar() -> Json:
+    probe = {"httpGet": {"path": "/healthz/ready", "port": 15021, "scheme": "HTTP"}, "periodSeconds": 15}
+    return {
+        "name": SIDECAR,
+        "image": "registry.example/istio/proxyv2:1.27.0",
+        "args": ["proxy", "sidecar", "--domain", f"{NAMESPACE}.svc.cluster.local"],
+        "ports": [{"containerPort": 15090, "name": "http-envoy-prom", "protocol": "TCP"}],
+        "env": [{"name": f"PROXY_SETTING_{number}", "value": f"value-{number}"} for number in range(15)],
+        "resources": {"requests": {"cpu": "100m", "memory": "128Mi"}, "limits": {"cpu": "2", "memory": "1Gi"}},
+        "readinessProbe": probe,
+    }
+
+
 def pod(app: str, revision: int, number: int, time: str = CREATED, state: str = "Ready") -> Json:
     """`state` is Ready, Running, or the reason why the container waits."""
     spec, owner = pod_spec(app, revision), f"{app}-7d4b9c6f{revision}"
@@ -86,17 +105,20 @@ def pod(app: str, revision: int, number: int, time: str = CREATED, state: str = 
         "restartCount": 0,
         "state": {"running": {"startedAt": time}} if runs else {"waiting": waiting},
     }
+    containers = [container]
+    if app in MESHED_APPS:
+        spec["containers"].append(proxy := sidecar())
+        containers.append(container | {"name": SIDECAR, "image": proxy["image"], "imageID": proxy["image"]})
     status = {
         "phase": "Running" if runs else "Pending",
         "podIP": "10.1.0.1",
         "startTime": time,
         "conditions": conditions("PodReadyToStartContainers Initialized PodScheduled", time)
         + conditions("Ready ContainersReady", time, str(state == "Ready")),
-        "containerStatuses": [container],
+        "containerStatuses": containers,
     }
-    return make(
-        "Pod", f"{owner}-{number:05}", owned(app, revision, "ReplicaSet", owner, time), spec=spec, status=status
-    )
+    name = f"{owner}-{f'{number:05}'.translate(GENERATED_DIGITS)}"
+    return make("Pod", name, owned(app, revision, "ReplicaSet", owner, time), spec=spec, status=status)
 
 
 def workload(kind: str, app: str, revision: int, replicas: int, ready: int, time: str = CREATED) -> Json:
@@ -118,7 +140,8 @@ def workload(kind: str, app: str, revision: int, replicas: int, ready: int, time
 def event(pod_name: str, reason: str, time: str) -> Json:
     about = {"kind": "Pod", "namespace": NAMESPACE, "name": pod_name}
     content = {"involvedObject": about, "type": "Normal", "reason": reason, "message": reason, "lastTimestamp": time}
-    return make("Event", f"{pod_name}.{reason.lower()}") | content
+    source = {"component": "default-scheduler" if reason == "Scheduled" else "kubelet"}
+    return make("Event", f"{pod_name}.{reason.lower()}") | content | {"source": source}
 
 
 def node(number: int, heartbeat: str = CREATED) -> Json:
@@ -128,15 +151,16 @@ def node(number: int, heartbeat: str = CREATED) -> Json:
     return make("Node", f"node-{number}", {"labels": zone}, spec={}, status=status)
 
 
-def team() -> Iterator[Json]:
+def team(events_at: str) -> Iterator[Json]:
     yield make("ServiceAccount", "default")
-    for number, replicas in enumerate(REPLICAS):
-        app = f"app-{number}"
+    for app, replicas in zip(APPS, REPLICAS, strict=True):
         metadata = {"labels": labels(app)}
         yield workload("Deployment", app, REVISIONS, replicas, replicas)
         yield workload("ReplicaSet", app, REVISIONS, replicas, replicas)
         yield from (workload("ReplicaSet", app, revision, 0, 0) for revision in range(1, REVISIONS))
-        yield from (pod(app, REVISIONS, replica) for replica in range(replicas))
+        for replica in range(replicas):
+            yield (item := pod(app, REVISIONS, replica))
+            yield from (event(item["metadata"]["name"], reason, events_at) for reason in ("Pulled", "Started"))
         ports = [{"port": 80, "targetPort": 8080, "protocol": "TCP"}]
         yield make("Service", app, metadata, spec={"clusterIP": "10.96.0.9", "selector": {"app": app}, "ports": ports})
         yield make("ConfigMap", app, metadata, data={f"OPTION_{key}": f"{NAMESPACE}-{key}" for key in range(5)})

@@ -2,80 +2,151 @@
 """Measures memory, CPU, writes and delays of a server. See developers/measuring.md."""
 
 import argparse
+import math
 import statistics
 import subprocess
 import sys
-import time
+from collections.abc import Callable
 from concurrent.futures import ProcessPoolExecutor
+from dataclasses import dataclass
 from pathlib import Path
 
-from simulation import Simulation
+from report import Figures, table
+from simulation import Simulation, Usage
 
 FAILING_WORKLOADS = 20
+FAILED_PULLS = 5
+# Each fault takes a team of its own, and routine work needs the others.
+MIN_PODS = 500
 # The runs of a stage are side by side. Those that measure mainly time have a stage of their own.
-STAGES = ["cpu-1000,cpu-10000,logs-10000,logs-20000", "limit-150000", "diagnose"]
+STAGES = ["logs-10000,prometheus-10000", "cpu-1000,cpu-10000,logs-20000", "limit-150000", "diagnose"]
 
 
-def pulls(cluster: Simulation) -> str:
+@dataclass
+class Seconds:
+    warm_up: int
+    phase: int
+
+
+def usage(phase: str, used: Usage) -> Figures:
+    return {
+        f"CPU {phase}, millicores": used.millicores,
+        f"Requests to the API server {phase}, a second": used.requests_per_second,
+        f"Complete diagnoses {phase}, a minute": used.complete_diagnoses_per_minute,
+    }
+
+
+def rest_and_deploys(cluster: Simulation, seconds: Seconds) -> Figures:
+    cluster.run(seconds.warm_up, cluster.elections)
+    figures = usage("at rest", cluster.run(seconds.phase, cluster.elections))
+    figures["Anonymous memory at rest, MiB"] = cluster.mebibytes("RssAnon")
+    before = cluster.api.written_bytes
+    figures |= usage("during deploys", cluster.run(seconds.phase, cluster.elections, cluster.churn))
+    written = cluster.api.written_bytes - before
+    return figures | {"Writes to etcd during deploys, MB an hour": written * 3600 / seconds.phase / 1e6}
+
+
+def failed_requests(cluster: Simulation) -> Figures:
+    delays = cluster.fail_requests(min(FAILING_WORKLOADS, len(cluster.teams) // 3))
+    return {
+        "Failing requests noticed, % of workloads": 100 * statistics.mean(map(math.isfinite, delays)),
+        "Failing requests noticed, median s": statistics.median(delays),
+        "Failing requests noticed, longest s": max(delays),
+    }
+
+
+def failed_pulls(cluster: Simulation) -> Figures:
     delays = []
-    for _ in range(5):
+    for _ in range(FAILED_PULLS):
         cluster.run(7, cluster.elections)
         delays.append(cluster.fail_pull())
-    return f"failed pull to incident {statistics.median(delays):.1f} s ({min(delays):.1f} to {max(delays):.1f})"
+    return {
+        "Failed pull to incident, median s": statistics.median(delays),
+        "Failed pull to incident, longest s": max(delays),
+    }
 
 
-def cpu(cluster: Simulation, binary: str) -> str:
+def memory(cluster: Simulation) -> Figures:
+    return {
+        "Anonymous memory at the end, MiB": cluster.mebibytes("RssAnon"),
+        "Peak memory, MiB": cluster.mebibytes("VmHWM"),
+    }
+
+
+def cpu(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
     with cluster.serve(binary, "--log-requests-per-second=0"):
-        cluster.run(90, cluster.elections)
-        quiet, elections = cluster.run(60), cluster.run(60, cluster.elections)
-        before = cluster.api.written_bytes
-        churn = cluster.run(180, cluster.churn)
-        return (
-            f"CPU s/min {quiet:.2f} without writes, {elections:.2f} with elections, {churn:.2f} with churn; "
-            f"{(cluster.api.written_bytes - before) * 20 / 1e6:.1f} MB/h to etcd with churn; "
-            f"peak {cluster.peak_mebibytes():.0f} MiB"
-        )
+        figures = rest_and_deploys(cluster, seconds)
+        # The last rollout must end first.
+        cluster.run(seconds.phase)
+        return figures | usage("without writes", cluster.run(seconds.phase)) | memory(cluster)
 
 
-def logs(cluster: Simulation, binary: str) -> str:
+def logs(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
     with cluster.serve(binary):
-        cluster.run(60, cluster.elections)
-        cluster.api.failing = {cluster.teams.pop(): time.time() for _ in range(FAILING_WORKLOADS)}
-        used = cluster.run(300, cluster.elections, cluster.churn)
-        noticed = sum(map(cluster.has_problem, cluster.api.failing))
-        return (
-            f"CPU s/min {used:.2f}; {noticed} of {FAILING_WORKLOADS} noticed in five minutes; {pulls(cluster)}; "
-            f"peak {cluster.peak_mebibytes():.0f} MiB"
-        )
+        return rest_and_deploys(cluster, seconds) | failed_requests(cluster) | failed_pulls(cluster) | memory(cluster)
 
 
-def limit(cluster: Simulation, binary: str) -> str:
+def prometheus(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
+    with cluster.serve(binary, f"--prometheus-url=http://127.0.0.1:{cluster.prometheus.server_port}"):
+        figures = rest_and_deploys(cluster, seconds)
+        if not cluster.prometheus.sent_points:
+            raise RuntimeError("the server has read no metrics: compare its queries with SERIES in prometheus.py")
+        return figures | memory(cluster)
+
+
+def limit(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
     with cluster.serve(binary):
-        used = cluster.run(30, cluster.elections, cluster.churn)
-        return f"CPU s/min {used:.2f}; {pulls(cluster)}; peak {cluster.peak_mebibytes():.0f} MiB"
+        return rest_and_deploys(cluster, seconds) | failed_pulls(cluster) | memory(cluster)
 
 
-def measure(run: str, binary: str) -> None:
-    if run == "diagnose":
-        script = Path(__file__).parent.parent / "measure-diagnosis.py"
-        subprocess.run([sys.executable, script, "--only=clusters", "--history=2", binary], check=True)
-        return
+RUNS: dict[str, Callable[[Simulation, str, Seconds], Figures]] = {
+    "cpu": cpu,
+    "logs": logs,
+    "prometheus": prometheus,
+    "limit": limit,
+}
+
+
+def measure(run: str, binary: str, seconds: Seconds) -> Figures:
     name, _, pods = run.partition("-")
-    function = {"cpu": cpu, "logs": logs, "limit": limit}.get(name)
-    if not function or not pods.isdigit() or int(pods) < 1000:
-        raise SystemExit(f"no run {run}: use diagnose, or cpu-N, logs-N or limit-N with at least 1000 pods")
-    print(f"{run}: {function(Simulation(int(pods)), binary)}", flush=True)
+    return RUNS[name](Simulation(int(pods)), binary, seconds)
+
+
+def measure_stage(runs: list[str], binaries: list[str], seconds: Seconds) -> None:
+    """Gives each server an equal cluster of its own, at the same time, so that other load affects all alike."""
+    servers = [run for run in runs if run != "diagnose"]
+    with ProcessPoolExecutor(max(1, len(servers) * len(binaries))) as pool:
+        started = [(run, [pool.submit(measure, run, binary, seconds) for binary in binaries]) for run in servers]
+        for run, results in started:
+            print(table(run, *(result.result() for result in results)), flush=True)
+    if "diagnose" in runs:
+        script = Path(__file__).parent.parent / "measure-diagnosis.py"
+        for binary in binaries:
+            print(f"diagnose: {binary}", flush=True)
+            subprocess.run([sys.executable, script, "--only=clusters", "--history=2", binary], check=True)
+
+
+def is_run(run: str) -> bool:
+    name, _, pods = run.partition("-")
+    return run == "diagnose" or (name in RUNS and pods.isdecimal() and int(pods) >= MIN_PODS)
 
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("binary", help="a release build")
     parser.add_argument("runs", nargs="?", default="all", help=f"for example {','.join(STAGES)}")
+    parser.add_argument("--baseline", metavar="BINARY", help="another build to compare with, in the same run")
+    parser.add_argument("--warm-up", type=int, default=900, metavar="SECONDS", help="default: %(default)s")
+    parser.add_argument("--phase", type=int, default=180, metavar="SECONDS", help="default: %(default)s")
     arguments = parser.parse_args()
-    for stage in STAGES if arguments.runs == "all" else [arguments.runs]:
-        runs = stage.split(",")
-        with ProcessPoolExecutor(len(runs)) as pool:
-            list(pool.map(measure, runs, [arguments.binary] * len(runs)))
+    if arguments.warm_up < 1 or arguments.phase < 1:
+        parser.error("--warm-up and --phase must be at least 1")
+    stages = [stage.split(",") for stage in (STAGES if arguments.runs == "all" else [arguments.runs])]
+    if unknown := [run for stage in stages for run in stage if not is_run(run)]:
+        parser.error(f"no run {unknown[0]}: use diagnose, or {'-N, '.join(RUNS)}-N with at least {MIN_PODS} pods")
+    binaries = [arguments.binary] + ([arguments.baseline] if arguments.baseline else [])
+    for stage in stages:
+        measure_stage(stage, binaries, Seconds(arguments.warm_up, arguments.phase))
 
 
 if __name__ == "__main__":

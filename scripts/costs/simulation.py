@@ -3,18 +3,23 @@
 import contextlib
 import itertools
 import json
+import math
 import os
 import random
+import re
 import socket
 import subprocess
+import sys
 import tempfile
 import threading
 import time
 from collections.abc import Callable, Iterator
+from dataclasses import dataclass
 from pathlib import Path
 from urllib.request import urlopen
 
 from inventory import REPLICAS, REVISIONS, event, make, node, pod, team, workload
+from prometheus import Prometheus
 from stand_in import StandIn, encode, timestamp
 
 PODS_PER_NODE = 33
@@ -22,13 +27,27 @@ DASHBOARDS = 60
 START_TIMEOUT_SECONDS = 600
 # The settings of the image.
 ALLOCATOR = {"MALLOC_ARENA_MAX": "2", "MALLOC_MMAP_THRESHOLD_": "131072"}
+NOTICE_TIMEOUT_SECONDS = 300
+NOTICE_POLL_SECONDS = 3
+LOG_FILTER = "error,opsdeck_controllers::diagnoser=debug"
+DIAGNOSED = re.compile(r"diagnosed .*is_partial=(true|false)")
+
+
+@dataclass
+class Usage:
+    """The averages of the server during one phase."""
+
+    millicores: float
+    requests_per_second: float
+    # None if the binary does not log its diagnoses.
+    complete_diagnoses_per_minute: float | None
 
 
 class Simulation:
     def __init__(self, pods: int) -> None:
         self.api = api = StandIn(pods // PODS_PER_NODE)
         self.teams = [f"team-{number:04}" for number in range(round(pods / sum(REPLICAS)))]
-        for item in team():
+        for item in team(timestamp()):
             keys = [(namespace, item["metadata"]["name"]) for namespace in self.teams]
             api.objects[item["kind"].lower() + "s"].update(dict.fromkeys(keys, encode(item)))
         for name in [*self.teams, "default", "kube-system", "monitoring", "chatcli-system"]:
@@ -39,8 +58,11 @@ class Simulation:
         for number in range(DASHBOARDS):
             panels = [{"type": "graph", "expr": f"sum(rate(total_{chance.randrange(9999)}[5m]))"} for _ in range(600)]
             api.write("monitoring", make("ConfigMap", f"dashboard-{number}", data={"panels.json": json.dumps(panels)}))
+        api.noisy = set(self.teams[::3])
+        self.prometheus = Prometheus(self.teams)
         chance.shuffle(self.teams)
-        threading.Thread(target=api.serve_forever, daemon=True).start()
+        for server in (api, self.prometheus):
+            threading.Thread(target=server.serve_forever, daemon=True).start()
 
     @contextlib.contextmanager
     def serve(self, binary: str, *flags: str) -> Iterator[None]:
@@ -51,40 +73,57 @@ class Simulation:
         }
         with socket.create_server(("127.0.0.1", 0)) as free:
             self.address = f"127.0.0.1:{free.getsockname()[1]}"
-        variables = {"TOKIO_WORKER_THREADS": "2", "RUST_LOG": "error", "CHATCLI_OPERATOR_DEV_MODE": "true", **ALLOCATOR}
+        variables = {"TOKIO_WORKER_THREADS": "2", "RUST_LOG": LOG_FILTER, "CHATCLI_OPERATOR_DEV_MODE": "true"}
         with tempfile.TemporaryDirectory() as directory:
             path = Path(directory, "kubeconfig")
             path.write_text(json.dumps(kubeconfig))
             command = [binary, "serve", "--source=kubernetes", "--remediation=all", f"--kubeconfig={path}", *flags]
             command += [f"--listen={self.address}", "--metrics-listen=127.0.0.1:0"]
-            with subprocess.Popen(command, env={"HOME": directory, **variables}) as self.process:
+            self.log = Path(directory, "log")
+            variables |= {"HOME": directory, **ALLOCATOR}
+            with (
+                self.log.open("w") as log,
+                subprocess.Popen(command, env=variables, stdout=log, stderr=log) as self.process,
+            ):
                 try:
                     # The first incident shows that the server has listed and diagnosed everything.
                     self.fail_pull()
                     yield
                 finally:
                     self.process.kill()
+                    lines = self.log.read_text().splitlines(keepends=True)
+                    sys.stderr.writelines(line for line in lines if not DIAGNOSED.search(line))
 
     def has_problem(self, namespace: str) -> bool:
         """Asks the server, because a shared incident is stored in another namespace."""
         with urlopen(f"http://{self.address}/api/v1/workloads?namespace={namespace}", timeout=60) as response:
             return any(item["problem"] for item in json.load(response)["items"])
 
-    def peak_mebibytes(self) -> float:
-        return int(Path(f"/proc/{self.process.pid}/status").read_text().split("VmHWM:")[1].split()[0]) / 1024
+    def mebibytes(self, field: str) -> float:
+        return int(Path(f"/proc/{self.process.pid}/status").read_text().split(f"{field}:")[1].split()[0]) / 1024
+
+    def complete_diagnoses(self) -> int | None:
+        are_partial = DIAGNOSED.findall(self.log.read_text())
+        return are_partial.count("false") if are_partial else None
 
     def cpu_seconds(self) -> float:
         fields = Path(f"/proc/{self.process.pid}/stat").read_text().rpartition(")")[2].split()
         return (int(fields[11]) + int(fields[12])) / os.sysconf("SC_CLK_TCK")
 
-    def run(self, seconds: int, *work: Callable[[int], None]) -> float:
-        """Calls the functions each second. Returns the server's seconds of CPU per minute."""
-        started, before = time.monotonic(), self.cpu_seconds()
+    def run(self, seconds: int, *work: Callable[[int], None]) -> Usage:
+        """Calls the functions each second."""
+        started, cpu, requests = time.monotonic(), self.cpu_seconds(), self.api.requests
+        before = self.complete_diagnoses() or 0
         for second, step in itertools.product(range(seconds), work):
             time.sleep(max(0, started + second - time.monotonic()))
             step(second)
         time.sleep(max(0, started + seconds - time.monotonic()))
-        return (self.cpu_seconds() - before) * 60 / seconds
+        elapsed, after = time.monotonic() - started, self.complete_diagnoses()
+        return Usage(
+            millicores=(self.cpu_seconds() - cpu) * 1000 / elapsed,
+            requests_per_second=(self.api.requests - requests) / elapsed,
+            complete_diagnoses_per_minute=None if after is None else (after - before) * 60 / elapsed,
+        )
 
     def elections(self, second: int) -> None:
         """Four leaders renew their locks every two seconds, and each node reports every five minutes."""
@@ -125,6 +164,24 @@ class Simulation:
         self.start_pod(namespace, app, REVISIONS, replicas)
         for kind in ("Deployment", "ReplicaSet"):
             self.api.write(namespace, workload(kind, app, REVISIONS, replicas + 1, replicas + 1))
+
+    def fail_requests(self, workloads: int) -> list[float]:
+        """Makes ready workloads fail most requests. Returns the seconds until each is noticed, or infinity."""
+        started = time.time()
+        self.api.failing = {self.teams.pop(): started for _ in range(workloads)}
+        delays = dict.fromkeys(self.api.failing, math.inf)
+        for second in range(NOTICE_TIMEOUT_SECONDS):
+            time.sleep(max(0, started + second - time.time()))
+            self.elections(second)
+            self.churn(second)
+            waiting = [namespace for namespace, delay in delays.items() if delay == math.inf]
+            if not waiting:
+                break
+            # The requests are spread evenly, and stay below the server's rate limit.
+            for namespace in list(delays)[second % NOTICE_POLL_SECONDS :: NOTICE_POLL_SECONDS]:
+                if namespace in waiting and self.has_problem(namespace):
+                    delays[namespace] = time.time() - started
+        return list(delays.values())
 
     def fail_pull(self) -> float:
         """Releases an image that does not exist. Returns the seconds until its incident is stored."""

@@ -15,7 +15,7 @@ from queue import Empty, SimpleQueue
 from typing import Any
 from urllib.parse import parse_qsl, urlsplit
 
-from inventory import NAMESPACE, NODE, Json
+from inventory import NAMESPACE, NODE, SIDECAR, Json
 
 Key = tuple[str, str]
 
@@ -23,6 +23,10 @@ CRDS = 110
 OWN_GROUP = "platform.chatcli.io/v1alpha1"
 PATH = re.compile(r"/(?:api|apis/[^/]+)/[^/]+(?:/namespaces/([^/]+))?/([^/]+)(?:/([^/]+))?(?:/([^/]+))?")
 REASONS = {404: "NotFound", 409: "Conflict"}
+REQUESTS_PER_BACKGROUND_ERROR = 200
+SUCCESS = 'level=info msg="request" status=200'
+BACKGROUND_ERROR = 'level=error msg="the coupon has an unknown format" status=500'
+FAILURE = 'level=error msg="cannot price the order" status=500'
 
 
 def timestamp(seconds: float | None = None) -> str:
@@ -63,6 +67,9 @@ class StandIn(ThreadingHTTPServer):
         self.written_bytes = 0
         # The time from which the first workload of a namespace fails most requests.
         self.failing: dict[str, float] = {}
+        # The namespaces whose pods have always failed a few requests.
+        self.noisy: set[str] = set()
+        self.requests = 0
         self.first_incidents: dict[str, float] = {}
         self.pages: dict[str, tuple[int, list[Key]]] = {}
 
@@ -107,6 +114,8 @@ class Handler(BaseHTTPRequestHandler):
         self.reply(encode({"kind": "Status", "status": "Failure", "code": code, "reason": reason}), code)
 
     def do_GET(self) -> None:
+        with self.server.lock:
+            self.server.requests += 1
         url = urlsplit(self.path)
         self.query = dict(parse_qsl(url.query))
         body = json.loads(self.rfile.read(int(self.headers.get("Content-Length", 0))) or "{}")
@@ -205,15 +214,20 @@ class Handler(BaseHTTPRequestHandler):
         return self.reply(stored)
 
     def send_log(self) -> None:
-        """Each pod logs one request a second."""
+        """Each pod logs one request a second. Sidecars log nothing."""
+        if self.query.get("container") == SIDECAR:
+            return self.reply(b"")
         now = int(time.time())
         start = now - min(int(self.query.get("sinceSeconds", 3600)), int(self.query.get("tailLines", 3600)))
         if "sinceTime" in self.query:
             start = max(start, int(datetime.fromisoformat(self.query["sinceTime"]).timestamp()))
         failing = self.server.failing.get(self.namespace, math.inf) if self.name.startswith("app-0") else math.inf
-        results = ['level=info msg="request" status=200', 'level=error msg="cannot price the order" status=500']
-        lines = (
-            f"{timestamp(second)} {results[second > failing and second % 5 > 0]} method=GET path=/orders duration=9ms\n"
-            for second in range(start, now)
-        )
+        is_noisy, offset = self.namespace in self.server.noisy, zlib.crc32(f"{self.namespace}/{self.name}".encode())
+
+        def result(second: int) -> str:
+            if second > failing and second % 5 > 0:
+                return FAILURE
+            return BACKGROUND_ERROR if is_noisy and (second + offset) % REQUESTS_PER_BACKGROUND_ERROR == 0 else SUCCESS
+
+        lines = (f"{timestamp(at)} {result(at)} method=GET path=/orders duration=9ms\n" for at in range(start, now))
         self.reply("".join(lines).encode()[: int(self.query.get("limitBytes", 1 << 30))])
