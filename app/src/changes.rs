@@ -12,7 +12,7 @@ use crate::{
         notice::EmptyNotice,
         pager::Pager,
         resource::{ApiResource, POLL_INTERVAL, use_api},
-        time::Ago,
+        time::{Ago, format_utc, parse_time},
         verdict::{verdict_badge, verdict_incident},
     },
     tr, tr_format, view,
@@ -145,6 +145,12 @@ pub(crate) fn gaps(coverage: &ChangeCoverage) -> Option<AnyView> {
     }
     if kinds.iter().any(|kind| kind == "ConfigMap") {
         sentences.push(tr("For ConfigMaps, set `permissions.configMaps` in the Helm chart.").into());
+    }
+    if let Some(until) = coverage.dropped_until.as_deref().and_then(parse_time) {
+        sentences.push(tr_format!(
+            "Opsdeck ran out of room for changes, so some up to {} may be missing.",
+            format_utc(until)
+        ));
     }
     if !coverage.stored {
         sentences.push(tr("This server does not store the changes, so a restart loses them.").into());

@@ -21,6 +21,18 @@ async fn empty_changes_offer_only_wider_views() {
 }
 
 #[tokio::test]
+async fn dropped_changes_are_announced() {
+    let mut changes = json!(list::<Value>("ChangeList", 0, Vec::new()));
+    changes["coverage"] = json!(ChangeCoverage {
+        recording: true,
+        dropped_until: Some("2026-09-23T11:30:00Z".into()),
+        ..ChangeCoverage::default()
+    });
+    let page = MockApi::signed_in().with("/changes", &changes).render("/changes").await;
+    page.assert_contains("so some up to 2026-09-23 11:30:00 UTC may be missing.");
+}
+
+#[tokio::test]
 async fn revision_shortens_images() {
     let revision = WorkloadRevision {
         images: vec![

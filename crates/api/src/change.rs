@@ -86,4 +86,8 @@ pub struct ChangeCoverage {
     pub stored: bool,
     /// The kinds that the server cannot read, such as `ConfigMap`.
     pub unread_kinds: Vec<String>,
+    /// Changes until this time can be missing, because the server had no room for them. Covers only
+    /// the caller's namespaces and the requested period.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub dropped_until: Option<String>,
 }

@@ -2,11 +2,14 @@
 
 mod budget;
 mod failures;
+mod gaps;
 mod past;
 mod record;
 mod segments;
 mod shards;
 mod state;
+#[cfg(test)]
+mod tests;
 
 pub use self::{
     record::Entry,

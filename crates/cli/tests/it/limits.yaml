@@ -121,7 +121,8 @@ pages:
       | Workloads that a shared incident stores | {crates/domain/src/incidents/members.rs::MAX_BYTES}, which is about 400 workloads |
       | Import | {crates/store/src/source/import.rs::MAX_INPUT_BYTES}, and {crates/store/src/source/import.rs::MAX_OBJECT_BYTES} for one object. Split an export with `--namespace`. |
       | Shortest retention period | {crates/domain/src/maintenance/retention.rs::MIN_PERIOD} |
-      | Remembered changes | {crates/cluster/src/journal/state.rs::MAX_AGE}, in {crates/cluster/src/journal/state.rs::MAX_BYTES} of memory |
+      | Remembered changes | {crates/cluster/src/journal/state.rs::MAX_AGE}, in {crates/cluster/src/journal/state.rs::MAX_BYTES} of memory, and more in a cluster with many thousands of workloads. Older changes are dropped first, and the Changes page says so. |
+      | Manifest of a workload that a full memory of changes always keeps | {crates/cluster/src/journal/budget.rs::MAX_SPARED_BYTES} |
       | Changes of one object | {crates/cluster/src/journal/record.rs::MAX_CHANGES}, and {crates/cluster/src/journal/record.rs::MAX_CHANGES_PER_FIELD} of one field |
       | How long a failed value is remembered | {crates/cluster/src/journal/failures.rs::MAX_AGE}, or until it has run without problems for {crates/cluster/src/journal/failures.rs::GOOD_TIME} |
       | Namespaces that a command compares with their manifests | {crates/cluster/src/manifests.rs::MAX_NAMESPACES} |

@@ -1,6 +1,9 @@
 //! The memory of one object: its last version, its changes and its last healthy state.
 
-use super::failures::{Failures, proven_at, value_bytes};
+use super::{
+    failures::{Failures, proven_at, value_bytes},
+    gaps::Gap,
+};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::{failed_value::FailedValue, verdict::ChangeVerdict};
@@ -77,6 +80,9 @@ pub(super) struct Record {
     pub(super) deploys: DeployHistory,
     #[serde(default, skip_serializing_if = "Failures::is_empty")]
     pub(super) failures: Failures,
+    /// Only in the record that stands for the lost changes of a namespace.
+    #[serde(default, skip_serializing_if = "Gap::is_empty")]
+    pub(super) gap: Gap,
     /// The start of the health of the present manifest.
     #[serde(skip)]
     healthy_since: Option<Timestamp>,
@@ -462,11 +468,20 @@ impl Record {
         self.entries.iter().map(|entry| entry.time()).max()
     }
 
+    pub(super) fn manifest_len(&self) -> usize {
+        self.manifest.len()
+    }
+
+    /// Returns the memory that is needed to notice the next change.
+    pub(super) fn baseline_bytes(&self) -> usize {
+        OVERHEAD_BYTES + self.manifest.len() + self.first_metadata.as_deref().map_or(0, str::len)
+    }
+
     pub(super) fn state_bytes(&self) -> usize {
         let good = self.good.as_ref().filter(|_| !self.is_good()).map(|(good, _)| good);
         let served = self.served.as_ref().map(|(manifest, _)| manifest);
-        let texts = [Some(&self.manifest), good, served, self.first_metadata.as_ref()];
-        OVERHEAD_BYTES
+        let texts = [good, served];
+        self.baseline_bytes()
             + self.failures.bytes()
             + self.deploys.bytes()
             + texts.into_iter().flatten().map(|text| text.len()).sum::<usize>()

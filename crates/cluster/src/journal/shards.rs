@@ -1,6 +1,12 @@
 //! The stored form of the journal: a fixed number of compressed shards of limited size.
 
-use super::{Journal, budget::fit, record::Record, segments::SEGMENTS, state::Records};
+use super::{
+    Journal,
+    budget::{Budget, fit, used_bytes},
+    record::Record,
+    segments::SEGMENTS,
+    state::Records,
+};
 use flate2::{Compression, Crc, GzBuilder, read::GzDecoder};
 use jiff::Timestamp;
 use opsdeck_diagnosis::ResourceRef;
@@ -58,7 +64,7 @@ impl Shard {
         }
     }
 
-    /// Returns at most [`MAX_SHARD_BYTES`], and leaves out what does not fit.
+    /// Returns at most [`MAX_SHARD_BYTES`], and notes a gap for what does not fit.
     pub fn encode(mut self) -> io::Result<Vec<u8>> {
         loop {
             // Earlier releases ignore the comment, so they can open the shards after a rollback.
@@ -71,8 +77,16 @@ impl Shard {
             if encoded.len() <= MAX_SHARD_BYTES {
                 return Ok(encoded);
             }
-            let bytes: usize = self.records.values().map(Record::bytes).sum();
-            fit(&mut self.records, bytes / 4 * 3);
+            let bytes = used_bytes(&self.records);
+            if bytes == 0 {
+                return Err(io::Error::other("the names of the namespaces alone fill a shard"));
+            }
+            let budget = Budget {
+                shared: bytes / 4 * 3,
+                spared: None,
+            };
+            let last_change = self.records.values().filter_map(Record::changed).max();
+            fit(&mut self.records, budget, last_change.unwrap_or_default());
         }
     }
 
@@ -110,8 +124,16 @@ impl Journal {
         shards.sort_by_key(|shard| shard.serial.unwrap_or(u64::MAX));
         let mut records = Records::new();
         for shard in shards {
-            records.retain(|object, _| shard_of(object) != shard.number && !shard.removed.contains(object));
-            records.extend(shard.records);
+            // Each shard notes its own losses, so the gap of a namespace can be in several.
+            records.retain(|object, record| {
+                (shard_of(object) != shard.number || !record.gap.is_empty()) && !shard.removed.contains(object)
+            });
+            for (object, mut record) in shard.records {
+                if let Some(earlier) = records.get(&object) {
+                    record.gap = record.gap.and(earlier.gap);
+                }
+                records.insert(object, record);
+            }
         }
         self.update(|state| {
             state.unsaved.serial = state.unsaved.serial.max(last);

@@ -1,7 +1,8 @@
 //! The records of all objects, and their limits of age and size.
 
 use super::{
-    budget::fit,
+    budget::{Budget, fit, is_spared},
+    gaps::{self, Gap},
     record::{Entry, Record, note_bytes},
     segments::Unsaved,
 };
@@ -45,8 +46,9 @@ pub(super) struct State {
     pub(super) has_new_entries: bool,
     /// Cache of [`State::inputs`].
     pub(super) inputs: Option<Inputs>,
-    /// Namespaces in which an object can exist without a record.
-    over_budget: BTreeSet<String>,
+    /// Replaces [`MAX_BYTES`] in tests.
+    pub(super) max_bytes: Option<usize>,
+    has_warned: bool,
     cleaned: Timestamp,
     bytes_since_cleanup: usize,
 }
@@ -63,13 +65,12 @@ fn is_listed(lists: &BTreeSet<ResourceRef>, object: &ResourceRef) -> bool {
     lists.contains(&list_of(object, "")) || lists.contains(&list_of(object, &object.namespace))
 }
 
-fn is_namespace(object: &ResourceRef) -> bool {
+pub(super) fn is_namespace(object: &ResourceRef) -> bool {
     object.kind == "Namespace" && object.group.is_empty()
 }
 
 /// Returns whether an object holds a Helm release, API keys or the cluster's CA.
-fn is_internal(version: &ObjectVersion) -> bool {
-    let ResourceRef { kind, name, .. } = &version.resource;
+fn is_internal(ResourceRef { kind, name, .. }: &ResourceRef) -> bool {
     let is_release = name.starts_with("sh.helm.release.");
     match kind.as_str() {
         "ConfigMap" => is_release || name == "chatcli-operator-config" || name == "kube-root-ca.crt",
@@ -81,7 +82,7 @@ fn is_internal(version: &ObjectVersion) -> bool {
 impl State {
     pub(super) fn record(&mut self, version: &ObjectVersion, is_new: bool, now: Timestamp) {
         let object = &version.resource;
-        if is_internal(version) || self.ignored.contains(object) {
+        if is_internal(object) || self.ignored.contains(object) {
             self.records.remove(object);
             return;
         }
@@ -97,6 +98,8 @@ impl State {
             if is_new {
                 record.add(version.creation(None, now), now);
                 record.add_notes(version.first_notes(&self.predecessor(version), now));
+            } else if is_listed(&self.lists, object) {
+                self.note_missed(object, version.last_write().unwrap_or(now));
             }
             self.records.insert(object.clone(), record);
             self.note_change(object, false);
@@ -122,9 +125,36 @@ impl State {
     }
 
     pub(super) fn delete(&mut self, object: &ResourceRef, now: Timestamp) {
-        if self.records.get_mut(object).is_some_and(|record| record.delete(now)) {
+        let Some(record) = self.records.get_mut(object) else {
+            if !is_internal(object) && !self.ignored.contains(object) {
+                self.note_missed(object, now);
+            }
+            return;
+        };
+        if record.delete(now) {
             self.note_change(object, true);
         }
+    }
+
+    /// Notes a write to an object without a record, if a full journal can have dropped that record.
+    fn note_missed(&mut self, object: &ResourceRef, written: Timestamp) {
+        let untracked_since = gaps::of(&self.records, &object.namespace).untracked_since;
+        // The times of the API server have no fractions.
+        if untracked_since.is_some_and(|since| since.as_second() <= written.as_second()) {
+            self.note_gap(&object.namespace, Some(written));
+        }
+    }
+
+    fn note_gap(&mut self, namespace: &str, until: Option<Timestamp>) {
+        if gaps::widen(&mut self.records, namespace, Gap::until(until)) {
+            self.unsaved.add(&gaps::key(namespace));
+        }
+    }
+
+    /// Returns whether a listed object can lack its record although it exists.
+    fn may_be_dropped(&self, object: &ResourceRef, stored: &Record) -> bool {
+        let is_untracked = gaps::of(&self.records, &object.namespace).untracked_since.is_some();
+        is_untracked && !stored.is_deleted && !is_spared(object, stored) && is_listed(&self.lists, object)
     }
 
     pub(super) fn complete_list(&mut self, list: &ResourceRef, exists: impl Fn(&ResourceRef) -> bool, now: Timestamp) {
@@ -146,11 +176,20 @@ impl State {
         // The deletion of a namespace applies to the stored records, too.
         stored.sort_by_key(|(object, _)| is_namespace(object));
         for (object, mut record) in stored {
-            if let Some(known) = self.records.get_mut(&object) {
+            if !record.gap.is_empty() {
+                // After its first read of the store, a replica has seen the changes for itself.
+                if !self.is_restored {
+                    // An object without a stored record can have changed while no process ran.
+                    let missed = record.gap.untracked_since.map(|_| now);
+                    self.note_gap(&object.namespace, record.gap.until.max(missed));
+                }
+            } else if let Some(known) = self.records.get_mut(&object) {
                 let is_replaced = !record.is_deleted && (known.is_deleted || known.uid != record.uid);
                 known.merge(&object, record, now);
                 self.note_change(&object, is_replaced);
-            } else if record.is_deleted || !self.over_budget.contains(&object.namespace) {
+            } else if self.may_be_dropped(&object, &record) {
+                self.note_gap(&object.namespace, record.changed());
+            } else {
                 record.seen = now;
                 let is_gone = is_listed(&self.lists, &object) && record.delete(now);
                 self.records.insert(object.clone(), record);
@@ -266,20 +305,28 @@ impl State {
             if has_expired && record.entries.is_empty() && !record.is_good() {
                 (record.good, record.served) = (None, None);
             }
+            record.gap.until.take_if(|time| now.duration_since(*time) > MAX_AGE);
             let is_known = is_listed(&self.lists, object)
+                || !record.gap.is_empty()
                 || !record.deploys.is_empty()
                 || now.duration_since(record.seen) <= MAX_UNLISTED_TIME;
             // The next installation of a chart can bring a failed value back.
             record.failures.expire(now);
             !record.entries.is_empty() || record.failures.has_values() || (!record.is_deleted && is_known)
         });
-        for namespace in fit(&mut self.records, MAX_BYTES) {
-            if self.over_budget.insert(namespace.clone()) {
+        let budget = self.budget();
+        for namespace in fit(&mut self.records, budget, now) {
+            self.unsaved.add(&gaps::key(&namespace));
+            if !std::mem::replace(&mut self.has_warned, true) {
                 tracing::warn!(
                     namespace,
-                    "the memory of changes is full, so its largest namespace loses some"
+                    "the memory of changes is full, so the largest namespaces lose some"
                 );
             }
         }
+    }
+
+    pub(super) fn budget(&self) -> Budget {
+        Budget::of_memory(&self.records, self.max_bytes.unwrap_or(MAX_BYTES))
     }
 }

@@ -103,6 +103,8 @@ fn gaps(ChangeList { coverage, revealed, .. }: &ChangeList) -> String {
         " Opsdeck records no changes at present, so some can be missing. list_revisions shows the rollouts."
     } else if !coverage.stored {
         " Changes before the start of this server are missing. list_revisions shows the rollouts."
+    } else if coverage.dropped_until.is_some() {
+        " Opsdeck ran out of room for changes, so some can be missing. list_revisions shows the rollouts."
     } else {
         ""
     };

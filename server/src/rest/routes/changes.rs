@@ -85,7 +85,7 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
             items,
             behind_incidents,
             revealed: has_revealed,
-            coverage: request.change_coverage(),
+            coverage: request.change_coverage(None, since),
         })
     };
     request.run_blocking(respond).await
@@ -190,7 +190,11 @@ impl ApiRequest {
         entries.iter().map(with_verdict).collect()
     }
 
-    pub(super) fn change_coverage(&self) -> ChangeCoverage {
+    /// `namespace` is None for all namespaces of the caller.
+    pub(super) fn change_coverage(&self, namespace: Option<&str>, since: Timestamp) -> ChangeCoverage {
+        let scope = self.scope();
+        let is_selected = |name: &str| scope.contains(name) && namespace.is_none_or(|only| only == name);
+        let dropped_until = self.app.journal.dropped_until(is_selected);
         let (journal, observed) = (&self.app.journal, self.app.observed());
         let mut unread_kinds: BTreeSet<_> = observed.iter().flat_map(|it| it.unread_kinds.clone()).collect();
         unread_kinds.extend(journal.unread_optional_kinds().into_iter().map(String::from));
@@ -199,6 +203,7 @@ impl ApiRequest {
             recording: journal.is_recording() && observed.is_some(),
             stored: journal.is_stored(),
             unread_kinds: unread_kinds.into_iter().collect(),
+            dropped_until: dropped_until.filter(|until| *until >= since).map(moment::format),
         }
     }
 }

@@ -9,6 +9,7 @@ pub(in crate::rest) mod source;
 use super::diagnosis::current_status;
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
+use jiff::Timestamp;
 use opsdeck_api::{
     API_VERSION, Single,
     incident::UNRESOLVED,
@@ -163,7 +164,8 @@ pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) 
             objects.any(|it| it.name == resource.name && it.namespace == resource.namespace && it.kind == resource.kind)
         });
         entries.truncate(MAX_CHANGES);
-        (detail.changes, detail.coverage) = (request.masked_changes(&entries), request.change_coverage());
+        detail.changes = request.masked_changes(&entries);
+        detail.coverage = request.change_coverage(Some(&detail.resource.namespace), Timestamp::MIN);
         detail.mentioned_by = mentioned_by;
         detail.links = request.workload_links(&detail.resource, &detail.pods);
         json(&Single::<_, ()>::report("Workload", detail))
