@@ -49,6 +49,10 @@ fn facts(settings: &RetentionSettings) -> AnyView {
     };
     let parts = ["RemediationPlan", "ApprovalRequest", "AIInsight", "Anomaly"];
     let dry_run = tr("This is a dry run: the server only logs what it would delete.");
+    let rooms = [&settings.object_room, &settings.change_room].into_iter().flatten();
+    let rooms = rooms
+        .map(|room| fact(tr("Free space"), with_code(&room.message)))
+        .collect_view();
     view! {
         {settings.dry_run.then(|| view! { <p class="warn">{dry_run}</p> })}
         <dl class="facts">
@@ -56,6 +60,7 @@ fn facts(settings: &RetentionSettings) -> AnyView {
             {fact(tr("Objects of incidents"), line(&parts, settings.keep_incidents_seconds))}
             {fact(tr("Audit events"), line(&["AuditEvent"], settings.keep_audit_events_seconds))}
             {fact(tr("Post-mortems"), line(&["PostMortem"], None))}
+            {rooms}
         </dl>
     }
 }

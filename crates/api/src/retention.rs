@@ -17,6 +17,38 @@ pub struct RetentionSettings {
     pub dry_run: bool,
     /// By kind, such as `Issue`. Has the kinds whose number grows with time.
     pub stored: BTreeMap<String, Usage>,
+    /// The room for stored objects. Only for callers with a role in the whole cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub object_room: Option<Room>,
+    /// The room for recorded changes. Only for such callers, and while changes are recorded.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change_room: Option<Room>,
+}
+
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct Room {
+    /// An estimate.
+    pub used_bytes: u64,
+    pub limit_bytes: u64,
+    pub outlook: Outlook,
+    /// Present if the outlook is `runsOut`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub full_at: Option<String>,
+    /// The free room, the outlook, and the settings that help.
+    pub message: String,
+}
+
+/// Tells whether the room runs out at the rate of the last 30 days.
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum Outlook {
+    /// There are less than three days of history.
+    Unknown,
+    /// The use levels off, or the room lasts for more than ten years.
+    Never,
+    RunsOut,
+    Full,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

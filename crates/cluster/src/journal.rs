@@ -19,7 +19,7 @@ pub use self::{
 
 use self::state::State;
 use crate::Clock;
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::verdict::ChangeVerdict;
 use opsdeck_diagnosis::{Change, Cluster, ObjectVersion, ResourceRef, Standings, Write};
 use opsdeck_macros::OpaqueDebug;
@@ -35,7 +35,28 @@ pub struct Journal {
     pub(crate) clock: Clock,
 }
 
+/// The memory that a journal uses.
+#[derive(Debug)]
+pub struct JournalUsage {
+    pub used_bytes: u64,
+    pub limit_bytes: u64,
+    /// The time and the bytes of each change.
+    pub changes: Vec<(Timestamp, u64)>,
+    pub kept_for: SignedDuration,
+}
+
 impl Journal {
+    pub fn usage(&self) -> JournalUsage {
+        let state = self.lock();
+        let entries = state.records.values().flat_map(|record| &record.entries);
+        JournalUsage {
+            used_bytes: budget::used_bytes(&state.records) as u64,
+            limit_bytes: state.budget().total() as u64,
+            changes: entries.map(|entry| (entry.time(), entry.bytes() as u64)).collect(),
+            kept_for: state::MAX_AGE,
+        }
+    }
+
     /// Returns the selected changes of the last seven days, oldest first.
     pub fn entries(&self, keep: impl Fn(&Change) -> bool) -> Vec<Arc<Entry>> {
         self.lock().entries(keep)

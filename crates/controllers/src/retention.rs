@@ -1,6 +1,7 @@
 //! Deletes closed incidents and audit events when their period has passed.
 
 mod objects;
+pub mod room;
 mod run;
 
 pub use objects::is_name_used;

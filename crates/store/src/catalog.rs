@@ -23,6 +23,7 @@ mod writer;
 
 pub use context::Context;
 pub use feed::{RowChange, Since};
+pub use room::MIN_OBJECT_BYTES;
 pub use row::{Projection, Row, RowKey};
 pub use select::{Page, Selection};
 pub use snapshot::Snapshot;

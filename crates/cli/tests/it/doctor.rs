@@ -124,6 +124,28 @@ async fn only_cluster_admins_run_the_check() {
 }
 
 #[tokio::test]
+async fn room_is_shown_to_cluster_roles() {
+    let site = Site::start(&[]).await;
+    let (_, text) = site.doctor("root", &["--output=json"]);
+    assert!(
+        text.contains("three days of history") && text.contains("--keep-incidents 90d"),
+        "{text}"
+    );
+    for (key, outlook) in [("mira", json!("unknown")), ("tenant", Value::Null)] {
+        let response = client::send(
+            site.server.address,
+            "GET",
+            "/api/v1/retention",
+            &[("x-api-key", key)],
+            "",
+        );
+        let settings = response.unwrap().body["spec"].take();
+        assert_eq!(settings["dryRun"], false);
+        assert_eq!(settings["objectRoom"]["outlook"], outlook);
+    }
+}
+
+#[tokio::test]
 async fn results_are_translated() {
     let site = Site::start(&[]).await;
     let [english, translated] =

@@ -15,7 +15,7 @@ use std::{
     sync::Arc,
 };
 
-const MAX_AGE: SignedDuration = SignedDuration::from_hours(7 * 24);
+pub(super) const MAX_AGE: SignedDuration = SignedDuration::from_hours(7 * 24);
 const MAX_BYTES: usize = 64 << 20;
 /// Each diagnosis copies the recent changes and the drifts. These limits allow 2000 of each.
 const MAX_INPUT_AGE: SignedDuration = SignedDuration::from_hours(24);

@@ -4,6 +4,7 @@
 //! incident loses nothing, and the next decision finds the objects that a crash has left.
 
 mod events;
+pub mod forecast;
 mod incident;
 mod needs;
 #[cfg(test)]

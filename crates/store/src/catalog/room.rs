@@ -13,7 +13,7 @@ const LARGE_BYTES: usize = 64 << 10;
 /// Half of the limit of etcd, so that Opsdeck can add its records to every object that it reads.
 const MAX_OBJECT_BYTES: usize = 768 << 10;
 /// A shorter object needs as much for its row and its indexes.
-const MIN_OBJECT_BYTES: usize = 1 << 10;
+pub const MIN_OBJECT_BYTES: usize = 1 << 10;
 /// The catalog needs up to six times the bytes of the JSON, and gets half of the memory.
 const MEMORY_PER_BYTE: usize = 12;
 
@@ -102,6 +102,12 @@ impl Catalog {
 }
 
 impl Snapshot {
+    /// Returns the claimed bytes of all namespaces, and their limit. None without a limit.
+    pub fn claimed_room(&self) -> Option<(usize, usize)> {
+        let room = lock(&self.tables.hidden.room);
+        Some((room.bytes, room.max_bytes?))
+    }
+
     /// Returns the objects of all namespaces that are set aside for the lack of memory.
     pub fn oversized(&self) -> BTreeSet<Address> {
         lock(&self.tables.hidden.room).set_aside.clone()

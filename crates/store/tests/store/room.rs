@@ -42,6 +42,7 @@ fn closed_incident_gives_way_first() {
     catalog.claim_room(&issue("0"), 0, (false, None));
     assert_eq!(add(&catalog, Kind::Issue, "shop", 50, false), []);
     assert!(catalog.snapshot().oversized().is_empty());
+    assert_eq!(catalog.snapshot().claimed_room(), Some((100 << 10, 100 << 10)));
 }
 
 #[test]

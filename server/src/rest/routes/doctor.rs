@@ -1,6 +1,6 @@
 //! The check of the whole installation.
 
-use super::{diagnosis::current_status, warnings::warnings};
+use super::{diagnosis::current_status, retention::rooms, warnings::warnings};
 use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
 use axum::response::Response;
 use futures_util::future::join_all;
@@ -14,7 +14,10 @@ use opsdeck_api::{
     notification::ChannelState,
 };
 use opsdeck_controllers::doctor::{fix_rights, model, repositories};
-use opsdeck_domain::{incidents::write_outage::WriteOutage, maintenance::doctor};
+use opsdeck_domain::{
+    incidents::write_outage::WriteOutage,
+    maintenance::{doctor, retention::forecast},
+};
 use std::time::Duration;
 
 /// The terminal and many load balancers wait 30 seconds for a response.
@@ -58,6 +61,12 @@ fn latest_results(request: &ApiRequest) -> Vec<PartCheck> {
         checks.insert(0, Server.check("", Failed, outage));
     }
     checks.extend(warnings.iter().map(|it| Server.check("", Warning, &it.message)));
+    checks.extend(
+        rooms(request)
+            .iter()
+            .flatten()
+            .map(|it| forecast::check(it, request.now)),
+    );
     let provider = app.access.single_sign_on.as_ref().map(|it| it.describe());
     checks.extend(provider.and_then(|it| Some(Server.check(&it.issuer, Failed, it.error?))));
     let calendars = app.notifications.on_call.list(&request.scope(), request.now);

@@ -44,6 +44,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["oncall"] => "error warning",
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
+        ["retention"] => "objectRoom.message changeRoom.message",
         ["workloads", _, "logs"] => "sources.notice marks.text",
         _ => "",
     }
