@@ -6,6 +6,7 @@ mod kinds;
 mod list;
 mod namespaces;
 mod parsed;
+mod revision;
 mod source;
 #[cfg(test)]
 mod tests;

@@ -389,7 +389,7 @@ fn built_in(
             for kept in kept {
                 match &*kept {
                     Kept::Object(object) => objects.push(object.clone()),
-                    Kept::OldRevision(revision) => cluster.old_replica_sets.extend([revision.clone()]),
+                    Kept::OldRevision(revision) => cluster.old_replica_sets.extend([revision.copy()]),
                 }
             }
             add(cluster, objects, unread);

@@ -1,5 +1,6 @@
 //! The types into which kube parses the responses of the API server.
 
+use super::revision::KeptRevision;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::{Resource, api::ApiResource, core::DynamicResourceScope};
 use opsdeck_diagnosis::{BuiltInKind, DynamicObject, OldRevision, shrink_pod, tracked_fields};
@@ -181,13 +182,13 @@ impl Resource for Trimmed {
 /// An object of a built-in kind in its smallest form.
 pub(super) enum Kept {
     Object(Arc<dyn BuiltInObject>),
-    OldRevision(Arc<OldRevision>),
+    OldRevision(KeptRevision),
 }
 
 impl Kept {
     pub(super) fn new(Trimmed { object, .. }: Trimmed) -> Self {
         match object.old_revision() {
-            Some(revision) => Self::OldRevision(Arc::new(revision)),
+            Some(revision) => Self::OldRevision(KeptRevision::new(revision)),
             None => Self::Object(object.into()),
         }
     }
@@ -196,7 +197,7 @@ impl Kept {
     pub(super) fn shrink(&mut self, earlier: &[&Self]) {
         for other in earlier {
             if let (Self::OldRevision(own), Self::OldRevision(other)) = (&mut *self, other) {
-                Arc::make_mut(own).share(other);
+                own.share(other);
             }
         }
         if let Self::Object(object) = self
@@ -210,7 +211,7 @@ impl Kept {
     pub(super) fn to_value(&self) -> Value {
         match self {
             Self::Object(object) => object.json(),
-            Self::OldRevision(revision) => json!(**revision),
+            Self::OldRevision(revision) => json!(*revision.get()),
         }
     }
 }

@@ -44,6 +44,19 @@ impl OldRevision {
         self.pieces = shared.collect();
     }
 
+    pub fn is_parsed(&self) -> bool {
+        self.parsed.get().is_some()
+    }
+
+    /// Returns a copy without the memory of the parsed form.
+    pub fn unparsed(&self) -> Self {
+        Self {
+            workload: self.workload.clone(),
+            pieces: self.pieces.clone(),
+            parsed: OnceLock::new(),
+        }
+    }
+
     pub fn get(&self) -> &ControllerRevision {
         (self.parsed).get_or_init(|| Box::new(ControllerRevision::from_text(&self.pieces.concat()).unwrap_or_default()))
     }
