@@ -72,6 +72,16 @@ impl Cluster {
         news
     }
 
+    /// Deletes what Kubernetes would have deleted after a quiet day: Events and surplus revisions.
+    pub(super) fn collect_garbage(&mut self) {
+        for event in Vec::from_iter(self.objects.list("/api/v1/events").map(Key::of)) {
+            self.objects.delete(&event);
+        }
+        for deployment in self.deployments.values_mut() {
+            deployment.limit_history(&mut self.objects);
+        }
+    }
+
     /// Returns the names of the Deployments that have no ready pod.
     pub(super) fn stopped(&self) -> impl Iterator<Item = &String> {
         let stopped = self.deployments.iter().filter(|(_, it)| it.ready() == 0);

@@ -17,6 +17,8 @@ const DEPLOYMENTS: &str = "/apis/apps/v1/deployments";
 const REPLICA_SETS: &str = "/apis/apps/v1/replicasets";
 const REVISION: &str = "deployment.kubernetes.io/revision";
 const PROGRESS_DEADLINE: SignedDuration = SignedDuration::from_mins(10);
+/// The default of `revisionHistoryLimit`.
+const MAX_OLD_REVISIONS: usize = 10;
 const PORT: u16 = 8080;
 
 pub(super) struct Deployment {
@@ -105,6 +107,18 @@ impl Deployment {
         self.is_active = self.pods != before
             || self.pods.iter().any(|pod| !pod.is_ready || pod.deleted_at.is_some())
             || access.periods.iter().any(can_crash);
+    }
+
+    /// Deletes the oldest ReplicaSets without pods.
+    pub(super) fn limit_history(&mut self, objects: &mut Objects) {
+        while self.revisions.len() > MAX_OLD_REVISIONS + 1 {
+            let oldest = &self.revisions[0];
+            if oldest.replicas > 0 || self.pods.iter().any(|pod| pod.hash == oldest.hash) {
+                return;
+            }
+            objects.delete(&self.key_in(REPLICA_SETS, &self.replica_set(&oldest.hash)));
+            self.revisions.remove(0);
+        }
     }
 
     fn key_in(&self, collection: &str, name: &str) -> Key {

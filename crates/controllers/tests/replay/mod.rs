@@ -12,6 +12,7 @@ mod history;
 mod judge;
 mod logs;
 mod metrics;
+mod months;
 mod nodes;
 mod objects;
 mod outcome;

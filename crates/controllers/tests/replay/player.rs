@@ -14,7 +14,7 @@ use super::{
     timeline::{Action, Step, Timeline, show},
     truth::{Truth, check_verdicts, check_why},
 };
-use crate::{notifications::Directory, testing::Harness};
+use crate::{notifications::Directory, remediation::Latest, testing::Harness};
 use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{access::Scope, controller::ControllerState, fix::Freeze};
@@ -27,6 +27,7 @@ use std::{collections::VecDeque, mem, sync::Arc, time::Duration};
 use tempfile::TempDir;
 use tokio::{
     runtime,
+    sync::watch,
     time::{Instant, interval_at, sleep},
 };
 
@@ -44,13 +45,14 @@ const RETRY_TIME: SignedDuration = SignedDuration::from_mins(1);
 pub(super) struct Player {
     timeline: Timeline,
     pub harness: Harness,
-    cluster: Shared,
+    pub cluster: Shared,
     services: Services,
     pub fixes: Arc<FixStore>,
     pub directory: Arc<Directory>,
-    state: TempDir,
-    journal: Journal,
-    outcome: Outcome,
+    pub state: TempDir,
+    pub journal: Journal,
+    pub latest: watch::Receiver<Latest>,
+    pub outcome: Outcome,
     judge: Judge,
     fix_judge: FixJudge,
     /// The last time at which the server was stopped, or could not write.
@@ -61,6 +63,17 @@ pub(super) struct Player {
 
 /// Fails for a step that cannot be applied, a controller that fails, and an untrue message.
 pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
+    with_player(timeline, async |mut player: Player| match player.run().await {
+        Ok(()) => Ok(player.outcome),
+        Err(error) => Err(format!("{error}\n\n{}", player.outcome.story())),
+    })
+}
+
+/// Sets up the cluster of a timeline, and starts the controllers.
+pub(super) fn with_player<T>(
+    timeline: Timeline,
+    run: impl AsyncFnOnce(Player) -> Result<T, String>,
+) -> Result<T, String> {
     let mut builder = runtime::Builder::new_current_thread();
     builder
         .enable_all()
@@ -76,6 +89,7 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 directory: Arc::default(),
                 state: TempDir::new().unwrap(),
                 journal: Journal::default(),
+                latest: watch::channel(None).1,
                 judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
                 fix_judge: FixJudge::default(),
                 hindered_at: None,
@@ -85,10 +99,8 @@ pub(super) fn play(timeline: Timeline) -> Result<Outcome, String> {
                 cluster,
             };
             player.set_up().await?;
-            match player.run().await {
-                Ok(()) => Ok(player.outcome),
-                Err(error) => Err(format!("{error}\n\n{}", player.outcome.story())),
-            }
+            // Boxed, because a debug build copies a future into each wrapper on the stack.
+            Box::pin(run(player)).await
         })
 }
 
@@ -115,7 +127,8 @@ impl Player {
     fn start_server(&mut self) {
         let api = api::client(self.cluster.clone(), self.harness.clock.clone());
         let (url, state) = (&self.services.url, self.state.path());
-        (self.fixes, self.journal, self.directory) = server::start(&mut self.harness, &self.timeline, api, url, state);
+        (self.fixes, self.journal, self.directory, self.latest) =
+            server::start(&mut self.harness, &self.timeline, api, url, state);
     }
 
     async fn run(&mut self) -> Result<(), String> {
@@ -177,6 +190,31 @@ impl Player {
             }
         }
         check_verdicts(&self.journal, &snapshot)
+    }
+
+    /// Sets the wall clock to `start` after the start of the replay, and plays the steps of `part`
+    /// from there. Checks only the controllers, because the other checks read all kept incidents.
+    pub(super) async fn skip_to_and_run(&mut self, start: SignedDuration, part: Timeline) -> Result<(), String> {
+        let (start, mut steps) = (self.timeline.start + start, VecDeque::from(part.steps));
+        self.harness.jump(start.duration_since(self.harness.clock.now()));
+        lock(&self.cluster).collect_garbage();
+        let mut ticks = interval_at(Instant::now() + OFFSET, Duration::from_secs(1) / TICKS_PER_SECOND);
+        ticks.tick().await;
+        for elapsed in (0..part.end.as_secs()).map(SignedDuration::from_secs) {
+            let now = start + elapsed;
+            while let Some(step) = steps.pop_front_if(|step| step.at <= elapsed) {
+                self.take(step, now).await?;
+            }
+            lock(&self.cluster).tick(now);
+            for _ in 0..TICKS_PER_SECOND {
+                ticks.tick().await;
+            }
+            for notification in self.services.take() {
+                self.outcome.receive(notification);
+            }
+            self.check_controllers(now)?;
+        }
+        Ok(())
     }
 
     fn check_invariants(&mut self, now: Timestamp) -> Result<(), String> {

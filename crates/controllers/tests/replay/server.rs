@@ -10,7 +10,7 @@ use crate::{
     incidents::Detector,
     notifications::{Activity, Directory},
     prometheus::{Prometheus, SignalSettings},
-    remediation::Remediation,
+    remediation::{Latest, Remediation},
     testing::Harness,
 };
 use opsdeck_api::access::Scope;
@@ -56,7 +56,7 @@ pub(super) fn start(
     api: kube::Client,
     url: &str,
     state: &Path,
-) -> (Arc<FixStore>, Journal, Arc<Directory>) {
+) -> (Arc<FixStore>, Journal, Arc<Directory>, watch::Receiver<Latest>) {
     let client = Client::new(Vec::new(), |_| Ok(None)).unwrap();
     let settings = Settings {
         rights: Rights::All,
@@ -105,7 +105,7 @@ pub(super) fn start(
         remediation: Some(Remediation {
             store: fixes.clone(),
             cluster: Arc::new(Executor { client: api }),
-            latest: diagnoses,
+            latest: diagnoses.clone(),
         }),
         directory: directory.clone(),
         clock: harness.clock.clone(),
@@ -127,7 +127,7 @@ pub(super) fn start(
         events: None,
     };
     harness.start_all(setup.controllers());
-    (fixes, journal, directory)
+    (fixes, journal, directory, diagnoses)
 }
 
 /// Changes the newest incident of the object in `Issue/NAMESPACE/NAME`, as a tenant can. Deletes it
