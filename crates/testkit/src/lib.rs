@@ -23,6 +23,8 @@ pub mod objects;
 #[cfg(feature = "system")]
 pub mod oidc;
 #[cfg(feature = "system")]
+pub mod page_routes;
+#[cfg(feature = "system")]
 pub mod process;
 #[cfg(feature = "system")]
 pub mod proxy;

@@ -87,10 +87,13 @@ impl ServerProcess {
 
     /// Starts a server, and leaves the log after the start to the caller.
     pub async fn start_with_log_pipe(command: &mut Command) -> (Self, BufReader<ChildStderr>) {
+        // Only the test itself may set the filter, not its environment.
+        if command.get_envs().all(|(name, _)| name != "RUST_LOG") {
+            command.env_remove("RUST_LOG");
+        }
         // The server chooses the ports: another process could take a port that the test released.
         command
             .args(["--listen", "127.0.0.1:0", "--metrics-listen", "127.0.0.1:0"])
-            .env_remove("RUST_LOG")
             .env_remove("OPSDECK_LOG")
             .stdout(Stdio::null())
             .stderr(Stdio::piped());

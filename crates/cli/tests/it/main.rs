@@ -64,7 +64,6 @@ mod openapi;
 mod openapi_validation;
 mod operations;
 mod overview;
-mod page_routes;
 mod pages;
 mod passwords;
 mod policies;

@@ -19,7 +19,6 @@ use self::{
 use crate::{
     objects::external_write,
     openapi_validation::operations,
-    page_routes,
     test_app::{ADMIN, TestApp},
 };
 use futures_util::StreamExt as _;
@@ -29,6 +28,7 @@ use opsdeck_resources::{Address, Issue, Kind, Typed as _, Verb};
 use opsdeck_store::source::Source as _;
 use opsdeck_testkit::{
     calls::{Call, FOREIGN, MARKER, OWN},
+    page_routes,
     wait::TIMEOUT,
 };
 use serde_json::json;

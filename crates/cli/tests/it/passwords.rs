@@ -4,7 +4,6 @@ use crate::{
     agents::{call, logs::reader_of, with_recording},
     cut_passwords::{PASSWORD, leaked_part},
     openapi_validation::DOCUMENT,
-    page_routes,
     test_app::{ABOUT, ADMIN, KEYS, TestApp, access_control},
 };
 use flate2::read::GzDecoder;
@@ -24,6 +23,7 @@ use opsdeck_server::state::App;
 use opsdeck_store::fixes::FixStore;
 use opsdeck_testkit::{
     calls::for_all_operations,
+    page_routes,
     receivers::{Receiver, Vendor},
     wait::wait_until,
 };

@@ -35,6 +35,7 @@ mod interactive;
 mod keys;
 mod kubelet_logs;
 mod leadership;
+mod leaks;
 mod llama;
 mod manifests;
 mod measure;

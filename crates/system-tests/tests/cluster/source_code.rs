@@ -229,7 +229,7 @@ fn variable(chart: &[Value], name: &str) -> String {
 }
 
 /// Returns the hash of the new commit.
-fn commit(gitea: &Gitea, message: &str, files: &[(&str, &str)]) -> String {
+pub(crate) fn commit(gitea: &Gitea, message: &str, files: &[(&str, &str)]) -> String {
     let files = files.iter().map(|(path, text)| {
         let blob = gitea.get(&format!("/contents/{path}")).body["sha"].clone();
         let operation = if blob.is_null() { "create" } else { "update" };

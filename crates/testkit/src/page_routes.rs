@@ -18,14 +18,11 @@ fn routes() -> BTreeSet<String> {
         assert!(!routes.is_empty(), "{pattern} finds no route");
         routes
     };
-    let of_app = find(r#"path!\("([^"]+)"\)"#, include_str!("../../../../app/src/routes.rs"));
-    let of_server = find(
-        r#"\.route\(\s*"([^"]+)""#,
-        include_str!("../../../../server/src/pages.rs"),
-    );
+    let of_app = find(r#"path!\("([^"]+)"\)"#, include_str!("../../../app/src/routes.rs"));
+    let of_server = find(r#"\.route\(\s*"([^"]+)""#, include_str!("../../../server/src/pages.rs"));
     let mut routes: BTreeSet<_> = of_app.into_iter().chain(of_server).collect();
     routes.extend(WorkloadOperation::ALL.map(|it| format!("/workloads{OBJECT}/{}", it.as_str())));
-    let (_, tabs) = include_str!("../../../../app/src/workloads.rs")
+    let (_, tabs) = include_str!("../../../app/src/workloads.rs")
         .split_once("const TABS")
         .unwrap();
     let tabs = find(r#"\("(\w+)", "#, tabs.split_once("\n];").unwrap().0);
@@ -36,7 +33,7 @@ fn routes() -> BTreeSet<String> {
 
 /// Returns each page for each of these objects, for the workloads, which are namespace and name,
 /// and for the node. Panics if a route is of an unknown form.
-pub(crate) fn pages(objects: &[Address], workloads: &[(&str, &str)], node: &str) -> BTreeSet<String> {
+pub fn pages(objects: &[Address], workloads: &[(&str, &str)], node: &str) -> BTreeSet<String> {
     let mut pages = BTreeSet::new();
     for route in routes() {
         let Some((list, rest)) = route.split_once(OBJECT) else {
