@@ -127,6 +127,16 @@ fn later_change_of_same_line_conflicts() {
 }
 
 #[test]
+fn revert_writes_real_credential() {
+    let web = |password: &str| {
+        let env = format!("        env:\n        - name: DB_PASSWORD\n          value: {password}\n");
+        deployment("web", 1, 1) + &env
+    };
+    let (good, bad) = (web("swordfish"), web("tunafish"));
+    assert_eq!(revert(MANIFESTS, &good, &bad, &bad), Ok(good));
+}
+
+#[test]
 fn diff_shows_keys_without_credentials() {
     let file = |value: &str| {
         format!(
