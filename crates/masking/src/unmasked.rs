@@ -1,9 +1,22 @@
 //! Texts that can have credentials.
 
 use crate::{Credentials, MASK, has_secret_manifest, is_sensitive_variable, variables::random_words};
+use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
-use std::fmt;
+use std::{fmt, sync::LazyLock};
+
+/// Words that look random, but tell the reader of a note what it is about.
+static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
+    let patterns = [
+        // A commit, also as the tag of an image.
+        r"(?:[a-z0-9._/:-]+[:-])?[0-9a-f]{40}",
+        r"(?:[A-Za-z0-9._/:-]+@)?sha256:[0-9a-f]{64}",
+        // A ticket or a migration with its title.
+        r"[A-Z]+-?[0-9]+[-_][A-Za-z_-]+",
+    ];
+    Regex::new(&format!(r"^[(\[`]?(?:{})[)\]`]?$", patterns.join("|"))).expect("the pattern is valid")
+});
 
 /// The lines that a program has written. Only masking gives access to them, because a credential
 /// is not recognized after it has been cut, wrapped or grouped.
@@ -86,7 +99,11 @@ impl UnmaskedText {
         let text = known.mask(&self.0);
         // The link to a ticket can have a random id.
         let words = text.split_whitespace().filter(|word| !word.contains("://"));
-        let random = Vec::from_iter(words.flat_map(|word| random_words(name, word)));
+        let mut random = Vec::from_iter(words.flat_map(|word| random_words(name, word)));
+        // A token can have the form of a commit, so a text about credentials keeps no reference.
+        if !text.split_whitespace().any(|word| is_sensitive_variable(word, "")) {
+            random.retain(|word| !REFERENCE.is_match(word));
+        }
         Credentials::of([&json!({"text": self.0, "password": random})]).mask(&text)
     }
 

@@ -35,6 +35,24 @@ fn note_keeps_its_words_and_links() {
 }
 
 #[test]
+fn note_keeps_commits_images_and_tickets() {
+    let masked = |note: &str| UnmaskedText::from(note).mask("note", &Credentials::default());
+    let hash = "9f2c41a7".repeat(5);
+    for reference in [
+        hash.clone(),
+        format!("({hash})"),
+        format!("acme/web:sha-{hash}"),
+        format!("acme/web@sha256:{}", "9f2c41a7".repeat(8)),
+        "OPS-1234-Hotfix".to_owned(),
+        "V42__add_index".to_owned(),
+    ] {
+        let note = format!("Do not roll back before {reference}.");
+        assert_eq!(masked(&note), note);
+    }
+    assert_eq!(masked(&format!("The new key is {hash}")), "The new key is ***");
+}
+
+#[test]
 fn debug_shows_no_value() {
     let both = (UnmaskedText::from("sunshine"), UnmaskedObject::from(json!("sunshine")));
     assert!(!format!("{both:?}").contains("sunshine"));
