@@ -1,6 +1,10 @@
 //! Credentials in the files of a repository: programs, templates and their configuration.
 
-use crate::{Credentials, is_sensitive_variable, manifests::value_of, names::ends_with_credential};
+use crate::{
+    Credentials, is_sensitive_variable,
+    manifests::value_of,
+    names::{ends_with_credential, words},
+};
 use regex::Regex;
 use serde_json::{Value, json};
 use std::{
@@ -10,6 +14,8 @@ use std::{
 
 /// The extensions of files that have only settings. A program such as `token.go` stays readable.
 const SETTINGS_EXTENSIONS: [&str; 8] = ["conf", "env", "ini", "json", "properties", "toml", "yaml", "yml"];
+/// The first argument of a function that starts with one of these only selects a credential.
+const LOOKUP_VERBS: [&str; 6] = ["fetch", "find", "get", "load", "lookup", "read"];
 /// A name and its type fit into this many words and bytes before a value.
 const DECLARATION_WORDS: usize = 3;
 const DECLARATION_BYTES: usize = 100;
@@ -39,6 +45,10 @@ impl Credentials {
 fn named_by_path<'a>(path: &str, text: &'a str) -> Vec<&'a str> {
     let mut names = path.rsplit('/');
     let file = names.next().unwrap_or_default().trim_start_matches('.');
+    // In `token/Dockerfile` and `Dockerfile.auth`, the word names the service that is built.
+    if file.starts_with(char::is_uppercase) && file.split('.').any(|part| part.ends_with("file")) {
+        return Vec::new();
+    }
     let (stem, extension) = file.rsplit_once('.').unwrap_or((file, ""));
     let is_named = is_sensitive_variable(stem, "") || names.next().is_some_and(ends_with_credential);
     let lines = text.lines().map(str::trim);
@@ -84,7 +94,14 @@ fn is_in_secret_call(before: &str) -> bool {
     let Some((function, arguments)) = before.rsplit_once('(') else {
         return false;
     };
-    !arguments.contains(')') && last_words(function).next().is_some_and(ends_with_credential)
+    let name = last_words(function).next().unwrap_or_default();
+    if arguments.contains(')') || !ends_with_credential(name) {
+        return false;
+    }
+    let is_lookup = words(name)
+        .first()
+        .is_some_and(|verb| LOOKUP_VERBS.contains(&verb.as_str()));
+    !is_lookup || arguments.contains(',')
 }
 
 fn declares_secret(text: &str) -> bool {

@@ -23,6 +23,7 @@ fn structure_names_a_weak_password() {
         ("deploy/secrets.env", "DB=VALUE\n"),
         ("home/.pgpass", "db:5432:*:shop:VALUE\r\n"),
         ("Pool.java", "pool.setPassword(\"VALUE\");"),
+        ("pool.py", "get_token(user, \"VALUE\")"),
         ("pool.go", "client.WithCredentials(user, \"VALUE\")"),
         (
             "main.tf",
@@ -44,6 +45,9 @@ fn code_about_credentials_stays_readable() {
             "raise TokenError(\"has expired\")\nfound.containsKey(\"region\")",
         ),
         ("a.py", "read_secret(\"API_TOKEN\")"),
+        ("A.java", "vault.getSecret(\"orders\");\norders.save();"),
+        ("services/token/Dockerfile", "FROM alpine\nUSER nobody"),
+        ("Dockerfile.auth", "FROM alpine\nUSER nobody"),
         (
             "main.tf",
             "variable \"db_password\" {\n}\nvariable \"region\" {\n  default = \"north\"\n}",
