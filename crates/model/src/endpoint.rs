@@ -92,8 +92,11 @@ impl Endpoint {
             Ok(step)
         };
         let body = |dialect: Dialect| dialect.api.step(prompt, dialect.has_calls);
+        // The setting also turns thinking on, which costs tokens. So a model gets it only after it
+        // has thought by itself.
+        let thinks = prompt.originals.iter().flatten().any(|it| it.has_thinking());
         let dialect = Dialect {
-            has_updates: self.url.api == Api::Messages && prompt.ending.is_none(),
+            has_updates: self.url.api == Api::Messages && thinks,
             ..Dialect::of(self.url.api)
         };
         self.complete(client, &prompt.question, dialect, body, read).await

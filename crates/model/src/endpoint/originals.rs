@@ -32,6 +32,14 @@ pub(crate) struct Originals(Mutex<VecDeque<Entry>>);
 /// A step without reasoning has an entry too, which hides the same step of an earlier run.
 type Entry = (Value, Option<Arc<Original>>);
 
+impl Original {
+    /// Returns whether the step has a thinking block of Claude.
+    pub(super) fn has_thinking(&self) -> bool {
+        let mut blocks = self.items.iter().filter_map(|it| it["content"].as_array()).flatten();
+        blocks.any(|block| block["type"] == "thinking")
+    }
+}
+
 impl Originals {
     pub(crate) fn add(&self, prompt: &Prompt, turn: &Turn, mut original: Option<Original>) {
         if let Some(original) = &mut original {

@@ -137,12 +137,14 @@ async fn cached_tokens_are_counted() {
 async fn progress_update_becomes_words_of_step() {
     let setup = claude();
     setup.server.set_mode(Mode::Script(vec![reading(WORDS)]));
-    assert_eq!(next_turn(&setup, &[]).await.said, WORDS);
+    let turns = [next_turn(&setup, &[]).await];
+    assert!(setup.server.requests()[0]["thinking"].is_null());
+    assert_eq!(next_turn(&setup, &turns).await.said, WORDS);
 
-    // An older model refuses the setting, and still gets its cache.
+    // A model that refuses the setting still gets its cache.
     setup.server.refuse("thinking");
-    assert!(next_turn(&setup, &[]).await.call.is_some());
-    assert!(setup.server.requests()[1]["cache_control"].is_object());
+    assert!(next_turn(&setup, &turns).await.call.is_some());
+    assert!(setup.server.requests()[2]["cache_control"].is_object());
 }
 
 #[test]
