@@ -207,7 +207,9 @@ impl Detector {
             observed.alerts = alerts;
             observed.skipped = tracker.iter().flat_map(IncidentTracker::skipped).cloned().collect();
             observed.prometheus = self.diagnoser.prometheus.as_ref().and_then(|it| it.coverage(now));
-            self.latest.send_replace(Some(Arc::new(observed)));
+            let observed = Arc::new(observed);
+            context.fallback.keep_diagnosis(observed.clone());
+            self.latest.send_replace(Some(observed));
         }
         Ok(())
     }

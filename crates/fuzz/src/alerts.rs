@@ -2,6 +2,7 @@
 
 use crate::{NOW, Target};
 use opsdeck_domain::incidents::alerts::{Inventory, payload};
+use opsdeck_masking::Credentials;
 use serde_json::{Value, json};
 
 pub const TARGET: Target = Target {
@@ -21,7 +22,7 @@ fn check(bytes: &[u8]) {
     }
     assert!(payload.warnings.len() <= 11);
     for alert in &payload.alerts {
-        let (resource, details) = (&alert.subject.resource, alert.details(NOW));
+        let (resource, details) = (&alert.subject.resource, alert.details(&Credentials::default(), NOW));
         let is_name = |c: char| c.is_ascii_lowercase() || c.is_ascii_digit() || c == '-';
         assert!(resource.namespace.len() <= 63 && resource.namespace.chars().all(is_name));
         assert!((1..=253).contains(&resource.name.chars().count()));

@@ -9,9 +9,12 @@ use crate::{
 use futures_util::{StreamExt as _, stream};
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
-use opsdeck_domain::incidents::{
-    alerts::{Alert, AlertIndex, Inventory, Outcome},
-    from_alerts::intake::{self, Incidents, Plan, Step},
+use opsdeck_domain::{
+    incidents::{
+        alerts::{Alert, AlertIndex, Inventory, Outcome},
+        from_alerts::intake::{self, Incidents, Plan, Step},
+    },
+    masking::Credentials,
 };
 use opsdeck_resources::{Address, Change, Issue, ResourceRef, Typed as _, Verb};
 use opsdeck_store::{
@@ -21,21 +24,26 @@ use opsdeck_store::{
     writer::Writer,
 };
 use std::{
-    collections::BTreeSet,
+    collections::{BTreeMap, BTreeSet},
     hash::{BuildHasher as _, BuildHasherDefault, DefaultHasher},
-    sync::{Arc, Mutex},
+    sync::{
+        Arc, Mutex,
+        atomic::{AtomicBool, Ordering},
+    },
     time::Duration,
 };
 use tokio::{
     sync::{Mutex as AsyncMutex, MutexGuard as AsyncMutexGuard, watch},
     task::spawn_blocking,
-    time::{Instant, sleep, timeout_at},
+    time::{Instant, sleep, timeout, timeout_at},
 };
 
 const OBJECTS_PER_BATCH: usize = 64;
 const OBJECT_LOCKS: usize = 256;
 /// Gives the watch time to deliver an incident that another replica has created.
 const CONFLICT_DELAY: Duration = Duration::from_millis(20);
+
+type CredentialsByNamespace = BTreeMap<String, Arc<Credentials>>;
 
 #[derive(Debug)]
 pub struct Intake {
@@ -44,6 +52,8 @@ pub struct Intake {
     own_namespace: String,
     cluster_names: Vec<String>,
     latest: watch::Receiver<Latest>,
+    /// The last wait for a diagnosis has timed out, so further alerts do not wait.
+    is_diagnosis_overdue: AtomicBool,
     /// The inventory of the diagnosis of this time.
     inventory: Mutex<(Option<Timestamp>, Arc<Inventory>)>,
     index: Arc<AsyncMutex<(ChangeFeed, AlertIndex)>>,
@@ -73,6 +83,7 @@ struct StoredIncidents<'a> {
     snapshot: &'a Snapshot,
     /// Other incidents do not exist for the sender, whatever fingerprint its alerts have.
     scope: &'a Scope,
+    credentials: &'a CredentialsByNamespace,
 }
 
 // === impl Intake ===
@@ -85,6 +96,7 @@ impl Intake {
             cluster_names: Vec::new(),
             writer: Writer::new(source),
             latest,
+            is_diagnosis_overdue: AtomicBool::new(false),
             inventory: Mutex::default(),
             index: Arc::new(AsyncMutex::new((ChangeFeed::new(catalog), AlertIndex::default()))),
             object_locks: (0..OBJECT_LOCKS).map(|_| AsyncMutex::default()).collect(),
@@ -122,6 +134,7 @@ impl Intake {
         deadline: Instant,
         stored: &mut Stored,
     ) -> Result<(), IntakeError> {
+        self.wait_for_diagnosis(deadline).await;
         let batches = run_blocking(|| intake::batches(alerts, OBJECTS_PER_BATCH)).await?;
         let mut result = Ok(());
         for batch in batches {
@@ -136,6 +149,39 @@ impl Intake {
         result
     }
 
+    /// Waits for the first diagnosis after a start or an outage, because only a diagnosis knows the
+    /// credentials. Half of the time is left for the writes, so that a missing one loses no page.
+    async fn wait_for_diagnosis(&self, deadline: Instant) {
+        let mut latest = self.latest.clone();
+        let mut max_wait = deadline.saturating_duration_since(Instant::now()) / 2;
+        if self.is_diagnosis_overdue.load(Ordering::Relaxed) {
+            max_wait = Duration::ZERO;
+        }
+        // A server that diagnoses nothing has no sender, which ends the wait at once.
+        let is_overdue = timeout(max_wait, latest.wait_for(Option::is_some)).await.is_err();
+        self.is_diagnosis_overdue.store(is_overdue, Ordering::Relaxed);
+    }
+
+    /// Searches the namespaces whose incidents the firing alerts can open or join. A plan must not
+    /// do that, because the alerts of all namespaces wait for it.
+    async fn find_credentials(&self, alerts: &[Alert], scope: &Scope) -> Result<CredentialsByNamespace, IntakeError> {
+        let latest = self.latest.borrow().clone();
+        let Some(observed) = latest else {
+            return Ok(BTreeMap::new());
+        };
+        let mut namespaces = BTreeSet::new();
+        for alert in alerts.iter().filter(|alert| !alert.is_resolved) {
+            let objects = alert.subject.related.iter().chain([&alert.subject.resource]);
+            namespaces.extend(objects.map(|object| object.namespace.clone()));
+        }
+        namespaces.retain(|name| !name.is_empty() && scope.contains(name));
+        run_blocking(move || {
+            let search = |name: &String| (name.clone(), observed.cluster.credentials(name));
+            namespaces.iter().map(search).collect()
+        })
+        .await
+    }
+
     /// Plans and writes until no write conflicts. An alert keeps the outcome of its first write.
     async fn store_batch(
         &self,
@@ -145,10 +191,11 @@ impl Intake {
         outcomes: &mut [Option<Outcome>],
         incidents: &mut BTreeSet<Address>,
     ) -> Result<(), IntakeError> {
+        let credentials = Arc::new(self.find_credentials(&alerts, scope).await?);
         let guards = timeout_at(deadline, self.lock_objects(&alerts)).await;
         let _guards = guards.map_err(|_| IntakeError::Overloaded)?;
         while Instant::now() < deadline {
-            let Plan { steps, ignored } = self.plan(alerts.clone(), scope.clone()).await?;
+            let Plan { steps, ignored } = self.plan(alerts.clone(), scope.clone(), credentials.clone()).await?;
             for position in ignored {
                 outcomes[position].get_or_insert(Outcome::Ignored);
             }
@@ -191,7 +238,12 @@ impl Intake {
         guards
     }
 
-    async fn plan(&self, alerts: Arc<[Alert]>, scope: Scope) -> Result<Plan, IntakeError> {
+    async fn plan(
+        &self,
+        alerts: Arc<[Alert]>,
+        scope: Scope,
+        credentials: Arc<CredentialsByNamespace>,
+    ) -> Result<Plan, IntakeError> {
         let mut guard = self.index.clone().lock_owned().await;
         let (snapshot, changed) = guard.0.read().await;
         run_blocking(move || {
@@ -206,6 +258,7 @@ impl Intake {
             let incidents = StoredIncidents {
                 snapshot: &snapshot,
                 scope: &scope,
+                credentials: &credentials,
                 now,
             };
             intake::plan(&alerts, &incidents, index, now)
@@ -273,5 +326,9 @@ impl Incidents for StoredIncidents<'_> {
 
     fn own_namespace(&self) -> &str {
         self.snapshot.own_namespace()
+    }
+
+    fn credentials(&self, namespace: &str) -> Arc<Credentials> {
+        self.credentials.get(namespace).cloned().unwrap_or_default()
     }
 }

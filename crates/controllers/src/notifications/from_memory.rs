@@ -107,7 +107,8 @@ impl<'a> Copies<'a> {
             (Name::Alerts.as_str(), Some(Box::new(Alerts::default()))),
         ];
         let runtime = Runtime::start(environment, controllers);
-        let intake = Intake::new(catalog.clone(), source.clone(), watch::channel(None).1);
+        let diagnosis = watch::channel(context.fallback.last_diagnosis()).1;
+        let intake = Intake::new(catalog.clone(), source.clone(), diagnosis);
         loop {
             for (alert, scope) in context.fallback.take_alerts() {
                 let deadline = Instant::now() + MIN_OUTAGE;

@@ -4,9 +4,12 @@
 
 use super::{Context, ticks};
 use opsdeck_api::access::Scope;
-use opsdeck_domain::incidents::{
-    alerts::{Alert, AlertId},
-    write_outage::WriteOutage,
+use opsdeck_domain::{
+    fixes::Observed,
+    incidents::{
+        alerts::{Alert, AlertId},
+        write_outage::WriteOutage,
+    },
 };
 use opsdeck_resources::Severity;
 use opsdeck_store::{
@@ -37,6 +40,8 @@ pub struct Fallback {
     store: Mutex<Weak<MemoryStore>>,
     /// By the namespace of their object.
     alerts: Mutex<BTreeMap<String, RefusedAlerts>>,
+    /// Has the credentials that mask these alerts. It stays while the cluster is unreachable.
+    last_diagnosis: Mutex<Option<Arc<Observed>>>,
 }
 
 /// Takes the place of the source as the store of incidents.
@@ -95,6 +100,14 @@ impl Fallback {
 
     pub(crate) fn store(&self) -> Option<Arc<MemoryStore>> {
         lock(&self.store).upgrade()
+    }
+
+    pub(crate) fn keep_diagnosis(&self, observed: Arc<Observed>) {
+        *lock(&self.last_diagnosis) = Some(observed);
+    }
+
+    pub(crate) fn last_diagnosis(&self) -> Option<Arc<Observed>> {
+        lock(&self.last_diagnosis).clone()
     }
 
     /// Keeps alerts that the source has not taken. The namespace with the most loses its mildest.

@@ -2,6 +2,7 @@
 
 mod anomalies;
 mod clusters;
+mod credentials;
 mod instance;
 mod recovery;
 mod stack;
@@ -25,17 +26,21 @@ use opsdeck_domain::{
         numbers::IncidentNumbers,
         origin, triage,
     },
+    masking::Credentials,
     storage::stored::keys,
 };
 use opsdeck_resources::{Address, Issue, ResourceRef, Severity, Typed as _, Verb};
 use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Stored incidents with a clock. Applies writes as the intake and the controller do.
 struct Store {
     issues: Vec<Issue>,
     now: Timestamp,
     writes: usize,
+    /// Has the credentials.
+    cluster: Cluster,
 }
 
 impl Incidents for Store {
@@ -55,6 +60,10 @@ impl Incidents for Store {
     fn own_namespace(&self) -> &'static str {
         "default"
     }
+
+    fn credentials(&self, namespace: &str) -> Arc<Credentials> {
+        self.cluster.credentials(namespace)
+    }
 }
 
 impl Store {
@@ -63,6 +72,7 @@ impl Store {
             issues: Vec::new(),
             now: noon(),
             writes: 0,
+            cluster: Cluster::default(),
         }
     }
 
@@ -295,7 +305,7 @@ fn bad_alert_does_not_lose_others() {
     let payload = parse(body).unwrap();
     assert_eq!((payload.alerts.len(), payload.invalid, payload.ignored), (1, 4, 3));
     assert!(payload.alerts[0].is_resolved);
-    let details = payload.alerts[0].details(noon());
+    let details = payload.alerts[0].details(&Credentials::default(), noon());
     assert_eq!(details.starts_at, "2026-09-23T11:16:47Z");
     assert_eq!((json!(details.labels), details.url), (json!({"port": "80"}), None));
     assert_eq!(
@@ -327,7 +337,7 @@ fn details_are_masked_and_bounded() {
         "summary": format!("\u{1b}[31mtoken=hunter2 {}", "é".repeat(50_000)), "runbook_url": "javascript:alert(1)",
     });
     alert["generatorURL"] = "https://ana:hunter2@prometheus/graph".into();
-    let details = parse_alert(&alert, &Inventory::default()).details(noon());
+    let details = parse_alert(&alert, &Inventory::default()).details(&Credentials::default(), noon());
     let text = json!(details).to_string();
     assert!(text.len() < 4000 && !text.contains("hunter2"), "{text}");
     assert!(details.summary.starts_with("token=*** é"));

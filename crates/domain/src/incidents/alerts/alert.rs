@@ -7,8 +7,8 @@ use super::{
     subject::{self, Subject},
 };
 use crate::{
-    formats::text::{clean, shorten},
-    masking,
+    formats::text::{clean, printable, shorten},
+    masking::{self, Credentials},
 };
 use jiff::Timestamp;
 use opsdeck_api::alert::IncidentAlert;
@@ -211,22 +211,31 @@ impl Alert {
         }
     }
 
-    /// Returns the details of the firing alert, masked and bounded.
-    pub fn details(&self, now: Timestamp) -> IncidentAlert {
+    /// Returns the name of the rule. Names identify incidents, also in the response to a sender who
+    /// may read nothing, so the credentials of a namespace must not change them.
+    pub(crate) fn name(&self) -> String {
+        Fields::parse(&self.json).unwrap_or_default().name()
+    }
+
+    /// Returns the details of the firing alert, masked and bounded. `known` has the credentials of
+    /// the namespace of the incident that stores the details.
+    pub fn details(&self, known: &Credentials, now: Timestamp) -> IncidentAlert {
         let fields = Fields::parse(&self.json).unwrap_or_default();
-        let runbook = fields.annotations.get("runbook_url");
+        let annotated_link = |name: &str| link(fields.annotations.get(name)?, known);
         IncidentAlert {
             name: fields.name(),
             summary: match self.is_local {
-                true => fields.summary(),
-                false => format!("{} {OTHER_CLUSTER_HINT}", fields.summary()).trim().to_owned(),
+                true => fields.summary(known),
+                false => format!("{} {OTHER_CLUSTER_HINT}", fields.summary(known))
+                    .trim()
+                    .to_owned(),
             },
-            labels: fields.shown_labels(),
+            labels: fields.shown_labels(known),
             starts_at: moment::format(self.starts_at.unwrap_or(now)),
             ends_at: None,
-            url: link(&fields.generator_url),
-            runbook_url: runbook.and_then(|url| link(url)),
-            dashboard_url: fields.annotations.get("dashboard_url").and_then(|url| link(url)),
+            url: link(&fields.generator_url, known),
+            runbook_url: annotated_link("runbook_url"),
+            dashboard_url: annotated_link("dashboard_url"),
         }
     }
 }
@@ -278,7 +287,7 @@ impl Fields {
 
     fn name(&self) -> String {
         let name = format!("{} {}", self.label("alertname"), self.failed_rule().unwrap_or_default());
-        let name = shown(&name, MAX_NAME_CHARS);
+        let name = shown_name(&name, MAX_NAME_CHARS);
         match name.split_whitespace().collect::<Vec<_>>().join(" ") {
             name if name.is_empty() => "Unnamed alert".to_owned(),
             name => name,
@@ -292,23 +301,23 @@ impl Fields {
         found.map_or(Severity::Medium, |(severity, _)| severity)
     }
 
-    fn summary(&self) -> String {
+    fn summary(&self, known: &Credentials) -> String {
         let texts = ["summary", "description", "message"].into_iter();
         let mut texts: Vec<_> = texts
             .filter_map(|name| Some(self.annotations.get(name)?.trim()))
             .collect();
         texts.dedup();
-        shown(&texts.join("\n"), MAX_SUMMARY_CHARS)
+        shown(&texts.join("\n"), known, MAX_SUMMARY_CHARS)
     }
 
-    fn shown_labels(&self) -> StringMap {
+    fn shown_labels(&self, known: &Credentials) -> StringMap {
         let labels = self.labels.iter().filter(|(name, _)| *name != "alertname");
         let labels = labels.map(|(name, value)| {
             let value = match masking::is_sensitive_name(name) {
                 true => masking::MASK.to_owned(),
-                false => shown(value, MAX_LABEL_CHARS),
+                false => shown(value, known, MAX_LABEL_CHARS),
             };
-            (shown(name, MAX_LABEL_CHARS), value)
+            (shown_name(name, MAX_LABEL_CHARS), value)
         });
         let mut bytes = 0;
         let fits = |(name, value): &(String, String)| {
@@ -319,15 +328,23 @@ impl Fields {
     }
 }
 
-fn shown(text: &str, max_chars: usize) -> String {
-    shorten(clean(&shorten(text, MAX_MASKED_CHARS)).trim(), max_chars)
+fn shown(text: &str, known: &Credentials, max_chars: usize) -> String {
+    let masked = known.mask(&printable(&shorten(text, MAX_MASKED_CHARS)));
+    shorten(masked.trim(), max_chars)
+}
+
+fn shown_name(name: &str, max_chars: usize) -> String {
+    shorten(clean(&shorten(name, MAX_MASKED_CHARS)).trim(), max_chars)
 }
 
 /// Returns a URL that a page may link to.
-fn link(url: &str) -> Option<String> {
-    let is_web = url.starts_with("https://") || url.starts_with("http://");
-    let is_intact = url.len() <= MAX_URL_BYTES && !url.contains(|c: char| c.is_control() || c.is_whitespace());
-    (is_web && is_intact).then(|| masking::text(url).into_owned())
+fn link(url: &str, known: &Credentials) -> Option<String> {
+    if url.len() > MAX_URL_BYTES || url.contains(|c: char| c.is_control() || c.is_whitespace()) {
+        return None;
+    }
+    // A credential can also cover the scheme.
+    let masked = known.mask(url);
+    (masked.starts_with("https://") || masked.starts_with("http://")).then_some(masked)
 }
 
 fn text<'de, D: Deserializer<'de>>(deserializer: D) -> Result<String, D::Error> {

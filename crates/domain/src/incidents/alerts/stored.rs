@@ -8,6 +8,7 @@ use super::{
 };
 use crate::{
     access::visibility::Visibility,
+    masking::Credentials,
     storage::stored::{MAX_ANNOTATIONS_BYTES, RecordKind, keys},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -202,7 +203,7 @@ impl AlertRecord {
         start.zip(alert.ends_at).is_some_and(|(start, end)| end < start)
     }
 
-    pub(crate) fn fire(&mut self, alert: &Alert, now: Timestamp) -> Outcome {
+    pub(crate) fn fire(&mut self, alert: &Alert, known: &Credentials, now: Timestamp) -> Outcome {
         if self.firing_id(alert).is_some() {
             return Outcome::Repeated;
         }
@@ -223,7 +224,7 @@ impl AlertRecord {
         self.expired = false;
         let start = alert.starts_at.unwrap_or(now);
         self.started_at = Some(self.started_at.map_or(start, |first| first.min(start)));
-        self.add_details(alert, now);
+        self.add_details(alert, known, now);
         Outcome::Joined
     }
 
@@ -295,7 +296,7 @@ impl AlertRecord {
     }
 
     /// Stores the details if there is room. Those of an ended alert make room.
-    fn add_details(&mut self, alert: &Alert, now: Timestamp) {
+    fn add_details(&mut self, alert: &Alert, known: &Credentials, now: Timestamp) {
         match self.details_position(alert) {
             Some(earlier) => drop(self.details.remove(earlier)),
             None => self.count += 1,
@@ -308,7 +309,7 @@ impl AlertRecord {
         }
         self.details.push(Details {
             id: alert.id,
-            alert: alert.details(now),
+            alert: alert.details(known, now),
         });
     }
 

@@ -21,6 +21,7 @@ use crate::{
         signals::risk_score,
         status::is_open,
     },
+    masking::Credentials,
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER},
         planned_write::annotations_patch,
@@ -29,7 +30,10 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_resources::{Address, Change, Issue, Kind, ResourceRef, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
-use std::collections::{BTreeMap, HashMap};
+use std::{
+    collections::{BTreeMap, HashMap},
+    sync::Arc,
+};
 
 const SIGNAL: &str = "alert";
 
@@ -45,6 +49,9 @@ pub trait Incidents {
 
     /// Returns the namespace for incidents that cannot be stored beside their object.
     fn own_namespace(&self) -> &str;
+
+    /// Returns the credentials of the namespace of a subject, or of an object related to one.
+    fn credentials(&self, namespace: &str) -> Arc<Credentials>;
 }
 
 #[derive(Debug, Default)]
@@ -183,7 +190,11 @@ impl<'a, I: Incidents> Planner<'a, I> {
         let issue = self.incidents.at(&address);
         let draft = self.drafts.entry(address).or_insert_with(|| Draft::new(issue));
         let opens = !is_late && !issue.is_some_and(is_open) && draft.worst.is_none();
-        let outcome = draft.record.fire(alert, self.now);
+        // A tenant can write a rule with any labels, and reads the result in its incident. A mask
+        // from another namespace would confirm its guess of a password there.
+        let object = issue.map_or(&alert.subject.resource, |issue| &issue.spec.resource);
+        let known = self.incidents.credentials(&object.namespace);
+        let outcome = draft.record.fire(alert, &known, self.now);
         if outcome == Outcome::Joined {
             draft.is_changed = true;
             draft.worst = draft
@@ -341,10 +352,8 @@ impl<'a> Draft<'a> {
                 (self.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Untracked);
                 None
             }
-            (Some(Some(annotations)), Some(issue)) => Some(Verb::Patch(patch(issue, annotations, self.worst, now))),
-            (Some(Some(annotations)), None) => {
-                (self.worst).map(|worst| Verb::Create(manifest(&annotations, worst, now)))
-            }
+            (Some(Some(annotations)), Some(issue)) => Some(Verb::Patch(patch(issue, annotations, self.worst))),
+            (Some(Some(annotations)), None) => (self.worst).map(|worst| Verb::Create(manifest(&annotations, worst))),
         };
         Step {
             change: verb.map(|verb| Change {
@@ -358,7 +367,7 @@ impl<'a> Draft<'a> {
     }
 }
 
-fn manifest(annotations: &Value, worst: &Alert, now: Timestamp) -> Value {
+fn manifest(annotations: &Value, worst: &Alert) -> Value {
     let (source, signal) = match &worst.anomaly {
         Some((source, signal)) => (source.as_str(), signal.as_str()),
         None if worst.is_from_instance => ("watcher", SIGNAL),
@@ -372,18 +381,18 @@ fn manifest(annotations: &Value, worst: &Alert, now: Timestamp) -> Value {
         "spec": {
             "severity": worst.severity, "riskScore": risk_score(&worst.severity),
             "source": source, "signalType": signal,
-            "resource": worst.subject.resource, "description": description(&worst.subject.resource, worst, now),
+            "resource": worst.subject.resource, "description": description(&worst.subject.resource, worst),
         },
     })
 }
 
-fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>, now: Timestamp) -> Value {
+fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>) -> Value {
     let mut patch = annotations_patch(annotations);
     if let Some(worst) = worst.filter(|worst| correction::is_worse(&worst.severity, issue)) {
         patch["spec"]["severity"] = json!(worst.severity);
         patch["spec"]["riskScore"] = risk_score(&worst.severity).into();
         if origin::is_from_alert(issue) {
-            patch["spec"]["description"] = description(&issue.spec.resource, worst, now).into();
+            patch["spec"]["description"] = description(&issue.spec.resource, worst).into();
         }
         // Alerts also work without the controller that stores the values of an edit with kubectl.
         responses::withdraw(&mut patch["metadata"]["annotations"]);
@@ -391,9 +400,9 @@ fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>, now: Timestam
     patch
 }
 
-fn description(resource: &ResourceRef, alert: &Alert, now: Timestamp) -> String {
+fn description(resource: &ResourceRef, alert: &Alert) -> String {
     match resource.kind.as_str() {
         NO_OBJECT => resource.name.clone(),
-        _ => format!("{}: {}", resource.name, alert.details(now).name),
+        _ => format!("{}: {}", resource.name, alert.name()),
     }
 }

@@ -1,7 +1,10 @@
 //! The label `cluster`.
 
 use opsdeck_diagnosis::Cluster;
-use opsdeck_domain::incidents::alerts::{Alert, Inventory, payload};
+use opsdeck_domain::{
+    incidents::alerts::{Alert, Inventory, payload},
+    masking::Credentials,
+};
 use opsdeck_testkit::fixtures::noon;
 use serde_json::json;
 use std::sync::Arc;
@@ -26,7 +29,12 @@ fn aliases_mean_this_cluster() {
     for names in [&[][..], &["EU-1"], &["production", "eu-1"], &["production", "*"]] {
         let alert = alert(names, "shop", "eu-1");
         assert_eq!(alert.subject.resource.name, "cart", "{names:?}");
-        assert!(!alert.details(noon()).summary.contains("clusterAliases"));
+        assert!(
+            !alert
+                .details(&Credentials::default(), noon())
+                .summary
+                .contains("clusterAliases")
+        );
     }
 }
 
@@ -34,7 +42,12 @@ fn aliases_mean_this_cluster() {
 fn foreign_alert_names_the_setting() {
     let alert = alert(&["production", "eu-1"], "shop", "eu-2");
     assert_eq!(alert.subject.resource.name, "Slow in cluster eu-2");
-    assert!(alert.details(noon()).summary.contains("clusterAliases"));
+    assert!(
+        alert
+            .details(&Credentials::default(), noon())
+            .summary
+            .contains("clusterAliases")
+    );
 }
 
 #[test]

@@ -55,7 +55,7 @@ fn subject(alert: &Value, inventory: &Inventory) -> String {
 }
 
 /// The Deployment `shop/checkout` has no pods, which degrades the Application `argocd/store`.
-fn inventory() -> Inventory {
+pub(super) fn inventory() -> Inventory {
     let mut cluster = Cluster::default();
     let mut add = |kind: &str, path: &str, mut object: Value| {
         let (namespace, name) = path.split_once('/').unwrap();
