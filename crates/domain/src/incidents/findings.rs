@@ -102,7 +102,20 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
 
 /// Removes the values that are secret because of their object.
 pub(crate) fn without_secrets(change: &Change) -> Change {
-    let (object, mut change) = (&change.resource, change.clone());
+    let mut change = change.clone();
+    if change.quotes_config_map() {
+        change.reason = None;
+    }
+    if change.is_of_whole_object() {
+        (change.from, change.to) = (None, None);
+    }
+    hide_by_object(&mut change);
+    change
+}
+
+/// Hides the values that are secret because of their object.
+fn hide_by_object(change: &mut Change) {
+    let object = &change.resource;
     // The settings of channels are secret under any name.
     let is_secret = matches!(object.kind.as_str(), "Secret" | "NotificationPolicy")
         || is_own_configuration(&serde_json::json!({"kind": object.kind, "metadata": {"name": object.name}}));
@@ -113,15 +126,25 @@ pub(crate) fn without_secrets(change: &Change) -> Change {
     let is_secret_part = |part: &str| part == "secrets" || masking::is_sensitive_name(part);
     let is_masked = (is_custom && key.split(['.', '[', ']']).any(is_secret_part))
         || ((is_custom || object.kind == "ConfigMap") && change.from.iter().chain(&change.to).any(is_secret_key));
-    if change.quotes_config_map() {
-        change.reason = None;
+    if !(is_secret || is_masked) || change.is_of_whole_object() {
+        return;
     }
-    if is_secret || change.is_of_whole_object() {
+    if is_secret {
         (change.from, change.to) = (None, None);
-    } else if is_masked {
+    } else {
         (change.from.iter_mut().chain(&mut change.to)).for_each(|value| masking::MASK.clone_into(value));
     }
-    change
+}
+
+/// Masks the values that [`hide_by_object`] has removed, because a reason can repeat them.
+pub(crate) fn hide_values_in_reasons<'a>(shown: &mut [Change], originals: impl Iterator<Item = &'a Change>) {
+    let hidden = originals.zip(&*shown).filter(|(original, shown)| original != shown);
+    let values = hidden.flat_map(|(original, _)| original.from.iter().chain(&original.to));
+    let objects = Vec::from_iter(values.map(|value| serde_json::json!({ "password": value })));
+    let credentials = Credentials::of(&objects);
+    for reason in shown.iter_mut().filter_map(|change| change.reason.as_mut()) {
+        *reason = credentials.mask(reason);
+    }
 }
 
 /// Masks changes. Returns the credentials of their namespace with theirs, such as an old password.
@@ -139,6 +162,10 @@ pub(crate) fn mask_changes(changes: &mut [Change], of_namespace: Arc<Credentials
     let credentials = of_namespace.and(&Credentials::of(&objects));
     let values = changes.iter_mut().flat_map(|change| [&mut change.from, &mut change.to]);
     values.flatten().for_each(|value| *value = credentials.mask(value));
+    // These values stay out of the credentials. Many are names of keys, which explain an error.
+    let originals = changes.to_vec();
+    changes.iter_mut().for_each(hide_by_object);
+    hide_values_in_reasons(changes, originals.iter());
     for change in changes {
         change.reason = masked_reason(change, &credentials);
     }
@@ -294,6 +321,25 @@ mod tests {
             let mut changes = [serde_json::from_value(change).unwrap()];
             super::mask_changes(&mut changes, Default::default());
             assert_eq!(changes[0].reason.as_deref(), Some(expected));
+        }
+    }
+
+    #[test]
+    fn object_alone_makes_value_secret() {
+        for (kind, field, expected) in [
+            ("Database", "spec.secrets.app", Some("***")),
+            ("NotificationPolicy", "spec.channels[chat].config.url", None),
+        ] {
+            let mut changes = [super::Change {
+                resource: super::ResourceRef::new(kind, "shop", "main").in_api("example.test/v1"),
+                field: field.into(),
+                to: Some("swordfish".into()),
+                reason: Some("now swordfish".into()),
+                ..Default::default()
+            }];
+            super::mask_changes(&mut changes, Default::default());
+            assert_eq!(changes[0].to.as_deref(), expected);
+            assert_eq!(changes[0].reason.as_deref(), Some("now ***"));
         }
     }
 

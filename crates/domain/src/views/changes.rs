@@ -9,7 +9,7 @@ use crate::{
     fixes::{failed_values::has_secret, view::masked_diff},
     formats::text::{clean, shorten},
     incidents::{
-        findings::{mask_changes, without_secrets},
+        findings::{hide_values_in_reasons, mask_changes, without_secrets},
         report::resource,
     },
     masking::Credentials,
@@ -88,16 +88,6 @@ pub fn marks<'a>(changes: impl Iterator<Item = &'a Change>, distance: SignedDura
         rest = &rest[count..];
     }
     marks
-}
-
-/// Masks the values that [`without_secrets`] has removed, because a reason can repeat them.
-fn hide_values_in_reasons<'a>(shown: &mut [Change], originals: impl Iterator<Item = &'a Change>) {
-    let hidden = originals.zip(&*shown).filter(|(original, shown)| original != shown);
-    let values = hidden.flat_map(|(original, _)| original.from.iter().chain(&original.to));
-    let credentials = Credentials::of(&Vec::from_iter(values.map(|value| json!({ "password": value }))));
-    for reason in shown.iter_mut().filter_map(|change| change.reason.as_mut()) {
-        *reason = credentials.mask(reason);
-    }
 }
 
 fn item(mut change: Change, credentials: &Credentials) -> ChangeItem {
