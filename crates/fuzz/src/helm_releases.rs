@@ -4,6 +4,7 @@
 use crate::{Target, recordings::gzip};
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use opsdeck_cluster::manifests::release::{Keep, MAX_DOCUMENTS, MAX_SIZE, decode};
+use opsdeck_masking::UnmaskedObject;
 use opsdeck_resources::{limits::Size, manifest};
 use serde_json::{Value, json};
 
@@ -32,7 +33,7 @@ fn check(bytes: &[u8]) {
         let Ok(decoded) = decode(&entry, Keep::Manifest) else {
             continue;
         };
-        let objects = decoded.release.manifests;
+        let objects = real_values(decoded.release.manifests);
         let size: Size = objects.iter().map(Size::of).sum();
         assert!(size.values <= MAX_SIZE.values && size.bytes <= MAX_SIZE.bytes && objects.len() <= MAX_DOCUMENTS);
         assert!(
@@ -40,9 +41,13 @@ fn check(bytes: &[u8]) {
                 .iter()
                 .all(|it| manifest::depth(it) <= 100 && it["kind"] != "Secret")
         );
-        let outlines = decode(&entry, Keep::KindAndName).unwrap().release.manifests;
+        let outlines = real_values(decode(&entry, Keep::KindAndName).unwrap().release.manifests);
         assert!(outlines.iter().map(identity).eq(objects.iter().map(identity)));
     }
+}
+
+fn real_values(manifests: Vec<UnmaskedObject>) -> Vec<Value> {
+    manifests.into_iter().map(UnmaskedObject::into_real_value).collect()
 }
 
 fn identity(object: &Value) -> [Option<&str>; 2] {

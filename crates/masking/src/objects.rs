@@ -87,6 +87,11 @@ impl UnmaskedObject {
         object
     }
 
+    /// Returns the object with its credentials, for a comparison. Nothing of it may be shown.
+    pub fn real_value(&self) -> &Value {
+        &self.0
+    }
+
     /// Returns the object with its credentials, for a search. Nothing of it may be shown.
     pub fn into_real_value(self) -> Value {
         self.0

@@ -10,8 +10,9 @@ use crate::ObjectWatches;
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::Client;
-use opsdeck_diagnosis::{Change, Cluster, MAX_UPGRADE_TIME, Note, NotePlace, Release, first_words, shares::take_turns};
+use opsdeck_diagnosis::{Change, Cluster, MAX_UPGRADE_TIME, Note, NotePlace, Release, shares::take_turns};
 use opsdeck_macros::OpaqueDebug;
+use opsdeck_masking::UnmaskedText;
 use std::{
     cmp::Reverse,
     collections::{BTreeMap, BTreeSet},
@@ -62,7 +63,7 @@ struct ReadTimes(BTreeMap<String, (Instant, Duration)>);
 enum Revision {
     Read {
         /// The number of the revision, and its text.
-        description: Option<(u32, String)>,
+        description: Option<(u32, UnmaskedText)>,
         /// The [`object_id`] of each object.
         objects: BTreeSet<u64>,
         ended: Option<Timestamp>,
@@ -202,17 +203,15 @@ impl Revision {
     }
 
     fn of(release: &Release, ended: Option<Timestamp>) -> Self {
-        let objects = release.manifests.iter().filter_map(|object| {
+        let objects = release.manifests.iter().filter_map(|manifest| {
+            let object = manifest.real_value();
             let (kind, name) = (object["kind"].as_str()?, object["metadata"]["name"].as_str()?);
             Some(object_id(kind, name))
         });
         Self::Read {
             objects: objects.take(MAX_OBJECTS_PER_REVISION).collect(),
             ended,
-            description: release
-                .description
-                .as_deref()
-                .map(|text| (release.revision, first_words(text).to_owned())),
+            description: release.description.clone().map(|text| (release.revision, text)),
         }
     }
 }
@@ -248,7 +247,7 @@ fn description_of<'a>(revisions: &'a Revisions, change: &Change) -> Option<(u32,
             if change.manager.is_none() && is_later {
                 return None;
             }
-            return description.as_ref().map(|(number, text)| (*number, text.as_str()));
+            return description.as_ref().map(|(number, text)| (*number, text.real_value()));
         }
     }
     None
@@ -356,7 +355,7 @@ mod tests {
             revision: 1,
             time: None,
             description: Some("Do not roll back".into()),
-            manifests: names.map(manifest).collect(),
+            manifests: names.map(|name| manifest(name).into()).collect(),
             previous: None,
         }
     }
@@ -444,6 +443,6 @@ mod tests {
     #[test]
     fn long_description_is_cut_between_words() {
         let text = format!("Do not roll back {}", "é".repeat(5000));
-        assert_eq!(first_words(&text), "Do not roll back");
+        assert_eq!(opsdeck_diagnosis::first_words(&text), "Do not roll back");
     }
 }

@@ -120,7 +120,8 @@ async fn read(client: &Client, secret: &ObjectMeta, room: &mut Size) -> Option<D
         .await
         .ok()?
         .ok()?;
-    room.spend(decoded.release.manifests.iter().map(Size::of).sum()).ok()?;
+    let sizes = decoded.release.manifests.iter().map(|it| Size::of(it.real_value()));
+    room.spend(sizes.sum()).ok()?;
     decoded.release.time = secret.creation_timestamp.as_ref().map(|time| time.0);
     Some(decoded)
 }

@@ -4,12 +4,13 @@
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use flate2::read::GzDecoder;
 use opsdeck_diagnosis::{Release, first_words};
+use opsdeck_masking::UnmaskedObject;
 use opsdeck_resources::{
     limits::{Size, TooLarge},
     manifest,
 };
 use serde::Deserialize;
-use serde_json::{Value, json};
+use serde_json::json;
 use std::io::{self, Read as _};
 
 /// The bytes also limit the decompressed release, which contains its chart.
@@ -81,7 +82,7 @@ pub fn decode(entry: &[u8], keep: Keep) -> Result<Decoded, DecodeError> {
     Ok(Decoded {
         is_rollback: description.starts_with("Rollback"),
         release: Release {
-            description: is_stated.then(|| description.to_owned()),
+            description: is_stated.then(|| description.into()),
             name: stored.name,
             revision: stored.version,
             time: None,
@@ -102,7 +103,7 @@ fn unpack(entry: &[u8]) -> Result<StoredRelease, DecodeError> {
 }
 
 /// Parses each document alone, so that an invalid one does not hide the others.
-fn objects(rendered: &str, keep: Keep) -> Result<Vec<Value>, TooLarge> {
+fn objects(rendered: &str, keep: Keep) -> Result<Vec<UnmaskedObject>, TooLarge> {
     let (mut room, mut objects) = (MAX_SIZE, Vec::new());
     for (index, text) in rendered.split_inclusive("\n---\n").enumerate() {
         let mut documents = manifest::read_rendered(text, &mut room)?;
@@ -117,5 +118,5 @@ fn objects(rendered: &str, keep: Keep) -> Result<Vec<Value>, TooLarge> {
             }
         }));
     }
-    Ok(objects)
+    Ok(objects.into_iter().map(UnmaskedObject::from).collect())
 }

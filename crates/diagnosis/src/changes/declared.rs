@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
+use opsdeck_masking::{UnmaskedObject, UnmaskedText};
 use serde_json::Value;
 
 use super::{
@@ -33,15 +34,15 @@ pub struct NamespacedKind {
     pub kind: String,
 }
 
-/// A revision of a Helm release.
+/// A revision of a Helm release. Its values, its Secrets and Helm's errors are not kept.
 #[derive(Debug)]
 pub struct Release {
     pub name: String,
     pub revision: u32,
     pub time: Option<Timestamp>,
     /// The text of `helm upgrade --description`.
-    pub description: Option<String>,
-    pub manifests: Vec<Value>,
+    pub description: Option<UnmaskedText>,
+    pub manifests: Vec<UnmaskedObject>,
     /// The revision before a recent upgrade.
     pub previous: Option<Box<Release>>,
 }
@@ -88,7 +89,7 @@ impl LiveObjects<'_> {
     }
 
     fn declared_by(&self, release: &Release) -> Vec<ObjectVersion> {
-        let declared = release.manifests.iter().filter_map(|manifest| self.declared(manifest));
+        let declared = release.manifests.iter().filter_map(|it| self.declared(it.real_value()));
         declared.map(|object| release.with_owner(object)).collect()
     }
 
@@ -127,7 +128,7 @@ impl LiveObjects<'_> {
         };
         for change in &mut changes {
             (change.time, change.manager) = (time, Some(HELM_MANAGER.into()));
-            change.reason.clone_from(&release.description);
+            change.reason = release.real_description().map(str::to_owned);
             if let Some(text) = release.new_description() {
                 change.notes.push(Note::new(
                     &old.resource,
@@ -145,11 +146,14 @@ impl LiveObjects<'_> {
 }
 
 impl Release {
+    fn real_description(&self) -> Option<&str> {
+        self.description.as_ref().map(UnmaskedText::real_value)
+    }
+
     /// Returns the description, unless a pipeline has given the revision before it the same words.
     fn new_description(&self) -> Option<&str> {
-        let earlier = self.previous.as_ref().and_then(|it| it.description.as_deref());
-        self.description
-            .as_deref()
+        let earlier = self.previous.as_ref().and_then(|it| it.real_description());
+        self.real_description()
             .filter(|text| !earlier.is_some_and(|earlier| repeats(text, earlier)))
     }
 
