@@ -1,4 +1,9 @@
 //! Masks the credentials in objects, and keeps the types and references that the rules read.
+//!
+//! `UnmaskedObject::mask` is for readers, and its result could not be diagnosed. It removes the
+//! field managers and the templates of revisions, which tell what has changed and by whom. It also
+//! puts one mask in place of all values, so a changed password would look unchanged. Both use the
+//! same [`Credentials`].
 
 use opsdeck_diagnosis::Cluster;
 use opsdeck_masking::{Credentials, MASK};
