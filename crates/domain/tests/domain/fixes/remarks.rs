@@ -27,9 +27,10 @@ use opsdeck_domain::{
         briefing::{Briefing, Readers},
         replies::{NoVote, ShownFix},
     },
+    storage::stored::keys,
 };
 use opsdeck_remediation::{PreparedFix, Risk};
-use opsdeck_resources::issue::annotation;
+use opsdeck_resources::{Issue, issue::annotation};
 use opsdeck_testkit::fixtures::noon;
 use serde_json::json;
 
@@ -144,6 +145,31 @@ fn comments_leave_room_for_other_remarks() {
             },
         );
         assert_eq!(quotes(&record.remarks), ["e", "d", "c", "helm", "job"]);
+    });
+}
+
+#[test]
+fn shared_note_reaches_fix_of_merged_member() {
+    with_incident(&[], |incident| {
+        let with = |namespace: &str, text: &str, impact: serde_json::Value| -> Issue {
+            let comments = json!([{"by": "ana", "at": noon(), "text": text}]).to_string();
+            let annotations = [(annotation::COMMENTS, comments), (keys::IMPACT, impact.to_string())];
+            let mut issue = incident.issue.unwrap().clone();
+            issue.metadata.namespace = Some(namespace.into());
+            issue.metadata.annotations = Some(annotations.map(|(key, value)| (key.to_owned(), value)).into());
+            issue
+        };
+        let member = with("shop", "own", json!({"merge": {"root": "cache", "isForeign": true}}));
+        let root = with("opsdeck", "shared", json!({"spread": {"root": "cache"}}));
+        let other = with("opsdeck", "unrelated", json!({"spread": {"root": "dns"}}));
+        let joined = Incident {
+            issue: Some(&member),
+            open_issues: &[&other, &root],
+            ..incident
+        };
+        let mut notes = quotes(&next(&requested(), &joined).remarks);
+        notes.sort();
+        assert_eq!(notes, ["own", "shared"]);
     });
 }
 

@@ -7,8 +7,8 @@ shown:
      code, old-code, commit, call, terraform, chart-secret, alert, runbook]
   api operator: *operator
   api team: *operator
-  api agent: &viewer [env, args, old-revision, workload-annotation, config, event, termination, log, alert]
-  api viewer: *viewer
+  api agent: [env, args, old-revision, workload-annotation, config, event, termination, log, alert, one-off-log]
+  api viewer: [env, args, old-revision, workload-annotation, config, event, termination, log, alert]
   download admin: [log]
   page admin: &page [env, args, old-revision, workload-annotation, config, event, termination, log]
   page operator: *page
@@ -35,6 +35,14 @@ shown:
   diagnose: [env, event, termination, log]
   backup: [log, alert, runbook]
   log: [env]
+
+# The places whose markers an exit must not show. A remark on the fix quotes these logs.
+withheld:
+  api viewer: &runs [job-log, one-off-log]
+  download viewer: *runs
+  page viewer: *runs
+  mcp viewer: *runs
+  stream viewer: *runs
 
 # Opsdeck may hide these places as a whole.
 hidden:

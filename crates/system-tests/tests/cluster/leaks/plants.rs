@@ -90,7 +90,7 @@ impl Plants {
         format!("{}{SEPARATOR}{}", half(&hash[..8]), half(&hash[8..16]))
     }
 
-    /// Returns a line for each leak, and for each marker that an exit lacks.
+    /// Returns a line for each leak, and for each marker that an exit lacks or must not show.
     pub(super) fn judge(&self, exits: &Exits) -> Vec<String> {
         let outputs = exits.0.lock().unwrap();
         let mut leaks = self.find(&outputs);
@@ -103,7 +103,7 @@ impl Plants {
         for ((place, exit), example) in leaks {
             faults.push(format!("the credential of {place} leaks to {exit}: {example}"));
         }
-        faults.extend(self.missing_markers(&outputs));
+        faults.extend(self.wrong_markers(&outputs));
         faults
     }
 
@@ -128,7 +128,7 @@ impl Plants {
         found
     }
 
-    fn missing_markers(&self, outputs: &[Output]) -> Vec<String> {
+    fn wrong_markers(&self, outputs: &[Output]) -> Vec<String> {
         // Markdown escapes the hyphens.
         let pattern = Regex::new(r"seen\\*-([a-z\\-]+?)\\*-here").unwrap();
         let mut seen = BTreeSet::<(String, String)>::new();
@@ -145,6 +145,13 @@ impl Plants {
                     faults.push(format!("{exit} lacks the marker of {place}"));
                 }
                 listed.push(place);
+            }
+        }
+        for (exit, places) in expected["withheld"].as_object().unwrap() {
+            for place in names(places) {
+                if seen.contains(&(exit.clone(), place.clone())) {
+                    faults.push(format!("{exit} shows the marker of {place}"));
+                }
             }
         }
         let unlisted = self.credentials.keys().filter(|place| !listed.contains(place));
