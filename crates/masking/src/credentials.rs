@@ -28,6 +28,8 @@ const COMMON_WORDS: [&str; 6] = ["disabled", "enabled", "password", "required", 
 const MAX_SHARED_BYTES: usize = 128 * 1024;
 /// JSON in a string can have JSON in its own strings, and each layer adds 128 levels of recursion.
 const MAX_JSON_LAYERS: usize = 4;
+/// A real ConfigMap has no longer key, but JSON in a string can have one with many values.
+const MAX_KEY_BYTES: usize = 253;
 
 /// The credentials of one object, for the set of its namespace.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -303,6 +305,7 @@ fn find_in_layer(object: &Value, layer: usize) -> BTreeSet<String> {
     if object["kind"] == "ConfigMap" {
         // Pods can read each key as a variable or as a file.
         visit_texts("", &object["data"], &mut |key, text| {
+            let key = &key[..key.floor_char_boundary(MAX_KEY_BYTES)];
             let variable = Some(text.trim())
                 .filter(|it| !it.contains('\n') && is_sensitive_variable(key, it) && !is_choice(key, it));
             found.extend(secret_settings(text).chain(variable).map(str::to_owned));

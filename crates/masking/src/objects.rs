@@ -2,10 +2,10 @@
 
 use crate::{
     Candidates, Credentials, MASK,
-    credentials::{self, find, find_in_file, public_texts},
+    credentials::{self, MIN_LENGTH, find, find_in_file, public_texts},
     has_secret_manifest, is_sensitive_variable, pair_name,
     policy::replace_texts,
-    variables::random_words,
+    variables::{NameClass, random_words},
 };
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
@@ -57,7 +57,7 @@ impl UnmaskedObject {
         found.add(|| find(&object));
         remove(&mut object, "/status", "images");
         match class {
-            ObjectClass::Custom => mask_unknown("", &mut object, &mut found),
+            ObjectClass::Custom => mask_unknown("", NameClass::Neutral, &mut object, &mut found),
             // The template in a revision is packed, so its credentials would not be recognized.
             ObjectClass::BuiltIn if object["kind"] == "ControllerRevision" => remove(&mut object, "", "data"),
             ObjectClass::BuiltIn => {}
@@ -146,31 +146,37 @@ fn remove(object: &mut Value, parent: &str, member: &str) {
 
 /// Masks each text of a custom resource like a variable, because any member can hold a credential.
 /// Adds to `found` the credentials that must be masked wherever they are repeated.
-fn mask_unknown(name: &str, value: &mut Value, found: &mut Found) {
+fn mask_unknown(name: &str, class: NameClass, value: &mut Value, found: &mut Found) {
     match value {
-        Value::Array(items) => items.iter_mut().for_each(|item| mask_unknown(name, item, found)),
+        Value::Array(items) => items.iter_mut().for_each(|item| mask_unknown(name, class, item, found)),
         Value::Object(members) => {
             let variable = pair_name(members).map(str::to_owned);
             let selects = name.ends_with("Ref") || members.contains_key("operator") || members.contains_key("effect");
             let has_named_value = members.contains_key("value") && !members.contains_key("name") && variable.is_some();
             for (member, value) in members {
-                let name = match member.as_str() {
-                    "value" => variable.as_deref().unwrap_or(name),
+                let own_name = match member.as_str() {
+                    "value" => variable.as_deref(),
                     // This is the key of a Secret, a label, a taint or a pair.
-                    "key" if selects || has_named_value => "",
-                    other => other,
+                    "key" if selects || has_named_value => Some(""),
+                    other => Some(other),
                 };
-                mask_unknown(name, value, found);
+                let (name, class) = own_name.map_or((name, class), |own| (own, NameClass::of(own)));
+                mask_unknown(name, class, value, found);
             }
         }
         Value::String(text) if !text.is_empty() && !PUBLIC_MEMBERS.contains(&name) => {
             let is_one_word = !text.contains(char::is_whitespace);
-            if is_sensitive_variable(name, if is_one_word { text.as_str() } else { "" }) {
+            if class.hides(if is_one_word { text.as_str() } else { "" }) {
                 let secret = std::mem::replace(text, MASK.into());
-                found.add(|| find(&json!({"password": secret})));
-            } else if !is_one_word && !text.trim().is_empty() {
+                if secret.len() >= MIN_LENGTH {
+                    found.add(|| find(&json!({"password": secret})));
+                }
+            } else if !is_one_word && text.trim().len() >= MIN_LENGTH {
                 // A message or a file stays readable around its credentials.
-                found.add(|| find(&json!({"password": Vec::from_iter(random_words("", text))})));
+                let words = Vec::from_iter(random_words("", text));
+                if !words.is_empty() {
+                    found.add(|| find(&json!({"password": words})));
+                }
                 if text.contains('\n') {
                     found.add(|| find(&json!({"kind": "ConfigMap", "data": {"file": text}})));
                 }

@@ -1,5 +1,6 @@
 //! Credentials that are recognized by their shape.
 
+use crate::credentials::MIN_LENGTH;
 use regex::{Regex, RegexSet};
 use serde::de::IgnoredAny;
 use std::{borrow::Cow, sync::LazyLock};
@@ -97,6 +98,10 @@ pub fn text(text: &str) -> Cow<'_, str> {
 
 /// Applies a mask to a text without its colors. A text without credentials keeps them.
 pub(crate) fn ignoring_colors(text: &str, mask: impl Fn(&str) -> Cow<'_, str>) -> Cow<'_, str> {
+    // No shape and no known value is this short, and the searches have a cost for each text.
+    if text.len() < MIN_LENGTH {
+        return text.into();
+    }
     let Cow::Owned(plain) = without_colors(text) else {
         return mask(text);
     };

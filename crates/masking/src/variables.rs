@@ -13,19 +13,48 @@ const MIN_TOKEN_LENGTH: usize = 16;
 /// Names such as `postgresql16replica2` have fewer changes between letters and digits than tokens.
 const MIN_TOKEN_ALTERNATIONS: usize = 4;
 
+/// The meaning of a name for its values. A long name with many values must be read only once.
+#[derive(Clone, Copy)]
+pub(crate) enum NameClass {
+    Sensitive,
+    Public,
+    /// Each value is judged by its looks.
+    Neutral,
+}
+
+impl NameClass {
+    pub(crate) fn of(name: &str) -> Self {
+        let words = words(name);
+        let ends_with = |endings: &[&str]| words.last().is_some_and(|word| endings.contains(&word.as_str()));
+        if is_sensitive_name(name) || ends_with(SENSITIVE_ENDINGS) {
+            Self::Sensitive
+        } else if ends_with(PUBLIC_ENDINGS) {
+            Self::Public
+        } else {
+            Self::Neutral
+        }
+    }
+
+    pub(crate) fn hides(self, value: &str) -> bool {
+        match self {
+            Self::Sensitive => true,
+            Self::Public => false,
+            Self::Neutral => is_password(value) || has_token(value) || is_uuid(value) || has_login(value),
+        }
+    }
+}
+
 /// Returns whether the name or the value of a variable suggests a credential.
 pub fn is_sensitive_variable(name: &str, value: &str) -> bool {
-    let words = words(name);
-    let ends_with = |endings: &[&str]| words.last().is_some_and(|word| endings.contains(&word.as_str()));
-    let looks_secret = is_password(value) || has_token(value) || is_uuid(value) || has_login(value);
-    is_sensitive_name(name) || ends_with(SENSITIVE_ENDINGS) || (looks_secret && !ends_with(PUBLIC_ENDINGS))
+    NameClass::of(name).hides(value)
 }
 
 /// Returns the words of a message that look like a credential. `name` is that of the message.
 pub(crate) fn random_words<'a>(name: &str, text: &'a str) -> impl Iterator<Item = &'a str> {
     let words = text.split(|c: char| c.is_whitespace() || "\"'=,;".contains(c));
     let words = words.map(|word| word.trim_end_matches(['.', ':']));
-    words.filter(move |word| is_sensitive_variable(name, word))
+    let class = NameClass::of(name);
+    words.filter(move |word| class.hides(word))
 }
 
 /// Recognizes `Tr0ub4dor&3`, but no options, paths, addresses or lists.

@@ -12,10 +12,10 @@ use opsdeck_gitops::{
     diff,
     edit::{self, Files, Scope},
 };
-use opsdeck_masking::Credentials;
+use opsdeck_masking::{Credentials, MASK, ObjectClass, UnmaskedObject};
 use opsdeck_remediation::PreparedFix;
 use serde_json::{Value, json};
-use std::{env, process::Command, thread};
+use std::{env, process::Command, sync::Arc, thread};
 
 /// A third of the memory that the chart allows. The seconds suit a debug build on a slow machine.
 const CAPS: &str = "ulimit -c 0 && ulimit -d 262144 && ulimit -t 120";
@@ -116,6 +116,9 @@ fn worst_config_maps_fit_the_caps() {
             format!(r#"{{"":{}"{escaped}"{}}}"#, "[".repeat(120), "]".repeat(120))
         });
         find_credentials(&layers);
+        let mut embedded = json!({"kind": "ConfigMap", "data": {}});
+        embedded["data"]["a".repeat(500_000)] = json!(vec!["b"; 10_000]);
+        find_credentials(&embedded.to_string());
     });
 }
 
@@ -158,6 +161,27 @@ fn worst_requested_objects_fit_the_caps() {
         let mut room = object_limits::MAX_VALUES;
         let page = bounded::page(list.as_bytes(), &mut room).unwrap();
         assert!(page.objects.len() == 1 && page.exceeded.is_some());
+        drop(page);
+
+        let count = object_limits::MAX_VALUES - 100;
+        let passwords = (0..count).map(|number| format!("Aa{number:06}"));
+        for (name, items, shown) in [
+            ("items".to_owned(), json!(vec!["\n"; count]), json!("\n")),
+            ("items".to_owned(), Value::from_iter(passwords), json!(MASK)),
+            // A name that is judged for each of its values takes hours.
+            ("a".repeat(500_000), json!(vec!["b"; count]), json!("b")),
+            (
+                "a".repeat(500_000),
+                json!(vec![json!({"value": "b"}); count / 10]),
+                json!({"value": "b"}),
+            ),
+        ] {
+            let mut object = json!({"kind": "Widget", "spec": {}});
+            object["spec"][&name] = items;
+            let object = UnmaskedObject::from(bounded::object(object.to_string().as_bytes()).unwrap());
+            let masked = object.mask(Arc::default(), |_| ObjectClass::Custom);
+            assert_eq!(masked["spec"][&name].as_array().unwrap().last(), Some(&shown));
+        }
     });
 }
 
