@@ -20,6 +20,8 @@ use tower::BoxError;
 
 /// A thousand usual pods or workloads have fewer values.
 pub(crate) const MAX_LIST_VALUES: usize = 2_000_000;
+/// Applies to a list without pages. Usual JSON reaches [`MAX_LIST_VALUES`] with fewer bytes.
+pub(crate) const MAX_LIST_BYTES: usize = 32 << 20;
 
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
@@ -74,14 +76,19 @@ pub(crate) async fn fetch(client: &Client, request: Request<Vec<u8>>, limit: Dur
         if !status.is_success() {
             return Err(ReadError::Failed(status.to_string().into()));
         }
-        let body = Limited::new(response.into_body(), MAX_PAGE_BYTES).boxed_unsync();
-        match body.collect().await {
-            Ok(body) => Ok(body.to_bytes()),
-            Err(error) if error.is::<LengthLimitError>() => Err(Exceeded::Mebibytes(MAX_PAGE_BYTES >> 20).into()),
-            Err(error) => Err(ReadError::Failed(error)),
-        }
+        collect(response.into_body(), MAX_PAGE_BYTES).await
     };
     timeout(limit, read).await.map_err(|_| ReadError::Timeout)?
+}
+
+/// Returns a whole body, and stops reading it at the limit.
+pub(crate) async fn collect(body: Body, max_bytes: usize) -> Result<Bytes, ReadError> {
+    let body = Limited::new(body, max_bytes).boxed_unsync();
+    match body.collect().await {
+        Ok(body) => Ok(body.to_bytes()),
+        Err(error) if error.is::<LengthLimitError>() => Err(Exceeded::Mebibytes(max_bytes >> 20).into()),
+        Err(error) => Err(ReadError::Failed(error)),
+    }
 }
 
 /// Reads the object at a path.

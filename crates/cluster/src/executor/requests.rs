@@ -1,13 +1,27 @@
 //! The requests of fixes to the API server, and the meaning of its errors.
 
 use super::ExecutorError;
-use crate::{blocking, bounded::MAX_LIST_VALUES, client::root_cause, object_limits::MAX_VALUES};
+use crate::{
+    blocking,
+    bounded::{self, MAX_LIST_BYTES, MAX_LIST_VALUES, ReadError},
+    client::{MAX_PAGE_BYTES, root_cause},
+    object_limits::MAX_VALUES,
+};
 use http::{Method, header::CONTENT_TYPE};
-use kube::{Client, Resource as _, api::DynamicObject};
+use kube::{Client, Resource as _, api::DynamicObject, client::Body, core::Status};
 use opsdeck_masking::{Credentials, api_error};
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef, Operation, Query, Refusal, Request, Selector};
-use opsdeck_resources::limits::{Exceeded, check_json};
+use opsdeck_resources::limits::{Exceeded, Size, check_json};
 use serde_json::{Value, json};
+
+const OBJECT_LIMIT: Size = Size {
+    values: MAX_VALUES,
+    bytes: MAX_PAGE_BYTES,
+};
+const LIST_LIMIT: Size = Size {
+    values: MAX_LIST_VALUES,
+    bytes: MAX_LIST_BYTES,
+};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Mode {
@@ -27,7 +41,7 @@ pub(super) enum Rejection {
     Throttled(String),
     /// Validation or admission has refused the request.
     Invalid(String),
-    /// The response to a read has too many values or levels.
+    /// The response to a read has too many bytes, values or levels.
     TooLarge(Exceeded),
     Unavailable(String),
 }
@@ -112,21 +126,14 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
             (object, url, format!("list the objects of kind {kind}"))
         }
     };
-    let max_values = if matches!(query, Query::Get(_)) {
-        MAX_VALUES
-    } else {
-        MAX_LIST_VALUES
-    };
-    let mut response = match get(client, &url, max_values).await {
+    let is_list = matches!(query, Query::List { .. });
+    let limit = if is_list { LIST_LIMIT } else { OBJECT_LIMIT };
+    let response = match get(client, &url, limit).await {
         Ok(response) => response,
         Err(Rejection::Conflict(_)) => return Ok(Vec::new()),
         Err(rejection) => return Err(rejection.describe(&request)),
     };
-    let mut objects = match (query, response.get_mut("items")) {
-        (Query::Get(_), _) => vec![response],
-        (_, Some(Value::Array(items))) => std::mem::take(items),
-        _ => Vec::new(),
-    };
+    let mut objects = if is_list { into_items(response) } else { vec![response] };
     objects.retain(Value::is_object);
     // The items of a list lack their type.
     for item in &mut objects {
@@ -140,8 +147,8 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
 async fn read_custom(client: &Client, object: &ObjectRef) -> Result<Vec<Value>, Rejection> {
     let collection = collection_url(client, object).await?;
     let url = format!("{collection}?fieldSelector=metadata.name%3D{}", object.name);
-    let list = get(client, &url, MAX_VALUES).await?;
-    Ok(list["items"].as_array().cloned().unwrap_or_default())
+    let list = get(client, &url, OBJECT_LIMIT).await?;
+    Ok(into_items(list))
 }
 
 /// Returns no objects if the cluster lacks the kind.
@@ -160,8 +167,8 @@ async fn list_custom(
         return Ok(Vec::new());
     };
     let collection = DynamicObject::url_path(resource, Some(namespace).filter(|name| !name.is_empty()));
-    let list = get(client, &format!("{collection}?{query}"), MAX_LIST_VALUES).await?;
-    Ok(list["items"].as_array().cloned().unwrap_or_default())
+    let list = get(client, &format!("{collection}?{query}"), LIST_LIMIT).await?;
+    Ok(into_items(list))
 }
 
 /// Returns the path of the objects of a kind. For a custom resource, asks the API server.
@@ -219,19 +226,34 @@ pub(super) async fn send(
 }
 
 pub(super) async fn call(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<Value, Rejection> {
-    parse(&call_for_text(client, method, url, body).await?)
+    // `Client::request` would log a response that it cannot parse, which can be a Secret.
+    let text = client.request_text(http_request(method, url, body)?).await?;
+    parse(text.as_bytes())
 }
 
 /// Only reads have a limit, because an error after a write would hide that it has succeeded.
-async fn get(client: &Client, url: &str, max_values: usize) -> Result<Value, Rejection> {
-    let text = call_for_text(client, Method::GET, url, None).await?;
+async fn get(client: &Client, url: &str, limit: Size) -> Result<Value, Rejection> {
+    let request = http_request(Method::GET, url, None)?.map(Body::from);
+    let response = client.send(request).await?;
+    let code = response.status();
+    let json = match bounded::collect(response.into_body(), limit.bytes).await {
+        Ok(json) => json,
+        Err(ReadError::TooLarge(exceeded)) => return Err(Rejection::TooLarge(exceeded)),
+        Err(error) => return Err(Rejection::Unavailable(root_cause(&error))),
+    };
+    if code.is_client_error() || code.is_server_error() {
+        // A proxy responds with plain text, and so does an API server that lacks the kind.
+        let of_text = |_| Status::failure(String::from_utf8_lossy(&json).trim(), "").with_code(code.as_u16());
+        let status = serde_json::from_slice::<Status>(&json).unwrap_or_else(of_text);
+        return Err(kube::Error::Api(status.boxed()).into());
+    }
     blocking::run(|| {
-        check_json(text.as_bytes(), max_values).map_err(Rejection::TooLarge)?;
-        parse(&text)
+        check_json(&json, limit.values).map_err(Rejection::TooLarge)?;
+        parse(&json)
     })
 }
 
-async fn call_for_text(client: &Client, method: Method, url: &str, body: Option<&Value>) -> Result<String, Rejection> {
+fn http_request(method: Method, url: &str, body: Option<&Value>) -> Result<http::Request<Vec<u8>>, Rejection> {
     let content_type = match method {
         Method::PATCH => "application/merge-patch+json",
         _ => "application/json",
@@ -241,11 +263,80 @@ async fn call_for_text(client: &Client, method: Method, url: &str, body: Option<
         .uri(url)
         .header(CONTENT_TYPE, content_type);
     let request = request.body(body.map(|body| body.to_string().into_bytes()).unwrap_or_default());
-    let request = request.map_err(|error| Rejection::Invalid(error.to_string()))?;
-    // `Client::request` would log a response that it cannot parse, which can be a Secret.
-    Ok(client.request_text(request).await?)
+    request.map_err(|error| Rejection::Invalid(error.to_string()))
 }
 
-fn parse(text: &str) -> Result<Value, Rejection> {
-    serde_json::from_str(text).map_err(|error| Rejection::Unavailable(format!("invalid response: {error}")))
+fn parse(json: &[u8]) -> Result<Value, Rejection> {
+    serde_json::from_slice(json).map_err(|error| Rejection::Unavailable(format!("invalid response: {error}")))
+}
+
+fn into_items(mut list: Value) -> Vec<Value> {
+    match list.get_mut("items") {
+        Some(Value::Array(items)) => std::mem::take(items),
+        _ => Vec::new(),
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use http::Response;
+    use std::convert::Infallible;
+
+    fn one_pod() -> Query {
+        Query::Get(ObjectRef::new("Pod", "shop", "web"))
+    }
+
+    fn all_pods() -> Query {
+        Query::List {
+            kind: "Pod",
+            namespace: "shop".into(),
+            selector: Selector::Labels(String::new()),
+        }
+    }
+
+    async fn count(query: &Query, code: u16, json: String) -> Result<usize, ExecutorError> {
+        let respond = move |_: http::Request<Body>| {
+            let response = Response::builder().status(code);
+            let response = response
+                .body(Body::from(json.clone().into_bytes()))
+                .expect("a response");
+            async { Ok::<_, Infallible>(response) }
+        };
+        let client = Client::new(tower::service_fn(respond), "default");
+        read(&client, query).await.map(|objects| objects.len())
+    }
+
+    /// Returns a list of one object that has exactly this size.
+    fn list(size: Size) -> String {
+        let json = format!(r#"{{"items":[{{"a":[{}1]}}]}}"#, "1,".repeat(size.values - 7));
+        " ".repeat(size.bytes - json.len()) + &json
+    }
+
+    #[tokio::test]
+    #[ignore = "slow: parses the largest lists"]
+    async fn read_beyond_limit_names_it() {
+        for (query, limit) in [(one_pod(), OBJECT_LIMIT), (all_pods(), LIST_LIMIT)] {
+            let Size { values, bytes } = limit;
+            assert_eq!(count(&query, 200, list(limit)).await.expect("a fitting response"), 1);
+            for (values, bytes, expected) in [
+                (values + 1, bytes, format!("more than {values} keys and values")),
+                (values, bytes + 1, format!("larger than {} MiB", bytes >> 20)),
+            ] {
+                let result = count(&query, 200, list(Size { values, bytes })).await;
+                assert!(
+                    matches!(&result, Err(ExecutorError::Refused(it)) if it.reason.contains(&expected)),
+                    "{result:?}"
+                );
+            }
+        }
+    }
+
+    #[tokio::test]
+    async fn failed_read_keeps_its_meaning() {
+        let missing = json!({"kind": "Status", "status": "Failure", "code": 404, "details": {"name": "web"}});
+        assert!(matches!(count(&one_pod(), 404, missing.to_string()).await, Ok(0)));
+        let result = count(&all_pods(), 502, "Bad Gateway".into()).await;
+        assert!(matches!(result, Err(ExecutorError::Unavailable(reason)) if reason.contains("Bad Gateway")));
+    }
 }
