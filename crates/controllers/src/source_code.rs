@@ -86,11 +86,27 @@ fn release(number: Option<i64>, template: &Value) -> Release {
 
 /// Limits the time of all requests of one read together.
 pub async fn in_time<T>(read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
+    within(READ_TIMEOUT, read).await
+}
+
+/// Cancels a read from a Git server after `limit`. The future must not write.
+pub(crate) async fn within<T>(limit: Duration, read: impl Future<Output = Result<T, Error>>) -> Result<T, Error> {
     // Parsing and searching the lists of files takes too long for a worker of the runtime.
-    timeout(READ_TIMEOUT, blocking::drive(read)).await.map_err(|_| {
-        let seconds = READ_TIMEOUT.as_secs();
+    timeout(limit, blocking::drive(read)).await.map_err(|_| {
+        let seconds = limit.as_secs();
         Error::Unavailable(format!(
             "The Git server needs more than {seconds} seconds. In a large repository, narrower paths help."
         ))
     })?
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn endless_read_names_its_limit() {
+        let result = within::<()>(Duration::from_secs(7), std::future::pending()).await;
+        assert!(matches!(result, Err(Error::Unavailable(reason)) if reason.contains("more than 7 seconds")));
+    }
 }

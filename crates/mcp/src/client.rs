@@ -6,6 +6,8 @@ use http::{Method, Request, header::CONTENT_TYPE};
 use opsdeck_api::{ErrorBody, Query, Reason, Single, fix::Fix};
 use serde::de::{DeserializeOwned, IgnoredAny};
 use serde_json::Value;
+use std::time::Duration;
+use tokio::time::{Instant, timeout_at};
 
 const PREFIX: &str = "/api/v1";
 /// The parameters of reads. Other invalid fields belong to a proposal.
@@ -14,6 +16,9 @@ const FILTERS: [&str; 10] = [
 ];
 pub(crate) const ACTIONS_ADVICE: &str = " get_problem shows the actions that apply, with their parameters.";
 const MAX_NAME_BYTES: usize = 253;
+/// The time for all reads of one call. It is longer than a wait for a fix, and shorter than the
+/// minute after which many clients give up.
+const READ_TIMEOUT: Duration = Duration::from_secs(55);
 
 /// The error of a tool is a message that names the cause and what to do.
 pub(crate) type Result<T> = std::result::Result<T, String>;
@@ -21,6 +26,8 @@ pub(crate) type Result<T> = std::result::Result<T, String>;
 #[derive(Clone, Copy)]
 pub(crate) struct Client<'a> {
     pub backend: &'a dyn Backend,
+    /// Ends the reads. A proposal is never cancelled, because it can be stored already.
+    deadline: Instant,
 }
 
 /// An object of the API. Its name and namespace are safe in paths.
@@ -33,9 +40,19 @@ pub(crate) struct Object<'a> {
 
 // === impl Client ===
 
-impl Client<'_> {
+impl<'a> Client<'a> {
+    /// Returns a client for one call of a tool.
+    pub(crate) fn new(backend: &'a dyn Backend) -> Self {
+        let deadline = Instant::now() + READ_TIMEOUT;
+        Self { backend, deadline }
+    }
+
     pub(crate) async fn get<T: DeserializeOwned>(&self, target: &str) -> Result<T> {
-        self.send(Method::GET, target, Bytes::new()).await
+        let read = timeout_at(self.deadline, self.response_body(Method::GET, target, Bytes::new())).await;
+        let seconds = READ_TIMEOUT.as_secs();
+        let body =
+            read.map_err(|_| format!("The call needs more than {seconds} seconds. Select less, or try again."))??;
+        serde_json::from_slice(&body).map_err(unreadable)
     }
 
     /// Returns the `spec` of an object or a report.
@@ -44,13 +61,11 @@ impl Client<'_> {
     }
 
     pub(crate) async fn propose(&self, target: &str, body: &Value) -> Result<Fix> {
-        let body = body.to_string().into();
-        let fix: Single<Fix, IgnoredAny> = self.send(Method::POST, target, body).await?;
+        let body = self
+            .response_body(Method::POST, target, body.to_string().into())
+            .await?;
+        let fix: Single<Fix, IgnoredAny> = serde_json::from_slice(&body).map_err(unreadable)?;
         Ok(fix.spec)
-    }
-
-    async fn send<T: DeserializeOwned>(&self, method: Method, target: &str, body: Bytes) -> Result<T> {
-        serde_json::from_slice(&self.response_body(method, target, body).await?).map_err(unreadable)
     }
 
     async fn response_body(&self, method: Method, target: &str, body: Bytes) -> Result<Bytes> {
@@ -155,4 +170,47 @@ pub(crate) fn checked_name<'a>(argument: &str, name: &'a str) -> Result<&'a str>
     Err(format!(
         "The argument `{argument}` is no valid name. Copy it from the answer of list_problems or list_workloads."
     ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use crate::BoxFuture;
+    use http::Response;
+    use std::sync::atomic::{AtomicUsize, Ordering::Relaxed};
+    use tokio::time::sleep;
+
+    /// Takes most of the time of a call for each response, and counts the responses.
+    #[derive(Default)]
+    struct SlowApi(AtomicUsize);
+
+    impl Backend for SlowApi {
+        fn send(&self, _: Request<Bytes>) -> BoxFuture<'_, Result<Response<Bytes>>> {
+            Box::pin(async move {
+                sleep(READ_TIMEOUT * 2 / 3).await;
+                self.0.fetch_add(1, Relaxed);
+                Ok(Response::new(Bytes::from_static(b"{}")))
+            })
+        }
+
+        fn url(&self, page: &str) -> String {
+            page.to_owned()
+        }
+
+        fn start_wait(&self) -> Result<BoxFuture<'static, ()>> {
+            Err("This API has no waits.".into())
+        }
+    }
+
+    #[tokio::test(start_paused = true)]
+    async fn deadline_ends_reads_but_no_proposal() {
+        let api = SlowApi::default();
+        let client = Client::new(&api);
+        assert!(client.get::<Value>("/workloads").await.is_ok());
+        let second = client.get::<Value>("/workloads").await;
+        assert!(second.is_err_and(|error| error.contains("more than 55 seconds")));
+        assert_eq!(api.0.load(Relaxed), 1);
+        let _ = client.propose("/workloads/web/fixes", &Value::Null).await;
+        assert_eq!(api.0.load(Relaxed), 2);
+    }
 }

@@ -74,7 +74,7 @@ pub async fn call(
             arguments.entry(name).or_insert_with(|| value.into());
         }
     }
-    let result = (entry.call)(Client { backend }, arguments).await?;
+    let result = (entry.call)(Client::new(backend), arguments).await?;
     let mut answer = result.structured_content.unwrap_or_default();
     remove_members_for_agents(&mut answer);
     parts::select(answer, part.max(1), LOG_TOOLS.contains(&tool)).map(|part| part.to_string())

@@ -88,7 +88,7 @@ impl ServerHandler for Server {
         let mut arguments = request.arguments.unwrap_or_default();
         let call = async {
             let backend = &**self.0.select(&mut arguments)?;
-            (tool.call)(Client { backend }, arguments).await
+            (tool.call)(Client::new(backend), arguments).await
         };
         // The model reads the error of a result, but not that of the protocol.
         let result = match context.ct.run_until_cancelled(call).await {

@@ -66,6 +66,7 @@ pages:
     fixes: |
       | What | Limit |
       |---|---|
+      | List that a fix reads | {crates/cluster/src/bounded.rs::MAX_LIST_BYTES}, and {crates/cluster/src/bounded.rs::MAX_LIST_VALUES} keys and values |
       | Actions of a fix | {crates/remediation/src/actions.rs::MAX_ACTIONS} |
       | A fix with its diff | {crates/domain/src/fixes/waiting.rs::MAX_FIX_BYTES} |
       | ConfigMap file in the editor | Below {crates/domain/src/fixes/proposal.rs::MAX_PARAM_BYTES} |
@@ -87,6 +88,7 @@ pages:
       | Syncs that are searched for a commit | {crates/gitops/src/commits.rs::MAX_REVISIONS}, within {crates/gitops/src/commits.rs::MAX_SYNC_AGE} |
       | File in Git | {crates/gitops/src/edit.rs::MAX_FILE_BYTES} |
       | Entries of a repository | {crates/gitops/src/forge/gitlab.rs::MAX_PAGES} pages of 100 in GitLab, otherwise {crates/gitops/src/forge/trees.rs::MAX_PAGES} pages of 1000. Set `paths` in a SourceRepository. |
+      | Search for the files of a pull request | {crates/controllers/src/remediation/changesets.rs::PLAN_TIMEOUT} |
       | Wait for the sync of a merged pull request | {crates/domain/src/fixes/pull_request.rs::SYNC_TIMEOUT} |
       | Wait for a deploy after an issue is closed | {crates/domain/src/postmortem/tracker.rs::FOLLOW_TIME} |
       | Delay after which a scheduled drill is skipped | {crates/domain/src/drills/waiting.rs::MAX_DELAY} |
@@ -106,6 +108,7 @@ pages:
       | Object that is read on request | {crates/cluster/src/client/pages.rs::MAX_PAGE_BYTES}, {crates/cluster/src/object_limits.rs::MAX_VALUES} keys and values, and {crates/resources/src/limits.rs::MAX_DEPTH} levels. Use kubectl for a larger one. |
       | One object | {crates/domain/src/views/workloads/objects.rs::MAX_MANIFEST_BYTES} |
       | Credentials in one object | {crates/masking/src/objects.rs::MAX_CREDENTIAL_BYTES}. Beyond that, all texts but names and images are masked. |
+      | All reads of one call of a tool | {crates/mcp/src/client.rs::READ_TIMEOUT} |
       | Seconds that `wait_for_fix` waits | {crates/mcp/src/tools/wait_for_fix.rs::MAX_SECONDS} |
       | Lines of source code in one answer | {crates/gitops/src/code.rs::MAX_LINES} |
       | Commits between two revisions | {crates/gitops/src/forge/history.rs::LOG_LENGTH}, each with {crates/gitops/src/code/commits.rs::MAX_LINES_PER_COMMIT} lines of diff |

@@ -1,8 +1,8 @@
 //! Finds the repository of a fix, and the files that its pull request changes.
 
 use super::access::Access;
-use crate::sources;
-use opsdeck_cluster::{blocking, executor::FixCluster};
+use crate::{source_code::within, sources};
+use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{fixes::revert::Revert, masking::Credentials};
 use opsdeck_gitops::{
     Error,
@@ -14,8 +14,10 @@ use opsdeck_gitops::{
     sources::{Checkout, Revision, Sources},
 };
 use opsdeck_remediation::PreparedFix;
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
 
+/// The time for all reads before the first write of a pull request.
+const PLAN_TIMEOUT: Duration = Duration::from_secs(120);
 const NO_OWNER: &str = "The object no longer comes from the repository of these commits.";
 
 /// A fix that is to become a pull request.
@@ -37,7 +39,7 @@ pub(super) struct PlannedCommit {
 
 impl GitFix<'_> {
     pub(super) async fn plan(&self) -> Result<PlannedCommit, Error> {
-        blocking::drive(Box::pin(self.search())).await
+        within(PLAN_TIMEOUT, Box::pin(self.search())).await
     }
 
     async fn search(&self) -> Result<PlannedCommit, Error> {

@@ -25,7 +25,7 @@ pub struct Surroundings {
 
 impl Surroundings {
     pub async fn read(backend: &dyn Backend, [namespace, incident]: [&str; 2], own: &ResourceRef) -> Self {
-        let client = Client { backend };
+        let client = Client::new(backend);
         let page = |query: Query, sort| {
             query
                 .with("namespace", namespace)
