@@ -7,6 +7,8 @@ mod plants;
 mod readers;
 mod world;
 
+pub(crate) use self::world::release as release_secret;
+
 use self::{
     plants::{Exits, Plants},
     readers::Readers,

@@ -61,6 +61,15 @@ impl TestServer {
         command
     }
 
+    /// Returns the command of a server that aborts if it allocates more memory.
+    pub(crate) fn capped_command(kubeconfig: &Path, mebibytes: u64) -> Command {
+        const SCRIPT: &str = "ulimit -c 0 && ulimit -d $0 && exec \"$@\"";
+        let (server, mut command) = (Self::command(kubeconfig), Command::new("sh"));
+        command.args(["-c", SCRIPT, &(mebibytes << 10).to_string()]);
+        command.arg(server.get_program()).args(server.get_args());
+        command
+    }
+
     /// Starts a server with a host name, as in a pod.
     pub(crate) async fn start_replica(kubeconfig: &Path, host: &str) -> Self {
         Self::start_replica_with(kubeconfig, host, &[]).await

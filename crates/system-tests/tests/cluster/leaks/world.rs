@@ -196,7 +196,7 @@ fn policy(receivers: &[(Vendor, Receiver)]) -> Value {
 }
 
 /// Returns the Secret in which Helm stores a revision.
-fn release(revision: &Value) -> Value {
+pub(crate) fn release(revision: &Value) -> Value {
     let mut encoder = GzEncoder::new(Vec::new(), Compression::default());
     encoder.write_all(revision.to_string().as_bytes()).unwrap();
     let entry = BASE64_STANDARD.encode(encoder.finish().unwrap());
