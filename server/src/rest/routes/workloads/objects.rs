@@ -102,11 +102,13 @@ pub(crate) async fn get_workload_manifest(Path(name): Path<String>, request: Api
     let path = selected.known.as_ref().and_then(|it| it.list_path(detail));
     let (mut turn, mut exceeded) = (None, None);
     if let (Some(reader), Some(path)) = (&request.app.logs, path) {
-        turn = Some(request.take_turn_to_read().await?);
-        match reader.read_object(path, &selected.resource.name).await {
-            Err(ReadError::TooLarge(limit)) => exceeded = Some(limit),
-            // The copy of the diagnosis stands in for an object that cannot be read.
-            object => selected.current = object.ok().flatten(),
+        // The copy of the diagnosis stands in for an object that cannot be read now.
+        turn = request.take_turn_to_read().await.ok();
+        if turn.is_some() {
+            match reader.read_object(path, &selected.resource.name).await {
+                Err(ReadError::TooLarge(limit)) => exceeded = Some(limit),
+                object => selected.current = object.ok().flatten(),
+            }
         }
     } else if path.is_some() {
         selected.current = whole_object(&target.observed.cluster, &selected.resource);
