@@ -89,11 +89,14 @@ fn unreadable(error: serde_json::Error) -> String {
 
 /// Adds to the message of the API what an agent can do about it.
 fn describe(target: &str, error: &ErrorBody) -> String {
+    let has_advice = error.message.contains("try again");
     let advice = match error.reason {
         Some(Reason::Forbidden) => " Tell the user.",
         Some(Reason::NotFound) => where_to_look(target),
         Some(Reason::Invalid) if error.fields.iter().all(|it| !FILTERS.contains(&it.field.as_str())) => ACTIONS_ADVICE,
-        Some(Reason::Unavailable | Reason::KindUnavailable | Reason::Timeout) => " Try again in a few seconds.",
+        Some(Reason::Unavailable | Reason::KindUnavailable | Reason::Timeout) if !has_advice => {
+            " Try again in a few seconds."
+        }
         _ => "",
     };
     let field = error.fields.first().map(|invalid| format!("{}: ", invalid.field));

@@ -74,7 +74,7 @@ pub struct DiagnoseArgs {
     /// Keep running, and print the problems again when they change.
     #[arg(short, long)]
     pub watch: bool,
-    /// Show the problems in the dashboard, on this machine only. Prints a sign-in link.
+    /// Show the problems in the dashboard, on this machine only. Prints a link to sign in.
     #[arg(long, conflicts_with_all = ["output", "all", "watch"])]
     pub web: bool,
     #[command(flatten)]

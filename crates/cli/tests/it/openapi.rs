@@ -171,6 +171,7 @@ async fn csv_has_a_column_per_member() {
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));
         // The columns of a release stay in their places, so later members have none.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "paged" | "shared" | "trackerIssue")));
+        members.retain(|member| (*kind, *member) != ("AuditEvent", "confirmsFinding"));
         // Exports are English.
         members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture")));
         members.sort_unstable();

@@ -20,6 +20,8 @@ const FULL_PERCENT: u64 = 99;
 const SET_PERIODS: &str = "We recommend `--keep-incidents 90d` and `--keep-audit-events 400d`, or \
                            `retention.incidents: 90d` and `retention.auditEvents: 400d` in the chart.";
 const SHORTEN_PERIODS: &str = "Shorten the retention periods, or raise `resources.limits.memory`.";
+const DELETE_OTHERS: &str = "Most of the room is taken by objects that retention never deletes, such as runbooks. \
+                             Delete large ones, or raise `resources.limits.memory`.";
 const DROPS_CHANGES: &str = "Opsdeck drops older changes first, and the Changes page says when some are missing.";
 
 /// Stored items that are kept for the same time.
@@ -97,7 +99,10 @@ fn growth(stock: &Stock, history: SignedDuration, now: Timestamp) -> Growth {
 /// Describes the room for stored objects. `periods` are those that the server applies.
 pub fn object_room(fill: &Fill, periods: Periods, now: Timestamp) -> Room {
     let (forecast, [left, limit]) = (forecast(fill, now), mebibytes(fill));
+    let items = fill.stocks.iter().flat_map(|it| &it.items);
+    let growing: u64 = items.map(|(_, bytes)| bytes).sum();
     let advice = match forecast {
+        _ if fill.used_bytes.saturating_sub(growing) > fill.limit_bytes / 2 => Some(DELETE_OTHERS),
         _ if periods.incidents.is_none() || periods.audit_events.is_none() => Some(SET_PERIODS),
         Forecast::Full | Forecast::FullAt(_) => Some(SHORTEN_PERIODS),
         Forecast::Unknown | Forecast::Never => None,
@@ -218,6 +223,14 @@ mod tests {
         fill.stocks.extend(daily(40, None).stocks);
         fill.used_bytes *= 2;
         assert_eq!(forecast(&fill, day(0)), Forecast::FullAt(day(20)));
+    }
+
+    #[test]
+    fn other_objects_get_no_retention_advice() {
+        let mut fill = daily(5, None);
+        fill.used_bytes = fill.limit_bytes;
+        let message = object_room(&fill, Periods::default(), day(0)).message;
+        assert!(message.ends_with(DELETE_OTHERS), "{message}");
     }
 
     #[test]
