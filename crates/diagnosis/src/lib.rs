@@ -162,5 +162,6 @@ pub use crate::{
     },
     signals::{
         LogCounts, MAX_LOG_HISTORY, MAX_SIGNAL_AGE, MetricsSource, Point, Retention, SIGNAL_WINDOW, Series, Signals,
+        TimedLog,
     },
 };

@@ -17,7 +17,7 @@ pub(crate) use self::{
     log_counts::{ContainerCounts, INTERVAL, Message, Pattern},
 };
 pub use self::{
-    log_counts::LogCounts,
+    log_counts::{LogCounts, TimedLog},
     series::{Point, Series},
 };
 use crate::model::{ResourceRef, Signal};

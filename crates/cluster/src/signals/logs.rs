@@ -7,7 +7,9 @@ use http::StatusCode;
 use hyper::body::Bytes;
 use jiff::{SignedDuration, Timestamp};
 use kube::Client;
-use opsdeck_diagnosis::{Cluster, ContainerRef, LogCounts, LogRules, LogTarget, MAX_LOG_HISTORY, SIGNAL_WINDOW};
+use opsdeck_diagnosis::{
+    Cluster, ContainerRef, LogCounts, LogRules, LogTarget, MAX_LOG_HISTORY, SIGNAL_WINDOW, TimedLog,
+};
 use opsdeck_masking::Credentials;
 use std::{
     cell::LazyCell,
@@ -182,11 +184,11 @@ impl LogSampler {
         let Some(covered) = covered(&text, requested, is_full, log.len() >= MAX_BYTES) else {
             return;
         };
-        let (rules, mut trial) = (&self.rules, LogCounts::default());
-        trial.add(workload, container, covered.clone(), &text, rules, str::to_owned);
+        let (rules, lines, mut trial) = (&self.rules, TimedLog::new(&text), LogCounts::default());
+        trial.add_timed(workload, container, covered.clone(), &lines, rules, str::to_owned);
         let is_new_start = query.read.started == Some(covered.start) && self.counts.lacks_wording_of(&trial, workload);
         if !trial.has_errors(workload) && !trial.has_migration(workload) && !is_new_start {
-            (self.counts).add(workload, container, covered, &text, rules, |_| String::new());
+            (self.counts).add_timed(workload, container, covered, &lines, rules, |_| String::new());
         } else if let Some(progress) = self.containers.get_mut(container) {
             progress.needs_full_read = true;
         }

@@ -1,5 +1,7 @@
 //! Removes the text that a client chooses from a line of an access log.
 
+use std::cell::LazyCell;
+
 use super::{
     requests::{METHODS, is_separator, scale_of},
     vocabulary::TEXTS,
@@ -19,7 +21,11 @@ pub(crate) fn remove(line: &str) -> String {
     {
         for (name, value) in line.split('\t').filter_map(|field| field.split_once(':')) {
             add_word(&mut kept, name);
-            add_value(&mut kept, name, value, 0);
+            if is_of_client(name) {
+                add_word(&mut kept, "-");
+            } else {
+                add_value(&mut kept, name, value, 0);
+            }
         }
     } else {
         add_line(&mut kept, line, 0);
@@ -34,9 +40,10 @@ fn add_line(kept: &mut String, line: &str, depth: usize) {
     let mut rest = &line[time.and_then(|head| head.rfind('[')).unwrap_or(0)..];
     let (mut last, mut name) = ("", "");
     while let Some(first) = rest.chars().next() {
+        let is_clients = LazyCell::new(move || is_of_client(name));
         let length = match first {
             '"' => quoted_length(rest),
-            '{' | '[' if is_of_client(name) => nested_length(rest),
+            '{' | '[' if *is_clients => nested_length(rest),
             _ if first == ':' || is_separator(first) => {
                 name = match first {
                     ':' | '=' => last,
@@ -47,7 +54,7 @@ fn add_line(kept: &mut String, line: &str, depth: usize) {
                 rest = &rest[first.len_utf8()..];
                 continue;
             }
-            _ if is_path(rest) || is_of_client(name) => {
+            _ if is_path(rest) || *is_clients => {
                 let word = rest.split(char::is_whitespace).next().unwrap_or(rest);
                 // JSON has no space after a number.
                 word.find(",\"").filter(|_| !is_path(rest)).unwrap_or(word.len())
@@ -57,7 +64,7 @@ fn add_line(kept: &mut String, line: &str, depth: usize) {
         let (token, following) = rest.split_at(length);
         let quoted = token.strip_prefix('"').map(|it| it.strip_suffix('"').unwrap_or(it));
         match quoted {
-            _ if is_of_client(name) => add_word(kept, "-"),
+            _ if *is_clients => add_word(kept, "-"),
             Some(text) if !following.starts_with(':') => add_value(kept, name, text, depth),
             _ => add_word(kept, quoted.unwrap_or(token)),
         }
@@ -68,9 +75,7 @@ fn add_line(kept: &mut String, line: &str, depth: usize) {
 
 fn add_value(kept: &mut String, name: &str, value: &str, depth: usize) {
     let (first, rest) = value.split_once(' ').unwrap_or((value, ""));
-    if is_of_client(name) {
-        add_word(kept, "-");
-    } else if depth < MAX_NESTING
+    if depth < MAX_NESTING
         && TEXTS
             .message_fields
             .iter()

@@ -5,6 +5,7 @@ mod interval;
 mod messages;
 mod pattern;
 mod routes;
+mod timed;
 pub(crate) mod wordings;
 
 use std::{collections::BTreeMap, ops::Range, sync::Arc};
@@ -14,6 +15,7 @@ use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
 use self::interval::{Interval, time_of};
+pub use self::timed::TimedLog;
 pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, messages::Message, pattern::Pattern};
 use super::{Retention, Series};
 use crate::{
@@ -49,6 +51,19 @@ impl LogCounts {
         container: &ContainerRef,
         covered: Range<Timestamp>,
         log: &str,
+        log_rules: &LogRules,
+        mask: impl Fn(&str) -> String,
+    ) {
+        self.add_timed(workload, container, covered, &TimedLog::new(log), log_rules, mask);
+    }
+
+    /// Like [`Self::add`], for a log that is counted more than once.
+    pub fn add_timed(
+        &mut self,
+        workload: &ResourceRef,
+        container: &ContainerRef,
+        covered: Range<Timestamp>,
+        log: &TimedLog<'_>,
         log_rules: &LogRules,
         mask: impl Fn(&str) -> String,
     ) {

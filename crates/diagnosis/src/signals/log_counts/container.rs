@@ -14,15 +14,14 @@ use super::{
     interval::{INTERVAL, Interval, interval_of, time_of},
     routes::Routes,
     shorten_example,
+    timed::{TimedLine, TimedLog},
     wordings::{Wordings, is_message, wording_of},
 };
 use crate::{
     logs::{
         WorkloadRules,
-        lines::split_time,
         messages::Messages,
         records::{Record, records},
-        requests::Request,
         sampled::{Problem, error_weight, example, names_exception, problem, signature_of, team_error},
     },
     signals::{Point, Series, series::quantile},
@@ -76,7 +75,7 @@ impl ContainerCounts {
         &mut self,
         pod: &str,
         covered: Range<Timestamp>,
-        log: &str,
+        log: &TimedLog<'_>,
         log_rules: WorkloadRules<'_>,
         mask: impl Fn(&str) -> String,
     ) {
@@ -88,16 +87,12 @@ impl ContainerCounts {
         // A map that grows at its end has half-empty nodes, and a collected one has full ones.
         self.intervals = std::mem::take(&mut self.intervals).into_iter().collect();
         let mut durations = BTreeMap::<i64, Vec<f64>>::new();
-        let timed = log
-            .lines()
-            .map(split_time)
-            .filter_map(|(time, text)| Some((time?, text)));
-        let lines: Vec<(Timestamp, &str)> = timed.filter(|(time, _)| covered.contains(time)).collect();
+        let lines: Vec<_> = log.0.iter().filter(|line| covered.contains(&line.time)).collect();
         let mut messages = Vec::new();
-        for record in records(lines.iter().map(|(_, text)| *text)) {
+        for record in records(lines.iter().map(|line| line.text)) {
             let own = &lines[record.position..=record.position + record.continuation.len()];
-            for (position, &(time, text)) in own.iter().enumerate() {
-                let request = Request::of(text);
+            for (position, line) in own.iter().enumerate() {
+                let (time, text, request) = (line.time, line.text, line.request());
                 let is_first = position == 0;
                 // Most lines of a busy log are such requests, and the search for an error is slow.
                 let has_succeeded = request.status.is_some_and(|status| status < 400);
@@ -318,8 +313,8 @@ impl ContainerCounts {
 }
 
 /// Masks a record before the reader cuts it, and again after the reader has unescaped it.
-fn masked_example(lines: &[(Timestamp, &str)], mask: impl Fn(&str) -> String) -> String {
-    let masked = mask(&Vec::from_iter(lines.iter().map(|(_, text)| *text)).join("\n"));
+fn masked_example(lines: &[&TimedLine<'_>], mask: impl Fn(&str) -> String) -> String {
+    let masked = mask(&Vec::from_iter(lines.iter().map(|line| line.text)).join("\n"));
     let record = records(masked.lines()).next();
     record.map(|record| mask(&example(&record))).unwrap_or_default()
 }
