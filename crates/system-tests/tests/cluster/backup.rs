@@ -126,6 +126,10 @@ fn responses(server: &TestServer) -> Vec<Value> {
     let response = |path: &str| {
         let mut response = server.get(&format!("/api/v1/{path}?pageSize=100"));
         assert_eq!(response.status, 200, "{path}: {response:?}");
+        // The samples' records of notifications are unsigned, so a server that signs ignores them.
+        for item in response.body["items"].as_array_mut().into_iter().flatten() {
+            item.as_object_mut().unwrap().remove("paged");
+        }
         json!([
             path,
             response.body["items"].take(),

@@ -131,8 +131,12 @@ async fn merged_fix_is_proven(setup: &Setup) {
     setup.merge_and_sync("helped", &number).await;
     setup.recover("helped").await;
     assert_eq!(setup.wait_for("helped", "Fixed").await["canUndo"], false);
+    let timeline = format!(
+        "/incidents/helped/{}?tab=timeline&events=all",
+        setup.incident("helped").unwrap()
+    );
     wait_until("the timeline has the merge", async || {
-        setup.page("helped").contains("Pull request merged")
+        setup.server.get(&timeline).text.contains("Pull request merged")
     })
     .await;
     for event in ["pull_request_opened", "pull_request_merged", "remediation_completed"] {

@@ -176,7 +176,7 @@ async fn incident_names_value_for_unread_kind() {
         .wait_for_text(&format!("{incident}/diagnosis"), "/spec/unread/0/value")
         .await;
     assert_eq!(value, "permissions.configMaps");
-    let page = incident.replace("/incidents", "/incidents/shop");
+    let page = incident.replace("/incidents", "/incidents/shop") + "?tab=changes";
     let page = client::send(release.server.address, "GET", &page, &[("x-api-key", MIRA)], "").unwrap();
     assert!(page.text.contains("could not see whether a ConfigMap changed"));
 }
