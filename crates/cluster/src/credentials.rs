@@ -33,15 +33,13 @@ impl CredentialReader {
     /// Only a server watches the values of ConfigMaps. A command lists them where it has log lines.
     pub async fn add_to(&mut self, cluster: &mut Cluster, watches: &ObjectWatches) {
         cluster.credential_cache = self.cache.clone();
-        let counts = &cluster.log_counts;
-        let mut due = BTreeSet::from_iter(cluster.logs.containers().map(|it| it.namespace.clone()));
-        due.extend(
-            counts
-                .workloads()
-                .filter(|it| counts.has_errors(it))
-                .map(|it| it.namespace.clone()),
-        );
-        self.list(due, cluster, watches).await;
+        if !watches.remembers() {
+            let counts = &cluster.log_counts;
+            let with_errors = counts.workloads().filter(|it| counts.has_errors(it));
+            let mut due = BTreeSet::from_iter(with_errors.map(|it| it.namespace.clone()));
+            due.extend(cluster.logs.containers().map(|it| it.namespace.clone()));
+            self.list(due, cluster, watches).await;
+        }
         blocking::run(|| cluster.mask_logs());
         self.logs = cluster.logs.clone();
     }

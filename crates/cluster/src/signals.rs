@@ -21,11 +21,7 @@ use opsdeck_diagnosis::{
 };
 use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    mem,
-    time::Duration,
-};
+use std::{collections::BTreeMap, mem, time::Duration};
 use tokio::{
     task::JoinSet,
     time::{Instant, timeout},
@@ -208,7 +204,7 @@ impl Sampler {
             _ => logs_to_sample(
                 cluster,
                 &self.recent_problems.keys().cloned().collect(),
-                self.with_errors(),
+                self.logs.counts.suspects(&cluster.log_rules).cloned().collect(),
                 now,
             ),
         };
@@ -265,12 +261,6 @@ impl Sampler {
         let oldest = containers().map(|it| self.logs.history(it).last.unwrap_or(now)).min()?;
         let planned = containers().count().div_ceil(budget.max(1)) * usize::from(round_seconds);
         now.duration_since(oldest).as_secs().max(planned as i64).try_into().ok()
-    }
-
-    fn with_errors(&self) -> BTreeSet<ResourceRef> {
-        let counts = &self.logs.counts;
-        let with_errors = counts.workloads().filter(|workload| counts.has_errors(workload));
-        with_errors.cloned().collect()
     }
 
     fn start_metrics(&mut self, cluster: &Cluster, targets: &[LogTarget], time: Timestamp) {

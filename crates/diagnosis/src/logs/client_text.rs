@@ -1,6 +1,8 @@
 //! Removes the text that a client chooses from a line of an access log.
 
-use std::cell::LazyCell;
+use std::{cell::LazyCell, sync::LazyLock};
+
+use aho_corasick::AhoCorasick;
 
 use super::{
     requests::{METHODS, is_separator, scale_of},
@@ -109,8 +111,13 @@ fn is_of_name(c: char) -> bool {
 }
 
 fn is_of_client(name: &str) -> bool {
-    let name = name.to_ascii_lowercase();
-    !name.is_empty() && (name == "ua" || TEXTS.client_fields.occur_in(&name))
+    // Each field of each sampled line is checked.
+    static FIELDS: LazyLock<AhoCorasick> = LazyLock::new(|| {
+        let mut builder = AhoCorasick::builder();
+        let searcher = builder.ascii_case_insensitive(true).build(TEXTS.client_fields.iter());
+        searcher.expect("the vocabulary has a few short names")
+    });
+    name.eq_ignore_ascii_case("ua") || FIELDS.is_match(name)
 }
 
 fn is_path(text: &str) -> bool {

@@ -45,9 +45,8 @@ impl Scope {
 
     /// Returns the problems of the whole cluster, and true if the part was enough to find them.
     pub fn diagnose(&mut self, whole: &Cluster, part: Option<&Cluster>, now: Timestamp) -> (Diagnosis, bool) {
-        let counts = &whole.log_counts;
-        let with_errors = counts.workloads().filter(|it| counts.has_errors(it));
-        self.eventful = with_errors.map(|it| it.namespace.clone()).collect();
+        let suspects = whole.log_counts.suspects(&whole.log_rules);
+        self.eventful = suspects.map(|it| it.namespace.clone()).collect();
         let entrances = whole.past.entrances.iter();
         let lost = entrances.filter(|(_, it)| it.present_loss().is_some());
         self.eventful.extend(lost.map(|(key, _)| key.namespace().to_owned()));

@@ -7,7 +7,9 @@ use std::{
 };
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Past, Problems, ResourceRef, Scope, Screen, diagnose};
+use opsdeck_diagnosis::{
+    Cause, Cluster, ContainerRef, Diagnosis, LogRules, Past, Problems, ResourceRef, Scope, Screen, diagnose,
+};
 use proptest::{collection::vec, prelude::*, sample::Index, test_runner::RngSeed};
 use serde_json::{Value, json};
 
@@ -140,6 +142,40 @@ fn lasting_problem_needs_only_its_namespace() {
         let (diagnosis, is_partial) = scope.diagnose(&cluster(&objects), Some(&part), now);
         assert_eq!((diagnosis.healthy_by_namespace["quiet"], is_partial), (1, expected));
     }
+}
+
+/// Returns whether a minute of a log puts its namespace into the scope.
+fn is_followed(line_at: impl Fn(i64) -> Option<&'static str>) -> bool {
+    let (mut scope, now) = (Scope::default(), NOW.parse::<Timestamp>().unwrap());
+    let time = |second| now - SignedDuration::from_secs(60 - second);
+    let lines = (0..60).filter_map(|second| Some(format!("{} {}\n", time(second), line_at(second)?)));
+    let mut whole = cluster([&quiet_pod()]);
+    whole.log_counts.add(
+        &ResourceRef::new("Pod", "quiet", "web"),
+        &ContainerRef::new("quiet", "web", "app"),
+        time(0)..now,
+        &lines.collect::<String>(),
+        &LogRules::default(),
+        str::to_owned,
+    );
+    scope.diagnose(&whole, None, now);
+    scope.namespaces(BTreeSet::new(), now).contains("quiet")
+}
+
+#[test]
+fn only_errors_that_can_be_a_problem_are_followed() {
+    let (good, bad) = (r#""GET /cart HTTP/1.1" 200 5"#, r#""GET /cart HTTP/1.1" 500 5"#);
+    let failing_at = |seconds: &[i64]| is_followed(|it| Some(if seconds.contains(&it) { bad } else { good }));
+    assert!(!failing_at(&[]));
+    assert!(!failing_at(&[20, 59]));
+    assert!(failing_at(&[49, 54, 59]));
+    // A worker whose tasks fail, and a program that falls silent after an exception.
+    assert!(is_followed(|it| (it == 58).then_some("ERROR task has failed")));
+    assert!(is_followed(|it| match it {
+        ..40 => Some(good),
+        40 => Some("ERROR java.lang.OutOfMemoryError: Java heap space"),
+        _ => None,
+    }));
 }
 
 #[test]

@@ -158,6 +158,21 @@ fn rule_cannot_guess_sampled_password() {
 }
 
 #[test]
+fn one_line_of_a_rule_makes_a_suspect() {
+    let (rules, now) = (
+        LogRules::parse(RULES.as_bytes()).unwrap(),
+        NOW.parse::<Timestamp>().unwrap(),
+    );
+    let [start, later] = [30, 1].map(|seconds| now - SignedDuration::from_secs(seconds));
+    let workload = ResourceRef::new("Deployment", "shop", "checkout");
+    let log = format!("{start} {EXPIRED}\n{later} order stored\n");
+    let mut counts = LogCounts::default();
+    counts.add(&workload, &container(), start..now, &log, &rules, str::to_owned);
+    assert_eq!(Vec::from_iter(counts.suspects(&rules)), [&workload]);
+    assert_eq!(counts.suspects(&LogRules::default()).count(), 0);
+}
+
+#[test]
 fn rule_explains_pasted_log() {
     let rules = LogRules::parse(RULES.as_bytes()).unwrap();
     assert!(is_log(&["the licence has expired".into()], &rules));

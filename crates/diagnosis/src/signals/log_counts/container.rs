@@ -225,6 +225,20 @@ impl ContainerCounts {
         Some(self.warnings.entry(key).or_default())
     }
 
+    /// Counts the intervals of the last minute that was read with errors, failed requests or slow ones.
+    pub(super) fn bad_intervals(&self) -> usize {
+        let recent = self.intervals.iter().rev().take((60 / INTERVAL) as usize);
+        let has_error = |start| self.patterns.values().any(|it| it.counts.contains_key(start));
+        recent
+            .filter(|(start, it)| it.failed > 0 || it.latency[1] >= 1.0 || has_error(start))
+            .count()
+    }
+
+    /// Returns whether the log ends without any work. The last interval is rarely complete.
+    pub(super) fn is_idle(&self) -> bool {
+        self.intervals.values().rev().take(2).all(|it| it.lines == 0)
+    }
+
     /// Returns the start of the earliest interval that was read.
     pub(crate) fn start(&self) -> Option<Timestamp> {
         self.intervals.keys().next().copied().map(time_of)
