@@ -15,6 +15,7 @@ pub(crate) mod identity;
 pub(crate) mod image;
 mod index;
 pub(crate) mod job;
+pub mod lean;
 pub(crate) mod limits;
 pub(crate) mod load;
 pub(crate) mod logs;

@@ -1,17 +1,18 @@
 //! Finds objects among those that the diagnosis has read.
 
-use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::OwnerReference};
-use opsdeck_diagnosis::{BuiltInKind, Cluster, ObjectList, ResourceRef};
-use serde_json::{Value, json};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::OwnerReference;
+use opsdeck_diagnosis::{BuiltInKind, Cluster, ObjectList, ResourceRef, lean::Pod};
+use opsdeck_resources::built_in::Json;
+use serde_json::Value;
 
 /// Returns a workload or a pod as JSON.
 pub fn workload(cluster: &Cluster, resource: &ResourceRef) -> Option<Value> {
-    (cluster.deployments.find(resource).map(|found| json!(found)))
-        .or_else(|| cluster.stateful_sets.find(resource).map(|found| json!(found)))
-        .or_else(|| cluster.daemon_sets.find(resource).map(|found| json!(found)))
-        .or_else(|| cluster.cron_jobs.find(resource).map(|found| json!(found)))
-        .or_else(|| cluster.jobs.find(resource).map(|found| json!(found)))
-        .or_else(|| cluster.pods.find(resource).map(|found| json!(found)))
+    (cluster.deployments.find(resource).map(Json::to_value))
+        .or_else(|| cluster.stateful_sets.find(resource).map(Json::to_value))
+        .or_else(|| cluster.daemon_sets.find(resource).map(Json::to_value))
+        .or_else(|| cluster.cron_jobs.find(resource).map(Json::to_value))
+        .or_else(|| cluster.jobs.find(resource).map(Json::to_value))
+        .or_else(|| cluster.pods.find(resource).map(Json::to_value))
 }
 
 /// Returns whether a Deployment or StatefulSet is scaled to zero.

@@ -10,8 +10,8 @@ use crate::client::prefetch::with_prefetch;
 use k8s_openapi::{
     api::{
         admissionregistration::v1::{MutatingWebhookConfiguration, ValidatingWebhookConfiguration},
-        apps::v1::{Deployment, ReplicaSet},
-        core::v1::{ConfigMap, LimitRange, Pod, Secret, Service},
+        apps::v1::Deployment,
+        core::v1::{ConfigMap, LimitRange, Secret, Service},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
     kube_aggregator::pkg::apis::apiregistration::v1::APIService,
@@ -23,7 +23,9 @@ use kube::{
 };
 use opsdeck_diagnosis::{
     BuiltInKind, Cluster, ConfigCredentials, DNS_LABEL, DNS_NAMESPACE, ObjectList, ObjectVersion, SummarizedObject,
-    Unread, Visitor, Webhooks, shrink_config_metadata, trim_config_metadata, visit_kinds,
+    Unread, Visitor, Webhooks,
+    lean::{Pod, ReplicaSet},
+    shrink_config_metadata, trim_config_metadata, visit_kinds,
 };
 use serde_json::json;
 use std::{any::Any, collections::BTreeSet, sync::Arc};

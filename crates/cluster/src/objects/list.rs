@@ -54,7 +54,7 @@ const MAX_WATCH_FAILURE_TIME: Duration = Duration::from_mins(2);
 const PERMISSION_RETRY_INTERVAL: Duration = Duration::from_secs(60);
 /// Optional kinds are often refused on purpose, and each attempt is in the audit log.
 const OPTIONAL_PERMISSION_RETRY_INTERVAL: Duration = Duration::from_secs(300);
-/// Further objects of a list are stored with less detail.
+/// The objects of a longer list are stored with less detail.
 const MAX_DETAILED_OBJECTS: usize = 1000;
 
 /// The places in which objects have changed.
@@ -237,6 +237,10 @@ where
                     let key = key(&object);
                     let stored = self.prepare(&key, object, &listed);
                     listed.insert(key, stored);
+                    // After a long list, `prepare` shrinks each object.
+                    if listed.len() == MAX_DETAILED_OBJECTS + 1 && self.objects.borrow().len() <= MAX_DETAILED_OBJECTS {
+                        self.shrink_all(&mut listed);
+                    }
                 }
                 Some(Ok(Event::InitDone)) | None => break,
                 Some(Ok(_)) => {}
@@ -250,6 +254,17 @@ where
         // A map that grows at its end has half-empty nodes, and a collected one has full ones.
         self.replace_objects(listed.into_iter().collect());
         ListState::Listed
+    }
+
+    /// Shrinks the objects that have arrived before a list turned out to be long.
+    fn shrink_all(&self, listed: &mut Objects<S>) {
+        let mut done: Vec<&S> = Vec::new();
+        for stored in listed.values_mut() {
+            if let Some(object) = Arc::get_mut(&mut stored.object) {
+                (self.handling.shrink)(object, &done[done.len().saturating_sub(2)..]);
+            }
+            done.push(&stored.object);
+        }
     }
 
     /// Returns the stored object if it has the same version, so that a second list needs no memory.

@@ -3,7 +3,9 @@
 use super::revision::KeptRevision;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use kube::{Resource, api::ApiResource, core::DynamicResourceScope};
-use opsdeck_diagnosis::{BuiltInKind, DynamicObject, OldRevision, shrink_pod, tracked_fields};
+use opsdeck_diagnosis::{
+    BuiltInKind, DynamicObject, OldRevision, lean::Pod, shrink_pod, shrink_replica_set, tracked_fields,
+};
 use serde::{Deserialize, Deserializer};
 use serde_json::{
     Value,
@@ -150,7 +152,7 @@ impl Trimmed {
         });
         object.trim();
         Ok(Self {
-            // A copy has no spare capacity. A parsed pod has room for four containers.
+            // A copy has no spare capacity. A parsed template has room for four containers.
             object: Box::new(object.clone()),
             journal_metadata,
         })
@@ -200,12 +202,18 @@ impl Kept {
                 own.share(other);
             }
         }
-        if let Self::Object(object) = self
-            && let Some(object) = Arc::get_mut(object)
-            && let Some(pod) = <dyn Any>::downcast_mut(object)
-        {
-            shrink_pod(pod);
+        let Self::Object(object) = self else { return };
+        let Some(object) = Arc::get_mut(object) else { return };
+        if let Some(pod) = <dyn Any>::downcast_mut(object) {
+            shrink_pod(pod, earlier.iter().filter_map(|other| other.pod()));
+        } else if let Some(replica_set) = <dyn Any>::downcast_mut(object) {
+            shrink_replica_set(replica_set);
         }
+    }
+
+    fn pod(&self) -> Option<&Pod> {
+        let Self::Object(object) = self else { return None };
+        <dyn Any>::downcast_ref(&**object)
     }
 
     pub(super) fn to_value(&self) -> Value {

@@ -556,3 +556,18 @@ async fn cluster_is_private_only_on_request() {
     assert!(watches.cluster().is_private);
     assert!(watches.part(["shop".to_owned()].into()).is_private);
 }
+
+#[tokio::test(start_paused = true)]
+async fn all_replicas_of_a_long_list_share_their_spec() {
+    let replica = |number: usize| {
+        let mut pod = object(&format!("web-{number:04}"));
+        pod["spec"] = json!({"nodeName": format!("node-{number}"), "containers": [{"name": "app"}]});
+        pod
+    };
+    let server = ApiServer::default();
+    server.reply("/api/v1/pods", list(&Vec::from_iter((0..1100).map(replica))));
+    let cluster = server.read(&[], ReadMode::Once).await.cluster();
+    let [first, last] = [0, 1099].map(|number| &cluster.pods[number]);
+    assert!(Arc::ptr_eq(first.spec.as_ref().unwrap(), last.spec.as_ref().unwrap()));
+    assert_eq!(last.node_name.as_deref(), Some("node-1099"));
+}

@@ -15,11 +15,12 @@ use super::{
     warnings::Warnings,
 };
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
 use opsdeck_diagnosis::{
     BareEvent, Cause, Cluster, ContainerRef, Finding, ResourceRef, diagnose_events, diagnose_log, is_log, is_output,
+    lean::{ContainerStatus, Pod},
     recent_events,
 };
+use opsdeck_resources::built_in::Json as _;
 use serde_json::json;
 use std::{
     collections::BTreeMap,
@@ -223,7 +224,7 @@ fn add_events(
                 .map(|pod| &**pod),
         };
         match pod {
-            Some(pod) => of_pods.push(event.to_json(&json!(pod), collector.count() + of_pods.len(), now)),
+            Some(pod) => of_pods.push(event.to_json(&pod.to_value(), collector.count() + of_pods.len(), now)),
             None => others
                 .entry(object.clone().unwrap_or_else(|| name_of(path)))
                 .or_default()

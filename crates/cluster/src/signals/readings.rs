@@ -1,8 +1,9 @@
 //! Turns the measurements of pods, nodes and claims into signals.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
-use opsdeck_diagnosis::{Cluster, MetricsSource, Point, ResourceRef, Signal, Signals, quantity, workloads_of_pods};
+use opsdeck_diagnosis::{
+    Cluster, MetricsSource, Point, ResourceRef, Signal, Signals, lean::Pod, quantity, workloads_of_pods,
+};
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 /// A measured value of a node, a claim, a pod, or one container of a pod.

@@ -3,6 +3,7 @@
 use super::*;
 use opsdeck_cluster::recording::Excerpt;
 use opsdeck_diagnosis::{Cause, Finding, diagnose};
+use opsdeck_resources::built_in::Json as _;
 
 const POD: &str = "Name:         cart-0
 Namespace:    shop
@@ -89,7 +90,10 @@ fn described_pod_has_state_and_events() {
     assert_pods(&recording, &["cart-0"]);
     assert_eq!(recording.time.to_string(), "2026-01-01T13:00:00Z");
     assert!(!recording.cluster.pods.is_known());
-    let (pod, event) = (json!(*recording.cluster.pods[0]), json!(*recording.cluster.events[0]));
+    let (pod, event) = (
+        recording.cluster.pods[0].to_value(),
+        recording.cluster.events[0].to_value(),
+    );
     let ended = &pod["status"]["containerStatuses"][0]["lastState"]["terminated"];
     assert_eq!(
         json!([ended["exitCode"], ended["message"]]),
@@ -175,7 +179,7 @@ fn markdown_does_not_change_a_description() {
     let state = |text: &str| {
         let recording = read(text);
         let (pod, event) = (&recording.cluster.pods[0], &recording.cluster.events[0]);
-        json!([pod.status, event.message])
+        (pod.status.clone(), event.message.clone())
     };
     let each_line = |change: fn(&str) -> String| Vec::from_iter(POD.lines().map(change)).join("\n");
     for text in [

@@ -94,7 +94,7 @@ fn syntax_in_strings_is_text() {
         let recording = read(text);
         assert_pods(&recording, NAMES);
         let status = recording.cluster.pods[0].status.as_ref().unwrap();
-        assert!(status.message.as_ref() == Some(&message));
+        assert!(status.message.as_deref() == Some(&message));
     }
 }
 

@@ -5,6 +5,7 @@ use super::{
     *,
 };
 use opsdeck_diagnosis::{Cause, Finding, diagnose, is_output, join_findings};
+use opsdeck_resources::built_in::Json as _;
 
 const DENIED: &str = "FATAL: password authentication failed for user \"cart\"";
 
@@ -42,7 +43,7 @@ fn masks_cost_only_their_member() {
         assert!(text.contains(original), "{text}");
         let recording = read(text.replacen(original, masked, 1));
         assert_eq!(pod_names(&recording), ["cart", "search"], "{original}");
-        assert_eq!(json!(recording.cluster.pods[0].status)["phase"], "Running");
+        assert_eq!(recording.cluster.pods[0].to_value()["status"]["phase"], "Running");
         assert!(!recording.has_damage, "{:?}", recording.warnings);
     }
 }

@@ -3,7 +3,6 @@
 use std::collections::BTreeSet;
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::listing::rollouts;
@@ -11,6 +10,7 @@ use crate::{
     facts::{
         Index,
         config::{UsedConfig, used_config},
+        lean::Pod,
         metadata::created,
         pod::{PERMANENT_ERRORS, containers, ready_since},
     },

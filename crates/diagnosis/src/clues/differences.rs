@@ -1,7 +1,6 @@
 //! How the failing pods differ from the healthy ones, and what was different just before.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, diagnosis::EvidenceOrigin, phrase};
 
 use super::subject::{Subject, Traffic};
@@ -10,6 +9,7 @@ use crate::{
         Index, Workload,
         config::{UsedConfig, used_config},
         event::{event_time, has_reason},
+        lean::Pod,
         metadata::{created, label, name},
         pod::{self, containers, has_restarted, is_active, node_name},
         stores::is_store,
@@ -187,7 +187,8 @@ pub(super) fn new_callee(callee: &Workload<'_>, subject: &Subject<'_, '_>) -> Op
 fn has_persistent_volume(workload: &Workload<'_>, pod: &Pod) -> bool {
     // Only the pods of a StatefulSet name its claims, and running pods keep no other volume.
     let of_template = workload.template.and_then(|template| template.spec.as_ref());
-    let mut volumes = (pod.spec.iter().chain(of_template)).flat_map(|spec| spec.volumes.iter().flatten());
+    let mut volumes =
+        (pod.spec.as_deref().into_iter().chain(of_template)).flat_map(|spec| spec.volumes.iter().flatten());
     of_template.is_none()
         || volumes.any(|it| {
             it.persistent_volume_claim.is_some() || it.host_path.is_some() || it.nfs.is_some() || it.csi.is_some()

@@ -7,11 +7,10 @@ mod wording;
 use std::cmp::Reverse;
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 
 pub(crate) use self::wording::{Detail, detail, detail_of};
 use crate::{
-    facts::Index,
+    facts::{Index, lean::Pod},
     model::{
         ResourceRef, Symptom,
         clue::{Fact, Order, Specificity},

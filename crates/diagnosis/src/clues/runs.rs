@@ -4,11 +4,11 @@ use std::{cell::LazyCell, rc::Rc};
 
 use foldhash::HashSet;
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 use crate::{
     facts::{
         Index,
+        lean::Pod,
         metadata::{created, name, namespace},
         pod::{ContainerView, containers, finished_at, has_restarted, is_ready, not_ready_since, revision},
         sources::is_output,

@@ -1,11 +1,11 @@
 //! The workload that a problem is about, with what the comparisons and the checks need of it.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::name,
         pod::{is_active, is_ready, is_starting},
         pod_context::needs_check,

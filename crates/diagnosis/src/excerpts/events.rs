@@ -81,7 +81,7 @@ pub fn recent_events(cluster: &Cluster, now: Timestamp) -> BTreeMap<ResourceRef,
                 .or_default()
                 .push(BareEvent {
                     is_warning: is_warning(event),
-                    reason: event.reason.clone().unwrap_or_default(),
+                    reason: event.reason.as_deref().unwrap_or_default().into(),
                     message: cluster.credentials(namespace).mask(event_message(event)),
                     age,
                 });

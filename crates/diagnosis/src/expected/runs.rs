@@ -1,11 +1,10 @@
 //! Failed runs that need nobody on call.
 
-use k8s_openapi::api::core::v1::Pod;
-
 use crate::{
     facts::{
         Index,
         job::{self, has_ended},
+        lean::Pod,
         metadata::{HOOK_ANNOTATIONS, annotation, created, name, owner},
         pod::{condition, runs_to_completion},
     },

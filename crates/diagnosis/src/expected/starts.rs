@@ -1,7 +1,6 @@
 //! Pods that start: after a move, in a rollout, or as a new application.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::WorkloadKind;
 
 use super::nodes;
@@ -10,6 +9,7 @@ use crate::{
         Index, PodContext, Workload,
         entrances::ENDPOINT_DELAY,
         event::{event_time, has_reason},
+        lean::Pod,
         metadata::{self, created},
         node,
         pod::{

@@ -10,12 +10,12 @@ use std::{
 use k8s_openapi::{
     ListableResource, Metadata,
     api::{
-        apps::v1::{ControllerRevision, DaemonSet, Deployment, ReplicaSet, StatefulSet},
+        apps::v1::{ControllerRevision, DaemonSet, Deployment, StatefulSet},
         autoscaling::v2::HorizontalPodAutoscaler,
         batch::v1::{CronJob, Job},
         core::v1::{
-            Event, Namespace, Node, PersistentVolume, PersistentVolumeClaim, Pod, ReplicationController, ResourceQuota,
-            Service, ServiceAccount,
+            Namespace, Node, PersistentVolume, PersistentVolumeClaim, ReplicationController, ResourceQuota, Service,
+            ServiceAccount,
         },
         networking::v1::{Ingress, IngressClass, NetworkPolicy},
         policy::v1::PodDisruptionBudget,
@@ -28,6 +28,7 @@ use opsdeck_resources::built_in::Json;
 use super::{
     credentials::{ConfigCredentials, CredentialCache},
     dynamic::DynamicObject,
+    lean::{Event, Pod, ReplicaSet},
     logs::Logs,
     metadata::{controller, name, namespace, namespaced_name},
     old_revision::OldRevision,

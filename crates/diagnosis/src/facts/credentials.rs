@@ -8,13 +8,13 @@ use std::{
     sync::{Arc, Mutex, PoisonError, Weak},
 };
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_masking::{Candidates, Credentials};
 use opsdeck_resources::limits::Size;
 use serde_json::{Value, json};
 
 use super::{
     cluster::{BuiltInKind, Cluster, ObjectList},
+    lean::Pod,
     metadata,
 };
 

@@ -7,13 +7,11 @@ use std::{
 
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::{
-    core::v1::{Pod, Service},
-    networking::v1::Ingress,
-};
+use k8s_openapi::api::{core::v1::Service, networking::v1::Ingress};
 
 use super::{
     Index, Workload,
+    lean::Pod,
     metadata::{created, label, name, namespace},
     node,
     past::MIN_SERVING_TIME,

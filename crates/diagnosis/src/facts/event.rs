@@ -1,9 +1,9 @@
 //! Access to events.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Event;
 use opsdeck_api::{diagnosis::EvidenceOrigin, phrase};
 
+use super::lean::Event;
 use crate::{
     logs::programs::Role,
     model::{Evidence, ResourceRef, remedy::FIELD_MANAGER},
@@ -68,9 +68,7 @@ pub(super) fn is_foreign(event: &Event) -> bool {
 
 /// Returns the program that has written an event, or an empty text.
 pub(crate) fn reporter(event: &Event) -> &str {
-    let source = event.source.as_ref().and_then(|it| it.component.as_deref());
-    let mut names = [event.reporting_component.as_deref(), source].into_iter().flatten();
-    names.find(|name| !name.is_empty()).unwrap_or_default()
+    event.reporting_component.as_deref().unwrap_or_default()
 }
 
 /// Returns false for the Events of Kubernetes and Opsdeck, and for the normal ones of deploy tools.
@@ -103,8 +101,8 @@ pub(crate) fn event_evidence(event: &Event) -> Evidence {
     let name = involved.name.as_deref().unwrap_or_default();
     // The events of a node or a volume are in the namespace `default`, but do not belong to it.
     let is_cluster_scoped = matches!(kind, "Namespace" | "Node" | "PersistentVolume");
-    let namespace = involved.namespace.as_ref().or(event.metadata.namespace.as_ref());
-    let namespace = namespace.filter(|_| !is_cluster_scoped).map_or("", String::as_str);
+    let namespace = involved.namespace.as_deref().or(event.metadata.namespace.as_deref());
+    let namespace = namespace.filter(|_| !is_cluster_scoped).unwrap_or_default();
     let object = ResourceRef::new(kind, namespace, name).in_api(involved.api_version.as_deref().unwrap_or_default());
     let source = phrase!("event of {} {name}", kind.to_lowercase());
     Evidence::new(EvidenceOrigin::Event, object, source, event_message(event)).at(event_time(event))

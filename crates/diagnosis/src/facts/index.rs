@@ -16,9 +16,9 @@ use foldhash::{HashMap, HashMapExt as _, HashSet};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
     api::{
-        apps::v1::{ControllerRevision, Deployment, DeploymentCondition, ReplicaSet},
+        apps::v1::{ControllerRevision, Deployment, DeploymentCondition},
         batch::v1::Job,
-        core::v1::{Event, Node, Pod, Service},
+        core::v1::{Node, Service},
     },
     apimachinery::pkg::{api::resource::Quantity, apis::meta::v1::ObjectMeta},
 };
@@ -28,6 +28,7 @@ use super::{
     cluster::{BuiltInKind, Cluster},
     entrances::{self, Loss},
     event::{event_time, has_reason, is_warning},
+    lean::{Event, Pod, ReplicaSet},
     metadata::{ObjectKey, created, name, namespace, namespaced_name, owner},
     node,
     old_revision::OldRevision,

@@ -1,10 +1,10 @@
 //! The limits with which the measured use of a workload is compared.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 use super::{
     index::Index,
+    lean::Pod,
     pod::{containers, phase},
     workload::Workload,
 };

@@ -3,11 +3,11 @@
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 use serde::{Deserialize, Serialize};
 
 use super::{
     Cluster, Workload,
+    lean::Pod,
     metadata::{HOOK_ANNOTATIONS, annotation, controller, created, label, name, namespace},
     pod::{ContainerView, containers, runs_to_completion},
     runs::Run,

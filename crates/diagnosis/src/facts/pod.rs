@@ -2,12 +2,15 @@
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
-    api::core::v1::{Container, ContainerStateTerminated, ContainerStateWaiting, ContainerStatus, Pod, PodCondition},
+    api::core::v1::{Container, ContainerStateTerminated, ContainerStateWaiting},
     apimachinery::pkg::apis::meta::v1::Time,
 };
 use opsdeck_api::{Phrase, phrase};
 
-use super::metadata::{label, name, namespace, owner};
+use super::{
+    lean::{ContainerStatus, Pod, PodCondition},
+    metadata::{label, name, namespace, owner},
+};
 use crate::model::{ContainerRef, Evidence, ResourceRef};
 
 pub(crate) const DEFAULT_SCHEDULER: &str = "default-scheduler";
@@ -36,7 +39,7 @@ pub(crate) struct ContainerView<'a> {
 
 impl<'a> ContainerView<'a> {
     pub(crate) fn waiting(&self) -> Option<&'a ContainerStateWaiting> {
-        self.status.state.as_ref()?.waiting.as_ref()
+        self.status.state.as_ref()?.waiting.as_deref()
     }
 
     /// Returns the reason why the container waits, or an empty string.
@@ -56,7 +59,10 @@ impl<'a> ContainerView<'a> {
     /// restart.
     pub(crate) fn terminated(&self) -> Option<&'a ContainerStateTerminated> {
         let states = [&self.status.state, &self.status.last_state];
-        states.into_iter().flatten().find_map(|state| state.terminated.as_ref())
+        states
+            .into_iter()
+            .flatten()
+            .find_map(|state| state.terminated.as_deref())
     }
 
     pub(crate) fn is_running(&self) -> bool {
@@ -206,7 +212,7 @@ pub(crate) fn status_evidence(pod: &Pod) -> Option<Evidence> {
         .reason
         .iter()
         .chain(&status.message)
-        .map(String::as_str)
+        .map(|it| it.as_str())
         .collect();
     (!parts.is_empty()).then(|| Evidence::status(ResourceRef::of(pod), parts.join(": ")))
 }
@@ -258,7 +264,7 @@ pub(crate) fn revision(pod: &Pod) -> Option<&str> {
 }
 
 pub(crate) fn node_name(pod: &Pod) -> Option<&str> {
-    pod.spec.as_ref()?.node_name.as_deref().filter(|name| !name.is_empty())
+    pod.node_name.as_deref().filter(|name| !name.is_empty())
 }
 
 /// Returns since when the pod is not ready, or when it was created.

@@ -1,12 +1,12 @@
 //! Pods with a problem, as the rules see them.
 
 use jiff::SignedDuration;
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::Phrase;
 
 use super::{
     event::has_reason,
     index::Index,
+    lean::{Event, Pod},
     metadata::created,
     node,
     pod::{

@@ -6,10 +6,10 @@ use std::{
 };
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 use super::{
     cluster::Cluster,
+    lean::Pod,
     metadata::name,
     node,
     pod::{containers, is_ready, node_name},

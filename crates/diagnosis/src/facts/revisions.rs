@@ -5,8 +5,8 @@ use std::{cmp::Reverse, collections::BTreeMap};
 use jiff::Timestamp;
 use k8s_openapi::{
     api::{
-        apps::v1::{ControllerRevision, ReplicaSet, ReplicaSetStatus},
-        core::v1::{Event, Pod, PodSpec, PodTemplateSpec},
+        apps::v1::{ControllerRevision, ReplicaSetStatus},
+        core::v1::{PodSpec, PodTemplateSpec},
     },
     apimachinery::pkg::{apis::meta::v1::ObjectMeta, runtime::RawExtension},
 };
@@ -18,6 +18,7 @@ use super::{
     event::{event_message, event_time, has_reason, is_warning},
     index::Index,
     job::condition,
+    lean::{Event, Pod, ReplicaSet},
     metadata::{self, annotation, controller, created, name},
     pod::is_ready,
     pod_context::needs_check,
@@ -236,7 +237,7 @@ fn is_rewritten(metadata: &ObjectMeta) -> bool {
 }
 
 fn replica_set_template(replica_set: &ReplicaSet) -> Option<Template<'_>> {
-    let typed = replica_set.spec.as_ref()?.template.as_ref().map(Template::Typed);
+    let typed = replica_set.spec.as_ref()?.template.as_deref().map(Template::Typed);
     typed.or_else(|| annotation(&replica_set.metadata, TEMPLATE_ANNOTATION).map(Template::Text))
 }
 

@@ -5,10 +5,7 @@ use std::{cmp::Reverse, collections::BTreeMap, sync::Arc};
 
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::{
-    api::{
-        batch::v1::Job,
-        core::v1::{Pod, PodSpec},
-    },
+    api::{batch::v1::Job, core::v1::PodSpec},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 use opsdeck_resources::built_in::Json;
@@ -18,6 +15,7 @@ use serde_json::{Value, json};
 use super::{
     Cluster,
     job::condition,
+    lean::Pod,
     metadata::{HOOK_ANNOTATIONS, annotation, controller, created, name, owner},
     pod::{containers, finished_at, is_finished, phase, runs_to_completion},
 };
@@ -69,7 +67,7 @@ impl Object {
     fn spec(&self) -> Option<&PodSpec> {
         match self {
             Self::Job(job) => job.spec.as_ref()?.template.spec.as_ref(),
-            Self::Pod(pod) => pod.spec.as_ref(),
+            Self::Pod(pod) => pod.spec.as_deref(),
         }
     }
 }

@@ -7,13 +7,13 @@ use std::{
 };
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Event;
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
 
 use super::{
     Cluster, annotations,
     event::{event_message, first_time, is_of_third_party, reporter},
+    lean::Event,
     metadata::{created, namespace},
     pod::containers,
     runs::{Run, RunState, log_end},
@@ -53,8 +53,8 @@ impl Mark {
         Self::of((
             "event",
             reporter(event),
-            &event.type_,
-            &event.reason,
+            event.type_.as_deref(),
+            event.reason.as_deref(),
             stable_wording(&message),
         ))
     }

@@ -2,11 +2,10 @@
 //!
 //! The tests of the rules run with complete and with trimmed objects, and compare the results.
 
+use std::sync::Arc;
+
 use k8s_openapi::{
-    api::{
-        apps::v1::ReplicaSet,
-        core::v1::{Event, Node, Pod, PodSpec, PodStatus},
-    },
+    api::core::v1::{Node, PodSpec},
     apimachinery::pkg::apis::meta::v1::{FieldsV1, LabelSelector, ObjectMeta},
 };
 use opsdeck_api::WorkloadKind;
@@ -14,8 +13,8 @@ use opsdeck_api::WorkloadKind;
 use super::{
     annotations::{self, HOLD_ANNOTATION},
     config::writes_data,
-    event::reporter,
     identity::IDENTITY_ANNOTATIONS,
+    lean::{Event, Pod, PodStatus, ReplicaSet},
     metadata::{
         CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REPOSITORY_ANNOTATION,
         REVISION_ANNOTATION, TUNNEL_ANNOTATION, controller, label, owner,
@@ -107,13 +106,21 @@ pub fn shrink_config_metadata(metadata: &mut ObjectMeta) {
     *metadata = metadata.clone();
 }
 
-/// Removes the only container of a trimmed, healthy pod of a Deployment. It is a third of the pod's
-/// memory, and rules read it from the template.
-pub fn shrink_pod(pod: &mut Pod) {
+/// Reduces a trimmed pod of a large cluster. `others` are pods that can be of the same workload.
+pub fn shrink_pod<'a>(pod: &mut Pod, others: impl IntoIterator<Item = &'a Pod>) {
+    remove_only_container(pod);
+    // A webhook or a resize can change a single replica, so the owner proves nothing.
+    if let Some(equal) = others.into_iter().find(|other| other.spec == pod.spec) {
+        pod.spec.clone_from(&equal.spec);
+    }
+}
+
+/// Rules read the only container of a healthy pod of a Deployment from the template.
+fn remove_only_container(pod: &mut Pod) {
     let is_of_deployment = controller(&pod.metadata).is_some_and(|owner| owner.kind == "ReplicaSet")
         && label(&pod.metadata, "pod-template-hash").is_some();
     let is_plain = is_of_deployment && is_ready(pod) && !has_restarted(pod) && host_ports(pod).next().is_none();
-    if let Some(spec) = pod.spec.as_mut().filter(|_| is_plain)
+    if let Some(spec) = pod.spec.as_mut().filter(|_| is_plain).map(Arc::make_mut)
         && spec.containers.len() == 1
         && spec.init_containers.iter().all(Vec::is_empty)
     {
@@ -131,14 +138,16 @@ pub fn shrink_pod(pod: &mut Pod) {
 
 pub(crate) fn trim_pod(pod: &mut Pod) {
     if let Some(status) = &mut pod.status {
-        trim_pod_status(status, pod.spec.as_ref());
+        trim_pod_status(status, pod.spec.as_deref());
     }
     let is_stable = is_ready(pod) && !has_restarted(pod);
     // A recording can have a failing pod without its workload.
     let keeps_mounts = !is_ready(pod) && has_restarted(pod);
     // The remarks on a fix ask which Secrets a single run has used.
     let is_single_run = runs_to_completion(pod) && owner("Pod", &pod.metadata).is_none_or(|(kind, _)| kind != "Job");
-    let Some(spec) = &mut pod.spec else { return };
+    let Some(spec) = pod.spec.as_mut().map(Arc::make_mut) else {
+        return;
+    };
     spec.preemption_policy = None;
     spec.service_account = None;
     let is_running = pod.status.as_ref().and_then(|status| status.phase.as_deref()) == Some("Running");
@@ -187,14 +196,12 @@ pub(crate) fn trim_pod(pod: &mut Pod) {
             container.resources = None;
         }
     }
+    // A copy has no spare capacity. A parsed spec has room for four containers.
+    *spec = spec.clone();
 }
 
 fn trim_pod_status(status: &mut PodStatus, spec: Option<&PodSpec>) {
     let gates = spec.and_then(|it| it.readiness_gates.as_deref()).unwrap_or_default();
-    status.host_ips = None;
-    status.host_ip = None;
-    status.pod_ips = None;
-    status.qos_class = None;
     if let Some(conditions) = &mut status.conditions {
         conditions.retain(|condition| {
             let is_gate = gates.iter().any(|gate| gate.condition_type == condition.type_);
@@ -208,27 +215,18 @@ fn trim_pod_status(status: &mut PodStatus, spec: Option<&PodSpec>) {
     for containers in lists.into_iter().flatten() {
         containers.shrink_to_fit();
         for container in containers {
-            container.allocated_resources = None;
-            container.container_id = None;
             // The limits in force differ from those of the spec only during a resize in place.
             let wanted = (spec.iter())
                 .flat_map(|spec| spec.containers.iter().chain(spec.init_containers.iter().flatten()))
                 .find(|it| it.name == container.name)
                 .and_then(|it| it.resources.as_ref()?.limits.as_ref());
             container.resources.take_if(|it| it.limits.as_ref() == wanted);
-            container.user = None;
-            container.volume_mounts = None;
         }
     }
 }
 
 pub(crate) fn trim_event(event: &mut Event) {
     event.metadata.labels = None;
-    event.reporting_component = Some(reporter(event).to_owned()).filter(|it| !it.is_empty());
-    event.source = None;
-    event.reporting_instance = None;
-    event.involved_object.uid = None;
-    event.involved_object.resource_version = None;
 }
 
 pub(crate) fn trim_node(node: &mut Node) {
@@ -246,7 +244,16 @@ pub(crate) fn trim_replica_set(replica_set: &mut ReplicaSet) {
     }
     compact_template(replica_set);
     // Most ReplicaSets are old revisions without pods.
-    if let Some(spec) = replica_set.spec.as_mut().filter(|spec| spec.replicas == Some(0)) {
+    if replica_set.spec.as_ref().is_some_and(|spec| spec.replicas == Some(0)) {
+        shrink_replica_set(replica_set);
+    }
+}
+
+/// Rules read the labels of a ReplicaSet with an owner from its template.
+pub fn shrink_replica_set(replica_set: &mut ReplicaSet) {
+    if controller(&replica_set.metadata).is_some()
+        && let Some(spec) = &mut replica_set.spec
+    {
         spec.selector = LabelSelector::default();
         replica_set.metadata.labels = None;
     }

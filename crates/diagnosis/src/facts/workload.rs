@@ -6,9 +6,9 @@ use foldhash::{HashMap, HashSet};
 use jiff::SignedDuration;
 use k8s_openapi::{
     api::{
-        apps::v1::{DaemonSet, Deployment, ReplicaSet, StatefulSet},
+        apps::v1::{DaemonSet, Deployment, StatefulSet},
         batch::v1::{CronJob, Job},
-        core::v1::{Container, Pod, PodSpec, PodTemplateSpec, ReplicationController, Service},
+        core::v1::{Container, PodSpec, PodTemplateSpec, ReplicationController, Service},
     },
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
@@ -17,6 +17,7 @@ use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use super::{
     cluster::{BuiltInKind, Cluster},
     job::has_ended,
+    lean::{Pod, ReplicaSet},
     metadata::{ObjectKey, controller, name, namespace, owner},
     pod::{is_finished, is_ready, is_working},
 };
@@ -108,7 +109,7 @@ impl<'a> Workload<'a> {
     pub(crate) fn spec(&self) -> Option<&'a PodSpec> {
         match self.template {
             Some(template) => template.spec.as_ref(),
-            None => self.pods.first()?.spec.as_ref(),
+            None => self.pods.first()?.spec.as_deref(),
         }
     }
 }
@@ -153,7 +154,7 @@ impl PodOwner for ReplicaSet {
         replicas(self.spec.as_ref().map(|spec| spec.replicas), ready)
     }
     fn template(&self) -> Option<&PodTemplateSpec> {
-        self.spec.as_ref()?.template.as_ref()
+        self.spec.as_ref()?.template.as_deref()
     }
 }
 

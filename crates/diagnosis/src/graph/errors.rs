@@ -3,12 +3,12 @@
 use std::net::Ipv4Addr;
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 use super::{Relation, hosts, named_hosts::resolve, proxies};
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         pod::{containers, is_ready, newest},
     },
     logs::{

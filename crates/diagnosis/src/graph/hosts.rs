@@ -2,10 +2,10 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use k8s_openapi::api::core::v1::{Node, Pod, Service};
+use k8s_openapi::api::core::v1::{Node, Service};
 
 use crate::{
-    facts::{Index, Workload, address::NetworkAddress, pod::is_finished, service::offered_ports},
+    facts::{Index, Workload, address::NetworkAddress, lean::Pod, pod::is_finished, service::offered_ports},
     logs::{
         servers::{DNS_PORT, after, is_host_character, is_resolved},
         vocabulary::TEXTS,
@@ -106,7 +106,7 @@ fn by_address<'a>(index: &Index<'a>, address: IpAddr, has_port: bool) -> Option<
     };
     let pod = || {
         let mut pods = cluster.pods.iter().filter(|pod| !is_finished(pod));
-        let pod = pods.find(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_ref()) == Some(&address));
+        let pod = pods.find(|pod| pod.status.as_ref().and_then(|status| status.pod_ip.as_deref()) == Some(&address));
         pod.map(|pod| Host::Pod(pod))
     };
     match service {

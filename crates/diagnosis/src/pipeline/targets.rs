@@ -3,12 +3,12 @@
 use std::collections::{BTreeSet, HashMap};
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 
 use crate::{
     facts::{
         Cluster, Index, Workload,
         config::{config_maps, last_config_change},
+        lean::Pod,
         metadata::{created, name, namespaced_name},
         pod::{containers, is_active, is_ready, revision},
         workload::workloads,
@@ -42,7 +42,7 @@ pub struct LogTarget {
 pub enum Priority {
     /// The proof of a fix can be waiting for the log.
     Problem,
-    /// The workload logs errors, or has changed within [`SIGNAL_WINDOW`].
+    /// The workload keeps logging errors, or has changed within [`SIGNAL_WINDOW`].
     Suspect,
     Routine,
 }

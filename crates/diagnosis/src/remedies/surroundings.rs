@@ -7,7 +7,6 @@ use std::{
 };
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_fields::FieldPath;
 use opsdeck_masking::Credentials;
 use serde_json::Value;
@@ -18,7 +17,7 @@ use crate::{
         listing::rollouts,
         writes::{Write, WriteKind},
     },
-    facts::{Cluster, Index, Workload, config::used_config, metadata::created, revisions, runs::Run},
+    facts::{Cluster, Index, Workload, config::used_config, lean::Pod, metadata::created, revisions, runs::Run},
     graph::Relation,
     model::{
         Change, ResourceRef,

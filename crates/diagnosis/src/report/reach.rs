@@ -6,7 +6,6 @@ mod undo;
 use std::{collections::BTreeSet, fmt};
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
 
 pub use self::errors::NewError;
 use crate::{
@@ -14,6 +13,7 @@ use crate::{
     facts::{
         Cluster, Index, Workload,
         config::is_reloadable,
+        lean::Pod,
         metadata::{controller, created},
         pod::{
             ContainerView, PERMANENT_ERRORS, containers, finished_at, is_active, is_ready, is_starting, ready_since,

@@ -3,7 +3,6 @@
 use std::cmp::Reverse;
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::{dependency::Relation, diagnosis::UnreadKind};
 
 use super::trends::Trend;
@@ -12,6 +11,7 @@ use crate::{
     facts::{
         Index, SourceState, Unread, Workload,
         event::{event_message, event_time, is_warning},
+        lean::{Event, Pod},
         metadata::name,
         pod::{ContainerView, containers, failure_reason, is_ready, node_name, phase},
     },
@@ -165,7 +165,7 @@ pub(super) fn event_summary(event: &Event) -> EventSummary {
     let in_series = event.series.as_ref().and_then(|series| series.count);
     EventSummary {
         object: format!("{kind} {name}"),
-        reason: event.reason.clone().unwrap_or_default(),
+        reason: event.reason.as_deref().unwrap_or_default().into(),
         message: event_message(event).into(),
         is_warning: is_warning(event),
         count: in_series.or(event.count).unwrap_or(1),

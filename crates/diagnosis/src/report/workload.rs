@@ -5,7 +5,6 @@
 use std::{cmp::Reverse, collections::BTreeSet};
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::WorkloadKind;
 use serde_json::Value;
 
@@ -16,6 +15,7 @@ use crate::{
         Cluster, Index, Workload,
         config::used_config,
         event::{event_time, is_warning},
+        lean::{Event, Pod},
         metadata::{annotation, created, name},
         pod::{containers, has_restarted, is_ready, node_name, phase},
         revisions,

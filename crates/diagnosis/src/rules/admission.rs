@@ -6,7 +6,7 @@ mod resources;
 
 use foldhash::HashMap;
 use jiff::Timestamp;
-use k8s_openapi::api::{batch::v1::Job, core::v1::Event};
+use k8s_openapi::api::batch::v1::Job;
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use crate::{
@@ -14,6 +14,7 @@ use crate::{
         Index, Workload,
         event::{event_evidence, event_time, first_time},
         job::wants_pods,
+        lean::Event,
         metadata::name,
     },
     logs::messages::Messages,

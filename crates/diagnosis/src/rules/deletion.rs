@@ -3,15 +3,14 @@
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::{
-    api::core::v1::{Namespace, Pod},
-    apimachinery::pkg::apis::meta::v1::ObjectMeta,
-};
+use k8s_openapi::{api::core::v1::Namespace, apimachinery::pkg::apis::meta::v1::ObjectMeta};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use super::settle::mark_undated;
 use crate::{
-    facts::{Index, Workload, event::event_evidence, metadata::name, node, objects::find_objects, pod::node_name},
+    facts::{
+        Index, Workload, event::event_evidence, lean::Pod, metadata::name, node, objects::find_objects, pod::node_name,
+    },
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
 };
 

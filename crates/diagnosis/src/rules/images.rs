@@ -2,7 +2,6 @@
 
 mod error;
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use self::error::PullError;
@@ -16,6 +15,7 @@ use crate::{
         PodContext,
         event::{event_evidence, event_message},
         image::{Image, registry_of},
+        lean::Pod,
         metadata::{label, name, namespace},
         pod::{ContainerView, containers, node_name},
         revisions,

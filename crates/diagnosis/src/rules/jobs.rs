@@ -7,10 +7,7 @@ mod unread;
 use std::collections::BTreeMap;
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::{
-    batch::v1::{CronJob, Job},
-    core::v1::Pod,
-};
+use k8s_openapi::api::batch::v1::{CronJob, Job};
 use opsdeck_api::{Phrase, phrase};
 
 pub use self::schedule::next_run;
@@ -20,6 +17,7 @@ use crate::{
         Index, PodContext, Workload,
         event::{event_evidence, event_message, event_time},
         job::{condition, has_ended, wants_pods},
+        lean::Pod,
         metadata::{self, controller, name, namespace},
         pod::{ContainerView, containers, failure_reason, newest, not_ready_since, phase, status_evidence},
     },

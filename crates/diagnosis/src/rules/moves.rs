@@ -1,12 +1,13 @@
 //! Workloads whose only replica is replaced by an equal pod, as in a drain.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{Node, Pod};
+use k8s_openapi::api::core::v1::Node;
 
 use super::{losses, usable_nodes, waiting::START_TIME};
 use crate::{
     facts::{
         Index, PodContext, Workload,
+        lean::Pod,
         metadata::{created, name},
         node::{self, is_cordoned, taints},
         pod::{is_active, is_ready, is_starting, node_name, revision},

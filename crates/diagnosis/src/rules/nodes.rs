@@ -6,7 +6,7 @@ mod disk;
 mod plugin;
 mod sandbox;
 
-use k8s_openapi::api::core::v1::{Node, NodeCondition, Pod};
+use k8s_openapi::api::core::v1::{Node, NodeCondition};
 use opsdeck_api::{WorkloadKind, phrase};
 
 pub(crate) use self::plugin::is_plugin as is_network_plugin;
@@ -18,6 +18,7 @@ use super::{dns, explanation::list, logs, waiting};
 use crate::{
     facts::{
         Index, PodContext, Workload,
+        lean::Pod,
         metadata::{created, name, namespace},
         node::{MAX_REMOVAL_TIME, NO_NETWORK, START_TIME, condition, is_being_removed, is_cordoned, is_ready, is_spot},
         pod::{containers, is_active, is_ready as is_pod_ready, node_name, not_ready_since},

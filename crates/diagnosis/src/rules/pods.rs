@@ -2,13 +2,13 @@
 
 use std::{cmp::Reverse, collections::BTreeSet, iter::repeat};
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{WorkloadKind, phrase};
 
 use super::{configuration, explanation::list, images, jobs, logs, nodes, probes, runtime, scheduling, storage, twins};
 use crate::{
     facts::{
         Index, PodContext, Workload,
+        lean::Pod,
         metadata::name,
         pod::{ContainerView, containers, is_finished, is_ready, node_name},
         pod_context::needs_check,

@@ -6,7 +6,7 @@ mod mistakes;
 pub(crate) mod spec;
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{ContainerStateTerminated, Event, Probe};
+use k8s_openapi::api::core::v1::{ContainerStateTerminated, Probe};
 use opsdeck_api::{Phrase, phrase};
 
 use self::{
@@ -24,6 +24,7 @@ use crate::{
     facts::{
         PodContext,
         event::{event_message, event_time, first_time},
+        lean::Event,
         metadata::{name, namespace},
         pod::{
             ContainerView, condition, finished_at, gate_evidence, is_ready, not_ready_since, ready_since, revision,

@@ -3,7 +3,7 @@
 mod dependents;
 mod unobserved;
 
-use k8s_openapi::api::{apps::v1::Deployment, core::v1::Event};
+use k8s_openapi::api::apps::v1::Deployment;
 use opsdeck_api::{WorkloadKind, phrase};
 
 use self::dependents::Dependents;
@@ -12,6 +12,7 @@ use crate::{
     facts::{
         Index, Workload,
         event::{event_evidence, event_time},
+        lean::Event,
         metadata::{controller, name},
     },
     model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},

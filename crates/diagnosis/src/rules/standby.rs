@@ -1,6 +1,5 @@
 //! Replicas that are not ready on purpose, because they wait to become the leader.
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use super::{
@@ -10,6 +9,7 @@ use super::{
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         pod::{ContainerView, containers, is_active, is_ready, revision},
         pod_context::restarted_recently,
     },

@@ -7,7 +7,7 @@ mod resizing;
 
 use std::collections::HashSet;
 
-use k8s_openapi::api::core::v1::{Event, NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim, Pod};
+use k8s_openapi::api::core::v1::{NodeSelectorTerm, PersistentVolume, PersistentVolumeClaim};
 use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{mounts::check_mounts, resizing::check_sizes};
@@ -19,6 +19,7 @@ use crate::{
     facts::{
         Index, PodContext, Workload,
         event::event_evidence,
+        lean::{Event, Pod},
         metadata::{name, namespace, namespaced_name},
         pod::{self, is_finished, node_name},
     },

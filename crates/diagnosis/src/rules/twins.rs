@@ -1,12 +1,12 @@
 //! Differences between a failing pod and a ready pod of the same template.
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{logs, patch};
 use crate::{
     facts::{
         PodContext,
+        lean::Pod,
         metadata::name,
         pod::{ContainerView, containers, is_ready, node_name, revision},
         pod_context::needs_check,

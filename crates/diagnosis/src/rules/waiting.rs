@@ -5,7 +5,7 @@
 //! symptom with a cause of the basis `Wait` instead.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{Container, Event, Probe};
+use k8s_openapi::api::core::v1::{Container, Probe};
 use opsdeck_api::WorkloadKind;
 
 use super::{moves::move_deadline, probe_budget, queues, retry_deadline};
@@ -13,6 +13,7 @@ use crate::{
     facts::{
         PodContext,
         event::{event_message, event_time, first_time, has_reason, is_warning},
+        lean::Event,
         node,
         pod::{ContainerView, condition, node_name, not_ready_since},
     },

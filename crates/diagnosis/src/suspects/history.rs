@@ -1,7 +1,6 @@
 //! Compares the pod template of a failing workload with its earlier revisions.
 
 use jiff::SignedDuration;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::WorkloadKind;
 
 use super::{
@@ -20,6 +19,7 @@ use crate::{
     expected::{is_within_usual_start, names_no_error},
     facts::{
         Index, PodContext, Workload,
+        lean::Pod,
         pod::is_ready,
         revisions::{self, Revision},
     },

@@ -3,6 +3,7 @@ use crate::{
     fixtures::{checkout, crashing, event, running},
 };
 use opsdeck_diagnosis::{Cause, ContainerRef, Finding, Severity, containers_to_explain};
+use opsdeck_resources::built_in::Json as _;
 
 /// Diagnoses the Deployment shop/checkout with a log of its container.
 #[track_caller]
@@ -417,7 +418,7 @@ fn large_workload_leaves_logs_for_others() {
 fn namespaces_take_turns_for_logs() {
     let crash = checkout("{name: app}", &crashing("exitCode: 1"));
     let mut cluster = cluster(&crash);
-    let mut pod = serde_json::json!(**cluster.pods.iter().next().unwrap());
+    let mut pod = cluster.pods.iter().next().unwrap().to_value();
     for number in 0..55 {
         pod["metadata"] = serde_json::json!({"namespace": "aaa", "name": format!("app-{number}")});
         cluster.add("Pod", vec![pod.clone()]).unwrap();
@@ -430,7 +431,7 @@ fn namespaces_take_turns_for_logs() {
 fn most_severe_log_comes_first() {
     use serde_json::json;
     let mut cluster = cluster(&checkout("{name: app}", &crashing("exitCode: 1")));
-    let mut pod = json!(**cluster.pods.iter().next().unwrap());
+    let mut pod = cluster.pods.iter().next().unwrap().to_value();
     for (name, ready) in [("a-serving", 3), ("b-degraded", 2), ("c-down", 0)] {
         let owned_by = |kind| {
             let owner = json!({"apiVersion": "apps/v1", "kind": kind, "name": name, "uid": "", "controller": true});

@@ -2,9 +2,10 @@
 
 use jiff::Timestamp;
 use opsdeck_diagnosis::{
-    BuiltInKind, Cluster, Diagnosis, ObjectList, Visitor, shrink_config_metadata, shrink_pod, trim_config_metadata,
-    visit_kinds,
+    BuiltInKind, Cluster, Diagnosis, ObjectList, Visitor, lean::Pod, shrink_config_metadata, shrink_pod,
+    shrink_replica_set, trim_config_metadata, visit_kinds,
 };
+use opsdeck_resources::built_in::Json as _;
 use opsdeck_testkit::contradictions::{Statement, contradictions};
 use serde_json::json;
 use std::sync::Arc;
@@ -42,12 +43,18 @@ fn shrink(cluster: &mut Cluster) {
     for pod in &mut pods {
         let mut names = cluster.deployments.iter().flat_map(|it| &it.metadata.name);
         if names.any(|name| pod.metadata.name.as_ref().is_some_and(|it| it.starts_with(name))) {
-            shrink_pod(Arc::make_mut(pod));
+            shrink_pod(Arc::make_mut(pod), []);
         }
     }
     if cluster.pods.is_known() {
         cluster.pods.retain(|_| false);
         cluster.pods.extend(pods);
+    }
+    if cluster.replica_sets.is_known() {
+        let mut sets = cluster.replica_sets.to_vec();
+        sets.iter_mut().map(Arc::make_mut).for_each(shrink_replica_set);
+        cluster.replica_sets.retain(|_| false);
+        cluster.replica_sets.extend(sets);
     }
     for list in [&mut cluster.secrets, &mut cluster.config_maps]
         .into_iter()
@@ -60,6 +67,23 @@ fn shrink(cluster: &mut Cluster) {
         }
         list.retain(|_| false);
         list.extend(objects);
+    }
+}
+
+#[test]
+fn replicas_share_only_an_equal_spec() {
+    let replica = |node: &str, proxy: &str| {
+        let containers = json!([{"name": "app", "image": "web:1"}, {"name": "proxy", "image": proxy}]);
+        Pod::from_value(&json!({"spec": {"nodeName": node, "containers": containers}})).unwrap()
+    };
+    let first = replica("a", "proxy:1");
+    for (proxy, is_shared) in [("proxy:1", true), ("proxy:2", false)] {
+        let mut second = replica("b", proxy);
+        shrink_pod(&mut second, [&first]);
+        let [own, other] = [&second, &first].map(|it| it.spec.as_ref().unwrap());
+        assert_eq!(Arc::ptr_eq(own, other), is_shared);
+        let spec = &second.to_value()["spec"];
+        assert_eq!([&spec["nodeName"], &spec["containers"][1]["image"]], ["b", proxy]);
     }
 }
 

@@ -3,6 +3,7 @@
 use opsdeck_api::access::Scope;
 use opsdeck_diagnosis::{Cluster, ResourceRef};
 use opsdeck_domain::views::workloads::objects::Search;
+use opsdeck_resources::built_in::Json;
 use serde_json::{Value, json};
 use std::sync::Arc;
 
@@ -33,10 +34,8 @@ fn objects_are_masked_and_confined() {
         let pod = json!({"metadata": metadata, "spec": {"containers": [container]}});
         let about = json!({"kind": "Pod", "name": namespace});
         let event = json!({"metadata": metadata, "involvedObject": about, "reason": "Unhealthy", "message": PASSWORD});
-        cluster.pods.extend([Arc::new(serde_json::from_value(pod).unwrap())]);
-        cluster
-            .events
-            .extend([Arc::new(serde_json::from_value(event).unwrap())]);
+        cluster.pods.extend([Arc::new(Json::from_value(&pod).unwrap())]);
+        cluster.events.extend([Arc::new(Json::from_value(&event).unwrap())]);
     }
     let find = |kind, name| search(kind, name, false).in_memory(&cluster);
     assert_eq!(find(None, None).items, ["Pod/shop"]);

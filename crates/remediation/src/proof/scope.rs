@@ -7,8 +7,10 @@ use crate::{
     object::{is_guard, restricts_admission},
 };
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{ContainerStatus, Pod};
-use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, PERMANENT_ERRORS, ResourceRef, callers, dependents};
+use opsdeck_diagnosis::{
+    Cause, Cluster, Diagnosis, Finding, PERMANENT_ERRORS, ResourceRef, callers, dependents,
+    lean::{ContainerStatus, Pod},
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeSet;
 

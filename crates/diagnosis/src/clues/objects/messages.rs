@@ -1,7 +1,6 @@
 //! Reads the messages of one object: those in its status, and its warnings.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::diagnosis::EvidenceOrigin;
 
 use super::{Detail, Link, Message, Step, detail};
@@ -10,7 +9,9 @@ use crate::{
         Index,
         dynamic::{DynamicObject, Health},
         event::{event_evidence, event_message, event_time, first_time, has_reason, is_warning},
-        job, node,
+        job,
+        lean::{Event, Pod},
+        node,
         pod::{self, containers, gate_evidence, node_name, status_evidence, unmet_condition},
     },
     model::{

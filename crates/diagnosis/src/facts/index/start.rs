@@ -5,7 +5,7 @@ use std::cell::OnceCell;
 use foldhash::{HashMap, HashMapExt as _};
 use jiff::Timestamp;
 use k8s_openapi::{
-    api::core::v1::{PersistentVolume, PersistentVolumeClaim, Pod},
+    api::core::v1::{PersistentVolume, PersistentVolumeClaim},
     apimachinery::pkg::apis::meta::v1::ObjectMeta,
 };
 
@@ -13,6 +13,7 @@ use super::Index;
 use crate::{
     facts::{
         cluster::Cluster,
+        lean::Pod,
         metadata::{controller, name, namespace, namespaced_name},
         pod::{condition, host_ports, is_finished, scheduler_name},
         workload::Workload,

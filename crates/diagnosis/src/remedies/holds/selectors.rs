@@ -1,12 +1,12 @@
 //! The facts against the former selector of a Service.
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::Review;
 use crate::{
     facts::{
         Workload,
+        lean::Pod,
         metadata::label,
         pod::{is_active, is_ready},
         stores::is_store,

@@ -1,7 +1,6 @@
 //! Tells whether the like of a remark came with earlier good deploys, or with unchanged neighbors.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::verdict::VerdictState;
 
 use crate::{
@@ -9,6 +8,7 @@ use crate::{
     facts::{
         annotations,
         event::{event_evidence, event_time, first_time, is_of_third_party, is_warning},
+        lean::{Event, Pod},
         metadata::created,
         pod::{containers, ready_since},
         runs,

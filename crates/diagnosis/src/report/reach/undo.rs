@@ -1,13 +1,14 @@
 //! The commands that take a write back.
 
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::apis::meta::v1::ObjectMeta};
+use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 
 use super::Reaches;
 use crate::{
     changes::writes::{Write, WriteKind},
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::{created, label, namespace},
         revisions::{self, Revision, can_roll_back},
     },

@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 
 use super::{Context, Factor, Strength};
@@ -12,6 +11,7 @@ use crate::{
     changes::releases::Release,
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::created,
         pod::{is_ready, node_name, not_ready_since},
         pod_context::needs_check,

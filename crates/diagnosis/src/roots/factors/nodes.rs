@@ -1,7 +1,6 @@
 //! Sets of nodes: zones, pools, and the nodes that have just joined.
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{Context, Factor, Strength};
@@ -10,6 +9,7 @@ use crate::{
     expected::HEARTBEAT_SPREAD,
     facts::{
         Index,
+        lean::Pod,
         metadata::{created, label, name},
         node,
         pod::{is_active, is_ready, newest, node_name},

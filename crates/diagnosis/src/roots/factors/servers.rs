@@ -3,7 +3,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{Context, Factor, Strength};
@@ -12,6 +11,7 @@ use crate::{
     facts::{
         Index, Workload,
         event::event_message,
+        lean::Pod,
         metadata::created,
         pod::{is_starting, started_at},
         stores::{is_store, spoken_by},

@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use jiff::Timestamp;
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{Context, Factor, Strength};
@@ -11,6 +10,7 @@ use crate::{
     changes::releases::Release,
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::created,
         pod::{ContainerView, containers, is_ready, newest},
         pod_context::needs_check,

@@ -153,7 +153,7 @@ fn used_keys<'a>(pod: &PodContext<'_, 'a>, kind: Kind, object: &str, is_volume: 
         .filter_map(|variable| kind.of_variable(variable.value_from.as_ref()?))
         .filter_map(|(name, key)| (name == object).then_some(key));
     // Only a pod that waits for a volume is sure to have its volumes after trimming.
-    let spec = pod.pod.spec.as_ref().filter(|_| is_volume).or(template);
+    let spec = pod.pod.spec.as_deref().filter(|_| is_volume).or(template);
     let mounted = volumes(spec).filter_map(|volume| kind.of_volume(volume));
     let items = mounted.filter(|(name, _)| *name == object).flat_map(|(_, keys)| keys);
     variables.chain(items).collect()
@@ -175,7 +175,7 @@ fn missing_key(pod: &PodContext<'_, '_>, message: &str) -> Option<(Explanation, 
     } else {
         let (_, key) = message.split_once("references non-existent")?.1.split_once(" key")?;
         let volume_name = between(message, "for volume \"", "\"");
-        let volume = volumes(pod.pod.spec.as_ref()).find(|volume| Some(&*volume.name) == volume_name);
+        let volume = volumes(pod.pod.spec.as_deref()).find(|volume| Some(&*volume.name) == volume_name);
         let object = [Kind::Secret, Kind::ConfigMap].into_iter().find_map(|kind| {
             let (object, _) = kind.of_volume(volume?)?;
             Some(ResourceRef::new(kind.name(), pod_namespace, object))

@@ -1,6 +1,5 @@
 //! Describes a shortfall, and quotes what Kubernetes says about it.
 
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::{Phrase, phrase};
 
 use super::shortfall::{Shortfall, Subject, controller_events};
@@ -8,6 +7,7 @@ use crate::{
     facts::{
         Index, PodContext, Workload,
         event::{event_evidence, event_time, is_warning},
+        lean::{Event, Pod},
         metadata::name,
         pod::{containers, gate_evidence, newest, node_name, status_evidence, unmet_condition},
     },

@@ -1,10 +1,7 @@
 //! The difference between the desired and the present state of a workload.
 
 use jiff::Timestamp;
-use k8s_openapi::api::{
-    batch::v1::Job,
-    core::v1::{Event, Pod},
-};
+use k8s_openapi::api::batch::v1::Job;
 use opsdeck_api::WorkloadKind;
 
 use crate::{
@@ -12,6 +9,7 @@ use crate::{
         Index, PodContext, Workload,
         event::{event_time, first_time},
         job::awaits_first_pod,
+        lean::{Event, Pod},
         metadata::name,
         pod::{
             condition, containers, failure_reason, is_active, is_finished, is_ready, is_working, newest,

@@ -1,11 +1,11 @@
 //! Jobs that never complete, because a sidecar keeps their pod running.
 
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::phrase;
 
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::owner,
         pod::{ContainerView, containers, phase},
     },

@@ -137,7 +137,7 @@ fn account<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a ServiceAccount> {
 }
 
 fn spec<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a PodSpec> {
-    pod.pod.spec.as_ref()
+    pod.pod.spec.as_deref()
 }
 
 fn account_name(spec: &PodSpec) -> &str {

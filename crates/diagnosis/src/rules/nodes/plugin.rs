@@ -1,13 +1,13 @@
 //! Links the network problems of a node to the pod of its network plugin.
 
 use foldhash::{HashMap, HashSet};
-use k8s_openapi::api::core::v1::Pod;
 use opsdeck_api::{WorkloadKind, phrase};
 
 use super::sandbox::lacks_specific_fix;
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::{name, namespace},
         node::lacks_network,
         pod::{is_ready, node_name},

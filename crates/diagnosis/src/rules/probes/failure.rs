@@ -1,6 +1,6 @@
 //! Turns a failing probe into a symptom with its fix.
 
-use k8s_openapi::api::core::v1::{Event, Probe};
+use k8s_openapi::api::core::v1::Probe;
 use opsdeck_api::{Phrase, phrase};
 use serde_json::{Value, json};
 
@@ -13,6 +13,7 @@ use crate::{
     facts::{
         PodContext, SourceState,
         event::{event_evidence, event_message},
+        lean::Event,
         pod::{ContainerView, run_time},
     },
     model::{Cause, Fix, Symptom, Verb, quantity},

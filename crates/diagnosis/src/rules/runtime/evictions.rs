@@ -4,7 +4,6 @@ use std::collections::BTreeMap;
 
 use foldhash::HashMap;
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use serde_json::json;
 
@@ -13,6 +12,7 @@ use crate::{
     facts::{
         Index, PodContext, Workload,
         event::{event_evidence, event_time, first_time},
+        lean::{Event, Pod},
         metadata::namespaced_name,
         pod::{containers, failure_reason, finished_at, is_finished, node_name, not_ready_since, revision},
     },

@@ -1,6 +1,5 @@
 //! Reads what Karpenter and the cluster autoscaler say about a pod without a node.
 
-use k8s_openapi::api::core::v1::Event;
 use opsdeck_api::{Phrase, phrase};
 
 use super::fit::node_selector;
@@ -8,6 +7,7 @@ use crate::{
     facts::{
         PodContext,
         event::{event_evidence, event_message},
+        lean::Event,
     },
     logs::messages::Messages,
     model::{Cause, Evidence, Fix, Symptom, Verb, text::contains_any},

@@ -2,8 +2,7 @@
 
 use k8s_openapi::{
     api::core::v1::{
-        Container, Node, NodeSelectorRequirement, NodeSelectorTerm, Pod, PodSpec, ResourceRequirements, Taint,
-        Toleration,
+        Container, Node, NodeSelectorRequirement, NodeSelectorTerm, PodSpec, ResourceRequirements, Taint, Toleration,
     },
     apimachinery::pkg::api::resource::Quantity,
 };
@@ -11,6 +10,7 @@ use k8s_openapi::{
 use crate::{
     facts::{
         PodContext,
+        lean::Pod,
         metadata::name,
         node::{is_cordoned, is_ready, taints},
     },
@@ -88,7 +88,7 @@ pub(super) fn allocatable(node: &Node, resource: &str) -> i64 {
 /// Returns the terms of the required node affinity. One of them must match.
 pub(super) fn required_terms<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a [NodeSelectorTerm]> {
     // In recordings of `kubectl describe`, only the template has the affinity.
-    let mut specs = [pod.pod.spec.as_ref(), pod.workload.spec()].into_iter().flatten();
+    let mut specs = [pod.pod.spec.as_deref(), pod.workload.spec()].into_iter().flatten();
     let affinity = specs.find_map(|spec| spec.affinity.as_ref()?.node_affinity.as_ref())?;
     let required = affinity.required_during_scheduling_ignored_during_execution.as_ref()?;
     Some(&required.node_selector_terms)

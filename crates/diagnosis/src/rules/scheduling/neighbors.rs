@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeSet, HashSet};
 
-use k8s_openapi::api::core::v1::{Affinity, Pod, PodAffinityTerm};
+use k8s_openapi::api::core::v1::{Affinity, PodAffinityTerm};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
@@ -10,6 +10,7 @@ use super::{edits, fit::matching_nodes, message::Reason};
 use crate::{
     facts::{
         PodContext,
+        lean::Pod,
         metadata::name,
         pod::{host_ports as ports_of, node_name},
         selector,
@@ -92,7 +93,7 @@ fn replace_old_pods_first(pod: &PodContext<'_, '_>) -> Option<Fix> {
 
 /// Returns the affinity of a pod. In recordings of `kubectl describe`, only the template has it.
 fn affinity_of<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a Affinity> {
-    let mut specs = [pod.pod.spec.as_ref(), pod.workload.spec()].into_iter().flatten();
+    let mut specs = [pod.pod.spec.as_deref(), pod.workload.spec()].into_iter().flatten();
     specs.find_map(|spec| spec.affinity.as_ref())
 }
 

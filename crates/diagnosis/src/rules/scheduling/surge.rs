@@ -1,6 +1,6 @@
 //! Rollouts whose new pod needs the room of an old pod, which stays until the new one is ready.
 
-use k8s_openapi::{api::core::v1::Pod, apimachinery::pkg::util::intstr::IntOrString};
+use k8s_openapi::apimachinery::pkg::util::intstr::IntOrString;
 use opsdeck_api::phrase;
 use serde_json::json;
 
@@ -8,6 +8,7 @@ use super::fit::{requested, usable_nodes};
 use crate::{
     facts::{
         PodContext,
+        lean::Pod,
         metadata::name,
         pod::{is_active, is_ready, node_name, revision},
         revisions::earlier_specs,
@@ -49,7 +50,7 @@ fn holder<'a>(pod: &PodContext<'_, 'a>, resource: &str) -> Option<&'a str> {
     };
     // Watches drop the requests of running pods.
     let earlier = Pod {
-        spec: Some(earlier_specs(pod.index, workload).next()?),
+        spec: Some(earlier_specs(pod.index, workload).next()?.into()),
         ..Pod::default()
     };
     let has_grown = |resource: &&str| requested(pod.pod, resource) > requested(&earlier, resource);

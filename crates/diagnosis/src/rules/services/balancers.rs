@@ -1,7 +1,7 @@
 //! Load balancers of Services and Ingresses that get no address, or cannot be updated.
 
 use jiff::SignedDuration;
-use k8s_openapi::api::core::v1::{Event, Service};
+use k8s_openapi::api::core::v1::Service;
 use opsdeck_api::phrase;
 
 use super::labels;
@@ -9,6 +9,7 @@ use crate::{
     facts::{
         Index,
         event::{event_evidence, event_time, first_time, has_reason, is_warning},
+        lean::Event,
         metadata::{name, namespaced_name},
     },
     logs::messages::Messages,

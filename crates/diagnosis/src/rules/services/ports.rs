@@ -339,7 +339,7 @@ fn declared_ports<'a>(workloads: &[&Workload<'a>]) -> impl Iterator<Item = &'a C
         let template = workload.template.and_then(|template| template.spec.as_ref());
         // Admission webhooks add containers to pods, for example those of a service mesh.
         let active = workload.pods.iter().filter(|pod| is_active(pod));
-        template.into_iter().chain(active.filter_map(|pod| pod.spec.as_ref()))
+        template.into_iter().chain(active.filter_map(|pod| pod.spec.as_deref()))
     });
     specs
         .flat_map(containers)

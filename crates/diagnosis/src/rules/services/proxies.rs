@@ -5,8 +5,6 @@
 
 use std::collections::BTreeSet;
 
-use k8s_openapi::api::core::v1::Pod;
-
 use super::{
     endpoints::MAX_LINES,
     policies::{blocked_connection, is_closed},
@@ -14,6 +12,7 @@ use super::{
 use crate::{
     facts::{
         Index, Workload,
+        lean::Pod,
         metadata::{TUNNEL_ANNOTATION, namespaced_name},
         pod::{containers, is_active, is_ready},
         service::{offered_ports, target_in},

@@ -1,6 +1,5 @@
 //! Volumes that the node cannot attach or mount.
 
-use k8s_openapi::api::core::v1::{Event, Pod};
 use opsdeck_api::{Phrase, phrase};
 use serde_json::json;
 
@@ -8,6 +7,7 @@ use crate::{
     facts::{
         PodContext,
         event::{event_evidence, event_message},
+        lean::{Event, Pod},
         metadata::{name, namespace},
         node::is_ready,
         pod::node_name,

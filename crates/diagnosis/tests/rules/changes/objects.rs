@@ -1,8 +1,8 @@
 use k8s_openapi::api::{
     apps::v1::Deployment,
-    core::v1::{Node, Pod, Service},
+    core::v1::{Node, Service},
 };
-use opsdeck_diagnosis::{BuiltInKind, Cause, Change, changes_between};
+use opsdeck_diagnosis::{BuiltInKind, Cause, Change, changes_between, lean::Pod};
 use serde_json::{Value, json};
 
 use super::{ago, cluster, descriptions, first_finding, manager};

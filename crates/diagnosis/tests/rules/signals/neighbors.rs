@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use opsdeck_api::clue::{Check, ClueReason};
 use opsdeck_diagnosis::{inspect, logs_to_sample};
+use opsdeck_resources::built_in::Json;
 
 use super::*;
 
@@ -13,12 +14,16 @@ const REDELIVERY: &str = "WARN invoice 7 is not acknowledged: its total has no c
 fn with_three_pods() -> Shop {
     let mut shop = Shop::unchanged();
     let name = Some("orders-2-a".to_owned());
-    let mut pod = json!(**shop.0.pods.iter().find(|pod| pod.metadata.name == name).unwrap());
+    let mut pod = shop
+        .0
+        .pods
+        .iter()
+        .find(|pod| pod.metadata.name == name)
+        .unwrap()
+        .to_value();
     for name in ["orders-2-b", "orders-2-c"] {
         pod["metadata"]["name"] = name.into();
-        shop.0
-            .pods
-            .extend([Arc::new(serde_json::from_value(pod.clone()).unwrap())]);
+        shop.0.pods.extend([Arc::new(Json::from_value(&pod).unwrap())]);
     }
     shop
 }

@@ -2,6 +2,8 @@
 
 use std::sync::Arc;
 
+use opsdeck_resources::built_in::Json;
+
 use super::*;
 
 const TRACE: &str = "Traceback (most recent call last):\n  File \"app.py\", line 3\n    total(cart)\nKeyError: 'price'";
@@ -18,10 +20,16 @@ impl Shop {
 
     pub(super) fn edit_pod(mut self, name: &str, edit: impl Fn(&mut Value)) -> Self {
         let name = Some(format!("{name}-2-a"));
-        let mut pod = json!(**self.0.pods.iter().find(|pod| pod.metadata.name == name).unwrap());
+        let mut pod = self
+            .0
+            .pods
+            .iter()
+            .find(|pod| pod.metadata.name == name)
+            .unwrap()
+            .to_value();
         edit(&mut pod);
         self.0.pods.retain(|pod| pod.metadata.name != name);
-        self.0.pods.extend([Arc::new(serde_json::from_value(pod).unwrap())]);
+        self.0.pods.extend([Arc::new(Json::from_value(&pod).unwrap())]);
         self
     }
 }

@@ -211,7 +211,7 @@ impl Search {
         let mut events: Vec<_> = cluster.events.iter().collect();
         events.retain(|event| {
             self.covers("Event", event.metadata.namespace.as_deref().unwrap_or_default())
-                && (self.name.is_none() || self.name == event.involved_object.name)
+                && (self.name.is_none() || self.name.as_deref() == event.involved_object.name.as_deref())
         });
         events.sort_by_key(|event| Reverse(event.last_timestamp.as_ref().map(|time| time.0)));
         let mut found = IncidentObjects {
@@ -220,14 +220,9 @@ impl Search {
         };
         for event in self.page_of(&events) {
             let object = &event.involved_object;
-            let texts = [
-                &object.kind,
-                &event.metadata.namespace,
-                &object.name,
-                &event.reason,
-                &event.message,
-            ];
-            let [kind, namespace, name, reason, message] = texts.map(|it| it.as_deref().unwrap_or_default());
+            let namespace = event.metadata.namespace.as_deref().unwrap_or_default();
+            let texts = [&object.kind, &object.name, &event.reason, &event.message];
+            let [kind, name, reason, message] = texts.map(|it| it.as_deref().unwrap_or_default());
             let line = format!(
                 "{}: {reason}: {message}",
                 self.label(&ResourceRef::new(kind, namespace, name))

@@ -10,8 +10,7 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::api::core::v1::Pod;
-use opsdeck_diagnosis::{Cause, Finding, NewError, ResourceRef, Series, Signal, ready_since};
+use opsdeck_diagnosis::{Cause, Finding, NewError, ResourceRef, Series, Signal, lean::Pod, ready_since};
 
 const TITLE: &str = "new errors in the log";
 /// Connections and caches of the old pods cause errors for a shorter time.
