@@ -1,5 +1,5 @@
 # syntax=docker/dockerfile:1
-# docker build --tag opsdeck:0.2.0 .
+# docker build --tag opsdeck:0.3.0 .
 # Versions: Rust in rust-toolchain.toml, tools in scripts/env.sh, crates in Cargo.lock.
 
 FROM debian:trixie-slim AS build

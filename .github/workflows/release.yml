@@ -1,4 +1,4 @@
-# Publishes a release for a tag such as v0.2.0: binaries for Linux and macOS, the image, the Helm
+# Publishes a release for a tag such as v0.3.0: binaries for Linux and macOS, the image, the Helm
 # chart, and the manifest of the kubectl plugin.
 name: release
 on:

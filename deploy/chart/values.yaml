@@ -360,7 +360,7 @@ autoscaling:
   # Average CPU usage to aim for, in percent of the request.
   targetCPU: 80
 
-# Requests and limits of a pod. The default suits 45 000 objects. A CPU limit would slow down the start.
+# Requests and limits of a pod. The requests suit 10 000 pods, and the limit 20 000 pods and 45 000 objects. A CPU limit would slow down the start.
 resources: {requests: {cpu: 100m, memory: 256Mi}, limits: {memory: 768Mi}}
 # Seconds for which a stopping pod serves requests, until load balancers have noticed.
 drainSeconds: 5
