@@ -21,6 +21,7 @@ use super::{
     },
     pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready, runs_to_completion},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
+    selection::is_of_cluster_dns,
     tracked::trim_managers,
 };
 use crate::model::remedy::written_fields;
@@ -251,7 +252,9 @@ pub(crate) fn trim_replica_set(replica_set: &mut ReplicaSet) {
 
 /// Rules read the labels of a ReplicaSet with an owner from its template.
 pub fn shrink_replica_set(replica_set: &mut ReplicaSet) {
+    // A recording that is limited to some namespaces finds the cluster DNS by its label.
     if controller(&replica_set.metadata).is_some()
+        && !is_of_cluster_dns(&replica_set.metadata)
         && let Some(spec) = &mut replica_set.spec
     {
         spec.selector = LabelSelector::default();

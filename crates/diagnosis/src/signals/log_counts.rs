@@ -28,8 +28,8 @@ use crate::{
 /// for this many seconds, so that they are not all in memory twice.
 const PRUNE_DELAY: i64 = 60;
 const MANY_WORKLOADS: usize = 500;
-/// No rule takes errors in fewer intervals for a rise.
-const MIN_BAD_INTERVALS: usize = 3;
+/// No rule takes fewer errors in a minute for a rise.
+const MIN_SUSPECT_ERRORS: u32 = 3;
 
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -181,18 +181,18 @@ impl LogCounts {
 
     /// Returns whether the last minute that was read has errors, failed requests or slow ones.
     pub fn has_errors(&self, workload: &ResourceRef) -> bool {
-        self.containers(workload).any(|(_, counts)| counts.bad_intervals() > 0)
+        self.containers(workload)
+            .any(|(_, counts)| counts.recent_errors().next().is_some())
     }
 
     /// Returns the workloads whose errors can soon be a problem. Most programs log an error now and
     /// then while their work goes on, and to follow them all costs as much as to follow the cluster.
     pub fn suspects<'a>(&'a self, rules: &'a LogRules) -> impl Iterator<Item = &'a ResourceRef> {
         self.0.iter().filter_map(|(workload, containers)| {
-            let is_suspect = containers.values().any(|counts| match counts.bad_intervals() {
-                0 => false,
-                MIN_BAD_INTERVALS.. => true,
+            let is_suspect = containers.values().any(|counts| {
+                let errors: u32 = counts.recent_errors().sum();
                 // One line is enough for the rule of a team.
-                _ => counts.is_idle() || rules.apply_to(workload),
+                errors >= MIN_SUSPECT_ERRORS || (errors > 0 && (counts.is_idle() || rules.apply_to(workload)))
             });
             is_suspect.then_some(workload)
         })

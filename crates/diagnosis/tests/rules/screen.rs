@@ -169,6 +169,8 @@ fn only_errors_that_can_be_a_problem_are_followed() {
     assert!(!failing_at(&[]));
     assert!(!failing_at(&[20, 59]));
     assert!(failing_at(&[49, 54, 59]));
+    // One read of a busy log covers only a few seconds.
+    assert!(failing_at(&[57, 58, 59]));
     // A worker whose tasks fail, and a program that falls silent after an exception.
     assert!(is_followed(|it| (it == 58).then_some("ERROR task has failed")));
     assert!(is_followed(|it| match it {

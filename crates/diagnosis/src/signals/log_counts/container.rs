@@ -225,13 +225,15 @@ impl ContainerCounts {
         Some(self.warnings.entry(key).or_default())
     }
 
-    /// Counts the intervals of the last minute that was read with errors, failed requests or slow ones.
-    pub(super) fn bad_intervals(&self) -> usize {
+    /// Returns the errors or failed requests of each interval with any, in the last minute that was
+    /// read. Slow requests count as one.
+    pub(super) fn recent_errors(&self) -> impl Iterator<Item = u32> {
         let recent = self.intervals.iter().rev().take((60 / INTERVAL) as usize);
-        let has_error = |start| self.patterns.values().any(|it| it.counts.contains_key(start));
-        recent
-            .filter(|(start, it)| it.failed > 0 || it.latency[1] >= 1.0 || has_error(start))
-            .count()
+        let errors = recent.map(|(start, it)| {
+            let lines = self.patterns.values().filter_map(|pattern| pattern.counts.get(start));
+            lines.sum::<u32>().max(it.failed).max((it.latency[1] >= 1.0).into())
+        });
+        errors.filter(|count| *count > 0)
     }
 
     /// Returns whether the log ends without any work. The last interval is rarely complete.
