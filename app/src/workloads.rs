@@ -25,7 +25,8 @@ use leptos_meta::Title;
 use opsdeck_api::{
     List, Query,
     diagnosis::ReplicaCount,
-    incident::{IncidentItem, unresolved},
+    incident::IncidentItem,
+    overview::IncidentBrief,
     workload::{WorkloadDetail, WorkloadItem},
 };
 
@@ -157,19 +158,15 @@ async fn load(api: Api, query: Query) -> Result<Loaded, ApiError> {
         filter.and("kind", &it.kind).and("resource", &it.name)
     });
     let mut incidents: List<IncidentItem> = api.get(&filter.with("sort", "need").on("/incidents")).await?;
-    let root = detail.as_ref().and_then(|it| it.problem.as_ref()?.resource.as_ref());
-    if let Some(root) = root.filter(|root| !objects.contains(root)) {
-        let mut causes: List<IncidentItem> = api
-            .get(&unresolved().with("resource", &root.name).on("/incidents"))
-            .await?;
-        causes.items.retain(|it| it.resource == *root);
-        incidents.items.splice(..0, causes.items);
-    }
-    // A team cannot see the cause in another namespace, but has its share of that incident.
-    if root.is_none() && detail.as_ref().is_some_and(|it| it.problem.is_some()) {
+    // The incident that explains the health can be that of a callee or of a group, or a team's share.
+    if detail.as_ref().is_some_and(|it| it.problem.is_some()) {
         let rows: List<WorkloadItem> = api.get(&query.on(PATH)).await?;
-        if let Some(share) = rows.items.iter().find_map(|it| it.incident.as_ref()) {
-            let path = object_path("/incidents", &share.namespace, &share.name, "");
+        let is_listed = |cause: &IncidentBrief| {
+            (incidents.items.iter()).any(|it| it.namespace == cause.namespace && it.name == cause.name)
+        };
+        let cause = rows.items.into_iter().find_map(|it| it.incident);
+        if let Some(cause) = cause.filter(|it| !is_listed(it)) {
+            let path = object_path("/incidents", &cause.namespace, &cause.name, "");
             incidents.items.insert(0, api.spec(&path).await?);
         }
     }

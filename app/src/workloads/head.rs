@@ -35,7 +35,9 @@ pub(super) fn status((detail, incidents): Loaded) -> AnyView {
         view! { <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{text}</a> }
     };
     let reason = match incidents.items.iter().find(|it| it.is_open()) {
-        Some(incident) if incident.is_share() => link(incident, Some(headline(incident))),
+        Some(incident) if incident.is_share() || incident.resource.is_group() => {
+            link(incident, Some(headline(incident)))
+        }
         Some(incident) if root == Some(&incident.resource) => link(incident, problem),
         // An alert or a person can have opened an incident about another problem.
         other => view! { {problem.map(|text| view! { <span>{text}</span> })} {other.map(|it| link(it, None))} },

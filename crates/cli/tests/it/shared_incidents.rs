@@ -217,6 +217,38 @@ async fn shared_incident_is_named_by_content() {
 }
 
 #[tokio::test]
+async fn member_lists_its_own_change() {
+    let preview = Preview::start().await;
+    for (key, count) in [(ADMIN, 4), (TEAM, 2)] {
+        let name = preview.incident(key)["name"].take();
+        let list = preview.get(key, "/api/v1/workloads?health=Failing").body;
+        let members = Vec::from_iter(items(&list).iter().filter(|it| it["incident"]["name"] == name));
+        assert_eq!(members.len(), count, "{list}");
+        for member in members {
+            assert_eq!(member["lastChange"]["resource"]["name"], member["name"]);
+        }
+    }
+}
+
+#[tokio::test]
+async fn workload_page_links_to_incident_of_its_cause() {
+    let preview = Preview::start().await;
+    for key in [ADMIN, TEAM] {
+        let list = preview
+            .get(key, "/api/v1/workloads?health=Failing&health=Affected")
+            .body;
+        assert!(items(&list).len() >= 2, "{list}");
+        for workload in items(&list) {
+            let path = |base, it: &Value| format!("/{base}/{}/{}", text(&it["namespace"]), text(&it["name"]));
+            let page = path("workloads", workload) + "?kind=Deployment";
+            let html = preview.get(key, &page).text;
+            assert!(html.contains(&path("incidents", &workload["incident"])), "{page}");
+            assert!(!html.contains("No incidents."), "{page}");
+        }
+    }
+}
+
+#[tokio::test]
 async fn team_lists_only_its_share() {
     let preview = Preview::start().await;
     let share = preview.incident(TEAM);

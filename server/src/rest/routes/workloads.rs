@@ -120,10 +120,9 @@ fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<Workloa
         ..view.item(row)
     }));
     let changed = Vec::from_iter(items.iter().map(|item| {
-        let own = item
-            .incident
-            .as_ref()
-            .filter(|_| item.health == WorkloadHealth::Failing);
+        // The change of a group is that of any one of its members.
+        let own =
+            (item.incident.as_ref()).filter(|it| item.health == WorkloadHealth::Failing && !it.resource.is_group());
         (own.and_then(|it| it.change.as_ref())).map_or_else(|| item.resource(), |it| it.resource.clone())
     }));
     let wanted = BTreeSet::from_iter(changed.iter().map(|it| (&*it.kind, &*it.namespace, &*it.name)));
