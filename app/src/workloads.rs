@@ -158,7 +158,7 @@ async fn load(api: Api, query: Query) -> Result<Loaded, ApiError> {
         filter.and("kind", &it.kind).and("resource", &it.name)
     });
     let mut incidents: List<IncidentItem> = api.get(&filter.with("sort", "need").on("/incidents")).await?;
-    // The incident that explains the health can be that of a callee or of a group, or a team's share.
+    // The cause can be in another object, such as a callee, so its incident is not listed yet.
     if detail.as_ref().is_some_and(|it| it.problem.is_some()) {
         let rows: List<WorkloadItem> = api.get(&query.on(PATH)).await?;
         let is_listed = |cause: &IncidentBrief| {

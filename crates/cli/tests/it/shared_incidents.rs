@@ -231,7 +231,7 @@ async fn member_lists_its_own_change() {
 }
 
 #[tokio::test]
-async fn workload_page_links_to_incident_of_its_cause() {
+async fn workload_page_links_its_incident() {
     let preview = Preview::start().await;
     for key in [ADMIN, TEAM] {
         let list = preview

@@ -558,7 +558,7 @@ async fn cluster_is_private_only_on_request() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn all_replicas_of_a_long_list_share_their_spec() {
+async fn long_list_shares_specs() {
     let replica = |number: usize| {
         let mut pod = object(&format!("web-{number:04}"));
         pod["spec"] = json!({"nodeName": format!("node-{number}"), "containers": [{"name": "app"}]});

@@ -1,8 +1,8 @@
 //! Small types for the kinds of which a cluster has most objects.
 //!
-//! The types of `k8s-openapi` have room for every field, which takes more memory than their content.
-//! These have only the fields that are read, under the same names. They are parsed by way of the
-//! complete type, so they accept the same JSON. Nothing that Opsdeck writes is built from them.
+//! The types of `k8s-openapi` reserve memory for every field, even an absent one. These keep only
+//! the fields that are read, under the same names. They are parsed through the complete type, so
+//! they accept the same JSON. Nothing that Opsdeck writes to a cluster is built from them.
 
 mod event;
 mod pod;

@@ -121,7 +121,8 @@ fn remove_only_container(pod: &mut Pod) {
     let is_of_deployment = controller(&pod.metadata).is_some_and(|owner| owner.kind == "ReplicaSet")
         && label(&pod.metadata, "pod-template-hash").is_some();
     let is_plain = is_of_deployment && is_ready(pod) && !has_restarted(pod) && host_ports(pod).next().is_none();
-    if let Some(spec) = pod.spec.as_mut().filter(|_| is_plain).map(Arc::make_mut)
+    if is_plain
+        && let Some(spec) = pod.spec.as_mut().map(Arc::make_mut)
         && spec.containers.len() == 1
         && spec.init_containers.iter().all(Vec::is_empty)
     {

@@ -185,8 +185,8 @@ impl LogCounts {
             .any(|(_, counts)| counts.recent_errors().next().is_some())
     }
 
-    /// Returns the workloads whose errors can soon be a problem. Most programs log an error now and
-    /// then while their work goes on, and to follow them all costs as much as to follow the cluster.
+    /// Returns the workloads whose errors may become a problem. Most healthy programs log an
+    /// occasional error, so following each one would mean following the whole cluster.
     pub fn suspects<'a>(&'a self, rules: &'a LogRules) -> impl Iterator<Item = &'a ResourceRef> {
         self.0.iter().filter_map(|(workload, containers)| {
             let is_suspect = containers.values().any(|counts| {

@@ -163,7 +163,7 @@ fn is_followed(line_at: impl Fn(i64) -> Option<&'static str>) -> bool {
 }
 
 #[test]
-fn only_errors_that_can_be_a_problem_are_followed() {
+fn occasional_errors_are_not_followed() {
     let (good, bad) = (r#""GET /cart HTTP/1.1" 200 5"#, r#""GET /cart HTTP/1.1" 500 5"#);
     let failing_at = |seconds: &[i64]| is_followed(|it| Some(if seconds.contains(&it) { bad } else { good }));
     assert!(!failing_at(&[]));

@@ -158,7 +158,7 @@ fn rule_cannot_guess_sampled_password() {
 }
 
 #[test]
-fn one_line_of_a_rule_makes_a_suspect() {
+fn one_rule_match_makes_suspect() {
     let (rules, now) = (
         LogRules::parse(RULES.as_bytes()).unwrap(),
         NOW.parse::<Timestamp>().unwrap(),

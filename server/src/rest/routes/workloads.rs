@@ -119,12 +119,7 @@ fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<Workloa
         incident: request.incident_of(view, row),
         ..view.item(row)
     }));
-    let changed = Vec::from_iter(items.iter().map(|item| {
-        // The change of a group is that of any one of its members.
-        let own =
-            (item.incident.as_ref()).filter(|it| item.health == WorkloadHealth::Failing && !it.resource.is_group());
-        (own.and_then(|it| it.change.as_ref())).map_or_else(|| item.resource(), |it| it.resource.clone())
-    }));
+    let changed: Vec<_> = items.iter().map(changed_object).collect();
     let wanted = BTreeSet::from_iter(changed.iter().map(|it| (&*it.kind, &*it.namespace, &*it.name)));
     let (mut entries, mut seen) = (
         request.journal_entries(|it| wanted.contains(&it.resource.key())),
@@ -137,6 +132,19 @@ fn items(request: &ApiRequest, view: &View<'_>, rows: &[Row<'_>]) -> Vec<Workloa
         item.last_change = changes.iter().find(|it| it.resource == *object).cloned();
     }
     items
+}
+
+/// Returns the object whose newest change a workload's row shows.
+fn changed_object(item: &WorkloadItem) -> opsdeck_api::ResourceRef {
+    // The incident of a group names the change of only one member.
+    if item.health == WorkloadHealth::Failing
+        && let Some(incident) = &item.incident
+        && !incident.resource.is_group()
+        && let Some(change) = &incident.change
+    {
+        return change.resource.clone();
+    }
+    item.resource()
 }
 
 /// Get a workload
