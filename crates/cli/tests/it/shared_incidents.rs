@@ -54,11 +54,12 @@ impl Preview {
         self.get(key, &route(&self.incident(key), "/members")).body["spec"].take()
     }
 
-    /// Returns the sorted names of the members whose fix waits for approval.
-    fn waiting(&self) -> Vec<String> {
+    /// Returns the sorted names of the members whose fix nobody has approved. A vote is stored before
+    /// its response, whereas the state of the fix follows only in the controller's next pass.
+    fn unapproved(&self) -> Vec<String> {
         let members = self.members(ADMIN);
-        let waiting = (items(&members).iter()).filter(|it| it["fix"]["state"] == "WaitingForApproval");
-        let mut names = Vec::from_iter(waiting.map(|it| text(&it["resource"]["name"]).to_owned()));
+        let unapproved = (items(&members).iter()).filter(|it| it["fix"]["approval"]["approvedBy"] == json!([]));
+        let mut names = Vec::from_iter(unapproved.map(|it| text(&it["resource"]["name"]).to_owned()));
         names.sort();
         names
     }
@@ -120,7 +121,7 @@ async fn members_have_team_state_and_fix() {
     let preview = Preview::with_fixes().await;
     let members = preview.members(VIEWER_KEY);
     assert_eq!([&members["down"], &members["waiting"], &members["owners"]], [4, 4, 2]);
-    assert_eq!(preview.waiting(), ["clickstream", "digest", "inbox", "statements"]);
+    assert_eq!(preview.unapproved(), ["clickstream", "digest", "inbox", "statements"]);
     for member in items(&members) {
         let is_of_data = member["resource"]["namespace"] == "analytics";
         assert_eq!(member["owner"], if is_of_data { "data" } else { "platform" });
@@ -145,7 +146,7 @@ async fn bulk_approval_refuses_each_fix_alone() {
     let result = preview.approve(TEAM, &votes).body;
     let codes = Vec::from_iter(items(&result).iter().map(|it| it["code"].as_u64().unwrap()));
     assert_eq!(codes, [409, 404, 200], "{result}");
-    assert_eq!(preview.waiting(), ["digest", "inbox", "statements"]);
+    assert_eq!(preview.unapproved(), ["digest", "inbox", "statements"]);
 }
 
 #[tokio::test]
@@ -330,11 +331,11 @@ async fn terminal_approves_plain_fixes_together() {
         "{shown}"
     );
     preview.run(ADMIN, &format!("approve {name} --dry-run"));
-    assert_eq!(preview.waiting().len(), 4);
+    assert_eq!(preview.unapproved().len(), 4);
     let output = preview.run(ADMIN, &format!("approve {name} --yes"));
     assert_eq!(output.matches("your approval is recorded").count(), 3, "{output}");
     assert!(output.contains("opsdeck approve statements -n analytics"), "{output}");
-    assert_eq!(preview.waiting(), ["statements"]);
+    assert_eq!(preview.unapproved(), ["statements"]);
 }
 
 #[tokio::test]
@@ -342,5 +343,5 @@ async fn terminal_approves_only_the_named_workload() {
     let preview = Preview::with_fixes().await;
     assert_only_own("approve", &preview.run(TEAM, "approve statements --yes"));
     preview.run(ADMIN, "approve inbox -n messaging --yes");
-    assert_eq!(preview.waiting(), ["clickstream", "digest"]);
+    assert_eq!(preview.unapproved(), ["clickstream", "digest"]);
 }
