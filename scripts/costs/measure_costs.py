@@ -66,6 +66,11 @@ def failed_pulls(cluster: Simulation) -> Figures:
     }
 
 
+def journal(cluster: Simulation) -> Figures:
+    listed = [cluster.lists_deploy(namespace) for namespace in list(cluster.deployed)]
+    return {"Deploys in the journal, %": 100 * statistics.mean(listed)}
+
+
 def memory(cluster: Simulation) -> Figures:
     return {
         "Anonymous memory at the end, MiB": cluster.mebibytes("RssAnon"),
@@ -96,7 +101,7 @@ def prometheus(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
 
 def limit(cluster: Simulation, binary: str, seconds: Seconds) -> Figures:
     with cluster.serve(binary):
-        return rest_and_deploys(cluster, seconds) | failed_pulls(cluster) | memory(cluster)
+        return rest_and_deploys(cluster, seconds) | failed_pulls(cluster) | journal(cluster) | memory(cluster)
 
 
 RUNS: dict[str, Callable[[Simulation, str, Seconds], Figures]] = {

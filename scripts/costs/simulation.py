@@ -24,6 +24,7 @@ from stand_in import StandIn, encode, timestamp
 
 PODS_PER_NODE = 33
 DASHBOARDS = 60
+DEPLOYED_APP = "app-6"
 START_TIMEOUT_SECONDS = 600
 # The settings of the image.
 ALLOCATOR = {"MALLOC_ARENA_MAX": "2", "MALLOC_MMAP_THRESHOLD_": "131072"}
@@ -60,6 +61,7 @@ class Simulation:
             api.write("monitoring", make("ConfigMap", f"dashboard-{number}", data={"panels.json": json.dumps(panels)}))
         api.noisy = set(self.teams[::3])
         self.prometheus = Prometheus(self.teams)
+        self.deployed: set[str] = set()
         chance.shuffle(self.teams)
         for server in (api, self.prometheus):
             threading.Thread(target=server.serve_forever, daemon=True).start()
@@ -98,6 +100,11 @@ class Simulation:
         """Asks the server, because a shared incident is stored in another namespace."""
         with urlopen(f"http://{self.address}/api/v1/workloads?namespace={namespace}", timeout=60) as response:
             return any(item["problem"] for item in json.load(response)["items"])
+
+    def lists_deploy(self, namespace: str) -> bool:
+        query = f"namespace={namespace}&kind=Deployment&name={DEPLOYED_APP}&since=1d"
+        with urlopen(f"http://{self.address}/api/v1/changes?{query}", timeout=60) as response:
+            return bool(json.load(response)["items"])
 
     def mebibytes(self, field: str) -> float:
         return int(Path(f"/proc/{self.process.pid}/status").read_text().split(f"{field}:")[1].split()[0]) / 1024
@@ -147,7 +154,8 @@ class Simulation:
             self.api.write(namespace, event(item["metadata"]["name"], reason, now))
 
     def deploy(self, namespace: str) -> None:
-        app, replicas, new, now = "app-6", REPLICAS[6], REVISIONS + 1, timestamp()
+        self.deployed.add(namespace)
+        app, replicas, new, now = DEPLOYED_APP, REPLICAS[6], REVISIONS + 1, timestamp()
         for number in range(replicas):
             self.api.write(namespace, workload("Deployment", app, new, replicas, replicas, timestamp()))
             self.api.write(namespace, workload("ReplicaSet", app, new, number + 1, number, now))
