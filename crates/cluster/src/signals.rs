@@ -192,6 +192,12 @@ impl Sampler {
         }
     }
 
+    /// Reads the objects of stored incidents first. Until it is read, a workload seems healthy.
+    pub fn resume<'a>(&mut self, objects: impl Iterator<Item = &'a ResourceRef>) {
+        self.recent_problems
+            .extend(objects.map(|it| (it.clone(), Instant::now())));
+    }
+
     async fn run_round(&mut self, cluster: &Cluster, reads_all: bool, now: Timestamp) {
         let (seconds, rate) = match self.pace {
             Pace::Terminal => (TERMINAL_ROUND_SECONDS, TERMINAL_REQUESTS_PER_SECOND),

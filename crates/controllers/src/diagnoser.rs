@@ -43,7 +43,7 @@ pub struct Diagnoser {
     pub watches: ObjectWatches,
     pub(crate) sampler: Sampler,
     credentials: CredentialReader,
-    pub(crate) recoveries: Recoveries,
+    recoveries: Recoveries,
     past: Arc<Past>,
     /// The terminal shows expected states, and a server opens no incidents for them.
     shows_expected: bool,
@@ -150,7 +150,15 @@ impl Diagnoser {
     }
 
     /// Continues the incidents that another process has opened. See [`Past::resume`].
-    pub(crate) fn resume(&mut self, incidents: Vec<(ResourceRef, Cause, Option<Timestamp>)>, now: Timestamp) {
+    pub(crate) fn resume(
+        &mut self,
+        incidents: Vec<(ResourceRef, Cause, Option<Timestamp>)>,
+        recoveries: Recoveries,
+        now: Timestamp,
+    ) {
+        let objects = incidents.iter().map(|(object, ..)| object);
+        self.sampler.resume(objects.chain(recoveries.workloads()));
+        self.recoveries = recoveries;
         Arc::make_mut(&mut self.past).resume(incidents, now);
     }
 

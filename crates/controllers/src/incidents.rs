@@ -127,9 +127,9 @@ impl Detector {
         }
         if tracker.is_none() && context.has_synced() {
             let stored = context.catalog.snapshot();
-            self.diagnoser.recoveries = stored_recoveries(&stored);
             let lasting = opsdeck_domain::incidents::recovery::lasting(stored.believed_issues());
-            self.diagnoser.resume(lasting, context.now());
+            self.diagnoser
+                .resume(lasting, stored_recoveries(&stored), context.now());
             *tracker = Some(IncidentTracker::default());
         }
         let now = context.now();

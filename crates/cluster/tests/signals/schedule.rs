@@ -80,6 +80,18 @@ async fn failures_among_10_000_pods_are_noticed() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn stored_incident_is_read_in_the_first_round() {
+    let broken = [ResourceRef::new("Deployment", "team-5", "web140")];
+    for (stored, is_noticed) in [(&broken[..], true), (&[], false)] {
+        let mut lab = old_cluster(141, 141, SERVER);
+        advance(Duration::from_secs(200)).await;
+        lab.sampler.resume(stored.iter());
+        let findings = diagnose(&lab.sample().await, at(200)).findings;
+        assert_eq!(findings.iter().any(|it| it.resource == broken[0]), is_noticed);
+    }
+}
+
+#[tokio::test(start_paused = true)]
 async fn set_rate_and_cap_hold() {
     let cluster = old_cluster(5500, 5500, SERVER).cluster;
     for (pace, requests, pass) in [(SERVER, 40, 1380), (Pace::Adaptive, 500, 110)] {

@@ -75,6 +75,10 @@ impl Recoveries {
         self.causes_mut(workload).insert(without_group(cause), repair);
     }
 
+    pub fn workloads(&self) -> impl Iterator<Item = &ResourceRef> {
+        self.0.keys()
+    }
+
     fn causes_mut(&mut self, workload: &ResourceRef) -> &mut BTreeMap<ResourceRef, Repair> {
         self.0.entry(without_group(workload)).or_default()
     }
