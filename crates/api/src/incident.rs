@@ -265,6 +265,7 @@ pub struct IncidentStatus {
     pub duration_seconds: Option<i64>,
     /// The start and the end of each period between a recovery and a relapse, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(value_type = Vec<Vec<String>>)]
     pub recoveries: Vec<(String, String)>,
 }
 

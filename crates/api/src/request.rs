@@ -143,6 +143,7 @@ pub struct VoteBody {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "items": [{ "namespace": "shop", "name": "approval-1", "planHash": "9f3c21aa00b7e412" }] }))]
 pub struct BulkApprovalBody {
+    #[schema(min_items = 1, max_items = 500)]
     pub items: Vec<ReadApproval>,
     /// As for a single vote.
     pub approver: Option<String>,
@@ -155,6 +156,7 @@ pub struct BulkApprovalBody {
 pub struct ReadApproval {
     pub namespace: String,
     pub name: String,
+    #[schema(min_length = 1, pattern = r"\S")]
     pub plan_hash: String,
 }
 

@@ -28,6 +28,15 @@ fn formatted_text_has_no_empty_default() {
     }
 }
 
+/// A tuple is published with `"items": false`, which client generators cannot parse.
+#[test]
+fn no_schema_is_a_tuple() {
+    for (name, schema) in DOCUMENT["components"]["schemas"].as_object().unwrap() {
+        let has_tuple = schema.to_string().contains("prefixItems");
+        assert!(!has_tuple, "{name}: use a struct, or set value_type to a list");
+    }
+}
+
 #[tokio::test]
 async fn document_respects_base_path() {
     let app = TestApp::with_base_path(Vec::new(), "[]", "/ops").await;
