@@ -97,6 +97,10 @@ impl Cluster {
         self.deployments.iter().filter_map(count).collect()
     }
 
+    pub(super) fn has_unready_pod(&self) -> bool {
+        self.deployments.values().any(|it| it.ready() < it.pods.len())
+    }
+
     pub(super) fn periods(&self, target: &str) -> &[Period] {
         self.periods.get(target).map(Vec::as_slice).unwrap_or_default()
     }

@@ -78,6 +78,7 @@ pub(super) struct Moment<'a> {
     pub now: i64,
     /// The name, the ready pods and the replicas of each workload.
     pub pods: Vec<(String, usize, usize)>,
+    pub has_unready_pod: bool,
     pub pagers: &'a Pagers,
     /// The objects of the open incidents.
     pub incidents: Vec<String>,
@@ -180,6 +181,10 @@ impl Judge {
 
     fn observe(&mut self, moment: &Moment<'_>) {
         let now = moment.now;
+        // The new pods of a bad deploy fail while the old ones keep all replicas ready.
+        if moment.has_unready_pod {
+            self.failed_at = now;
+        }
         for (name, ready, replicas) in &moment.pods {
             let faults = self.faults(name);
             let workload = self.workloads.entry(name.clone()).or_default();

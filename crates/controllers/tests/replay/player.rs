@@ -224,9 +224,11 @@ impl Player {
         }
         self.fix_judge
             .check(&self.fixes.plans(&snapshot), &mut lock(&self.cluster), now)?;
+        let has_unready_pod = lock(&self.cluster).has_unready_pod();
         self.judge.check(&Moment {
             now: self.second(now),
             pods: lock(&self.cluster).pods(),
+            has_unready_pod,
             pagers: &self.outcome.pagers,
             incidents: snapshot
                 .objects::<Issue>()
