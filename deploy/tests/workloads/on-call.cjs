@@ -40,8 +40,7 @@ async function answer(page) {
 
   // What do the logs say, now and before the restart?
   const log = page.getByLabel("Log lines");
-  await click("worker");
-  await openTab("Workload", "Logs");
+  await openTab("Incident", "Logs");
   await expect(log).toContainText("signing in with ***");
   await page.getByLabel("Search these logs").fill("round");
   await page.keyboard.press("Enter");
