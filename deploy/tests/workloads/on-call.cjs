@@ -42,7 +42,7 @@ async function answer(page) {
   const log = page.getByLabel("Log lines");
   await openTab("Incident", "Logs");
   await expect(log).toContainText("signing in with ***");
-  await page.getByLabel("Search these logs").fill("round");
+  await page.getByLabel("Lines with").fill("round");
   await page.keyboard.press("Enter");
   await expect(log).not.toContainText("signing in");
   // innerText would lack the lines that the browser has not rendered.
