@@ -46,8 +46,7 @@ async function answer(page) {
   await page.keyboard.press("Enter");
   await expect(log).not.toContainText("signing in");
   // innerText would lack the lines that the browser has not rendered.
-  const newest = log.getByText(/^round \d+$/).last();
-  const last = Number((await newest.textContent()).split(" ").at(-1));
+  const last = Number((await log.textContent()).match(/(?<=round )\d+/g).at(-1));
   await expect(log).toContainText(`round ${last + 3}`);
   await clickFrom(web, "web");
   await openTab("Workload", "Logs");
