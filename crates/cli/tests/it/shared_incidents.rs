@@ -54,12 +54,12 @@ impl Preview {
         self.get(key, &route(&self.incident(key), "/members")).body["spec"].take()
     }
 
-    /// Returns the sorted names of the members whose fix nobody has approved. A vote is stored before
-    /// its response, whereas the state of the fix follows only in the controller's next pass.
+    /// Returns the sorted names of the members whose fix has no approval. It reads the votes,
+    /// because the controller changes the state of a fix a moment later.
     fn unapproved(&self) -> Vec<String> {
         let members = self.members(ADMIN);
         let unapproved = (items(&members).iter()).filter(|it| it["fix"]["approval"]["approvedBy"] == json!([]));
-        let mut names = Vec::from_iter(unapproved.map(|it| text(&it["resource"]["name"]).to_owned()));
+        let mut names: Vec<_> = unapproved.map(|it| text(&it["resource"]["name"]).to_owned()).collect();
         names.sort();
         names
     }
@@ -223,7 +223,10 @@ async fn member_lists_its_own_change() {
     for (key, count) in [(ADMIN, 4), (TEAM, 2)] {
         let name = preview.incident(key)["name"].take();
         let list = preview.get(key, "/api/v1/workloads?health=Failing").body;
-        let members = Vec::from_iter(items(&list).iter().filter(|it| it["incident"]["name"] == name));
+        let members: Vec<_> = items(&list)
+            .iter()
+            .filter(|it| it["incident"]["name"] == name)
+            .collect();
         assert_eq!(members.len(), count, "{list}");
         for member in members {
             assert_eq!(member["lastChange"]["resource"]["name"], member["name"]);

@@ -80,7 +80,7 @@ async fn failures_among_10_000_pods_are_noticed() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn stored_incident_is_read_in_the_first_round() {
+async fn stored_incident_is_read_first() {
     let broken = [ResourceRef::new("Deployment", "team-5", "web140")];
     for (stored, is_noticed) in [(&broken[..], true), (&[], false)] {
         let mut lab = old_cluster(141, 141, SERVER);
