@@ -44,6 +44,19 @@ test("admin approves all fixes together", async ({ page }) => {
   await expect(table(page).getByRole("heading", { level: 2 })).toHaveText("4 recovered", { timeout: 30_000 });
 });
 
+test("selection works while the page loads new data", async ({ page }) => {
+  await using preview = await startPreview();
+  await open(page, await openShared(page, preview.url));
+  // One request gets no answer, so the old table stays on the page.
+  await page.route(/\/why\b/, () => {});
+  const reloaded = page.waitForResponse(/\/members\b/);
+  await page.getByRole("button", { name: "Acknowledge", exact: true }).click();
+  await (await reloaded).finished();
+  await page.getByLabel("Select messaging/inbox").uncheck();
+  await approve(page, "2 fixes").click();
+  await expect(table(page)).toContainText("2 of 2 approvals recorded");
+});
+
 test("keyboard selects and approves fixes", async ({ page }) => {
   await using preview = await startPreview();
   await open(page, await openShared(page, preview.url));

@@ -18,7 +18,7 @@ from dataclasses import dataclass
 from pathlib import Path
 from urllib.request import urlopen
 
-from inventory import REPLICAS, REVISIONS, event, make, node, pod, team, workload
+from inventory import APPS, REPLICAS, REVISIONS, event, make, node, pod, team, workload
 from prometheus import Prometheus
 from stand_in import StandIn, encode, timestamp
 
@@ -176,7 +176,8 @@ class Simulation:
     def fail_requests(self, workloads: int) -> list[float]:
         """Makes ready workloads fail most requests. Returns the seconds until each is noticed, or infinity."""
         started = time.time()
-        self.api.failing = {self.teams.pop(): started for _ in range(workloads)}
+        # Logs are read in turns, so workloads of the same name would all show one moment of a pass.
+        self.api.failing = {self.teams.pop(): (APPS[number % len(APPS)], started) for number in range(workloads)}
         delays = dict.fromkeys(self.api.failing, math.inf)
         for second in range(NOTICE_TIMEOUT_SECONDS):
             time.sleep(max(0, started + second - time.time()))

@@ -65,8 +65,8 @@ class StandIn(ThreadingHTTPServer):
         self.version = 1
         # etcd stores the whole object for each write.
         self.written_bytes = 0
-        # The time from which the first workload of a namespace fails most requests.
-        self.failing: dict[str, float] = {}
+        # The workload of a namespace that fails most requests, and since when.
+        self.failing: dict[str, tuple[str, float]] = {}
         # The namespaces whose pods have always failed a few requests.
         self.noisy: set[str] = set()
         self.requests = 0
@@ -221,7 +221,8 @@ class Handler(BaseHTTPRequestHandler):
         start = now - min(int(self.query.get("sinceSeconds", 3600)), int(self.query.get("tailLines", 3600)))
         if "sinceTime" in self.query:
             start = max(start, int(datetime.fromisoformat(self.query["sinceTime"]).timestamp()))
-        failing = self.server.failing.get(self.namespace, math.inf) if self.name.startswith("app-0") else math.inf
+        app, since = self.server.failing.get(self.namespace, ("", math.inf))
+        failing = since if self.name.startswith(f"{app}-") else math.inf
         is_noisy, offset = self.namespace in self.server.noisy, zlib.crc32(f"{self.namespace}/{self.name}".encode())
 
         def result(second: int) -> str:

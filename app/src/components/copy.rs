@@ -20,9 +20,9 @@ pub(crate) fn with_code(message: &str) -> AnyView {
 /// Renders a button that copies a text. `text` runs in the browser. The button is hidden where the browser has no clipboard:
 /// without JavaScript, and on pages without HTTPS.
 pub(crate) fn copy_button(label: &'static str, text: impl Fn() -> String + 'static) -> AnyView {
-    let has_clipboard = RwSignal::new(false);
-    let is_copied = RwSignal::new(false);
-    Effect::new(move || has_clipboard.set(window().is_secure_context()));
+    let (has_clipboard, set_has_clipboard) = arc_signal(false);
+    let (is_copied, set_is_copied) = arc_signal(false);
+    Effect::new(move || set_has_clipboard.set(window().is_secure_context()));
     view! {
         <button
             class="btn"
@@ -30,7 +30,7 @@ pub(crate) fn copy_button(label: &'static str, text: impl Fn() -> String + 'stat
             hidden=move || !has_clipboard.get()
             on:click=move |_| {
                 write_clipboard(&text());
-                is_copied.set(true);
+                set_is_copied.set(true);
             }
         >
             {move || if is_copied.get() { tr("Copied") } else { label }}

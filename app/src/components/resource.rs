@@ -297,6 +297,9 @@ fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resou
 ///
 /// `view` must read signals after its last `.await`. Leptos subscribes to them only when the future
 /// ends, so a change during an await starts no new render.
+///
+/// State that `view` creates must be reference-counted, such as an `ArcMemo`. Leptos disposes of
+/// other signals when the next render starts, while the previous result can still read them.
 pub(crate) fn transition<Fut>(view: impl Fn() -> Fut + Send + Sync + 'static) -> AnyView
 where
     Fut: Future<Output = AnyView> + Send + 'static,
