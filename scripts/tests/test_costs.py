@@ -31,7 +31,7 @@ def test_ratio_needs_two_real_figures(costs):
 
 def test_logs_have_background_errors_and_failures(costs):
     with costs("stand_in").StandIn(1) as api:
-        api.noisy, api.failing = {"noisy"}, {"failing": time.time() - 3600}
+        api.noisy, api.failing = {"noisy"}, {"failing": ("app-0", time.time() - 3600)}
         threading.Thread(target=api.serve_forever, daemon=True).start()
 
         def errors(namespace):
