@@ -267,7 +267,10 @@ impl Judge {
             // An outage that gets worse meanwhile has another alert.
             let was_down = self.down(now, ACKNOWLEDGEMENT * 2).any(|name| name == object);
             let is_alone = self.related(&self.faults(object)).count() == 1;
-            let mut alerts = moment.pagers.alerts.iter().filter(is_own);
+            // An earlier alert belongs to an incident that has ended, and stays open for a while.
+            let own = moment.pagers.alerts.iter().filter(is_own);
+            let newest: BTreeMap<_, _> = own.map(|alert| (&alert.channel, alert)).collect();
+            let mut alerts = newest.into_values();
             if let Some(alert) = alerts.find(|it| it.rings() && it.is_critical() && was_down && is_alone) {
                 return Err(format!(
                     "invariant 2: {object} is acknowledged, but {} is not",

@@ -55,6 +55,7 @@ macro_rules! replays {
 replays! {
     acknowledged_outage_rings_after_next_deploy,
     acknowledged_outage_rings_when_it_is_critical,
+    acknowledgement_leaves_alert_of_ended_incident,
     acknowledgement_outlasts_lower_severity,
     admin_widens_acknowledgement_of_team,
     affected_teams_get_one_message,
