@@ -24,6 +24,8 @@ pub enum Error {
     TokenLimit,
     #[error("the model or its vendor's content filter refused to answer. Choose another model, or adjust the filter")]
     Declined,
+    #[error("the model stopped before it finished its answer{}. Try again, or choose another model", cause(.0))]
+    Interrupted(String),
     #[error("Ollama has cut the question to {0} tokens. Start it with OLLAMA_CONTEXT_LENGTH=32768 or more")]
     QuestionCut(u64),
     #[error("the answer of the model has no analysis. Try again, or choose another model")]

@@ -158,7 +158,7 @@ impl Api {
                     count("completion_tokens").max(count("total_tokens").saturating_sub(input)),
                 ];
                 let calls = Vec::from_iter(message["tool_calls"].as_array().into_iter().flatten());
-                let reason = &body["choices"][0]["finish_reason"];
+                let reason = body["choices"][0].get("finish_reason");
                 (
                     vec![message.clone()],
                     calls,
@@ -167,9 +167,10 @@ impl Api {
                 )
             }
             Self::Responses => {
-                let items = body["output"].as_array().filter(|_| body["error"].is_null())?;
+                let items = body["output"].as_array()?;
                 let calls = items.iter().filter(|it| it["type"] == "function_call").collect();
-                let reason = &body["incomplete_details"]["reason"];
+                let details = body.pointer("/incomplete_details/reason").filter(|it| it.is_string());
+                let reason = details.or(body.get("status"));
                 (items.clone(), calls, ["/call_id", "/name", "/arguments"], reason)
             }
             Self::Messages => {
@@ -179,16 +180,21 @@ impl Api {
                 let blocks = body["content"].as_array()?;
                 let calls = blocks.iter().filter(|it| it["type"] == "tool_use").collect();
                 let message = json!({"role": "assistant", "content": blocks});
-                (vec![message], calls, ["/id", "/name", "/input"], &body["stop_reason"])
+                (
+                    vec![message],
+                    calls,
+                    ["/id", "/name", "/input"],
+                    body.get("stop_reason"),
+                )
             }
         };
-        let stop = match reason.as_str().unwrap_or_default() {
+        let has_error = !body["error"].is_null() || !body["choices"][0]["error"].is_null();
+        let stop = match reason {
             _ if items.iter().any(has_refusal) => Stop::Declined,
-            "refusal" | "content_filter" => Stop::Declined,
-            "length" | "model_length" | "max_output_tokens" | "max_tokens" | "model_context_window_exceeded" => {
-                Stop::Cut
-            }
-            _ => Stop::Complete,
+            Some(reason) => Stop::of(reason),
+            None if has_error => Stop::Interrupted(String::new()),
+            // Simple servers do not have the member at all.
+            None => Stop::Complete,
         };
         let mut words: String = items.iter().map(content).collect();
         if has_updates && words.trim().is_empty() {

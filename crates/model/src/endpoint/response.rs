@@ -12,8 +12,15 @@ const MAX_MESSAGE_BYTES: usize = 300;
 const MIN_SECRET_BYTES: usize = 8;
 /// The usual sizes of a context that a question can exceed.
 const SMALL_CONTEXTS: [u64; 3] = [2048, 4096, 8192];
-/// The places of the message in the errors of OpenAI, Ollama, vLLM, FastAPI and Gemini.
-const MESSAGES: [&str; 5] = ["/error/message", "/error", "/message", "/detail", "/0/error/message"];
+/// The places of the message in the errors of OpenAI, Ollama, vLLM, FastAPI, Gemini and OpenRouter.
+const MESSAGES: [&str; 6] = [
+    "/error/message",
+    "/error",
+    "/message",
+    "/detail",
+    "/0/error/message",
+    "/choices/0/error/message",
+];
 
 pub(super) struct Message {
     pub(super) content: String,
@@ -28,12 +35,33 @@ pub(super) struct Message {
 }
 
 /// The reason why a model has stopped writing.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+#[derive(Clone, Debug, Eq, PartialEq)]
 pub(super) enum Stop {
     Complete,
     Cut,
     /// By the model or by a content filter, possibly in the middle of a sentence.
     Declined,
+    /// For any other reason, such as a failure of the provider. Has the name of that reason.
+    Interrupted(String),
+}
+
+impl Stop {
+    /// Reads a finish reason of any of the APIs. Only a known one stands for a complete answer.
+    pub(super) fn of(reason: &Value) -> Self {
+        let reason = reason.as_str().unwrap_or_default();
+        match reason.to_ascii_lowercase().as_str() {
+            "stop" | "tool_calls" | "function_call" | "completed" | "end_turn" | "tool_use" | "stop_sequence" => {
+                Self::Complete
+            }
+            // Of Together AI and of Hugging Face's TGI.
+            "eos" | "eos_token" => Self::Complete,
+            "length" | "model_length" | "max_output_tokens" | "max_tokens" | "model_context_window_exceeded" => {
+                Self::Cut
+            }
+            "refusal" | "content_filter" => Self::Declined,
+            _ => Self::Interrupted(reason.into()),
+        }
+    }
 }
 
 /// Azure reports a filtered prompt as an invalid request.
@@ -54,20 +82,23 @@ pub(super) fn read<T>(
         None => text.to_owned(),
     };
     let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
-    let message = MESSAGES.iter().find_map(|pointer| body.pointer(pointer)?.as_str());
-    let message = shown_line(&without_key(message.unwrap_or_default()), MAX_MESSAGE_BYTES);
+    let problem = MESSAGES.iter().find_map(|pointer| body.pointer(pointer)?.as_str());
+    let shown = |text: &str| shown_line(&without_key(text), MAX_MESSAGE_BYTES);
+    let problem = shown(problem.unwrap_or_default());
     match response.status() {
         // This message often quotes a part of the key.
         status @ StatusCode::UNAUTHORIZED => Err(Error::Refused {
             status,
             message: String::new(),
         }),
-        status if !status.is_success() => Err(Error::Refused { status, message }),
+        status if !status.is_success() => Err(Error::Refused {
+            status,
+            message: problem,
+        }),
         _ => {
-            let mut message = dialect
-                .api
-                .read(&body, dialect.has_updates)
-                .ok_or(Error::NotACompletion(message))?;
+            let Some(mut message) = dialect.api.read(&body, dialect.has_updates) else {
+                return Err(Error::NotACompletion(problem));
+            };
             message.content = without_key(&message.content);
             message.call = message.call.map(|call| call.map(|text| without_key(&text)));
             let [input, output] = message.tokens;
@@ -77,8 +108,10 @@ pub(super) fn read<T>(
             Ok(Said {
                 usage: reported_usage(input, output),
                 bytes: message.bytes,
-                answer: match message.stop {
+                answer: match &message.stop {
                     Stop::Declined => Err(Error::Declined),
+                    Stop::Interrupted(reason) if problem.is_empty() => Err(Error::Interrupted(shown(reason))),
+                    Stop::Interrupted(_) => Err(Error::Interrupted(problem)),
                     Stop::Complete | Stop::Cut => read_message(message),
                 },
             })

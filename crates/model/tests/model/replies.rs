@@ -4,6 +4,7 @@ use crate::{
     Setup, endpoint, facts, model,
     step::{prompt, turn},
 };
+use axum::Router;
 use opsdeck_api::investigation::RunEnding;
 use opsdeck_model::{
     Endpoint, Error, Model,
@@ -11,6 +12,7 @@ use opsdeck_model::{
 };
 use opsdeck_testkit::model::{INPUT_TOKENS, Mode, ModelStandIn, Scripted};
 use serde_json::json;
+use tokio::net::TcpListener;
 
 const FRAGMENT: &str = "The log shows that somebody has";
 const WORDS: &str = "The log comes first.";
@@ -58,6 +60,65 @@ async fn filtered_or_cut_step_fails() {
             assert_eq!(reply.usage.unwrap().input_tokens, INPUT_TOKENS);
             setup.server.set_mode(Mode::Script(vec![step.cut()]));
             assert!(matches!(setup.model.step(&prompt).await.answer, Err(Error::TokenLimit)));
+        }
+    }
+}
+
+#[tokio::test]
+async fn unknown_finish_reason_is_transient_error() {
+    let (message, error) = (
+        json!({"content": FRAGMENT}),
+        json!({"code": 502, "message": "Disconnected"}),
+    );
+    let chat = |choice| json!({"choices": [choice]});
+    let blocks = json!([{"type": "text", "text": FRAGMENT}]);
+    for (path, body, cause) in [
+        (
+            "",
+            chat(json!({"message": message, "finish_reason": "error", "error": error})),
+            ": Disconnected.",
+        ),
+        ("", chat(json!({"message": message, "error": error})), ": Disconnected."),
+        (
+            "",
+            chat(json!({"message": message, "finish_reason": "abort"})),
+            ": abort.",
+        ),
+        ("", chat(json!({"message": message, "finish_reason": null})), "answer."),
+        (
+            "/responses",
+            json!({"output": [message], "status": "failed", "error": error}),
+            ": Disconnected.",
+        ),
+        (
+            "/responses",
+            json!({"output": [message], "status": "incomplete"}),
+            ": incomplete.",
+        ),
+        (
+            "/messages",
+            json!({"content": blocks, "stop_reason": "pause_turn"}),
+            ": pause_turn.",
+        ),
+    ] {
+        let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
+        let model = model(Endpoint {
+            url: format!("http://{}/v1{path}", listener.local_addr().unwrap())
+                .parse()
+                .unwrap(),
+            model: "any".into(),
+            key: None,
+            answer_tokens: 1000,
+        });
+        tokio::spawn(axum::serve(listener, Router::new().fallback(body.to_string())).into_future());
+        let answer = model.ask(&model.question(&facts(&[]))).await.answer;
+        let step = model.step(&prompt(&model, &[])).await.answer;
+        for error in [answer.unwrap_err(), step.unwrap_err()] {
+            assert!(
+                matches!(error, Error::Interrupted(_)) && !error.is_permanent(),
+                "{error}"
+            );
+            assert!(error.public().contains(cause), "{body}: {error}");
         }
     }
 }
