@@ -130,7 +130,7 @@ pub use crate::{
         resource::{ContainerRef, Infrastructure, ResourceRef},
         shares,
         signal::{Signal, Unit},
-        spelling::is_misspelling,
+        spelling::{is_misspelling, is_typo},
         symptom::Severity,
         text::{GAP, shorten_middle},
         time::{NAMED_TIMES, NamedTime},

@@ -48,6 +48,12 @@ impl Collector {
         let Some(kind) = identity.kind.as_deref().filter(|_| is_object) else {
             return Ok(Vec::new());
         };
+        if let Some((meant, version)) = Kind::meant_by(kind, identity.api_version.as_deref()) {
+            self.coverage.add_gap(Some(meant), identity.namespace.as_deref());
+            return Err(format!(
+                "its type is unknown. Did you mean kind {meant} of apiVersion {version}?"
+            ));
+        }
         let built_in = Kind::find(kind, identity.api_version.as_deref());
         let api_version = built_in
             .map(|kind| kind.api_version)
@@ -71,7 +77,9 @@ impl Collector {
         };
         let has_state = has_state(kind, &outline);
         let is_config = group.is_empty() && matches!(kind, "Secret" | "ConfigMap");
-        if !has_state && !is_config && built_in.is_none() {
+        // These groups have no custom resources, so no rule reads the status of another kind there.
+        let is_read = has_state && !matches!(group, "" | "apps" | "batch");
+        if !is_read && !is_config && built_in.is_none() {
             self.count_skipped(kind);
         }
         self.has_state |= has_state;

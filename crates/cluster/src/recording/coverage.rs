@@ -1,10 +1,12 @@
 //! Tracks which lists of a recording are complete. Rules conclude from an absence only in those.
 
-use super::{kinds::Kind, object::Identity};
+use super::{
+    kinds::{CONFIG_KINDS, Kind},
+    object::Identity,
+};
 use opsdeck_diagnosis::Cluster;
 use std::collections::BTreeSet;
 
-const CONFIG_KINDS: [&str; 2] = ["ConfigMap", "Secret"];
 /// Each namespace has this ConfigMap, and nobody records it on purpose.
 const ROOT_CERTIFICATE: &str = "kube-root-ca.crt";
 

@@ -170,6 +170,11 @@ impl<'a> FileReader<'a> {
             identity.api_version.clone_from(&self.list.api_version);
         }
         let identity = identity.clone();
+        // Other files of a bundle can have a name, too, but no apiVersion.
+        if identity.kind.is_none() && identity.name.is_some() && identity.api_version.is_some() {
+            let reason = "it has no kind".to_owned();
+            return self.skip_object(&Damage { identity, reason }, line);
+        }
         match self.collector.add(object) {
             Ok(ignored) if ignored.is_empty() => {}
             Ok(ignored) => {

@@ -1,6 +1,6 @@
 //! The built-in kinds, for code that knows a kind only by its name.
 
-use opsdeck_diagnosis::{BuiltInKind, Cluster, Visitor, is_of_cluster_dns, visit_kinds};
+use opsdeck_diagnosis::{BuiltInKind, Cluster, Visitor, is_of_cluster_dns, is_typo, visit_kinds};
 use serde_json::Value;
 use std::sync::{Arc, LazyLock};
 
@@ -9,6 +9,9 @@ pub(super) static KINDS: LazyLock<Vec<Kind>> = LazyLock::new(|| {
     visit_kinds(&mut table);
     table.0
 });
+
+/// The kinds of which the diagnosis keeps only the metadata.
+pub(super) const CONFIG_KINDS: [&str; 2] = ["ConfigMap", "Secret"];
 
 /// The short names that kubectl takes, with their plurals.
 #[rustfmt::skip]
@@ -48,6 +51,21 @@ impl Kind {
             Some(other) => other == group(kind.api_version),
         };
         is_built_in.then_some(kind)
+    }
+
+    /// Returns the kind and its apiVersion for a miswritten type, such as `deployment`, `Deploymnet`
+    /// or a Deployment of `v1`. The groups of custom resources can have kinds of any name.
+    pub(super) fn meant_by(name: &str, api_version: Option<&str>) -> Option<(&'static str, &'static str)> {
+        let own = api_version.map_or("", group);
+        let is_config = own.is_empty() && CONFIG_KINDS.contains(&name);
+        let is_custom = own.contains('.') && !KINDS.iter().any(|kind| group(kind.api_version) == own);
+        if is_config || is_custom || Self::find(name, api_version).is_some() {
+            return None;
+        }
+        let singular = Self::name_of_type(&name.trim().to_ascii_lowercase());
+        let built_in = KINDS.iter().map(|kind| (kind.name, kind.api_version));
+        let mut known = built_in.chain(CONFIG_KINDS.map(|kind| (kind, "v1")));
+        known.find(|(kind, _)| singular.eq_ignore_ascii_case(kind) || is_typo(name, kind))
     }
 
     /// Returns the kind for a type in a command, such as `deploy`. That of a custom resource is a

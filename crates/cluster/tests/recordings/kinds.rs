@@ -138,3 +138,32 @@ fn own_resources_make_a_manifest() {
     assert!(is_manifest(&[object("v1", "ConfigMap", json!({}))]));
     assert!(!is_manifest(&[object("cert-manager.io/v1", "Certificate", status)]));
 }
+
+#[test]
+fn miswritten_type_is_reported() {
+    for (written, expected) in [
+        (
+            "apiVersion: v1\nkind: pod",
+            "skipped pod shop/bad: its type is unknown. Did you mean kind Pod of",
+        ),
+        ("apiVersion: v1\nkind: Pods", "kind Pod of apiVersion v1?"),
+        ("apiVersion: v1\nkind: Secert", "kind Secret of"),
+        ("apiVersion: apps/v1\nkind: Deploymnet", "kind Deployment of"),
+        (
+            "apiVersion: v1\nkind: Deployment",
+            "kind Deployment of apiVersion apps/v1?",
+        ),
+        ("apiVersion: v1\nKind: Pod", "skipped object shop/bad: it has no kind"),
+    ] {
+        let bad = yaml_pod("bad").replace("apiVersion: v1\nkind: Pod", written);
+        let recording = read(format!("{bad}---\n{}", yaml_pod("cart")));
+        assert_warning(&recording, expected);
+        assert!(recording.has_damage, "{written}");
+    }
+}
+
+#[test]
+fn unknown_core_kind_counts_as_skipped() {
+    let recording = read(json_list(&[pod("cart"), object("v1", "Bodd", json!({"status": {}}))]));
+    assert_eq!(recording.skipped, [("Bodd".to_owned(), 1)].into());
+}

@@ -13,7 +13,7 @@ pub fn is_misspelling(wrong: &str, right: &str) -> bool {
 }
 
 /// Returns whether two names differ only in case and separators, or in one letter of one word.
-pub(crate) fn is_typo(wrong: &str, right: &str) -> bool {
+pub fn is_typo(wrong: &str, right: &str) -> bool {
     let [left, other] = [wrong, right].map(str::to_ascii_lowercase);
     let letters = |name: &str| name.replace(SEPARATORS, "");
     let digits = |name: &str| name.replace(|c: char| !c.is_ascii_digit(), "");
