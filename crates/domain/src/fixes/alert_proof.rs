@@ -4,7 +4,7 @@
 use super::incident::Incident;
 use crate::incidents::{alerts::stored, origin, status::is_open};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::phrase;
 use opsdeck_diagnosis::Signal;
 use opsdeck_remediation::{
     Progress,
@@ -33,8 +33,8 @@ const MIN_LEVEL_POINTS: usize = 3;
 
 const SIGNALS_RECOVERED: &str = "The signals have recovered after the change. The alert has not reported its end yet.";
 const WAITS_FOR_END: &str = "The change is complete. Opsdeck is waiting for the alert to resolve.";
-const IF_SILENCED: &str = "Otherwise the fix fails. A silenced alert reports no end: remove the silence, or resolve \
-                           the incident to keep the change.";
+const NO_NEWS: &str = "The alert has neither resolved nor been reported again, so the effect of the change is \
+                       unknown. A silenced alert sends nothing. Set --alertmanager-url, so that Opsdeck can ask.";
 const ENDED_BEFORE: &str = "The alert had resolved before the change, so the effect of the change is unknown.";
 const NOT_FOLLOWED: &str = "The incident was closed before its alert resolved, so the effect of the change is unknown.";
 
@@ -53,15 +53,13 @@ impl Incident<'_> {
         times.timeout = times.timeout.saturating_mul(TIMEOUT_FACTOR);
         let of_workload = proof.check(observed, times, self.now);
         let (until, is_incident_open) = (proof.deadline(times), issue.is_some_and(is_open));
-        let ended_at = issue.and_then(stored::state).and_then(|alerts| alerts.ended_at);
+        let alerts = issue.and_then(stored::state);
+        let ended_at = alerts.and_then(|alerts| alerts.ended_at);
+        // Alertmanager sends nothing for a silenced alert, so a missing end is no evidence. Neither
+        // is a repeat soon after the change, when the range of the rule still covers the problem.
+        let still_fires = (alerts.and_then(|alerts| alerts.confirmed_at))
+            .is_some_and(|at| until.duration_since(at) <= self.settings.times.timeout);
         let seen_at = self.observed.map_or(self.now, |observed| observed.time);
-        let waiting = Verdict::Waiting {
-            text: match is_incident_open {
-                true => phrase!("{} {}", Phrase::from(WAITS_FOR_END), Phrase::from(IF_SILENCED)),
-                false => WAITS_FOR_END.into(),
-            },
-            until,
-        };
         let has_recovered = || {
             (issue.zip(observed))
                 .is_some_and(|(issue, (_, diagnosed))| signals_recovered(issue, proof.started_at, diagnosed))
@@ -74,12 +72,22 @@ impl Incident<'_> {
                 Verdict::Fixed("The alert resolved after the change, and the workload is healthy.".into())
             }
             (Verdict::Fixed(_), None) if has_recovered() => Verdict::Fixed(SIGNALS_RECOVERED.into()),
-            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if seen_at < until => waiting,
-            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) if is_incident_open => Verdict::Failed(phrase!(
-                "The alert did not resolve within {} after the change.",
-                format!("{:#}", times.timeout)
-            )),
-            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) => Verdict::Inconclusive(NOT_FOLLOWED.into()),
+            (Verdict::Fixed(_) | Verdict::Soaking { .. }, None) => {
+                if seen_at < until {
+                    let text = WAITS_FOR_END.into();
+                    Verdict::Waiting { text, until }
+                } else if !is_incident_open {
+                    Verdict::Inconclusive(NOT_FOLLOWED.into())
+                } else if still_fires {
+                    let timeout = format!("{:#}", times.timeout);
+                    Verdict::Failed(phrase!(
+                        "The alert did not resolve within {} after the change.",
+                        timeout
+                    ))
+                } else {
+                    Verdict::Inconclusive(NO_NEWS.into())
+                }
+            }
             (verdict, _) => verdict,
         }
     }

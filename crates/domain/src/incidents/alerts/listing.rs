@@ -6,7 +6,7 @@
 use super::{
     alert::Fields,
     id::{AlertId, Fingerprint},
-    stored::AlertRecord,
+    stored::{AlertRecord, has_running_fix, is_as_severe},
 };
 use crate::storage::object::annotate;
 use jiff::{SignedDuration, Timestamp};
@@ -40,8 +40,9 @@ impl Listing {
 }
 
 impl ListedAlerts {
-    /// Returns the writes that end the alerts which have left the list. `issues` must be older
-    /// than the listing, so that the write conflicts with an alert that has just returned.
+    /// Returns the writes that end the alerts which have left the list, and that confirm the others
+    /// during a fix. `issues` must be older than the listing, so that the write conflicts with an
+    /// alert that has just returned.
     pub fn update<'a>(
         &mut self,
         listing: &Listing,
@@ -51,19 +52,23 @@ impl ListedAlerts {
         let listed = listing.firing.iter().map(|alert| (*alert, listing.started_at));
         let mut missing = std::mem::replace(&mut self.0, listed.collect());
         missing.retain(|alert, _| !listing.firing.contains(alert));
-        if missing.is_empty() {
-            return Vec::new();
-        }
+        let has_missing = !missing.is_empty();
+        let issues = issues.filter(|issue| has_missing || has_running_fix(issue));
         let is_refilled = now.duration_since(listing.started_at) >= REFILL_TIME;
         let has_ended = |id: &AlertId| {
             (missing.get(&id.fingerprint())).is_some_and(|process| is_refilled || *process == listing.started_at)
         };
         let changes = issues.filter_map(|issue| {
-            let record = AlertRecord::of(issue)?;
+            let mut record = AlertRecord::of(issue)?;
             // A missing alert is remembered until its end is stored.
             let stored = record.firing.iter().map(|id| id.fingerprint());
             self.0.extend(stored.filter_map(|alert| missing.get_key_value(&alert)));
-            let ended = record.firing.iter().copied().filter(has_ended).collect();
+            let ended: Vec<_> = record.firing.iter().copied().filter(has_ended).collect();
+            let mut listed = record.firing.iter().copied();
+            let listed = listed.find(|id| listing.firing.contains(&id.fingerprint()) && is_as_severe(*id, issue));
+            if listed.is_some_and(|id| record.confirm(id, issue, now)) && ended.is_empty() {
+                return Some(annotate(issue, record.into_annotations(Some(issue))?));
+            }
             Some(annotate(issue, record.with_ends(ended, UNLISTED, issue, now)?))
         });
         changes.collect()

@@ -13,7 +13,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::alert::IncidentAlert;
-use opsdeck_resources::{Issue, ResourceRef, Typed as _, moment};
+use opsdeck_resources::{Issue, IssueState, ResourceRef, Typed as _, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 use std::collections::{BTreeSet, VecDeque};
@@ -36,6 +36,8 @@ const MAX_DETAILS_BYTES: usize = 12_000;
 pub const EXPIRY: SignedDuration = SignedDuration::from_hours(48);
 /// A repeat is written only if the last write is older than this.
 const REFRESH_INTERVAL: SignedDuration = SignedDuration::from_hours(12);
+/// While a fix runs, the news that an alert still fires is written this often.
+const CONFIRM_INTERVAL: SignedDuration = SignedDuration::from_mins(1);
 
 /// The state of all alerts of an incident.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -44,6 +46,8 @@ pub struct AlertState {
     pub started_at: Timestamp,
     /// End of the last alert that is as severe as the incident. None while such an alert fires.
     pub ended_at: Option<Timestamp>,
+    /// The last time during a fix at which a sender has said that such an alert fires.
+    pub confirmed_at: Option<Timestamp>,
 }
 
 /// The content of [`keys::ALERTS`].
@@ -57,6 +61,9 @@ pub(crate) struct AlertRecord {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub end_received_at: Option<Timestamp>,
     pub received_at: Timestamp,
+    /// See [`AlertState::confirmed_at`].
+    #[serde(skip_serializing_if = "Option::is_none")]
+    confirmed_at: Option<Timestamp>,
     /// The last alerts have ended by [`EXPIRY`].
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub expired: bool,
@@ -94,6 +101,7 @@ pub fn state(issue: &Issue) -> Option<AlertState> {
     Some(AlertState {
         started_at: record.started_at(),
         ended_at: record.ended_at(issue),
+        confirmed_at: record.confirmed_at,
     })
 }
 
@@ -130,6 +138,10 @@ pub(crate) fn may_have(issue: &Issue, alert: &Alert) -> bool {
         || (is_unplaced_workload && own.name == subject.name)
         || is_unplaced_node
         || alert.destination.as_ref() == Some(&own.namespace)
+}
+
+pub(super) fn has_running_fix(issue: &Issue) -> bool {
+    (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Remediating)
 }
 
 /// Severities are ordered from critical to low.
@@ -170,12 +182,26 @@ impl AlertRecord {
     }
 
     /// Notes the repeat of a firing alert, and returns whether the record must be written.
-    pub(crate) fn refresh(&mut self, alert: &Alert, now: Timestamp) -> bool {
+    pub(crate) fn refresh(&mut self, alert: &Alert, issue: &Issue, now: Timestamp) -> bool {
         if alert.anomaly.is_some() && alert.starts_at > self.anomaly_at {
             self.anomaly_at = Some(now);
+            self.confirm(alert.id, issue, now);
             return true;
         }
-        now.duration_since(self.received_at) >= REFRESH_INTERVAL
+        // An Anomaly that is read again says nothing about the present.
+        let is_confirmed = alert.anomaly.is_none() && self.confirm(alert.id, issue, now);
+        is_confirmed || now.duration_since(self.received_at) >= REFRESH_INTERVAL
+    }
+
+    /// Notes for the proof of a running fix that an alert still fires, and returns whether the
+    /// record must be written.
+    pub(crate) fn confirm(&mut self, id: AlertId, issue: &Issue, now: Timestamp) -> bool {
+        let is_recent = (self.confirmed_at).is_some_and(|at| now.duration_since(at) < CONFIRM_INTERVAL);
+        if is_recent || !has_running_fix(issue) || !is_as_severe(id, issue) {
+            return false;
+        }
+        self.confirmed_at = Some(now);
+        true
     }
 
     /// Returns the id under which the alert fires. Its start can differ, for example after a

@@ -171,7 +171,8 @@ impl<'a, I: Incidents> Planner<'a, I> {
                 continue;
             };
             if draft.has(alert) {
-                draft.is_changed |= draft.issue.is_some_and(is_open) && draft.record.refresh(alert, now);
+                draft.is_changed |=
+                    (draft.issue).is_some_and(|issue| is_open(issue) && draft.record.refresh(alert, issue, now));
                 draft.outcomes.push((position, Outcome::Repeated));
                 return true;
             }
@@ -197,6 +198,9 @@ impl<'a, I: Incidents> Planner<'a, I> {
         let outcome = draft.record.fire(alert, &known, self.now);
         if outcome == Outcome::Joined {
             draft.is_changed = true;
+            if let Some(issue) = issue {
+                draft.record.confirm(alert.id, issue, self.now);
+            }
             draft.worst = draft
                 .worst
                 .filter(|worst| worst.severity <= alert.severity)

@@ -8,7 +8,7 @@ use opsdeck_domain::incidents::{
         Inventory,
         Outcome::{Ignored, Opened},
         listing::{ListedAlerts, Listing},
-        stored::{alerts, is_firing},
+        stored::{alerts, is_firing, state},
     },
     from_alerts::evidence::AlertEvidence,
 };
@@ -160,6 +160,33 @@ fn restarted_alertmanager_gets_time_to_refill() {
         store.list(&mut listed, 0, &[]);
         assert_eq!(store.states(), [expected]);
     }
+}
+
+#[test]
+fn firing_alert_is_confirmed_during_fix() {
+    let (mut store, mut listed, alert) = (Store::new(), ListedAlerts::default(), [firing("Slow", 0)]);
+    let confirmed_at = |store: &Store| state(&store.issues[0]).unwrap().confirmed_at;
+    store.send(&alert);
+    store.list(&mut listed, -60, &alert);
+    store.send(&alert);
+    assert_eq!(confirmed_at(&store), None);
+
+    let status = json!({"status": {"state": "Remediating"}});
+    store.write(&store.issues[0].address(), Verb::PatchStatus(status));
+    store.list(&mut listed, -60, &alert);
+    let writes = store.writes;
+    store.list(&mut listed, -60, &alert);
+    assert_eq!((confirmed_at(&store), store.writes), (Some(store.now), writes));
+    store.wait(1);
+    store.send(&alert);
+    assert_eq!(confirmed_at(&store), Some(store.now));
+
+    let (last, mut milder) = (store.now, firing("Chronic", 0));
+    milder["labels"]["severity"] = "info".into();
+    store.wait(1);
+    store.send(slice::from_ref(&milder));
+    store.list(&mut ListedAlerts::default(), -60, &[milder]);
+    assert_eq!(confirmed_at(&store), Some(last));
 }
 
 #[test]

@@ -43,6 +43,16 @@ fn alerted(ended: Option<i64>) -> Fixture<Issue> {
         })
 }
 
+/// Returns the incident of an alert that was last reported as firing some minutes after noon.
+fn confirmed(minutes: i64) -> Fixture<Issue> {
+    alerted(None).with(|issue| {
+        let text = issue.metadata.annotations.as_mut().unwrap().get_mut(ALERTS).unwrap();
+        let mut alerts: Value = serde_json::from_str(text).unwrap();
+        alerts["confirmedAt"] = json!(at(minutes));
+        *text = alerts.to_string();
+    })
+}
+
 /// Adds a Deployment whose image and password have changed four minutes before the alert.
 fn add_workload(cluster: &mut Cluster, name: &str) {
     let template = |revision: i64| {
@@ -281,7 +291,9 @@ fn end_of_alert_decides_the_proof() {
         ("ended and resolved", alerted(Some(6)).resolved(), 11, Fixed),
         ("ended within the soak time", alerted(Some(1)), 2, Verifying),
         ("firing after the usual limit", alerted(None), 19, Verifying),
-        ("firing", alerted(None), 20, Undoing),
+        ("firing", confirmed(19), 20, Undoing),
+        ("no news", alerted(None), 20, Inconclusive),
+        ("repeated only soon after the change", confirmed(3), 20, Inconclusive),
         ("firing and closed", alerted(None).resolved(), 20, Inconclusive),
         ("ended before the change", alerted(Some(-2)), 4, Inconclusive),
     ] {
@@ -301,7 +313,7 @@ fn outage_does_not_fail_alert_proof() {
     let mut record = applied(&alerted(None));
     check(&mut record, &alerted(None), 0..=3);
     assert_eq!(check(&mut record, &alerted(None), 60..=76), FixState::Verifying);
-    assert_eq!(check(&mut record, &alerted(None), 76..=77), FixState::Undoing);
+    assert_eq!(check(&mut record, &confirmed(76), 76..=77), FixState::Undoing);
 }
 
 #[test]
@@ -319,8 +331,8 @@ fn recovered_signals_prove_despite_silence() {
     for (signal, before, after, expected) in [
         (Signal::SuccessRatio, 0.9, 1.0, FixState::Fixed),
         (Signal::LatencyP90, 3.0, 0.1, FixState::Fixed),
-        (Signal::SuccessRatio, 0.9, 0.92, FixState::Undoing),
-        (Signal::SuccessRatio, 1.0, 1.0, FixState::Undoing),
+        (Signal::SuccessRatio, 0.9, 0.92, FixState::Inconclusive),
+        (Signal::SuccessRatio, 1.0, 1.0, FixState::Inconclusive),
     ] {
         let (issue, mut record) = (alerted(None), applied(&alerted(None)));
         let time = |step: i64| noon() + SignedDuration::from_secs(step * 30);
