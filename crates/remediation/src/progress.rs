@@ -147,7 +147,7 @@ pub(crate) fn rollout(workload: &Value) -> Progress {
     })
 }
 
-fn has_all_pods(owner: &Value) -> Progress {
+pub(crate) fn has_all_pods(owner: &Value) -> Progress {
     if owner.kind() == "Job" {
         let is_running = owner.number("/status/active") > 0 || owner.condition("Complete").is_some();
         return job(owner, is_running, phrase!("{} has no active pod yet", owner.label()));

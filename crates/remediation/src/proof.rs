@@ -190,8 +190,8 @@ impl Proof {
             return Verdict::Inconclusive(reason);
         }
         let is_ready = *progress == Progress::Done && self.scope.starting(diagnosed.diagnosis).is_none();
-        let has_old_pods = self.scope.has_terminating_pod(diagnosed.cluster);
-        self.baseline.follow_rollout(is_ready, has_old_pods, diagnosed.time);
+        self.baseline
+            .follow_rollout(&self.scope, *progress == Progress::Done, diagnosed);
         let comparison = self.baseline.compare(&self.scope, diagnosed, self.started_at);
         if let Comparison::Worse(text) = comparison {
             return Verdict::Failed(text);

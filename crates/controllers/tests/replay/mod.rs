@@ -199,6 +199,7 @@ replays! {
     retries_against_hung_server_add_no_replicas,
     returning_node_pages_nobody,
     review_is_sent_once,
+    rollback_that_breaks_caller_is_undone,
     rolling_rollback_under_shared_change_pages_nobody,
     root_keeps_acknowledgement_of_joined_incident,
     root_keeps_alert_of_deleted_incident,

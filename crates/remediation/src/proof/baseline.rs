@@ -37,6 +37,17 @@ pub(super) struct Baseline {
     ready_at: Option<Timestamp>,
     /// Since when the old pods are gone, too. Earlier data does not count.
     rollout_end: Option<Timestamp>,
+    /// The workloads that have lacked replicas since then, and their callers.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    late_starts: Vec<LateStart>,
+}
+
+/// A workload whose errors can still be those of the outage.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+struct LateStart {
+    workload: ResourceRef,
+    /// None while the workload, or one that it calls, lacks replicas.
+    end: Option<Timestamp>,
 }
 
 pub(super) enum Comparison {
@@ -82,15 +93,41 @@ impl Baseline {
         }
     }
 
-    pub(super) fn follow_rollout(&mut self, is_ready: bool, has_old_pods: bool, time: Timestamp) {
+    /// Notes since when the signals of each workload tell of the fix. `is_done` is true if the
+    /// operations of the fix have finished.
+    pub(super) fn follow_rollout(&mut self, scope: &Scope, is_done: bool, diagnosed: Diagnosed<'_>) {
+        let Diagnosed { cluster, time, .. } = diagnosed;
+        let mut waiting = scope.lacking_replicas(diagnosed);
+        let is_ready = is_done && !waiting.iter().any(|workload| scope.is_watched(workload));
         self.ready_at = is_ready.then_some(self.ready_at.unwrap_or(time));
+        let has_old_pods = scope.has_terminating_pod(cluster);
         let has_ended = (self.ready_at).is_some_and(|at| !has_old_pods || time >= after(at, MAX_TERMINATION_WAIT));
         self.rollout_end = has_ended.then_some(self.rollout_end.unwrap_or(time));
+        if !has_ended {
+            return self.late_starts.clear();
+        }
+        if !waiting.is_empty() {
+            waiting.extend(callers(cluster, &waiting, time));
+        }
+        self.late_starts.retain(|start| !waiting.contains(&start.workload));
+        for start in &mut self.late_starts {
+            start.end.get_or_insert(time);
+        }
+        waiting.retain(|workload| self.levels.iter().any(|level| level.resource == *workload));
+        let starts = waiting.into_iter().map(|workload| LateStart { workload, end: None });
+        self.late_starts.extend(starts);
+    }
+
+    /// Returns the time from which the data of an object counts.
+    fn start_of(&self, object: &ResourceRef, now: Timestamp) -> Timestamp {
+        let late = self.late_starts.iter().find(|start| start.workload == *object);
+        late.map_or(self.rollout_end, |start| start.end).unwrap_or(now)
     }
 
     /// Returns the times that move when Opsdeck has not seen the cluster.
     pub(super) fn times_mut(&mut self) -> impl Iterator<Item = &mut Timestamp> {
-        self.ready_at.iter_mut().chain(&mut self.rollout_end)
+        let ends = self.late_starts.iter_mut().filter_map(|start| start.end.as_mut());
+        self.ready_at.iter_mut().chain(&mut self.rollout_end).chain(ends)
     }
 
     /// Returns the earliest end of the wait for a [`Comparison::Pending`].
@@ -102,12 +139,12 @@ impl Baseline {
     }
 
     pub(super) fn compare(&self, scope: &Scope, diagnosed: Diagnosed<'_>, fixed_at: Timestamp) -> Comparison {
-        let start = self.rollout_end.unwrap_or(diagnosed.time);
-        if let Some(text) = errors::refutation(scope, diagnosed, fixed_at, start) {
+        let start_of = |object: &ResourceRef| self.start_of(object, diagnosed.time);
+        if let Some(text) = errors::refutation(scope, diagnosed, fixed_at, start_of) {
             return Comparison::Worse(text);
         }
         let mut readings: Vec<_> = (self.levels.iter())
-            .filter_map(|level| level.read(start, diagnosed))
+            .filter_map(|level| level.read(start_of(&level.resource), diagnosed))
             .collect();
         // These objects keep requests from a workload for as long as they have a problem.
         let was_cut_off = matches!(scope.problem.kind.as_str(), "Service" | "Ingress" | "NetworkPolicy");
@@ -152,7 +189,7 @@ impl Baseline {
     pub(super) fn without_new_data(&self, finding: &Finding, diagnosed: Diagnosed<'_>) -> Option<Verdict> {
         let (resource, signal) = finding.signals.first().filter(|_| finding.cause.is_measured())?;
         let level = Level::new(resource, *signal, None, diagnosed);
-        let reading = level.read(self.rollout_end.unwrap_or(diagnosed.time), diagnosed)?;
+        let reading = level.read(self.start_of(resource, diagnosed.time), diagnosed)?;
         (reading.value.is_none())
             .then(|| Verdict::Inconclusive(phrase!("{} {}", Phrase::from(UNKNOWN), reading.describe())))
     }

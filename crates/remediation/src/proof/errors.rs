@@ -17,7 +17,7 @@ pub(super) fn refutation(
     scope: &Scope,
     diagnosed: Diagnosed<'_>,
     start: Timestamp,
-    rollout_end: Timestamp,
+    rollout_end: impl Fn(&ResourceRef) -> Timestamp,
 ) -> Option<Phrase> {
     let cluster = diagnosed.cluster;
     let remaining = scope.remaining(diagnosed, start);
@@ -30,7 +30,7 @@ pub(super) fn refutation(
                 let before = errors
                     .within(after(start, -COMPARED_TIME)..after(start, -WARM_UP_TIME))
                     .mean()?;
-                let later = errors.within(after(rollout_end, WARM_UP_TIME)..);
+                let later = errors.within(after(rollout_end(workload), WARM_UP_TIME)..);
                 let is_bad = |point: &&Point| point.value > before / 2.0;
                 let goes_on = span(&later) >= MIN_SPAN_TO_UNDO
                     && later.iter().filter(is_bad).count() * 3 >= later.len() * 2

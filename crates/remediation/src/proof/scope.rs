@@ -3,8 +3,9 @@
 use super::Diagnosed;
 use crate::{
     PreparedFix, Progress,
-    lookup::pods_of,
+    lookup::{self, pods_of},
     object::{is_guard, restricts_admission},
+    progress,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{
@@ -251,6 +252,18 @@ impl Scope {
     pub(super) fn starting<'d>(&self, diagnosis: &'d Diagnosis) -> Option<&'d ResourceRef> {
         let mut starting = diagnosis.starting.iter();
         starting.find(|workload| self.is_watched(workload) || self.affected.contains(workload))
+    }
+
+    /// Returns the starting workloads that lack ready pods. The diagnosis also gives a caller with
+    /// ready pods time to recover, but its errors can be those of the fix.
+    pub(super) fn lacking_replicas(&self, after: Diagnosed<'_>) -> BTreeSet<ResourceRef> {
+        let serves = |resource: &ResourceRef| {
+            let workload = lookup::workload(after.cluster, resource);
+            workload.is_some_and(|it| progress::has_rollout(&it) && progress::has_all_pods(&it) == Progress::Done)
+        };
+        let starting = after.diagnosis.starting.iter();
+        let own = starting.filter(|workload| self.is_watched(workload) || self.affected.contains(workload));
+        own.filter(|workload| !serves(workload)).cloned().collect()
     }
 
     /// Returns whether only workloads that the problem has affected still recover.

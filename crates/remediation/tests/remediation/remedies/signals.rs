@@ -44,6 +44,7 @@ fn workload(name: &str) -> ResourceRef {
 fn shop(web: Workload, caller_namespace: &str) -> Cluster {
     let env = json!([{"name": "WEB_URL", "value": "http://web.shop:80"}, {"name": "DB_URL", "value": "http://db:80"}]);
     let cart = Workload::new("Deployment", "cart").set(DAY, json!({"env": env}));
+    let cart = cart.patch(json!({"status": {"availableReplicas": 1}}));
     let moved = cart.pod(DAY, State::Ready).objects().into_iter().map(|mut object| {
         object["metadata"]["namespace"] = caller_namespace.into();
         object
@@ -63,6 +64,8 @@ struct Trial {
     opened_by: Option<(Signal, i64)>,
     /// The start of the problems of other workloads.
     others_since: i64,
+    /// The workloads that the problem has affected, and that count as starting after the fix.
+    recovering: Vec<ResourceRef>,
     times: ProofTimes,
 }
 
@@ -75,6 +78,7 @@ impl Trial {
             logged: None,
             opened_by: None,
             others_since: ONSET,
+            recovering: Vec::new(),
             times: TIMES,
         }
     }
@@ -103,9 +107,13 @@ impl Trial {
                 continue;
             }
             finding.since = Some(at(ONSET));
+            finding.affected.extend(self.recovering.iter().cloned());
             if let Some((signal, _)) = self.opened_by {
                 (finding.cause, finding.signals) = (Cause::RequestsFail, vec![(workload("web"), signal)]);
             }
+        }
+        if second > 0 {
+            diagnosis.starting.extend(self.recovering.iter().cloned());
         }
         for past in (2 * ONSET..=second).step_by(5) {
             for (name, signal, value) in &self.metrics {
@@ -219,6 +227,38 @@ fn errors_of_caller_undo_the_fix() {
     let expected = "Failed: Errors have risen since the change. Deployment shop/cart: errors in the log went from \
                     5/min to 200/min.";
     Trial::new(&[rising]).assert_ends(150, expected);
+}
+
+/// Returns a trial after whose fix `cart` fails more, and `mail` still starts.
+fn with_starting_mail(callee_of_cart: &str) -> Trial {
+    let failing: Metric = ("cart", SuccessRatio, |second| phases(second, [1.0, 0.6, 0.0]));
+    let mut mail_service = service(json!({"app": "mail"}), json!(8080));
+    mail_service["metadata"]["name"] = callee_of_cart.into();
+    let mail = Workload::new("Deployment", "mail").pod(0, State::Starting);
+    let mail = mail.with([mail_service]).objects();
+    Trial {
+        after: shop(deployment().pod(0, State::Ready).with(mail), "shop"),
+        recovering: vec![workload("cart"), workload("mail")],
+        ..Trial::new(&[failing])
+    }
+}
+
+#[test]
+fn recovering_caller_that_fails_more_undoes() {
+    let expected = "Failed: Errors have risen since the change. Deployment shop/cart: successful requests went from \
+                    60 % to 0 %.";
+    let mut trial = with_starting_mail("mail");
+    trial.times.timeout = SignedDuration::from_mins(5);
+    trial.assert_ends(170, expected);
+    trial.recovering = vec![workload("cart")];
+    trial.assert_ends(170, expected);
+}
+
+#[test]
+fn caller_of_starting_workload_undoes_nothing() {
+    let mut trial = with_starting_mail("db");
+    trial.times.timeout = SignedDuration::from_mins(5);
+    trial.assert_ends(300, "Inconclusive");
 }
 
 #[test]
