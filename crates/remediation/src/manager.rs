@@ -77,7 +77,7 @@ fn flux(metadata: &Value) -> Option<Manager> {
     Some(manager(Tool::Flux, name, warning))
 }
 
-pub(crate) fn helm(metadata: &Value) -> Option<Manager> {
+fn helm(metadata: &Value) -> Option<Manager> {
     let name = annotation(metadata, "meta.helm.sh/release-name").or_else(|| instance_of(metadata, "helm"))?;
     let effect = "The next upgrade sets the values of the release again. Change them as well.";
     Some(manager(

@@ -125,12 +125,20 @@ fn last_writer<'a>(object: &'a Value, changes: &[FieldChange]) -> Option<&'a str
 // === impl HelmRelease ===
 
 impl HelmRelease {
-    /// Returns the release of an object, unless Argo CD or Flux runs Helm.
+    /// Returns the release that the annotations of an object name, unless Argo CD or Flux runs Helm.
     pub fn of(object: &Value) -> Option<Self> {
-        let metadata = &object["metadata"];
-        let namespace = metadata["annotations"]["meta.helm.sh/release-namespace"].as_str();
+        Self::of_metadata(&object["metadata"])
+    }
+
+    pub(crate) fn of_metadata(metadata: &Value) -> Option<Self> {
+        let is_of_flux = metadata.has_item("/managedFields", "manager", "helm-controller");
+        if is_of_flux || manager::of(metadata)?.tool != Tool::Helm {
+            return None;
+        }
+        let annotations = &metadata["annotations"];
+        let namespace = annotations["meta.helm.sh/release-namespace"].as_str();
         Some(Self {
-            name: manager::of(metadata).filter(|manager| manager.tool == Tool::Helm)?.name,
+            name: annotations["meta.helm.sh/release-name"].as_str()?.into(),
             namespace: namespace.or(metadata["namespace"].as_str())?.into(),
             is_edited: false,
         })
@@ -156,6 +164,8 @@ impl PreparedFix {
             )));
         }
         let revision = match state {
+            // Without `HELM_DRIVER`, Helm would not find the release.
+            Some(state) if state.stored_in.kind != "Secret" => None,
             Some(state) if release.is_edited && !state.is_unfinished => Some(format!(" {}", state.revision)),
             Some(state) => state.earlier_good.map(|revision| format!(" {revision}")),
             None => (!release.is_edited).then(String::new),

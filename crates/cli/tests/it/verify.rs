@@ -130,6 +130,7 @@ async fn helm_release_gets_only_helm_rollback() {
         "manager": "helm", "operation": "Update", "time": ago(100),
         "fieldsV1": {"f:spec": {"f:template": {"f:spec": {"f:containers": containers}}}},
     }]);
+    contents.objects[1]["metadata"]["annotations"]["meta.helm.sh/release-name"] = "web".into();
     for (version, age, status) in [("1", 9005, "superseded"), ("2", 105, "deployed")] {
         contents.objects.push(json!({"apiVersion": "v1", "kind": "Secret", "metadata": {
             "name": format!("sh.helm.release.v1.web.v{version}"), "namespace": "shop", "creationTimestamp": ago(age),

@@ -169,7 +169,7 @@ fn group_namespace(cluster: &Cluster, revisions: &[helm::Revision<'_>], members:
     {
         let metadata = cluster.find_metadata(&write.object);
         let application = APPLICATION_LABELS.iter().find_map(|key| label(metadata?, key));
-        let is_by_helm = manager.as_deref().is_none_or(|name| name.starts_with("helm"));
+        let is_by_helm = manager.as_deref().is_none_or(helm::is_manager);
         let source = match manager {
             Some(name) if SYNC_MANAGERS.iter().any(|it| name.starts_with(it)) => {
                 DeploySource::Sync(application.map(Into::into))
@@ -177,7 +177,7 @@ fn group_namespace(cluster: &Cluster, revisions: &[helm::Revision<'_>], members:
             name => DeploySource::Manager(name),
         };
         let upgrade = if is_by_helm {
-            upgrade_of(&deploys, &write, application, &source)
+            upgrade_of(cluster, &deploys, &write, &source)
         } else {
             None
         };
@@ -227,17 +227,27 @@ fn of_revision(revision: &helm::Revision<'_>) -> Option<Deploy> {
 }
 
 /// Returns the position of the Helm revision that has made a write. Without a manager, only the
-/// label of the object and a short time speak for Helm.
-fn upgrade_of(deploys: &[Deploy], write: &Write, label: Option<&str>, source: &DeploySource) -> Option<usize> {
+/// marks on the object and a short time speak for Helm.
+fn upgrade_of(cluster: &Cluster, deploys: &[Deploy], write: &Write, source: &DeploySource) -> Option<usize> {
     let is_certain = *source != DeploySource::Manager(None);
-    let find = |is_selected: &dyn Fn(&str) -> bool| {
-        deploys.iter().rposition(|deploy| {
-            let is_timely =
-                (SignedDuration::ZERO..=MAX_UPGRADE_TIME).contains(&write.time.duration_since(deploy.start));
-            is_timely && matches!(&deploy.source, DeploySource::Helm { release, .. } if is_selected(release))
-        })
+    let mut timely = Vec::new();
+    for (position, deploy) in deploys.iter().enumerate() {
+        if let DeploySource::Helm { release, .. } = &deploy.source
+            && (SignedDuration::ZERO..=MAX_UPGRADE_TIME).contains(&write.time.duration_since(deploy.start))
+        {
+            timely.push((position, release.as_str()));
+        }
+    }
+    let (_, newest) = *timely.last()?;
+    let metadata = cluster.metadata_of(&write.object);
+    let release = match metadata.and_then(helm::owner) {
+        Some((place, release)) if place == write.object.namespace => release,
+        Some(_) => return None,
+        // A deleted object has no annotations, and neither has one in an old recording.
+        None if is_certain && timely.iter().all(|(_, release)| *release == newest) => newest,
+        None => label(metadata?, RELEASE_LABEL)?,
     };
-    let position = find(&|release| Some(release) == label).or_else(|| find(&|_| is_certain))?;
+    let (position, _) = *timely.iter().rfind(|(_, other)| *other == release)?;
     let deploy = &deploys[position];
     let is_repeated = deploy.writes.iter().any(|earlier| write.replaces(earlier));
     (is_certain || !is_repeated).then_some(position)

@@ -230,6 +230,21 @@ kinds! {
 }
 
 impl Cluster {
+    /// Returns the metadata of an object of any kind, also of a ConfigMap or a custom resource.
+    pub(crate) fn metadata_of(&self, object: &ResourceRef) -> Option<&ObjectMeta> {
+        let configs = match object.kind.as_str() {
+            _ if !object.group.is_empty() => {
+                let mut same_kind = self.dynamic_objects.iter().filter(|it| it.kind == object.kind);
+                return same_kind.find(|it| it.resource() == *object).map(|it| &it.metadata);
+            }
+            "ConfigMap" => &self.config_maps,
+            "Secret" => &self.secrets,
+            _ => return self.find_metadata(object),
+        };
+        let mut all = configs.iter().map(|it| &**it);
+        all.find(|it| namespaced_name(it) == (object.namespace.as_str(), object.name.as_str()))
+    }
+
     /// Notes that this is a part of a cluster, which lacks the objects of all other namespaces.
     pub fn limit_to(&mut self, namespaces: BTreeSet<String>) {
         self.services.only_namespaces = Some(namespaces);

@@ -13,6 +13,7 @@ use opsdeck_api::WorkloadKind;
 use super::{
     annotations::{self, HOLD_ANNOTATION},
     config::writes_data,
+    helm::OWNER_ANNOTATIONS,
     identity::IDENTITY_ANNOTATIONS,
     lean::{Event, Pod, PodStatus, ReplicaSet},
     metadata::{
@@ -66,7 +67,13 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
             INGRESS_CLASS_ANNOTATION,
             TUNNEL_ANNOTATION,
         ];
-        let lists: [&[&str]; 4] = [&used, &HISTORY_ANNOTATIONS, &HOOK_ANNOTATIONS, &IDENTITY_ANNOTATIONS];
+        let lists: [&[&str]; 5] = [
+            &used,
+            &HISTORY_ANNOTATIONS,
+            &HOOK_ANNOTATIONS,
+            &IDENTITY_ANNOTATIONS,
+            &OWNER_ANNOTATIONS,
+        ];
         annotations.retain(|key, _| lists.iter().any(|list| list.contains(&key.as_str())));
         if annotations.is_empty() {
             metadata.annotations = None;
@@ -75,13 +82,12 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
 }
 
 /// Reduces the metadata of a Secret or ConfigMap to name, labels, owners, times and the names of
-/// its keys. Annotations can contain the values, so only that of a hold stays.
+/// its keys. Annotations can contain the values, so only a hold and the Helm release stay.
 pub fn trim_config_metadata(metadata: &mut ObjectMeta) {
-    let hold = metadata
-        .annotations
-        .take()
-        .and_then(|mut all| all.remove_entry(HOLD_ANNOTATION));
-    metadata.annotations = hold.map(|entry| [entry].into());
+    if let Some(annotations) = &mut metadata.annotations {
+        annotations.retain(|key, _| key == HOLD_ANNOTATION || OWNER_ANNOTATIONS.contains(&key.as_str()));
+    }
+    metadata.annotations.take_if(|annotations| annotations.is_empty());
     if let Some(entries) = &mut metadata.managed_fields {
         entries.retain(writes_data);
     }

@@ -132,6 +132,14 @@ impl Command {
         self.verb.words().0 == "helm"
     }
 
+    /// Returns the release of a Helm command.
+    pub fn release(&self) -> Option<&str> {
+        if !self.is_helm() {
+            return None;
+        }
+        self.arguments.first().map(String::as_str)
+    }
+
     /// Returns whether a person makes the change in an editor.
     pub fn opens_editor(&self) -> bool {
         self.verb == Verb::Edit

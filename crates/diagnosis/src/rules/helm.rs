@@ -18,7 +18,7 @@ use crate::{
 
 /// A release that has failed for this long is one that people live with.
 const MAX_FAILURE_AGE: SignedDuration = SignedDuration::from_hours(24);
-/// Labels with which charts name their release.
+/// Labels with which charts name their release. They count only without the annotations of Helm.
 const RELEASE_LABELS: [&str; 2] = ["app.kubernetes.io/instance", "release"];
 
 /// Releases by namespace and name.
@@ -29,6 +29,8 @@ pub(super) struct Release<'a> {
     latest: Revision<'a>,
     /// The last revision before it that was deployed.
     last_good: Option<u32>,
+    /// A failing HelmRelease of Flux names the release.
+    is_linked: bool,
 }
 
 /// The latest revision of a release.
@@ -45,7 +47,7 @@ pub struct ReleaseState {
 
 /// Returns None if the release does not exist, or its Secrets may not be listed.
 pub fn release_state(cluster: &Cluster, namespace: &str, name: &str) -> Option<ReleaseState> {
-    let Release { latest, last_good } = releases(cluster).remove(&(namespace.into(), name.into()))?;
+    let Release { latest, last_good, .. } = releases(cluster).remove(&(namespace.into(), name.into()))?;
     Some(ReleaseState {
         revision: latest.number,
         stored_in: latest.resource(),
@@ -75,7 +77,14 @@ fn releases(cluster: &Cluster) -> Releases<'_> {
         // A rollback also marks the failed revision as superseded.
         let last_good = good.max_by_key(|revision| (revision.status == "deployed", revision.number));
         let last_good = last_good.map(|revision| revision.number);
-        Some(((namespace.into(), name.into()), Release { latest, last_good }))
+        Some((
+            (namespace.into(), name.into()),
+            Release {
+                latest,
+                last_good,
+                is_linked: false,
+            },
+        ))
     });
     releases.collect()
 }
@@ -83,8 +92,11 @@ fn releases(cluster: &Cluster) -> Releases<'_> {
 /// Links the symptom about a HelmRelease of Flux to its release and its workloads.
 pub(super) fn link(index: &Index<'_>, managed: &HelmRelease, releases: &mut Releases<'_>, symptom: &mut Symptom) {
     let key = (managed.storage_namespace.clone(), managed.name.clone());
-    match releases.get(&key) {
-        Some(release) if release.latest.is_pending() => symptom.consequence_of.push(release.latest.resource()),
+    match releases.get_mut(&key) {
+        Some(release) if release.latest.is_pending() => {
+            release.is_linked = true;
+            symptom.consequence_of.push(release.latest.resource());
+        }
         // Only the HelmRelease has the error.
         _ => drop(releases.remove(&key)),
     }
@@ -96,7 +108,10 @@ pub(super) fn link(index: &Index<'_>, managed: &HelmRelease, releases: &mut Rele
 }
 
 pub(crate) fn workloads(index: &Index<'_>, namespace: &str, release: &str) -> Vec<ResourceRef> {
-    let is_of_release = |metadata: &ObjectMeta| RELEASE_LABELS.iter().any(|key| label(metadata, key) == Some(release));
+    let is_of_release = |metadata: &ObjectMeta| match helm::owner(metadata) {
+        Some(owner) => owner == (namespace, release),
+        None => RELEASE_LABELS.iter().any(|key| label(metadata, key) == Some(release)),
+    };
     let workloads = index.workloads_in(namespace);
     let members = workloads.filter(|workload| workload.metadata.is_some_and(is_of_release));
     members.map(|workload| workload.resource.clone()).collect()
@@ -128,10 +143,22 @@ impl Release<'_> {
         let source = phrase!("labels of {} {}", latest.kind.to_lowercase(), name(latest.metadata));
         let object = ResourceRef::new(latest.kind, &symptom.resource.namespace, name(latest.metadata));
         let evidence = Evidence::spec(object, source, format!("status={status}, version={number}")).at(latest.since());
-        symptom.since(latest.since()).evidence([evidence]).fix(self.fix())
+        symptom.since(latest.since()).evidence([evidence]).fix(self.fix(index))
     }
 
-    fn fix(&self) -> Fix {
+    fn is_of_flux(&self, index: &Index<'_>) -> bool {
+        let members = workloads(index, namespace(self.latest.metadata), self.latest.release);
+        let mut metadata = members.iter().filter_map(|member| index.workload(member)?.metadata);
+        self.is_linked || helm::is_of_flux(self.latest.metadata) || metadata.any(helm::is_of_flux)
+    }
+
+    fn fix(&self, index: &Index<'_>) -> Fix {
+        if self.is_of_flux(index) {
+            return Fix::new(
+                "Flux manages this release, and would undo a Helm command. Check that helm-controller runs, and read \
+                 the status of the HelmRelease.",
+            );
+        }
         let latest = &self.latest;
         let helm = |verb: Verb| {
             let mut command = verb.within(namespace(latest.metadata), &[latest.release]);

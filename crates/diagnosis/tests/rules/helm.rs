@@ -89,3 +89,15 @@ fn flux_release_is_one_finding() {
     let pending = release(&["deployed", "pending-upgrade"]) + &flux;
     assert_one(&pending, LATEST, Cause::HelmReleasePending, &["web"]);
 }
+
+#[test]
+fn release_of_flux_gets_no_command() {
+    let pending = release(&["deployed", "pending-upgrade"]);
+    let status = not_ready("UpgradeFailed", "");
+    let linked = pending.clone() + &object("helm.toolkit.fluxcd.io/HelmRelease", "web", "", &status);
+    let written = pending.replace("  labels:", "  managedFields: [{manager: helm-controller}]\n  labels:");
+    for yaml in [linked, written] {
+        let fix = assert_cause(&yaml, LATEST, Cause::HelmReleasePending).fix.unwrap();
+        assert_eq!(fix.command, None);
+    }
+}

@@ -9,6 +9,7 @@ use super::{NOW, cluster};
 
 const WRITTEN: &str = "11:57:00";
 const LONG_AGO: &str = "10:00:00";
+const OF_SHOP: &str = "annotations: {meta.helm.sh/release-name: shop}";
 const RUNNING: &str = "{name: app, ready: true, restartCount: 0, state: {running: {}}}";
 
 fn at(time: &str) -> Timestamp {
@@ -160,6 +161,11 @@ fn exit_of_monitored_worker_is_no_crash() {
 
 /// Returns the command that undoes the third release. `second` is Helm's status of the one before.
 fn undo(manager: &str, second: &str, serving: &str) -> String {
+    undo_of(OF_SHOP, manager, second, serving)
+}
+
+/// Like [`undo`], for a Deployment with this metadata.
+fn undo_of(metadata: &str, manager: &str, second: &str, serving: &str) -> String {
     let releases = [
         (1, LONG_AGO, "superseded"),
         (2, "11:00:00", second),
@@ -187,7 +193,9 @@ spec: {{selector: {{}}, template: {{spec: {{containers: [{{name: app, image: 'or
 "
         )
     });
-    let cluster = shop("http", &(history.concat() + serving));
+    let orders = application("orders", "stock", "http");
+    let orders = orders.replacen("namespace: shop", &format!("namespace: shop, {metadata}"), 1);
+    let cluster = cluster(&(orders + &history.concat() + serving));
     let write = Write {
         object: deployment("orders"),
         time: at(WRITTEN),
@@ -207,6 +215,33 @@ fn undo_skips_failed_helm_revision() {
     assert_eq!(undo("helm", "superseded", ""), "helm -n shop rollback shop 2");
     for status in ["failed", "pending-upgrade"] {
         assert_eq!(undo("helm", status, ""), "helm -n shop rollback shop 1");
+    }
+}
+
+#[test]
+fn undo_names_only_the_owning_release() {
+    let other = format!(
+        "
+---
+kind: Secret
+metadata:
+  name: sh.helm.release.v1.postgres.v9
+  namespace: shop
+  creationTimestamp: '2026-01-01T{WRITTEN}Z'
+  labels: {{owner: helm, name: postgres, version: '9', status: deployed}}
+"
+    );
+    for manager in ["helm", "terraform-provider-helm_v3.0.2_x5"] {
+        assert_eq!(undo(manager, "superseded", &other), "helm -n shop rollback shop 2");
+    }
+    let of_flux = format!("{OF_SHOP}, labels: {{helm.toolkit.fluxcd.io/name: shop}}");
+    for metadata in [
+        "labels: {}",
+        "annotations: {meta.helm.sh/release-name: unseen}",
+        &of_flux,
+    ] {
+        let command = undo_of(metadata, "helm", "superseded", "");
+        assert!(command.starts_with("kubectl rollout undo"), "{metadata}: {command}");
     }
 }
 
@@ -234,8 +269,15 @@ spec: {{selector: {{}}, template: {{spec: {{containers: [{{name: app, image: 'ma
 "
         )
     });
-    for (label, target) in [("instance: shop", 1), ("managed-by: Helm", 1), ("instance: other", 2)] {
-        let labeled = format!("namespace: shop, labels: {{app.kubernetes.io/{label}}}");
+    for (metadata, target) in [
+        (OF_SHOP, 1),
+        ("labels: {app.kubernetes.io/instance: shop}", 1),
+        (
+            "annotations: {meta.helm.sh/release-name: other}, labels: {release: shop}",
+            2,
+        ),
+    ] {
+        let labeled = format!("namespace: shop, {metadata}");
         let mail = application("mail", "localhost", "http").replace("namespace: shop", &labeled);
         let objects = [mail, revisions.concat(), pod("mail", "v1", LONG_AGO, LONG_AGO)].concat();
         assert_eq!(

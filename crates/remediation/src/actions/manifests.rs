@@ -2,10 +2,9 @@
 
 use super::{Input, allowed::is_extra_kind, jobs, privileges};
 use crate::{
-    Caution, ObjectRef, Rights, Risk,
+    Caution, HelmRelease, ObjectRef, Rights, Risk,
     commands::Verb,
     draft::Builder,
-    manager,
     object::{Object as _, content, is_guard, put},
     reads::{Stop, refuse},
     revisions::Revision,
@@ -131,9 +130,7 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
 }
 
 pub(super) fn helm_rollback(metadata: &Value, input: Input<'_>) -> Option<String> {
-    let release = manager::helm(metadata).map_or_else(|| "RELEASE".into(), |release| release.name);
-    let namespace = metadata["annotations"]["meta.helm.sh/release-namespace"].as_str();
-    let namespace = namespace.or(metadata["namespace"].as_str()).unwrap_or("NAMESPACE");
-    let command = Verb::HelmRollback.with(&["-n", namespace, &release]);
+    let release = HelmRelease::of_metadata(metadata)?;
+    let command = Verb::HelmRollback.with(&["-n", &release.namespace, &release.name]);
     Some(command.with(input.get("revision").as_slice()).to_string())
 }

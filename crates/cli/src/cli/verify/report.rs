@@ -228,8 +228,10 @@ fn undo(verification: &Verification) -> Vec<Command> {
             commands.extend(command.map_or_else(|| restore_config(verified, verification), |it| vec![it]));
         }
     }
-    if let Some(rollback) = commands.iter().find(|command| command.is_helm()) {
-        return vec![rollback.clone()];
+    if commands.iter().any(Command::is_helm) {
+        // One rollback restores all objects of its release.
+        let mut releases = BTreeSet::new();
+        commands.retain(|command| command.release().is_some_and(|name| releases.insert(name.to_owned())));
     }
     commands
 }

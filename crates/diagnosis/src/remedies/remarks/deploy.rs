@@ -94,11 +94,10 @@ fn whole_undo(around: &Surroundings<'_, '_>, crossed: &[&Deploy]) -> Option<Stri
     let rollbacks: Vec<_> = objects.iter().filter_map(|it| rollback(around, it, first)).collect();
     let is_written_later =
         |deploy: &Deploy| deploy.start > last.end() && objects.iter().any(|it| deploy.has_written(it));
-    let is_held = |object: &&ResourceRef| {
-        let metadata = around.metadata(object);
-        metadata.is_some_and(|it| annotation(it, HOLD_ANNOTATION).is_some())
-    };
-    if has_migrated || around.deploys().iter().any(is_written_later) || objects.iter().any(is_held) {
+    let present: Vec<_> = objects.iter().filter_map(|it| around.metadata(it)).collect();
+    let is_held = present.iter().any(|it| annotation(it, HOLD_ANNOTATION).is_some());
+    let is_of_flux = present.iter().any(|it| helm::is_of_flux(it));
+    if has_migrated || around.deploys().iter().any(is_written_later) || is_held || is_of_flux {
         return None;
     }
     // The index of the surroundings lacks the logs and the notes, which can hold a rollback.
@@ -124,12 +123,22 @@ fn whole_undo(around: &Surroundings<'_, '_>, crossed: &[&Deploy]) -> Option<Stri
             if since.len() != crossed.len() || !crossed.iter().all(is_of_release) {
                 return None;
             }
+            let is_by_flux = around
+                .undone
+                .iter()
+                .any(|it| it.manager.as_deref() == Some(helm::FLUX_MANAGER))
+                || since.iter().any(|it| helm::is_of_flux(it.metadata));
+            // Only the annotations prove that the release has written these objects.
+            let owner = Some((first.namespace.as_str(), release.as_str()));
+            if is_by_flux || present.is_empty() || present.iter().any(|it| helm::owner(it) != owner) {
+                return None;
+            }
             let earlier = before.iter().find(|it| it.number + 1 == *revision)?;
             let command = Verb::HelmRollback.within(&first.namespace, &[release]);
             let is_usable = earlier.has_succeeded() && earlier.kind == "Secret";
             is_usable.then(|| command.with(&[&earlier.number.to_string()]).to_string())
         }
-        DeploySource::Manager(name) if name.as_deref().is_none_or(|it| !it.starts_with("helm")) => {
+        DeploySource::Manager(name) if !name.as_deref().is_some_and(helm::is_manager) => {
             let commands: Vec<Command> = rollbacks.iter().filter_map(|it| it.command(around.index)).collect();
             let texts: Vec<_> = commands.iter().map(Command::to_string).collect();
             let mut writes = crossed.iter().flat_map(|it| &it.writes);

@@ -11,7 +11,7 @@ use crate::{
         annotations::{self, HOLD_ANNOTATION, annotated_at, is_new_note, says_more_than_version},
         config::used_config,
         managers::last_write,
-        metadata::{CHANGE_CAUSE_ANNOTATION, annotation, created, name, namespace},
+        metadata::{CHANGE_CAUSE_ANNOTATION, annotation, created},
         revisions,
         tracked::tracked_fields,
     },
@@ -155,18 +155,7 @@ impl Surroundings<'_, '_> {
     }
 
     pub(super) fn metadata(&self, object: &ResourceRef) -> Option<&ObjectMeta> {
-        let cluster = self.cluster;
-        let configs = match object.kind.as_str() {
-            _ if !object.group.is_empty() => {
-                let mut same_kind = cluster.dynamic_objects.iter().filter(|it| it.kind == object.kind);
-                return same_kind.find(|it| it.resource() == *object).map(|it| &it.metadata);
-            }
-            "ConfigMap" => &cluster.config_maps,
-            "Secret" => &cluster.secrets,
-            _ => return cluster.find_metadata(object),
-        };
-        let mut all = configs.iter().map(|it| &**it);
-        all.find(|it| name(it) == object.name && namespace(it) == object.namespace)
+        self.cluster.metadata_of(object)
     }
 
     /// Without a journal, an annotation is as new as the last write of its field manager, unless

@@ -7,25 +7,25 @@ use super::Reaches;
 use crate::{
     changes::writes::{Write, WriteKind},
     facts::{
-        Index, Workload,
+        Index, Workload, helm,
         lean::Pod,
         metadata::{created, label, namespace},
         revisions::{self, Revision, can_roll_back},
     },
     model::{Change, Command, Remedy, Verb},
-    rules::helm,
+    rules::helm::workloads,
 };
 
 /// Helm stores a revision, runs its hooks, and then writes the objects.
 const HOOK_TIME: SignedDuration = SignedDuration::from_mins(5);
-/// Helm adds this label to each object.
-const MANAGER_LABEL: &str = "app.kubernetes.io/managed-by";
 
 impl Reaches<'_> {
     /// Returns None unless one command can restore the earlier state without showing a credential.
     pub fn undo(&self, write: &Write, changes: &[Change]) -> Option<Command> {
         let (index, object) = (&self.0, &write.object);
-        if changes.iter().any(|change| change.manager.as_deref() == Some("helm"))
+        let managers = || changes.iter().filter_map(|change| change.manager.as_deref());
+        if managers().any(helm::is_manager)
+            && managers().all(|name| name != helm::FLUX_MANAGER)
             && let Some(command) = helm_rollback(index, write, &self.users(object))
         {
             return Some(command);
@@ -72,6 +72,7 @@ struct HelmRevision<'a> {
     number: u32,
     status: &'a str,
     created: Timestamp,
+    is_of_flux: bool,
 }
 
 impl<'a> HelmRevision<'a> {
@@ -81,6 +82,7 @@ impl<'a> HelmRevision<'a> {
             number: label(secret, "version")?.parse().ok()?,
             status: label(secret, "status")?,
             created: created(secret)?,
+            is_of_flux: helm::is_of_flux(secret),
         })
     }
 
@@ -89,8 +91,8 @@ impl<'a> HelmRevision<'a> {
     }
 }
 
-/// Returns None if several releases can have made the write, or if no revision has worked for all
-/// workloads of the release.
+/// Returns None if the release of the write is not certain, if Flux manages it, or if no revision
+/// has worked for all its workloads.
 fn helm_rollback<'a>(index: &Index<'a>, write: &Write, users: &[&Workload<'a>]) -> Option<Command> {
     let place = write.object.namespace.as_str();
     let secrets = index.cluster.secrets.iter().map(|secret| &**secret);
@@ -98,27 +100,24 @@ fn helm_rollback<'a>(index: &Index<'a>, write: &Write, users: &[&Workload<'a>]) 
     let stored: Vec<_> = of_helm.filter_map(HelmRevision::parse).collect();
     let mut recent: Vec<_> = stored.iter().collect();
     recent.retain(|it| matches!(it.status, "deployed" | "failed") && it.can_have_written_at(write.time));
+    // A deleted object has no annotations. Then only one release may have been upgraded.
+    if let Some(metadata) = index.cluster.metadata_of(&write.object) {
+        let owner = helm::owner(metadata)?;
+        recent.retain(|it| (place, it.release) == owner && !helm::is_of_flux(metadata));
+    }
     let latest = recent.iter().max_by_key(|it| it.number)?;
-    if recent.iter().any(|it| it.release != latest.release) {
+    if latest.is_of_flux || recent.iter().any(|it| it.release != latest.release) {
         return None;
     }
     let history = || stored.iter().filter(|it| it.release == latest.release);
     // Without --wait, Helm also calls a revision deployed whose pods have never run.
     let mut first_broken = latest.number;
-    let labeled = helm::workloads(index, place, latest.release);
-    let is_only_author = |time: Timestamp| {
-        let mut authors = stored.iter().filter(|it| it.can_have_written_at(time));
-        latest.can_have_written_at(time) && authors.all(|it| it.release == latest.release)
-    };
+    let members = workloads(index, place, latest.release);
     for workload in index.workloads_in(place).filter(|it| !it.is_batch()) {
         let all = revisions::of(index, workload);
         let [current, before @ ..] = &all[..] else { continue };
         let is_user = users.iter().any(|it| it.resource == workload.resource);
-        // Not every chart names its release in a label.
-        let manager = workload.metadata.and_then(|it| label(it, MANAGER_LABEL));
-        let is_member = is_user
-            || labeled.contains(&workload.resource)
-            || (manager == Some("Helm") && current.rolled_out().is_some_and(is_only_author));
+        let is_member = is_user || members.contains(&workload.resource);
         if !is_member || before.is_empty() {
             continue;
         }

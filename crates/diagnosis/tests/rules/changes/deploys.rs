@@ -15,6 +15,7 @@ use super::{
 
 const IDLE: &str = "No migrations to apply.";
 const MIGRATION: &str = "Applying orders.0012_drop_total... OK";
+const RELEASE: &str = "meta.helm.sh/release-name";
 const ERROR: &str = "panic: index out of range";
 
 /// One Helm revision. Its hook runs before `web` is written.
@@ -82,6 +83,7 @@ fn cluster_after(deploys: &[Deploy], state: State, others: &[Value]) -> Cluster 
     objects.extend(workload.pod(last.minutes_ago, state).objects());
     for object in objects.iter_mut().filter(|it| it["kind"] == "Deployment") {
         object["metadata"]["labels"] = json!({"app.kubernetes.io/instance": "shop"});
+        object["metadata"]["annotations"][RELEASE] = "shop".into();
         object["metadata"]["creationTimestamp"] = ago(DAY).into();
     }
     if let Some((claim, _)) = &last.hook {
@@ -312,6 +314,7 @@ fn caller_of_the_same_deploy_is_named() {
         for object in objects.iter_mut().filter(|it| it["kind"] == "Deployment") {
             object["metadata"]["labels"] = json!({"app.kubernetes.io/instance": "shop"});
             object["metadata"]["annotations"] = annotations.clone();
+            object["metadata"]["annotations"][RELEASE] = "shop".into();
         }
         let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
         objects.push(json!({"kind": "Service", "metadata": {"namespace": "shop", "name": "web"}, "spec": spec}));
@@ -330,6 +333,63 @@ fn caller_of_the_same_deploy_is_named() {
         with(6, deploy(6), json!({"opsdeck.io/hold": "Pinned"})).unwrap().quote,
         ""
     );
+}
+
+/// Returns the command for the whole undo of an upgrade of `web` and its caller, which have this
+/// manager and metadata. The release `postgres` is upgraded at the same time.
+fn whole_undo(manager: &str, metadata: &Value) -> String {
+    let upgraded = |workload: Workload, state| workload.set(6, "image", "shop/web:2".into()).pod(6, state).objects();
+    let caller = deployment().set(DAY, "env", json!([{"name": "API_URL", "value": "http://API"}]));
+    let caller = json!(upgraded(caller, State::Ready)).to_string();
+    let caller = caller.replace("web", "front").replace("//API", "//web");
+    let mut objects: Vec<Value> = serde_json::from_str(&caller).unwrap();
+    objects.extend(upgraded(deployment(), State::Crashing));
+    for object in objects.iter_mut().filter(|it| it["kind"] == "Deployment") {
+        let fields = json!({"f:spec": {"f:template": {}}});
+        object["metadata"]["managedFields"] = json!([{"manager": manager, "time": ago(6), "fieldsV1": fields}]);
+        for (name, value) in metadata.as_object().unwrap() {
+            object["metadata"][name] = value.clone();
+        }
+    }
+    let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
+    objects.push(json!({"kind": "Service", "metadata": {"namespace": "shop", "name": "web"}, "spec": spec}));
+    objects.extend([helm_revision(7, DAY), helm_revision(8, 7)]);
+    for (number, minutes_ago) in [(3, DAY), (4, 6)] {
+        let mut revision = helm_revision(number, minutes_ago);
+        revision["metadata"]["name"] = format!("sh.helm.release.v1.postgres.v{number}").into();
+        objects.push(revision);
+    }
+    let remarks = remarks_on_rollback(&crate::trim::trimmed(&cluster(&objects)), 1);
+    let remark = remarks.into_iter().find(|it| it.kind == RemarkKind::Deploy);
+    remark.expect("a remark on the deploy").quote
+}
+
+#[test]
+fn annotation_selects_release_of_whole_undo() {
+    for manager in ["helm", "terraform-provider-helm_v3.0.2_x5"] {
+        let command = whole_undo(manager, &json!({"annotations": {RELEASE: "shop"}}));
+        assert_eq!(command, "helm -n shop rollback shop 7", "{manager}");
+    }
+}
+
+#[test]
+fn guessed_release_gets_no_command() {
+    for metadata in [
+        json!({}),
+        json!({"labels": {"app.kubernetes.io/instance": "postgres"}}),
+        json!({"annotations": {RELEASE: "shop", "meta.helm.sh/release-namespace": "other"}}),
+        json!({"annotations": {RELEASE: "unseen"}}),
+    ] {
+        assert_eq!(whole_undo("helm", &metadata), "", "{metadata}");
+    }
+}
+
+#[test]
+fn upgrade_by_flux_gets_no_command() {
+    let mut metadata = json!({"annotations": {RELEASE: "shop"}});
+    assert_eq!(whole_undo("helm-controller", &metadata), "");
+    metadata["labels"] = json!({"helm.toolkit.fluxcd.io/name": "shop"});
+    assert_eq!(whole_undo("helm", &metadata), "");
 }
 
 #[test]

@@ -1,5 +1,5 @@
 use super::{
-    World, assert_contains,
+    World, action, assert_contains,
     objects::{deployment, object, with},
     titles,
 };
@@ -124,5 +124,36 @@ fn rollback_warns_of_pruned_config_map() {
             warns,
             "{warnings}"
         );
+    }
+}
+
+#[test]
+fn helm_command_needs_annotation_without_flux() {
+    let release = json!({"meta.helm.sh/release-name": "store"});
+    for (metadata, has_command) in [
+        (json!({"annotations": release}), true),
+        (
+            json!({"annotations": release, "labels": {"helm.toolkit.fluxcd.io/name": "store"}}),
+            false,
+        ),
+        (
+            json!({"annotations": release, "managedFields": [{"manager": "helm-controller"}]}),
+            false,
+        ),
+        (
+            json!({"labels": {"app.kubernetes.io/instance": "db"}, "managedFields": [{"manager": "helm"}]}),
+            false,
+        ),
+    ] {
+        let world = marked(metadata.clone());
+        let mut fix = world.prepare("RollbackDeployment", &[]);
+        fix.advise_on_release(None);
+        assert_eq!(
+            fix.warnings.concat().contains("helm rollback"),
+            has_command,
+            "{metadata}"
+        );
+        let refusal = world.prepare_all(&[action("HelmRollback", &[])]).unwrap_err();
+        assert_eq!(refusal.command.is_some(), has_command, "{metadata}");
     }
 }
