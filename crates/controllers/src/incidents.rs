@@ -152,6 +152,7 @@ impl Detector {
         if let Some(tracker) = tracker {
             tracker.adopts = self.adopts && !context.is_operator_active();
             tracker.is_outdated = is_outdated;
+            tracker.refused = slow.take_refused();
             if let (None, Some(directory)) = (&tracker.old_problems, &self.directory) {
                 let (installed_at, snapshot) = (directory.installed_at().await, context.catalog.snapshot());
                 let old = installed_at.map(|at| OldProblems::new(at, observation, snapshot.believed_issues()));

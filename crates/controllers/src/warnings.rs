@@ -12,7 +12,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     access::tenancy,
     drills, fixes,
-    incidents::{log_rules, status::is_open},
+    incidents::{log_rules, origin, status::is_open},
     maintenance::{records, retention::usage::is_high},
     monitoring::slo,
     notifications::silences,
@@ -20,7 +20,12 @@ use opsdeck_domain::{
 };
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{ApprovalPolicy, ChaosExperiment, Issue, ServiceLevelObjective, Typed as _};
-use opsdeck_store::{catalog::Snapshot, log_rules::RuleStore, silences::SilenceStore, source::Source};
+use opsdeck_store::{
+    catalog::Snapshot,
+    log_rules::RuleStore,
+    silences::SilenceStore,
+    source::{Source, memory},
+};
 
 const SET_RETENTION: &str = "Old objects will soon be a burden for etcd. Set `--keep-incidents` and \
                              `--keep-audit-events`, or `retention.incidents` and `retention.auditEvents` in the chart.";
@@ -69,6 +74,7 @@ pub fn of(replica: &Replica<'_>) -> Vec<Warning> {
     warnings.extend(rule_warning(replica));
     warnings.extend(damage_warnings(replica));
     warnings.extend(namespace_warning(replica));
+    warnings.extend(refusal_warnings(replica.snapshot));
     warnings.extend(objective_warning(replica));
     warnings.extend(query_warning(replica));
     warnings.extend(drill_warning(replica));
@@ -152,6 +158,31 @@ fn namespace_warning(replica: &Replica<'_>) -> Option<Warning> {
         return None;
     };
     Some(warning(WarningKind::Namespace, message))
+}
+
+/// Names the open incidents that the cluster has refused to store beside their object.
+pub(crate) fn refusal_warnings(snapshot: &Snapshot) -> impl Iterator<Item = Warning> + use<> {
+    let open = snapshot.believed_issues().filter(|issue| is_open(issue));
+    let mut displaced = open.filter_map(origin::displaced_from);
+    let displaced = displaced.next().map(|namespace| {
+        format!(
+            "Namespace {namespace} is missing or refuses new Issues, so Opsdeck stores its incidents in {}. They \
+             page, but get no fix. Check its quotas and admission policies. Open incidents stored this way: {}.",
+            snapshot.own_namespace(),
+            displaced.count() + 1
+        )
+    });
+    let mut kept = memory::incidents(snapshot).filter(|issue| is_open(issue));
+    let kept = kept.next().map(|newest| {
+        format!(
+            "The cluster has refused to store open incidents: {} in all, such as {}. They page from memory, and a \
+             restart loses them. The log of the server has the reason.",
+            kept.count() + 1,
+            newest.address()
+        )
+    });
+    let messages = displaced.into_iter().chain(kept);
+    messages.map(|message| warning(WarningKind::Namespace, message))
 }
 
 fn objective_warning(replica: &Replica<'_>) -> Option<Warning> {

@@ -31,7 +31,7 @@ pub use sort::{MAX_SORT_FIELDS, Sort, SortError, SortField};
 pub use table::Table;
 pub use tables::{Indexed, Project, Tables};
 
-use crate::lock;
+use crate::{lock, source::memory::is_in_memory};
 use arc_swap::ArcSwap;
 use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
@@ -160,6 +160,7 @@ impl Catalog {
             let deleted = (tables.any(kind).ids().into_iter())
                 .filter(|(namespace, _)| scope.is_none_or(|scope| **namespace == *scope))
                 .filter(|id| !kept.contains(&address(kind, id)) && !is_share(&id.1))
+                .filter(|(namespace, name)| !tables.any(kind).metadata(namespace, name).is_some_and(is_in_memory))
                 .collect::<Vec<_>>();
             for id in &deleted {
                 tables.any_mut(kind).remove(id);

@@ -5,6 +5,7 @@ pub mod embedded;
 pub mod export;
 pub mod import;
 pub mod kubernetes;
+pub mod memory;
 pub mod sample;
 mod sync_state;
 
@@ -137,6 +138,11 @@ pub trait Source: Send + Sync {
 
     /// Returns None if only Opsdeck can write to the source, so that records need no signature.
     fn signing(&self) -> Option<&kubernetes::Signing> {
+        None
+    }
+
+    /// Returns the place for the incidents that this source refuses to store.
+    fn memory(&self) -> Option<&memory::Memory> {
         None
     }
 

@@ -114,6 +114,30 @@ impl Writer {
         }
     }
 
+    /// Keeps a new Issue in memory after the source has refused it, so that it still pages.
+    pub fn keep_in_memory(&self, creation: Change, refusal: WriteError) -> Result<Value, WriteError> {
+        match self.source.memory() {
+            Some(memory) => memory.keep(creation, refusal),
+            None => Err(refusal),
+        }
+    }
+
+    /// Creates an Issue beside its object, or else in Opsdeck's namespace, or else in memory.
+    /// Returns its address.
+    pub async fn open_incident(&self, creation: Change, own_namespace: &str) -> Result<Address, WriteError> {
+        let mut moved = creation.clone();
+        own_namespace.clone_into(&mut moved.address.namespace);
+        let (home, elsewhere) = (creation.address.clone(), moved.address.clone());
+        let mut result = self.write(creation.clone()).await.map(|_| home.clone());
+        if home != elsewhere && result.as_ref().is_err_and(WriteError::is_refusal) {
+            result = self.write(moved).await.map(|_| elsewhere);
+        }
+        match result {
+            Err(error) if error.is_refusal() => self.keep_in_memory(creation, error).map(|_| home),
+            result => result,
+        }
+    }
+
     /// Resolves when no write is in progress. For the shutdown.
     pub async fn finish(&self) {
         self.in_progress.close();

@@ -16,7 +16,7 @@ use opsdeck_domain::{
     },
     masking::Credentials,
 };
-use opsdeck_resources::{Address, Change, Issue, ResourceRef, Typed as _, Verb};
+use opsdeck_resources::{Address, Issue, ResourceRef, Typed as _, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Selection, Snapshot},
     lock,
@@ -266,28 +266,32 @@ impl Intake {
         .await
     }
 
-    /// Returns the step with the address at which its incident is stored. A sender that is limited
-    /// to namespaces cannot move it to Opsdeck's namespace, so its alerts are then ignored.
+    /// Returns the step with the address at which its incident is stored.
     async fn write(&self, mut step: Step, scope: &Scope) -> Result<Step, WriteError> {
         let Some(change) = step.change.take() else {
             return Ok(step);
         };
-        let may_move = matches!(change.verb, Verb::Create(_)) && change.address.namespace != self.own_namespace;
-        let verb = may_move.then(|| change.verb.clone());
-        match (self.writer.write(change).await, verb) {
-            (Err(error @ WriteError::Rejected(_)), _) if *scope != Scope::Cluster => return Err(error),
-            (Err(error), Some(verb)) if error.is_refusal() => {
-                if *scope != Scope::Cluster {
-                    tracing::warn!(%error, namespace = step.incident.namespace, "alerts of a limited key not stored");
-                    (step.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Ignored);
-                    return Ok(step);
-                }
-                step.incident.namespace.clone_from(&self.own_namespace);
-                let change = Change::unconditional(step.incident.clone(), verb);
-                self.writer.write(change).await?
+        if !matches!(change.verb, Verb::Create(_)) {
+            self.writer.write(change).await?;
+            return Ok(step);
+        }
+        if *scope == Scope::Cluster {
+            step.incident = self.writer.open_incident(change, &self.own_namespace).await?;
+            return Ok(step);
+        }
+        // A sender that is limited to namespaces must neither fill Opsdeck's namespace, nor get room
+        // in memory by inventing namespaces.
+        match self.writer.write(change.clone()).await {
+            Ok(_) => {}
+            Err(error @ (WriteError::ForbiddenByCluster(_) | WriteError::Rejected(_))) => {
+                self.writer.keep_in_memory(change, error)?;
             }
-            (result, _) => result?,
-        };
+            Err(error) if error.is_refusal() => {
+                tracing::warn!(%error, namespace = step.incident.namespace, "alerts of a limited key not stored");
+                (step.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Ignored);
+            }
+            Err(error) => return Err(error),
+        }
         Ok(step)
     }
 }

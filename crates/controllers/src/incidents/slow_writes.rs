@@ -6,7 +6,12 @@ use opsdeck_domain::incidents::lifecycle::IncidentWrite;
 use opsdeck_resources::{Address, Change, Kind, Verb};
 use opsdeck_store::source::WriteError;
 use serde_json::Value;
-use std::{collections::BTreeMap, future::pending, panic::resume_unwind, time::Duration};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    future::pending,
+    panic::resume_unwind,
+    time::Duration,
+};
 use tokio::{
     task::{JoinError, JoinSet},
     time::Instant,
@@ -21,7 +26,7 @@ const MAX_WRITES_PER_NAMESPACE: usize = 8;
 /// For this long after a failure, nobody waits for the next write of the object.
 const FAILURE_LIFETIME: Duration = Duration::from_secs(60);
 
-type Outcome = (Address, Result<Value, WriteError>);
+type Outcome = (Address, Result<(), WriteError>);
 pub(super) type RunningWrite = BoxFuture<'static, Outcome>;
 
 /// The default has no room, so its owner waits for every write.
@@ -32,6 +37,7 @@ pub(super) struct SlowWrites {
     /// The objects being written. A new Issue has the resource that it is about.
     running: BTreeMap<Address, Option<Value>>,
     failures: BTreeMap<Address, (Instant, String)>,
+    refused: BTreeSet<Address>,
     has_new_success: bool,
 }
 
@@ -82,6 +88,17 @@ impl SlowWrites {
         self.failures.get(at).map(|(_, error)| error.as_str())
     }
 
+    pub(super) fn note_error(&mut self, at: &Address, error: &WriteError) {
+        if error.is_refusal() {
+            self.refused.insert(at.clone());
+        }
+    }
+
+    /// Returns the objects of which a write was refused since the last call.
+    pub(super) fn take_refused(&mut self) -> BTreeSet<Address> {
+        std::mem::take(&mut self.refused)
+    }
+
     /// Takes the results of the writes that have ended.
     pub(super) fn update(&mut self) {
         while let Some(ended) = self.tasks.try_join_next() {
@@ -109,6 +126,7 @@ impl SlowWrites {
         };
         self.running.remove(&address);
         if let Some(error) = result.err().filter(|error| !is_outdated(error)) {
+            self.note_error(&address, &error);
             self.failures.insert(address, (Instant::now(), error.to_string()));
         } else {
             self.failures.remove(&address);

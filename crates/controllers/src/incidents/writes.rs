@@ -50,8 +50,11 @@ pub async fn write_incidents(
     catalog: &Catalog,
     writer: &Writer,
 ) -> Result<(), WriteError> {
+    let mut slow = SlowWrites::default();
     let next = |snapshot: &Snapshot| next_writes(tracker, observation, snapshot, snapshot.objects::<Issue>().collect());
-    write_until_done(next, observation.time, catalog, writer, &mut SlowWrites::default()).await
+    let result = write_until_done(next, observation.time, catalog, writer, &mut slow).await;
+    tracker.refused = slow.take_refused();
+    result
 }
 
 /// Writes the critical incidents to memory, while the cluster takes no writes.
@@ -152,7 +155,7 @@ async fn write_rounds(
             addresses.remove(&address);
             match result {
                 // Somebody else has changed the object. The next step starts from its new state.
-                Ok(_) | Err(WriteError::Conflict(..) | WriteError::Exists(_) | WriteError::NotFound(_)) => {}
+                Ok(()) | Err(WriteError::Conflict(..) | WriteError::Exists(_) | WriteError::NotFound(_)) => {}
                 Err(error) if error.is_outage() => {
                     stalled.insert(address.namespace);
                     if stalled.len() == MAX_STALLED_NAMESPACES {
@@ -161,6 +164,7 @@ async fn write_rounds(
                     first_error = Some(error);
                 }
                 Err(error) => {
+                    slow.note_error(&address, &error);
                     attempts.insert(address, MAX_WRITE_ROUNDS);
                     first_error.get_or_insert(error);
                 }
@@ -200,13 +204,22 @@ fn next_writes<'a>(
     tracker: &mut IncidentTracker,
     observation: Observation<'_>,
     snapshot: &'a Snapshot,
-    issues: Vec<&'a Issue>,
+    mut issues: Vec<&'a Issue>,
 ) -> Vec<IncidentWrite> {
+    // An Issue that can be neither reopened nor raised must not stop the page, so a new one opens.
+    if !tracker.refused.is_empty() {
+        issues.retain(|it| {
+            !tracker.refused.contains(&it.address()) || !write_outage::hides_page(it, observation.diagnosis)
+        });
+    }
+    let is_taken = |at: &Address| {
+        snapshot.metadata(at).is_some() || snapshot.get::<Issue>(snapshot.own_namespace(), &at.name).is_some()
+    };
     let stored = StoredIncidents {
         issues,
         own_namespace: snapshot.own_namespace(),
         insight_at: &|at: &Address| snapshot.get::<AIInsight>(&at.namespace, &at.name),
-        is_name_used: &|at: &Address| snapshot.metadata(at).is_some() || is_name_used(snapshot, at, observation.time),
+        is_name_used: &|at: &Address| is_taken(at) || is_name_used(snapshot, at, observation.time),
     };
     let mut writes = tracker.next_writes(observation, &stored);
     // The proof of a fix decides whether its incident is resolved.
@@ -223,26 +236,25 @@ fn next_writes<'a>(
 }
 
 fn write(catalog: &Catalog, writer: Writer, mut write: IncidentWrite, now: Timestamp) -> RunningWrite {
-    let (address, by, mut fallback) = (write.address(), Author::Controller(Name::Incidents.as_str()), None);
+    let (address, by) = (write.address(), Author::Controller(Name::Incidents.as_str()));
+    let (own_namespace, mut is_new) = (catalog.snapshot().own_namespace().to_owned(), false);
     if let IncidentWrite::Update(change) = &mut write
         && let (Kind::Issue, Verb::Create(manifest)) = (address.kind, &mut change.verb)
     {
         manifest["metadata"]["labels"][NUMBER_LABEL] = catalog.next_incident_number(now).into();
-        let mut moved = change.clone();
-        (catalog.snapshot().own_namespace()).clone_into(&mut moved.address.namespace);
-        fallback = (moved.address != address).then_some(moved);
+        is_new = true;
     }
     Box::pin(async move {
         let result = match write {
-            IncidentWrite::Update(change) => match (writer.write(change).await, fallback) {
-                // A full quota of the namespace must not stop the page.
-                (Err(error), Some(moved)) if error.is_refusal() => writer.write(moved).await,
-                (result, _) => result,
-            },
-            IncidentWrite::Resolution(issue, _, plan) => {
-                writer.apply(issue, by, AuditAction::IssueResolved, plan, now).await
+            IncidentWrite::Update(change) if is_new => writer.open_incident(change, &own_namespace).await.map(drop),
+            IncidentWrite::Update(change) => writer.write(change).await.map(drop),
+            IncidentWrite::Resolution(issue, _, plan) => writer
+                .apply(issue, by, AuditAction::IssueResolved, plan, now)
+                .await
+                .map(drop),
+            IncidentWrite::Transition(issue, action, plan) => {
+                writer.apply(issue, by, action, plan, now).await.map(drop)
             }
-            IncidentWrite::Transition(issue, action, plan) => writer.apply(issue, by, action, plan, now).await,
         };
         (address, result)
     })

@@ -1,4 +1,5 @@
 mod paging;
+mod refusals;
 
 use super::{Activity, Directory, Notifications};
 use crate::{

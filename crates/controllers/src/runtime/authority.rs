@@ -1,7 +1,7 @@
 //! Decides whether a controller may write at this moment.
 
 use opsdeck_resources::{Kind, Verb};
-use opsdeck_store::source::{Batch, CommitFuture, Source, WriteError, kubernetes::Journal};
+use opsdeck_store::source::{Batch, CommitFuture, Source, WriteError, kubernetes::Journal, memory::Memory};
 use std::{
     future::{pending, ready},
     sync::Arc,
@@ -113,5 +113,9 @@ impl Source for Guarded {
 
     fn journal(&self) -> Option<&Journal> {
         self.source.journal()
+    }
+
+    fn memory(&self) -> Option<&Memory> {
+        self.source.memory()
     }
 }

@@ -182,7 +182,10 @@ impl Context {
             if let (Kind::Issue, Verb::Create(manifest)) = (change.address.kind, &mut change.verb) {
                 manifest["metadata"]["labels"][NUMBER_LABEL] = self.catalog.next_incident_number(self.now()).into();
             }
-            self.writer.write_idempotent(change).await?;
+            match self.writer.write_idempotent(change.clone()).await {
+                Err(error) if error.is_refusal() => drop(self.writer.keep_in_memory(change, error)?),
+                result => result?,
+            }
         }
         Ok(())
     }

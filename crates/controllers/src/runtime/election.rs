@@ -33,12 +33,21 @@ pub(super) async fn run(
     authority: watch::Sender<Authority>,
     end: CancellationToken,
 ) {
+    let set_following = |is_following| {
+        if let Some(memory) = source.memory() {
+            memory.set_following(is_following);
+        }
+    };
+    set_following(true);
     let rounds = async {
         let mut last_success = None;
         loop {
             let result = timeout(ROUND_TIMEOUT, round(&mut candidate, &statuses)).await;
             let result = result.unwrap_or_else(|_| Err("the API server does not respond".into()));
             last_success = result.is_ok().then(Instant::now).or(last_success);
+            if let Ok(authority) = &result {
+                set_following(matches!(authority.role, Role::Follower { .. }));
+            }
             let refusal = source.issue_refusal();
             (statuses.fallback).note(result.as_ref().err().and_then(outage).or(refusal));
             update(&authority, result, last_success.map(|time| time.elapsed()));

@@ -8,7 +8,7 @@ use opsdeck_resources::{Address, Change, Kind, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Indexed},
     lock,
-    source::{Batch, CommitFuture, Source, SyncState, WriteError, embedded::Embedded},
+    source::{Batch, CommitFuture, Source, SyncState, WriteError, embedded::Embedded, memory::Memory},
 };
 use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::{Value, json};
@@ -37,6 +37,7 @@ pub(crate) struct FaultySource {
     store: Arc<Embedded>,
     faults: Mutex<Faults>,
     writes: AtomicUsize,
+    memory: Memory,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -47,13 +48,21 @@ pub(crate) struct Faults {
     pub is_flaky: bool,
     /// The source reports that it takes no new Issues.
     pub is_refusing: bool,
+    /// Selects the writes that get a 403.
+    pub forbids: Option<fn(&Change) -> bool>,
     /// The watches have not listed their objects.
     pub is_loading: bool,
 }
 
 impl Source for FaultySource {
     fn commit(&self, batch: Batch) -> CommitFuture<'_> {
+        if self.memory.takes(&batch.first) {
+            return Box::pin(std::future::ready(self.memory.commit(batch)));
+        }
         let faults = *lock(&self.faults);
+        if faults.forbids.is_some_and(|forbids| forbids(&batch.first)) {
+            return Box::pin(async { Err(WriteError::ForbiddenByCluster("denied".into())) });
+        }
         let turn = faults.is_flaky.then(|| self.writes.fetch_add(1, Ordering::Relaxed) % 3);
         if faults.is_down || turn == Some(0) {
             return Box::pin(async { Err(WriteError::Unavailable("outage".into())) });
@@ -67,6 +76,10 @@ impl Source for FaultySource {
 
     fn issue_refusal(&self) -> Option<WriteOutage> {
         lock(&self.faults).is_refusing.then_some(WriteOutage::Refused)
+    }
+
+    fn memory(&self) -> Option<&Memory> {
+        Some(&self.memory)
     }
 
     fn sync_state(&self, _: Kind) -> SyncState {
@@ -92,6 +105,7 @@ impl Harness {
         let offset = jumps.clone();
         let clock = Clock::new(move || start + started.elapsed() + *lock(&offset));
         store.set_clock(clock.clone());
+        let memory = Memory::new(catalog.clone(), clock.clone());
         Self {
             catalog,
             clock,
@@ -99,6 +113,7 @@ impl Harness {
                 store: store.clone(),
                 faults: Mutex::default(),
                 writes: AtomicUsize::default(),
+                memory,
             }),
             store,
             jumps,

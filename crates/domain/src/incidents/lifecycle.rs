@@ -115,6 +115,8 @@ pub struct IncidentTracker {
     pub is_outdated: bool,
     /// None until the time of the installation is known.
     pub old_problems: Option<OldProblems>,
+    /// The objects of which the store has refused a change after the last diagnosis.
+    pub refused: BTreeSet<Address>,
     watched: BTreeMap<Address, Watch>,
     skipped: Vec<SkippedFinding>,
 }

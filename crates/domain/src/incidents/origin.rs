@@ -1,6 +1,9 @@
 //! Tells from the labels of an incident which controller is responsible for its end.
 
-use crate::storage::{object::is_managed, stored::keys};
+use crate::{
+    access::tenancy,
+    storage::{object::is_managed, stored::keys},
+};
 use opsdeck_diagnosis::{Cause, ResourceRef};
 use opsdeck_resources::{
     Issue, Typed,
@@ -78,6 +81,15 @@ pub(crate) fn is_reported(issue: &Issue) -> bool {
 /// Returns the former namespace of a moved incident.
 pub fn moved_from<'a>(issue: &'a impl Typed, own_namespace: &str) -> Option<&'a str> {
     (issue.annotation(MOVED_FROM)).filter(|_| issue.namespace() == own_namespace)
+}
+
+/// Returns the namespace of the workload, if Opsdeck has had to store its incident in another one.
+/// The Issue must be [believed](crate::access::tenancy::is_believed), because a tenant can write the
+/// same labels.
+pub fn displaced_from(issue: &Issue) -> Option<&str> {
+    let resource = &issue.spec.resource;
+    let is_elsewhere = resource.namespace != issue.namespace() && tenancy::is_in(&resource.namespace, resource);
+    (is_elsewhere && (is_diagnosed(issue) || is_from_alert(issue))).then_some(&resource.namespace)
 }
 
 /// Returns the object of an incident as the diagnosis names it. An Issue has no API group.

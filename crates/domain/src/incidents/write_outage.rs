@@ -2,6 +2,7 @@
 //! works meanwhile.
 
 use super::{
+    correction,
     ending::Ending,
     lifecycle::{IncidentWrite, problem_of_finding},
     manifest::issue_name,
@@ -20,8 +21,8 @@ use opsdeck_resources::{Address, Change, Issue, IssueSpec, Kind, Typed as _, Ver
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
-const FORBIDDEN: &str = "Opsdeck may not create Issues in its own namespace, so problems can go unreported. Check its \
-                         permissions and the quotas of that namespace.";
+const FORBIDDEN: &str = "Opsdeck may not create Issues in its own namespace, so it keeps some incidents only in \
+                         memory. Check its permissions and the quotas of that namespace.";
 const DISK_FULL: &str = "The disk of Opsdeck's database is full. It runs no fix, and stores incidents later. Make room \
                          in `--data-dir` without restarting the server, and set `--keep-incidents`.";
 const DATABASE_FAILS: &str = "Opsdeck's database refuses writes. It runs no fix, and stores incidents later. Check the \
@@ -39,7 +40,7 @@ pub enum WriteOutage {
     Status(u16),
     #[error("new Issues are refused")]
     Refused,
-    /// Pages nobody: an admin can mean this limit, and other namespaces may work.
+    /// Opens no incident: an admin can mean this limit, and other namespaces may work.
     #[error("a permission or quota for Issues is missing")]
     Forbidden,
     #[error("the disk of its database is full")]
@@ -130,6 +131,13 @@ pub fn is_urgent(write: &IncidentWrite, stored: Option<&Issue>, diagnosis: &Diag
             _ => true,
         },
     }
+}
+
+/// Returns whether a problem would page nobody if its Issue stayed as it is.
+pub fn hides_page(issue: &Issue, diagnosis: &Diagnosis) -> bool {
+    let relevant = diagnosis.findings.iter().filter(|it| it.is_relevant());
+    let mut own = relevant.filter(|it| problem_of_finding(it).0 == issue.spec.resource);
+    own.any(|finding| !is_open(issue) || correction::is_worse(&finding.severity.name().into(), issue))
 }
 
 /// Returns the patches that turn the stored Issue into its changed copy. They can be repeated.

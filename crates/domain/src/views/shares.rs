@@ -1,9 +1,11 @@
 //! The share of one namespace in an incident that its people cannot see.
 //!
 //! A share is an Issue with its AIInsight, which are derived and never stored. They are built from
-//! the members of that namespace alone, so nothing has to be removed from them.
+//! the members of that namespace alone, so nothing has to be removed from them. Only the share of
+//! a displaced incident is a copy, which is redacted like an incident of that namespace.
 
 use crate::{
+    access::tenancy,
     incidents::{
         changes,
         ending::{self, Ending},
@@ -76,6 +78,38 @@ pub fn of(root: &Issue, insight: &AIInsight, own_namespace: &str) -> Vec<(Issue,
     };
     let by_namespace = all.chunk_by(|a, b| a.resource.namespace == b.resource.namespace);
     by_namespace.filter_map(share).collect()
+}
+
+/// Returns the copy that a team sees of its own incident, if that is stored in Opsdeck's namespace.
+pub fn of_displaced(
+    root: &Issue,
+    insight: Option<&AIInsight>,
+    own_namespace: &str,
+) -> Option<(Issue, Option<AIInsight>)> {
+    if !tenancy::is_believed(root, own_namespace) {
+        return None;
+    }
+    let namespace = origin::displaced_from(root)?;
+    // The catalog ignores a changed share that has the version of the former one.
+    let place = |name: String, metadata: &ObjectMeta| ObjectMeta {
+        name: Some(name),
+        namespace: Some(namespace.to_owned()),
+        resource_version: None,
+        owner_references: None,
+        ..metadata.clone()
+    };
+    let mut share = root.clone();
+    share.metadata = place(name(root), &root.metadata);
+    let annotations = share.metadata.annotations.get_or_insert_default();
+    annotations.remove(keys::DELIVERIES);
+    annotations.extend(pages(root, namespace, own_namespace).map(|text| (keys::DELIVERIES.to_owned(), text)));
+    let insight = insight.map(|original| {
+        let mut copy = original.clone();
+        copy.metadata = place(report::insight_name(&share), &original.metadata);
+        copy.spec.issue_ref.name = share.name().into();
+        copy
+    });
+    Some((share, insight))
 }
 
 /// Tells whether the people of a share were paged. The reasons can name other namespaces.

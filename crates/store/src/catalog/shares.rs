@@ -49,12 +49,18 @@ fn root_of(kind: Kind, (namespace, name): &ObjectId) -> Option<ObjectId> {
 fn derive(tables: &Tables, root: &Issue) -> Vec<Object> {
     let own_namespace = tables.own_namespace();
     let insight = AIInsight::table(tables).get(root.namespace(), &report::insight_name(root));
+    let copy = shares::of_displaced(root, insight.map(|row| &*row.object), own_namespace);
+    let copies = copy.into_iter().flat_map(|(issue, insight)| {
+        let insight = insight.map(|it| Arc::new(it).into_object());
+        [Arc::new(issue).into_object()].into_iter().chain(insight)
+    });
     let insight =
         insight.filter(|row| report::may_have_members(&row.object) && tenancy::is_believed(root, own_namespace));
     let all = insight.map(|row| shares::of(root, &row.object, own_namespace));
     let pairs = all.into_iter().flatten();
     pairs
         .flat_map(|(issue, insight)| [Arc::new(issue).into_object(), Arc::new(insight).into_object()])
+        .chain(copies)
         .collect()
 }
 

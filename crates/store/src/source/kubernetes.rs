@@ -16,6 +16,7 @@ pub use journal::{Intent, Journal};
 pub use signing::{Signing, SigningSecrets};
 pub use write::WRITE_TIMEOUT;
 
+use super::memory::Memory;
 use crate::{
     catalog::Catalog,
     source::{remove_annotation, strip_bookkeeping},
@@ -47,6 +48,7 @@ pub struct Kubernetes {
     journal: Option<Arc<Journal>>,
     signing: Option<Arc<Signing>>,
     refusals: Arc<refusals::Refusals>,
+    memory: Memory,
     /// Background tasks. They are aborted on drop.
     tasks: JoinSet<()>,
 }
@@ -104,6 +106,7 @@ impl Kubernetes {
             client,
             context: config.context,
             namespaces,
+            memory: Memory::new(catalog.clone(), opsdeck_cluster::Clock::system()),
             catalog,
             status,
             journal: None,

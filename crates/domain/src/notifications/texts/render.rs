@@ -19,7 +19,7 @@ use crate::{
         alerts, correction,
         ending::{self, Ending},
         impact::Impact,
-        owners, redaction,
+        origin, owners, redaction,
         report::{self, Additions, deciding_line},
         triage,
     },
@@ -32,6 +32,7 @@ use crate::{
         routing::route::Route,
     },
     storage::stored::keys,
+    views::shares,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -174,7 +175,11 @@ impl Sender<'_> {
             EventKind::ApprovalWaiting | EventKind::ApprovalExpiring => {
                 self.link(&["approvals", issue.namespace(), &entry.subject])
             }
-            _ => self.link(&["incidents", issue.namespace(), issue.name()]),
+            // The team cannot read the Issue in Opsdeck's namespace.
+            _ => match route.namespace.as_deref().and(origin::displaced_from(issue)) {
+                Some(namespace) => self.link(&["incidents", namespace, &shares::name(issue)]),
+                None => self.link(&["incidents", issue.namespace(), issue.name()]),
+            },
         };
         Message {
             id: entry.id.clone(),

@@ -3,7 +3,7 @@
 use super::{Journal, Kubernetes, Signing, api, journal, manifest};
 use crate::{
     audit_log, lock,
-    source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError},
+    source::{Batch, CommitFuture, Committed, Source, SyncState, WriteError, memory::Memory},
 };
 use hyper_util::client::legacy;
 use kube::{
@@ -117,6 +117,9 @@ impl Kubernetes {
 impl Source for Kubernetes {
     fn commit(&self, Batch { first, then }: Batch) -> CommitFuture<'_> {
         Box::pin(async move {
+            if self.memory.takes(&first) {
+                return self.memory.commit(Batch { first, then });
+            }
             let stored = match (first.address.kind, &first.verb) {
                 (Kind::Issue, Verb::Create(_)) => {
                     (self.refusals).note(first.address.namespace.clone(), self.write_one(first).await)?
@@ -134,6 +137,10 @@ impl Source for Kubernetes {
 
     fn journal(&self) -> Option<&Journal> {
         self.journal.as_deref()
+    }
+
+    fn memory(&self) -> Option<&Memory> {
+        Some(&self.memory)
     }
 
     fn signing(&self) -> Option<&Signing> {
