@@ -137,7 +137,7 @@ fn resolve_operation(incident: &IncidentItem) -> Option<Operation> {
     let consequence = match incident.cause.as_str() {
         "" => tr_format!("Closes the incident on {}. Automatic fixes stop.", what),
         _ => tr_format!(
-            "Closes the incident on {}. It stays closed while the problem persists.",
+            "Closes the incident on {}. It stays closed while the problem persists, unless it gets worse.",
             what
         ),
     };

@@ -151,7 +151,7 @@ impl Detector {
         };
         if let Some(tracker) = tracker {
             tracker.adopts = self.adopts && !context.is_operator_active();
-            tracker.is_outdated = is_outdated;
+            (tracker.is_live, tracker.is_outdated) = (true, is_outdated);
             tracker.refused = slow.take_refused();
             if let (None, Some(directory)) = (&tracker.old_problems, &self.directory) {
                 let (installed_at, snapshot) = (directory.installed_at().await, context.catalog.snapshot());

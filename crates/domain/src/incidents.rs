@@ -18,6 +18,7 @@ pub mod graph;
 pub mod history;
 pub mod ignored;
 pub mod impact;
+pub mod imported;
 pub mod imports;
 mod insight;
 pub mod judgement;

@@ -340,6 +340,8 @@ replays! {
     replaced_server_key_is_not_restored,
     requests_without_completion_open_incident,
     restart_keeps_fifty_workloads_with_zone,
+    resolved_outage_rings_when_it_is_critical,
+    resolved_outage_rings_when_it_spreads,
     restart_withdraws_nothing,
     returned_zone_without_room_pages,
     returning_database_pages_nobody,

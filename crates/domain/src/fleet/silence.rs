@@ -4,6 +4,7 @@ use super::{Member, registration::disconnected_at};
 use crate::{
     incidents::{
         ending::Ending,
+        imported,
         lifecycle::{create_insight, insight_address},
         manifest::issue_name,
         status::{detected, is_open, resolved},
@@ -46,7 +47,7 @@ pub fn open(registration: &ClusterRegistration, member: &Member, issues: &[&Issu
     match issues.iter().find(|issue| is_open(issue) || issue.name() == name) {
         None => vec![create(registration, name)],
         Some(issue) if issue.status.is_none() => describe(issue, &failure.message, since, now),
-        _ => Vec::new(),
+        Some(issue) => Vec::from_iter(imported::confirm(issue)),
     }
 }
 

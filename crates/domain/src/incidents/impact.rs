@@ -21,8 +21,8 @@ use std::{
 };
 
 /// Has no fixed share of its Issue, because it is written before the other records can grow.
-pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 2_500);
-/// The rest of the record is for the responses of people.
+pub(crate) const RECORD: RecordKind<Impact> = RecordKind::new(keys::IMPACT, 1, MAX_SPREAD_BYTES + 3_000);
+/// The rest of the record is for the responses of people, and for their closing.
 pub(crate) const MAX_SPREAD_BYTES: usize = 6_000;
 
 /// The healthy time after which an alert ends. Each relapse adds the same time.
@@ -36,6 +36,7 @@ pub(crate) struct Impact {
     pub old: Option<OldFault>,
     pub spread: Option<Spread>,
     pub merge: Option<Merge>,
+    pub closing: Option<Closing>,
     /// A change or a deletion came before the latest recovery.
     pub is_repaired: bool,
     #[serde(skip_serializing_if = "Responses::is_empty")]
@@ -47,6 +48,14 @@ pub(crate) struct Impact {
 pub(crate) struct OldFault {
     pub severity: Severity,
     pub affected: usize,
+}
+
+/// The extent of a problem at the time at which a person has closed its incident.
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+pub(crate) struct Closing {
+    pub at: Timestamp,
+    /// Hashes of the other namespaces that were failing.
+    pub namespaces: BTreeSet<String>,
 }
 
 /// The effect of a root cause on other objects.

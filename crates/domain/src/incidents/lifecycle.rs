@@ -4,6 +4,7 @@
 //! stopped. [`IncidentTracker::next_writes`] returns the next writes, and none if all incidents
 //! are up to date.
 
+mod closing;
 mod faults;
 mod impacts;
 mod insights;
@@ -25,7 +26,7 @@ use super::{
     changes,
     containment::is_contained,
     ending::{self, Ending},
-    graph, impact, manifest,
+    graph, impact, imported, manifest,
     measure::{self, Measure},
     members,
     recovery::{self, State, recovered_at},
@@ -111,6 +112,8 @@ pub enum IncidentWrite {
 pub struct IncidentTracker {
     /// Also continue the Issues of the ChatCLI operator and of people.
     pub adopts: bool,
+    /// True if the findings are those of the running cluster, and not of a recording.
+    pub is_live: bool,
     /// True while a watch is interrupted. Outdated objects can show a problem, but not its end.
     pub is_outdated: bool,
     /// None until the time of the installation is known.
@@ -189,30 +192,18 @@ impl IncidentTracker {
                     continue;
                 }
                 self.watched.entry(issue.address()).or_default().serving_since = finding.serving_since;
-                writes.extend(update(issue, finding, stored, observation).map(IncidentWrite::Update));
+                let write = update(issue, finding, stored, observation);
+                writes.extend(self.confirm_import(issue, finding, write).map(IncidentWrite::Update));
                 writes.extend(foreign.merge_into(issue, finding, now));
                 continue;
             }
-            let ended_at = previous.map(problem_ended_at);
-            // A tenant cannot end the outage of others by closing its incident, and nobody can end
-            // a worse one that has not begun yet.
-            let is_shared = previous
-                .is_some_and(|issue| issue.namespace() != stored.own_namespace || is_more_severe(finding, issue))
-                && finding.serving_since.is_none()
-                && finding.foreign_objects().next().is_some();
-            let ended_at = ended_at.map(|at| {
-                if is_shared {
-                    Some(at.unwrap_or(now).min(now))
-                } else {
-                    at
-                }
-            });
-            if ended_at == Some(None) {
+            let ended_at = previous.and_then(|it| closing::outage_ended_at(it, finding, stored.own_namespace, now));
+            if previous.is_some() && ended_at.is_none() {
                 self.skip(finding, NoIncident::StaysClosed);
                 continue;
             }
             // An imported recording can be older than the resolution.
-            if ended_at.flatten().is_some_and(|ended_at| now < ended_at) {
+            if ended_at.is_some_and(|ended_at| now < ended_at) {
                 self.skip(finding, NoIncident::Outdated);
                 continue;
             }
@@ -226,9 +217,10 @@ impl IncidentTracker {
                 continue;
             }
             let fault = previous.map(|issue| faults::compare(issue, finding, stored));
-            writes.push(match previous.zip(ended_at.flatten()) {
+            writes.push(match previous.zip(ended_at) {
                 Some((issue, ended_at)) if is_relapse(issue, ended_at, now) && fault != Some(Fault::Other) => {
-                    reopen(issue, finding, now)
+                    let mark = closing::mark_outgrown(finding, issue, stored.own_namespace);
+                    mark.map_or_else(|| reopen(issue, finding, now), IncidentWrite::Update)
                 }
                 _ => IncidentWrite::Update(with_cause(
                     manifest::create(finding, previous, stored, observation.cluster),
@@ -273,6 +265,16 @@ impl IncidentTracker {
 
     fn skip(&mut self, finding: &Finding, reason: NoIncident) {
         self.skipped.push(SkippedFinding::new(finding, reason));
+    }
+
+    /// Puts the confirmation of an imported incident after the writes of its status and severity,
+    /// and before those of its report, which can change with every diagnosis.
+    fn confirm_import(&self, issue: &Issue, finding: &Finding, write: Option<Change>) -> Option<Change> {
+        let writes_issue = write.as_ref().is_some_and(|it| it.address == issue.address());
+        if writes_issue || !self.is_live || finding.serving_since.is_some() {
+            return write;
+        }
+        imported::confirm(issue).or(write)
     }
 
     /// Returns the next write for an incident whose problem is not found.
@@ -462,8 +464,7 @@ fn update(
     }
     // Before the annotations, which a full Issue refuses.
     if is_more_severe(finding, issue) {
-        let severity = Severity::from(finding.severity.name());
-        let spec = json!({"severity": severity, "riskScore": risk_score(&severity)});
+        let spec = severity_fields(finding);
         return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
     }
     if let Some(title) = new_title(issue, finding, stored) {
@@ -510,6 +511,11 @@ fn is_more_severe(finding: &Finding, issue: &Issue) -> bool {
     correction::is_worse(&finding.severity.name().into(), issue)
 }
 
+fn severity_fields(finding: &Finding) -> Value {
+    let severity = Severity::from(finding.severity.name());
+    json!({"severity": severity, "riskScore": risk_score(&severity)})
+}
+
 fn cause_changed_at(issue: &Issue) -> Option<Timestamp> {
     issue.annotation(CAUSE_CHANGED_AT).and_then(moment::parse)
 }
@@ -538,15 +544,22 @@ fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) 
 }
 
 fn reopen(issue: &Issue, finding: &Finding, now: Timestamp) -> IncidentWrite {
-    let plan = status::reopened(issue, &IssueState::Detected, "the problem has returned", now);
-    let plan = plan.with_annotations(recovery::relapse(issue, finding.since, now));
+    let mut annotations = recovery::relapse(issue, finding.since, now);
+    let reason = if closing::is_outgrown(issue) {
+        annotations[keys::OUTGROWN_CLOSING] = Value::Null;
+        "the problem has become worse"
+    } else {
+        "the problem has returned"
+    };
+    let plan = status::reopened(issue, &IssueState::Detected, reason, now);
+    let plan = plan.with_annotations(annotations);
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueReopened, plan)
 }
 
 /// Returns when the problem of a closed incident ended, or None if it may remain.
 ///
 /// Other people and controllers can close an incident although its problem remains. The incident
-/// stays closed until the problem has ended and returns.
+/// stays closed until the problem becomes worse, or has ended and returns.
 pub(crate) fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
     let status = issue.status.as_ref()?;
     if ending::of(issue).is_some_and(Ending::is_verified) {

@@ -249,6 +249,7 @@ pub fn reopen(issue: &Issue, reason: &str, by: &str, now: Timestamp) -> Result<P
     annotations[annotation::REOPENED_AT] = moment::format(now).into();
     annotations[annotation::REOPENED_BY] = by.into();
     annotations[annotation::REOPEN_REASON] = reason.into();
+    super::imported::add_confirmation(&mut annotations, issue);
     Ok(status::reopened(issue, &state, reason, now)
         .with_annotations(annotations)
         .with_audit_detail("state", state.as_str())

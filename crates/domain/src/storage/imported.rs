@@ -36,7 +36,13 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
             && (differs("spec") || differs("status"))
     };
     if let Some(stored) = stored.filter(|stored| !is_newer_copy(stored)) {
-        for key in [keys::IMPORTED_AT, keys::DELIVERIES, keys::IMPACT, keys::REMINDERS] {
+        for key in [
+            keys::IMPORTED_AT,
+            keys::IMPORT_CONFIRMED,
+            keys::DELIVERIES,
+            keys::IMPACT,
+            keys::REMINDERS,
+        ] {
             if let Some(value) = stored["metadata"]["annotations"].get(key) {
                 manifest["metadata"]["annotations"][key] = value.clone();
             }

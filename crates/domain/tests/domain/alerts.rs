@@ -23,6 +23,7 @@ use opsdeck_domain::{
             intake::{Incidents, batches, plan},
             lifecycle::{Next, next},
         },
+        imported::awaits_confirmation,
         numbers::IncidentNumbers,
         origin, triage,
     },
@@ -514,6 +515,27 @@ fn imported_alert_does_not_expire() {
     store.write(&store.issues[0].address(), Verb::Patch(mark));
     store.wait(100 * 60);
     assert_eq!(store.states(), ["Detected"]);
+}
+
+#[test]
+fn only_firing_alert_confirms_import() {
+    let mut minor = firing("C", 0);
+    minor["labels"]["severity"] = "info".into();
+    for (news, is_confirmed) in [
+        (firing("A", 0), true),
+        (firing("New", 1), true),
+        (resolved("B", 0), false),
+        (minor, false),
+    ] {
+        let mut store = Store::new();
+        store.send(&[firing("A", 0), firing("B", 0)]);
+        let mark = json!({"metadata": {"annotations": {keys::IMPORTED_AT: noon()}}});
+        store.write(&store.issues[0].address(), Verb::Patch(mark));
+        store.wait(5);
+        assert!(awaits_confirmation(&store.issues[0]));
+        store.send(std::slice::from_ref(&news));
+        assert_eq!(awaits_confirmation(&store.issues[0]), !is_confirmed, "{news}");
+    }
 }
 
 #[test]

@@ -13,7 +13,7 @@ use crate::{
             stored::{AlertRecord, has_room, is_as_severe, may_have},
             subject::NO_OBJECT,
         },
-        correction,
+        correction, imported,
         lifecycle::REOPEN_TIME,
         manifest::issue_name,
         origin::{self, ALERT_CAUSE},
@@ -77,6 +77,8 @@ struct Draft<'a> {
     issue: Option<&'a Issue>,
     record: AlertRecord,
     is_changed: bool,
+    /// An alert shows that the problem of an imported incident still exists.
+    confirms_import: bool,
     /// The most severe one of the added alerts.
     worst: Option<&'a Alert>,
     outcomes: Vec<(usize, Outcome)>,
@@ -173,6 +175,7 @@ impl<'a, I: Incidents> Planner<'a, I> {
             if draft.has(alert) {
                 draft.is_changed |=
                     (draft.issue).is_some_and(|issue| is_open(issue) && draft.record.refresh(alert, issue, now));
+                draft.confirm_import(alert);
                 draft.outcomes.push((position, Outcome::Repeated));
                 return true;
             }
@@ -201,6 +204,7 @@ impl<'a, I: Incidents> Planner<'a, I> {
             if let Some(issue) = issue {
                 draft.record.confirm(alert.id, issue, self.now);
             }
+            draft.confirm_import(alert);
             draft.worst = draft
                 .worst
                 .filter(|worst| worst.severity <= alert.severity)
@@ -325,6 +329,7 @@ impl<'a> Draft<'a> {
             issue,
             record: issue.and_then(AlertRecord::of).unwrap_or_default(),
             is_changed: false,
+            confirms_import: false,
             worst: None,
             outcomes: Vec::new(),
         }
@@ -347,6 +352,14 @@ impl<'a> Draft<'a> {
         }
     }
 
+    /// Skips less severe alerts, so that a chronic warning pages for no critical outage of the past.
+    fn confirm_import(&mut self, alert: &Alert) {
+        let confirms = |issue| imported::is_unconfirmed(issue) && is_as_severe(alert.id, issue);
+        if self.issue.is_some_and(confirms) {
+            (self.confirms_import, self.is_changed) = (true, true);
+        }
+    }
+
     fn into_step(mut self, incident: Address, now: Timestamp) -> Step {
         self.record.received_at = now;
         let annotations = self.is_changed.then(|| self.record.into_annotations(self.issue));
@@ -356,7 +369,12 @@ impl<'a> Draft<'a> {
                 (self.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Untracked);
                 None
             }
-            (Some(Some(annotations)), Some(issue)) => Some(Verb::Patch(patch(issue, annotations, self.worst))),
+            (Some(Some(mut annotations)), Some(issue)) => {
+                if self.confirms_import {
+                    imported::add_confirmation(&mut annotations, issue);
+                }
+                Some(Verb::Patch(patch(issue, annotations, self.worst)))
+            }
             (Some(Some(annotations)), None) => (self.worst).map(|worst| Verb::Create(manifest(&annotations, worst))),
         };
         Step {

@@ -1,7 +1,7 @@
 //! Keeps the [`Impact`] of each incident up to date.
 
 use super::{
-    IncidentWrite, Incidents, Observation, OldProblems, RECOVERY_TIME, StoredIncidents, is_unverifiable,
+    IncidentWrite, Incidents, Observation, OldProblems, RECOVERY_TIME, StoredIncidents, closing, is_unverifiable,
     problem_of_finding,
 };
 use crate::{
@@ -148,6 +148,10 @@ impl<'a> Roots<'a> {
             if !(is_watched || has_record || finding.is_some() || (is_own && is_open(issue))) {
                 continue;
             }
+            // The stored extent is the evidence that the problem has spread since the closing.
+            if finding.is_some_and(|finding| closing::outgrows(finding, issue, self.own_namespace)) {
+                continue;
+            }
             let former = Impact::of(issue);
             let (mut impact, mut annotations) = (former.clone(), json!({}));
             // An upgrade must not write to all incidents of the past.
@@ -157,6 +161,9 @@ impl<'a> Roots<'a> {
             if let Some(finding) = finding {
                 (impact.old, impact.merge) = (old.extent(issue, finding, self.now()), None);
                 impact.spread = self.spread(issue, impact.spread, Some(finding));
+                if issue.namespace() == self.own_namespace {
+                    impact.closing = closing::new_record(finding, issue, self.now()).or(impact.closing);
+                }
             } else if (is_watched || has_record) && !is_unverifiable(issue, self.observation) {
                 impact.merge = self.merge(issue, impact.merge, is_watched);
                 impact.spread = self.spread(issue, impact.spread, None);
@@ -302,6 +309,11 @@ impl<'a> Roots<'a> {
     fn now(&self) -> Timestamp {
         whole_second(self.observation.time)
     }
+}
+
+/// Returns whether a spread has no room for another namespace.
+pub(super) fn is_full(spread: &Spread) -> bool {
+    json!([spread.namespaces, spread.owners]).to_string().len() >= MAX_SPREAD_BYTES - RESERVED_BYTES
 }
 
 /// Returns None without a change, and for a full Issue, whose other writes must go on.

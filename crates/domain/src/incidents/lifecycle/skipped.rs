@@ -19,7 +19,7 @@ pub enum NoIncident {
     PartOfChange,
     #[error("Another finding has the same kind, name and cause.")]
     Duplicate,
-    #[error("The incident was closed, and stays closed until the problem ends and returns.")]
+    #[error("The incident was closed, and stays closed until the problem gets worse, or ends and returns.")]
     StaysClosed,
     #[error("The diagnosis is older than the end of the last incident.")]
     Outdated,

@@ -14,6 +14,7 @@ use crate::{
     incidents::{
         alerts::stored::is_firing,
         ending::Ending,
+        imported,
         lifecycle::{create_insight, insight_address},
         manifest::issue_name,
         origin::SLO_CAUSE,
@@ -124,7 +125,7 @@ pub fn open(
                 Verb::Patch(json!({"spec": {"severity": alert.severity}})),
             )]
         }
-        Some(_) => Vec::new(),
+        Some(issue) => Vec::from_iter(imported::confirm(issue)),
     }
 }
 

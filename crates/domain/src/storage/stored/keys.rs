@@ -44,6 +44,10 @@ pub const FIX: &str = "opsdeck.io/fix";
 pub const RUN: &str = "opsdeck.io/run";
 /// Annotation with the time of the import. Exports and responses leave it out.
 pub const IMPORTED_AT: &str = "opsdeck.io/imported-at";
+/// Annotation of an imported Issue whose problem was found again, with the time of the import.
+pub const IMPORT_CONFIRMED: &str = "opsdeck.io/import-confirmed";
+/// Annotation of an Issue whose problem has become worse after a closing, with that closing's time.
+pub const OUTGROWN_CLOSING: &str = "opsdeck.io/outgrown-closing";
 /// Annotation with the serial, the signature and the keys of the records, separated by spaces.
 pub const SIGNATURE: &str = "opsdeck.io/records-signature";
 pub const APPROVED_DIFF: &str = "opsdeck.io/approved-diff";
@@ -79,6 +83,14 @@ pub(crate) fn is_internal(key: &str) -> bool {
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
         || [RUN, CORRECTION, DRILLED, CRASH_EXPLAINED, FIRST_CAUSE, IMPACT, MEASURE].contains(&key)
-        || [FOLLOW_UPS, TRACKER_ISSUE, PICTURE, OWN_CAUSE].contains(&key)
+        || [
+            FOLLOW_UPS,
+            TRACKER_ISSUE,
+            PICTURE,
+            OWN_CAUSE,
+            IMPORT_CONFIRMED,
+            OUTGROWN_CLOSING,
+        ]
+        .contains(&key)
         || key.starts_with(FIX)
 }
