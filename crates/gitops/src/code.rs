@@ -12,7 +12,7 @@ pub use commits::UnmaskedCommits;
 
 use crate::{Error, commits::History as _, edit::MAX_FILE_BYTES, forge::Repository, refuse};
 use opsdeck_api::workload::source::SourceFile;
-use opsdeck_masking::{Credentials, Unmasked};
+use opsdeck_masking::{Credentials, SerializeGuard, Unmasked};
 use std::{fmt, ops::RangeInclusive, sync::Arc};
 
 /// Names the commit of the code, on a pod template.
@@ -147,6 +147,8 @@ impl UnmaskedFile {
         }
     }
 }
+
+impl SerializeGuard for UnmaskedFile {}
 
 impl fmt::Debug for UnmaskedFile {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {

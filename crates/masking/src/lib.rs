@@ -31,7 +31,7 @@ pub use objects::{ObjectClass, UnmaskedObject};
 pub use personal::{Scrubber, for_model};
 pub use policy::{mask_urls, policy};
 pub use tokens::text;
-pub use unmasked::{Unmasked, UnmaskedText, original_positions, without_first_word, without_last_word};
+pub use unmasked::{SerializeGuard, Unmasked, UnmaskedText, original_positions, without_first_word, without_last_word};
 pub use variables::is_sensitive_variable;
 
 use opsdeck_resources::audit_event::Actor;

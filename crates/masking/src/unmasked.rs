@@ -1,6 +1,6 @@
 //! Texts that can have credentials.
 
-use crate::{Credentials, MASK, has_secret_manifest, is_sensitive_variable, variables::random_words};
+use crate::{Credentials, MASK, UnmaskedObject, has_secret_manifest, is_sensitive_variable, variables::random_words};
 use regex::Regex;
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -17,6 +17,15 @@ static REFERENCE: LazyLock<Regex> = LazyLock::new(|| {
     ];
     Regex::new(&format!(r"^[(\[`]?(?:{})[)\]`]?$", patterns.join("|"))).expect("the pattern is valid")
 });
+
+/// Keeps a type with credentials from being serialized: if a type has its own implementation of
+/// this trait, adding `Serialize` to it conflicts with the blanket one, and does not compile.
+pub trait SerializeGuard {}
+
+impl<T: Serialize> SerializeGuard for T {}
+impl SerializeGuard for Unmasked {}
+impl SerializeGuard for UnmaskedObject {}
+impl SerializeGuard for UnmaskedText {}
 
 /// The lines that a program has written. Only masking gives access to them, because a credential
 /// is not recognized after it has been cut, wrapped or grouped.
@@ -76,8 +85,8 @@ impl fmt::Debug for Unmasked {
     }
 }
 
-/// A text that a person has written under a name, such as an annotation. It is serialized in clear.
-#[derive(Clone, Deserialize, PartialEq, Serialize)]
+/// A text that a person has written under a name, such as an annotation.
+#[derive(Clone, Deserialize, PartialEq)]
 #[serde(transparent)]
 pub struct UnmaskedText(String);
 
@@ -107,7 +116,8 @@ impl UnmaskedText {
         Credentials::of([&json!({"text": self.0, "password": random})]).mask(&text)
     }
 
-    /// Returns the text with its credentials, for a decision. Nothing of it may be shown.
+    /// Returns the text with its credentials, for a decision or the journal. Nothing of it may be
+    /// shown.
     pub fn real_value(&self) -> &str {
         &self.0
     }

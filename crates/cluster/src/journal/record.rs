@@ -11,7 +11,7 @@ use opsdeck_diagnosis::{
     Change, DeployHistory, Drift, FIELD_MANAGER, GoodState, Note, ObjectVersion, ResourceRef, Standing, Standings,
     Write, manifest_changes, overlaps,
 };
-use serde::{Deserialize, Serialize};
+use serde::{Deserialize, Serialize, Serializer};
 use serde_json::{Value, json};
 use std::sync::{
     Arc,
@@ -67,7 +67,7 @@ pub(super) struct Record {
     /// Oldest first.
     pub(super) entries: Vec<Arc<Entry>>,
     /// The new annotations with a text, and the texts of a new ConfigMap. Oldest first.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[serde(default, skip_serializing_if = "Vec::is_empty", serialize_with = "notes_in_clear")]
     pub(super) notes: Vec<Note>,
     /// The last healthy manifest, with the start of its health.
     pub(super) good: Option<(Arc<str>, Timestamp)>,
@@ -104,6 +104,19 @@ fn next_id() -> u64 {
 
 pub(super) fn note_bytes(note: &Note) -> usize {
     OVERHEAD_BYTES + note.text.len()
+}
+
+/// The rules need the real texts after a restart, and only the server can read the stored journal.
+fn notes_in_clear<S: Serializer>(notes: &[Note], serializer: S) -> Result<S::Ok, S::Error> {
+    serializer.collect_seq(notes.iter().map(|note| {
+        let Note {
+            object,
+            place,
+            text,
+            time,
+        } = note;
+        json!({"object": object, "place": place, "text": text.real_value(), "time": time})
+    }))
 }
 
 fn parse(json: &str) -> Value {

@@ -8,7 +8,7 @@ use super::resource::ResourceRef;
 
 const MAX_NOTE_BYTES: usize = 4000;
 
-#[derive(Clone, Debug, PartialEq, Deserialize, Serialize)]
+#[derive(Clone, Debug, PartialEq, Deserialize)]
 pub struct Note {
     pub object: ResourceRef,
     pub place: NotePlace,

@@ -11,7 +11,7 @@ use crate::{
 };
 use futures_util::future::{try_join, try_join_all};
 use opsdeck_api::workload::source::{SourceCommit, SourceCommits};
-use opsdeck_masking::Credentials;
+use opsdeck_masking::{Credentials, SerializeGuard};
 use opsdeck_resources::moment;
 use std::{
     collections::BTreeSet,
@@ -163,6 +163,8 @@ impl UnmaskedCommits {
         }
     }
 }
+
+impl SerializeGuard for UnmaskedCommits {}
 
 impl fmt::Debug for UnmaskedCommits {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
