@@ -301,7 +301,7 @@ impl AccessControl {
     /// Returns whether an invalid list of API keys leaves no way to get access.
     pub fn is_locked_out(&self) -> bool {
         let keys = self.keys.load();
-        keys.is_empty() && keys.reload_error.is_some() && self.single_sign_on.is_none() && !self.is_open(&keys)
+        keys.has_only_errors() && self.single_sign_on.is_none() && !self.is_open(&keys)
     }
 
     pub fn is_same_origin(&self, uri: &Uri, headers: &HeaderMap) -> bool {

@@ -1,8 +1,8 @@
 //! Decides which API keys an admin may add and revoke, and edits the text of their list.
 
 use super::{
-    key_store::parse,
-    keys::{GeneratedKey, InvalidKeyList, Key, KeySet},
+    key_store::read,
+    keys::{GeneratedKey, InvalidKeyList, Key, KeySet, entries},
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -48,7 +48,7 @@ pub fn is_within(namespaces: Option<&[String]>, scope: &Scope) -> bool {
 /// Refuses the name of another key, under which the new one would vote and appear in audit events.
 pub fn add(stored: &mut StoredKeys, new: &GeneratedKey, access: &KeyAccess, scope: &Scope) -> Result<(), Refusal> {
     let seat = |name: &str| of_principal(&Principal::key(name));
-    let keys = parse(&stored.yaml, stored.admin_key.as_deref())?;
+    let keys = read(&stored.yaml, stored.admin_key.as_deref());
     if keys
         .iter()
         .any(|key| is_same_seat(&seat(&key.identity), &seat(&access.name)))
@@ -84,9 +84,9 @@ fn has_few_keys(keys: &KeySet, new: &KeyAccess) -> bool {
     own.map(|key| bytes(&key.describe())).sum::<usize>() + bytes(new) <= FEW_KEYS_BYTES
 }
 
-/// Removes the keys of this name in the scope, and returns them.
+/// Removes the keys of this name in the scope, and returns them. Other entries can be invalid.
 pub fn revoke(stored: &mut StoredKeys, name: &str, scope: &Scope, now: Timestamp) -> Result<Vec<Key>, Refusal> {
-    let keys = parse(&stored.yaml, stored.admin_key.as_deref())?;
+    let keys = read(&stored.yaml, stored.admin_key.as_deref());
     let is_named = |key: &&Key| key.identity == name && is_within(key.namespaces(), scope);
     let revoked: Vec<Key> = keys.iter().filter(is_named).cloned().collect();
     if revoked.is_empty() {
@@ -94,12 +94,13 @@ pub fn revoke(stored: &mut StoredKeys, name: &str, scope: &Scope, now: Timestamp
     }
     // An earlier entry of the same key would take the place of the removed one.
     let is_revoked = |key: &Key| revoked.iter().any(|other| other.id() == key.id());
-    let has_revoked = |yaml: &str, admin: Option<&str>| parse(yaml, admin).is_ok_and(|it| it.iter().any(is_revoked));
+    let has_revoked = |yaml: &str, admin: Option<&str>| read(yaml, admin).iter().any(is_revoked);
     let yaml = without_entries(&as_block(&stored.yaml), |entry| has_revoked(entry, None));
     let admin_key = stored.admin_key.clone().filter(|key| !has_revoked("", Some(key)));
-    let left = parse(&yaml, admin_key.as_deref()).map_err(|_| Refusal::Layout)?;
+    let left = read(&yaml, admin_key.as_deref());
     let kept = keys.iter().filter(|key| !is_revoked(key));
-    if !kept.map(Key::id).eq(left.iter().map(Key::id)) {
+    let is_newly_invalid = left.error().is_some() && keys.error().is_none();
+    if is_newly_invalid || !kept.map(Key::id).eq(left.iter().map(Key::id)) {
         return Err(Refusal::Layout);
     }
     let is_admin = |key: &Key| key.grants.cluster_role() == Some(Role::Admin);
@@ -125,10 +126,14 @@ fn as_block(yaml: &str) -> String {
 
 /// Keeps the comments between the entries.
 fn without_entries(yaml: &str, is_removed: impl Fn(&str) -> bool) -> String {
-    let (lines, mut rest) = (Vec::from_iter(yaml.split_inclusive('\n')), String::new());
-    for entry in lines.chunk_by(|_, next| !next.starts_with('-')) {
-        let is_kept = !is_removed(&entry.concat());
-        rest.extend(entry.iter().copied().filter(|line| is_kept || line.starts_with('#')));
+    let mut rest = String::new();
+    for entry in entries::split(yaml) {
+        let is_kept = !is_removed(&entry);
+        rest.extend(
+            entry
+                .split_inclusive('\n')
+                .filter(|line| is_kept || line.starts_with('#')),
+        );
     }
     // With a blank list, a server would use the keys of the operator's ConfigMap.
     if rest.trim().is_empty() { "[]\n".into() } else { rest }

@@ -1,6 +1,9 @@
 //! Replaces the API keys when their file or their Secret in the cluster changes.
 
-use super::keys::{InvalidKeyList, KeySet, random_key, random_secret};
+use super::{
+    key_store::read_file,
+    keys::{InvalidKeyList, KeySet, random_key, random_secret},
+};
 use crate::{file_watch::FileWatch, telemetry::metrics::KeyMetrics};
 use arc_swap::ArcSwap;
 use opsdeck_store::{
@@ -10,7 +13,7 @@ use opsdeck_store::{
 };
 use std::{
     collections::HashMap,
-    fmt, io,
+    io,
     path::PathBuf,
     sync::{Arc, Mutex},
     time::Duration,
@@ -93,11 +96,19 @@ impl KeyFile {
         }
     }
 
+    /// Reads the keys at the start. Fails for an invalid list only if it has no usable key, because
+    /// a server that does not start pages nobody.
     pub fn read(&self) -> Result<KeySet, KeyFileError> {
-        let yaml =
-            opsdeck_settings::read_text(&self.path).map_err(|error| KeyFileError::Read(self.path.clone(), error))?;
-        KeySet::parse(&yaml, self.session_secret.as_deref())
-            .map_err(|error| KeyFileError::Parse(self.path.clone(), error))
+        let keys = self.read_any()?;
+        match keys.error() {
+            Some(error) if keys.has_only_errors() => Err(KeyFileError::Parse(self.path.clone(), error.clone())),
+            _ => Ok(keys),
+        }
+    }
+
+    fn read_any(&self) -> Result<KeySet, KeyFileError> {
+        let yaml = read_file(&self.path).map_err(|error| KeyFileError::Read(self.path.clone(), error))?;
+        Ok(KeySet::read(&yaml, self.session_secret.as_deref()))
     }
 
     /// Reloads the keys whenever the file changes.
@@ -107,11 +118,12 @@ impl KeyFile {
                 () = self.watch.changed() => {}
                 () = self.written.notified() => self.watch = FileWatch::new(vec![self.path.clone()]),
             }
-            match self.read() {
+            match self.read_any() {
                 Ok(set) => replace_keys(&keys, set, &metrics),
                 Err(error) => {
-                    report_failure(&error, &metrics);
-                    keys.store(Arc::new(KeySet::clone(&keys.load()).with_reload_error(&error)));
+                    metrics.failures.inc();
+                    tracing::error!(%error, "cannot read the list of API keys, keeping the previous list");
+                    keys.store(Arc::new(KeySet::clone(&keys.load()).with_read_error(&error)));
                 }
             }
         }
@@ -129,36 +141,16 @@ pub fn first_keys() -> StoredKeys {
 
 /// Returns a callback that replaces the keys by those of the cluster. `None` revokes all keys.
 ///
-/// If the list is invalid, the last valid list applies. The admin key is updated even then, so that
-/// a typo cannot lock everybody out.
-///
 /// `session_secret` signs browser sessions if the cluster does not provide a secret for that.
 pub fn cluster_key_updater(
     keys: Arc<ArcSwap<KeySet>>,
     session_secret: Option<Arc<[u8]>>,
     metrics: KeyMetrics,
 ) -> impl FnMut(Option<StoredKeys>) {
-    let mut last_valid_yaml = String::new();
     move |stored| {
         let stored = stored.unwrap_or_default();
         let secret = stored.session_secret.as_deref().or(session_secret.as_deref());
-        let list = match KeySet::parse(&stored.yaml, secret) {
-            Ok(list) => {
-                last_valid_yaml = stored.yaml;
-                list
-            }
-            Err(error) => {
-                report_failure(&error, &metrics);
-                // In dev mode, a new empty set would make everybody an admin.
-                if stored.admin_key.is_none() && keys.load().is_empty() {
-                    let previous = KeySet::clone(&keys.load()).with_shared_secret(secret);
-                    keys.store(Arc::new(previous.with_reload_error(&error)));
-                    return;
-                }
-                let previous = KeySet::parse(&last_valid_yaml, secret).unwrap_or_default();
-                previous.with_reload_error(&error)
-            }
-        };
+        let list = KeySet::read(&stored.yaml, secret);
         let set = match &stored.admin_key {
             Some(admin_key) => list.with_admin_key(admin_key, secret),
             None => list,
@@ -169,18 +161,16 @@ pub fn cluster_key_updater(
 
 fn replace_keys(keys: &ArcSwap<KeySet>, new: KeySet, metrics: &KeyMetrics) {
     let set = new.replacing(&keys.load());
-    if set.is_empty() {
+    if let Some(error) = set.error() {
+        metrics.failures.inc();
+        tracing::error!(%error, keys = set.len(), "API keys reloaded: those of invalid entries are refused");
+    } else if set.is_empty() {
         tracing::warn!("API keys reloaded: there are none");
     } else {
         tracing::info!(keys = set.len(), "API keys reloaded");
     }
     metrics.set_loaded(set.len());
     keys.store(Arc::new(set));
-}
-
-fn report_failure(error: impl fmt::Display, metrics: &KeyMetrics) {
-    metrics.failures.inc();
-    tracing::error!(%error, "cannot load the list of API keys, keeping the previous list if there is one");
 }
 
 #[cfg(test)]
@@ -236,17 +226,19 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn invalid_key_file_keeps_previous_keys() {
+    async fn invalid_key_file_refuses_removed_key() {
         let directory = tempfile::tempdir().unwrap();
         let path = directory.path().join("api-keys");
         fs::write(&path, "- {key: a, role: viewer}").unwrap();
         let (keys, metrics) = follow(path.clone());
-        fs::write(&path, "- {key: [").unwrap();
+        fs::write(&path, b"# Configura\xe7\xe3o\n- {key: [\n- {key: c, role: viewer}").unwrap();
         wait_until(|| metrics.failures.get() == 1).await;
+        assert!(contains(&keys, "c") && !contains(&keys, "a"));
+        assert_eq!(keys.load().problems().count(), 1);
+        assert_eq!(KeyFile::new(path.clone(), None).read().unwrap().len(), 1);
         fs::remove_file(&path).unwrap();
         wait_until(|| metrics.failures.get() == 2).await;
-        assert!(contains(&keys, "a"));
-        assert_eq!(keys.load().problems().count(), 1);
+        assert!(contains(&keys, "c"));
         fs::write(&path, "- {key: b, role: viewer}").unwrap();
         wait_until(|| contains(&keys, "b")).await;
         assert_eq!(keys.load().problems().count(), 0);
@@ -281,7 +273,7 @@ mod tests {
     }
 
     const VALID_LIST: &str = "- {key: a, role: viewer}";
-    const INVALID_LIST: &str = "- {key: [";
+    const INVALID_LIST: &str = "- {key: [\n- {key: a, role: viewer}";
 
     fn stored(yaml: &str, admin_key: Option<&str>) -> StoredKeys {
         StoredKeys {
@@ -324,7 +316,7 @@ mod tests {
             let mut update = cluster_key_updater(keys.clone(), Some([7; 32].into()), KeyMetrics::default());
             update(Some(stored("- {key: planted, role: [", admin_key)));
             let problems: Vec<_> = keys.load().problems().collect();
-            assert!(problems[0].contains("invalid list of API keys: line "), "{problems:?}");
+            assert!(problems[0].contains("are refused: line "), "{problems:?}");
             assert!(!problems[0].contains("planted"));
             assert!(keys.load().shared_secret.is_some());
             update(Some(stored(VALID_LIST, admin_key)));
@@ -336,7 +328,7 @@ mod tests {
     fn invalid_list_keeps_dev_mode_closed() {
         let keys = Arc::new(ArcSwap::from_pointee(KeySet::unknown()));
         let mut update = cluster_key_updater(keys.clone(), None, KeyMetrics::default());
-        update(Some(stored(INVALID_LIST, None)));
+        update(Some(stored("- {key: [", None)));
         assert!(!keys.load().was_always_empty());
     }
 }

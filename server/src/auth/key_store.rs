@@ -1,9 +1,6 @@
 //! The place of the API keys, in which admins create and revoke them.
 
-use super::{
-    key_reload::KeyFile,
-    keys::{InvalidKeyList, KeySet},
-};
+use super::{key_reload::KeyFile, keys::KeySet};
 use arc_swap::ArcSwap;
 use axum::BoxError;
 use opsdeck_cluster::files::{self, Access};
@@ -90,7 +87,7 @@ pub fn change_file<T>(
     edit: impl FnOnce(&mut StoredKeys) -> Result<T, BoxError>,
 ) -> Result<T, BoxError> {
     let _locked = lock_file(path, create)?;
-    let mut stored = list(opsdeck_settings::read_text(path)?);
+    let mut stored = list(read_file(path)?);
     let result = edit(&mut stored)?;
     files::replace(path, stored.yaml.as_bytes(), Access::Unchanged)?;
     Ok(result)
@@ -108,9 +105,14 @@ fn lock_file(path: &Path, create: bool) -> io::Result<File> {
     }
 }
 
-/// Parses keys for a comparison. The secret only prevents a warning about browser sessions.
-pub(super) fn parse(yaml: &str, admin_key: Option<&str>) -> Result<KeySet, InvalidKeyList> {
-    Ok(KeySet::parse(yaml, Some(&[]))?.with_admin_key(admin_key.unwrap_or_default(), None))
+/// Reads keys for a comparison. The secret only prevents a warning about browser sessions.
+pub(super) fn read(yaml: &str, admin_key: Option<&str>) -> KeySet {
+    KeySet::read(yaml, Some(&[])).with_admin_key(admin_key.unwrap_or_default(), None)
+}
+
+/// Reads the file of a list. A comment in another encoding must not keep a removed key valid.
+pub(super) fn read_file(path: &Path) -> io::Result<String> {
+    Ok(String::from_utf8_lossy(&opsdeck_settings::read_bytes(path)?).into_owned())
 }
 
 fn list(yaml: String) -> StoredKeys {

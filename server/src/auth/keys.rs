@@ -1,5 +1,6 @@
 //! API keys: the YAML list of keys, and the set in memory, which holds digests only.
 
+pub(super) mod entries;
 mod restrictions;
 
 pub use self::restrictions::Restriction;
@@ -76,6 +77,9 @@ pub enum NoRole {
     /// With its role, the key would cover the whole cluster or never expire.
     #[error("has a field that resembles `{}`", .0.field())]
     Misspelled(Restriction),
+    /// The value of a restriction cannot be read.
+    #[error("has an invalid `{}`", .0.field())]
+    Invalid(Restriction),
 }
 
 #[derive(Clone, Debug, Default)]
@@ -88,8 +92,10 @@ pub struct KeySet {
     warning: Option<String>,
     /// The size of the list.
     bytes: usize,
-    /// The reason why a newer list was not loaded.
-    pub(super) reload_error: Option<String>,
+    /// The first error in the list.
+    error: Option<InvalidKeyList>,
+    /// The reason why the file of the list cannot be read any more.
+    read_error: Option<String>,
 }
 
 /// The earlier lists of this process.
@@ -102,7 +108,7 @@ enum History {
     Unknown,
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Clone, Debug, thiserror::Error)]
 #[error("invalid list of API keys: {0}")]
 pub struct InvalidKeyList(String);
 
@@ -121,7 +127,7 @@ struct KeyEntry {
     created_by: Value,
     creator_id: Value,
     #[serde(skip)]
-    misspelled: Option<Restriction>,
+    unknown_fields: Vec<String>,
 }
 
 #[derive(Debug)]
@@ -138,14 +144,16 @@ impl NoRole {
     pub fn name(&self) -> &str {
         match self {
             Self::Unknown(role) => role,
-            Self::Misspelled(_) => "none",
+            Self::Misspelled(_) | Self::Invalid(_) => "none",
         }
     }
 
     pub fn advice(&self) -> String {
         match self {
             Self::Unknown(_) => format!("Valid roles: {}", Role::names()),
-            Self::Misspelled(meant) => format!("Write it as `{}: {}`, or remove it", meant.field(), meant.example()),
+            Self::Misspelled(meant) | Self::Invalid(meant) => {
+                format!("Write it as `{}: {}`, or remove it", meant.field(), meant.example())
+            }
         }
     }
 }
@@ -286,23 +294,33 @@ impl fmt::Debug for Key {
 // === impl KeySet ===
 
 impl KeySet {
-    /// Parses the YAML list. Skips entries without key or role; the last entry of a key wins.
+    /// Like [`Self::read`], but fails if the list has any error.
+    pub fn parse(yaml: &str, shared_secret: Option<&[u8]>) -> Result<Self, InvalidKeyList> {
+        let mut set = Self::read(yaml, shared_secret);
+        match set.error.take() {
+            Some(error) => Err(error),
+            None => Ok(set),
+        }
+    }
+
+    /// Reads the YAML list. Skips entries without key or role; the last entry of a key wins.
+    ///
+    /// An invalid entry grants nothing, and the others still apply. No earlier list has an effect,
+    /// so a removed key is always refused, and all replicas accept the same keys.
     ///
     /// `shared_secret` signs the browser sessions, so that all replicas accept them. Without this
     /// secret, the text of the API key signs them. If only the hash of the key is known, a random
     /// secret signs them, and they end with this process.
-    pub fn parse(yaml: &str, shared_secret: Option<&[u8]>) -> Result<Self, InvalidKeyList> {
-        let entries: Option<Vec<Option<KeyEntry>>> =
-            serde_saphyr::from_str(yaml).map_err(|error| InvalidKeyList::at(&error))?;
-        let unknown = unknown_fields(yaml)?;
+    pub fn read(yaml: &str, shared_secret: Option<&[u8]>) -> Self {
+        let (entries, mut error) = match parse_entries(yaml) {
+            Ok(entries) => (entries, None),
+            Err(error) => (parse_separately(yaml), Some(error)),
+        };
+        let unknown: Vec<_> = entries.iter().map(|entry| entry.unknown_fields.clone()).collect();
         let mut keys: Vec<Key> = Vec::new();
-        for (index, entry) in entries.unwrap_or_default().into_iter().enumerate() {
-            let mut entry = entry.unwrap_or_default();
-            let mut fields = unknown.get(index).into_iter().flatten();
-            entry.misspelled = fields.find_map(|field| Restriction::resembling(field));
-            let key = entry
-                .into_key(shared_secret)
-                .map_err(|error| InvalidKeyList(format!("entry {}: {error}", index + 1)))?;
+        for (number, entry) in (1_usize..).zip(entries) {
+            let (key, problem) = entry.into_key(shared_secret);
+            error = error.or(problem.map(|problem| InvalidKeyList(format!("entry {number}: {problem}"))));
             if let Some(key) = key {
                 keys.retain(|earlier| earlier.digest != key.digest);
                 keys.push(key);
@@ -312,13 +330,14 @@ impl KeySet {
         if let Some(warning) = &warning {
             tracing::warn!("{warning}");
         }
-        let set = Self {
+        Self {
             keys,
             warning,
             bytes: yaml.len(),
+            error,
+            shared_secret: shared_secret.and_then(CookieSecret::new),
             ..Self::default()
-        };
-        Ok(set.with_shared_secret(shared_secret))
+        }
     }
 
     /// Returns the set that applies until the keys of the cluster are read.
@@ -329,25 +348,37 @@ impl KeySet {
         }
     }
 
+    /// Records why this set stays active although its file has changed.
     #[must_use]
-    pub(super) fn with_shared_secret(self, secret: Option<&[u8]>) -> Self {
-        let shared_secret = secret.and_then(CookieSecret::new);
-        Self { shared_secret, ..self }
+    pub(super) fn with_read_error(self, error: &impl fmt::Display) -> Self {
+        let read_error = Some(error.to_string());
+        Self { read_error, ..self }
     }
 
-    /// Records why this set stays active although the list has changed.
-    #[must_use]
-    pub(super) fn with_reload_error(self, error: &impl fmt::Display) -> Self {
-        let reload_error = Some(error.to_string());
-        Self { reload_error, ..self }
+    /// Returns the first error in the list.
+    pub fn error(&self) -> Option<&InvalidKeyList> {
+        self.error.as_ref()
+    }
+
+    /// Returns whether the list has an error, and no key with permissions.
+    pub(super) fn has_only_errors(&self) -> bool {
+        self.has_error() && self.keys.iter().all(|key| key.role.is_err())
+    }
+
+    /// Returns whether the list is invalid or cannot be read.
+    fn has_error(&self) -> bool {
+        self.error.is_some() || self.read_error.is_some()
     }
 
     /// Describes the errors of the list.
     pub(super) fn problems(&self) -> impl Iterator<Item = String> {
-        let describe = |error| format!("The list of API keys was not loaded, so changes have no effect: {error}.");
+        let unread = (self.read_error.as_ref())
+            .map(|error| format!("The list of API keys was not loaded, so changes have no effect: {error}."));
+        let invalid = (self.error.as_ref()).map(|InvalidKeyList(error)| {
+            format!("The list of API keys has invalid entries, whose keys are refused: {error}.")
+        });
         let crowded = (self.bytes > CROWDED_BYTES).then(|| CROWDED.to_owned());
-        let errors = self.reload_error.iter().map(describe);
-        errors.chain(self.warning.clone()).chain(crowded)
+        [unread, invalid, self.warning.clone(), crowded].into_iter().flatten()
     }
 
     /// Adds the admin key that the server or `opsdeck keys reset-admin` has generated.
@@ -359,7 +390,7 @@ impl KeySet {
             name: Some(ADMIN_KEY_NAME.to_owned()),
             ..KeyEntry::default()
         };
-        self.keys.extend(entry.into_key(shared_secret).ok().flatten());
+        self.keys.extend(entry.into_key(shared_secret).0);
         self
     }
 
@@ -373,12 +404,12 @@ impl KeySet {
 
     /// Returns false until the keys of the cluster are read, and while their list is invalid.
     pub(super) fn is_known(&self) -> bool {
-        self.history != History::Unknown && self.reload_error.is_none()
+        self.history != History::Unknown && !self.has_error()
     }
 
-    /// Returns whether there are no keys and never were any.
+    /// Returns whether there are no keys and never were any. An invalid list can have some.
     pub fn was_always_empty(&self) -> bool {
-        self.is_empty() && self.history == History::NoKeys
+        self.is_empty() && self.history == History::NoKeys && self.error.is_none()
     }
 
     pub fn is_empty(&self) -> bool {
@@ -414,26 +445,36 @@ impl KeySet {
 // === impl KeyEntry ===
 
 impl KeyEntry {
-    fn into_key(self, shared_secret: Option<&[u8]>) -> Result<Option<Key>, String> {
+    /// Returns the key, and the error of the entry. A key with an invalid restriction stays in the
+    /// set without permissions, so that an admin can revoke it.
+    fn into_key(self, shared_secret: Option<&[u8]>) -> (Option<Key>, Option<String>) {
         let non_empty = |field: Option<String>| field.filter(|text| !text.is_empty());
         let (key, hash) = (non_empty(self.key), non_empty(self.key_hash));
         let Some(role) = non_empty(self.role) else {
-            return Ok(None);
+            return (None, None);
         };
-        let digest = match (&key, hash) {
+        let digest = match (&key, hash.as_deref().map(KeyDigest::parse)) {
             (Some(key), _) => KeyDigest::of(key),
-            (None, Some(hash)) => {
-                KeyDigest::parse(&hash).ok_or("keyHash must be `sha256:` followed by 64 hex digits")?
-            }
-            (None, None) => return Ok(None),
+            (None, Some(Some(digest))) => digest,
+            (None, Some(None)) => return (None, Some("keyHash must be `sha256:` followed by 64 hex digits".into())),
+            (None, None) => return (None, None),
         };
         let key_id = digest.id();
-        let expires_at = non_empty(self.expires_at)
-            .map(|text| moment::parse(&text).ok_or("expiresAt must be an RFC 3339 time"))
-            .transpose()?;
-        let role = match self.misspelled {
-            Some(restriction) => Err(NoRole::Misspelled(restriction)),
-            None => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
+        let expiry = non_empty(self.expires_at).map(|text| moment::parse(&text));
+        let namespaces = self.namespaces.into_patterns();
+        let invalid = match (&expiry, &namespaces) {
+            (Some(None), _) => Some((Restriction::Expiry, "expiresAt must be an RFC 3339 time".to_owned())),
+            (_, Err(error)) => Some((Restriction::Namespaces, error.to_string())),
+            _ => None,
+        };
+        let misspelled = self
+            .unknown_fields
+            .iter()
+            .find_map(|field| Restriction::resembling(field));
+        let role = match (&invalid, misspelled) {
+            (Some((restriction, _)), _) => Err(NoRole::Invalid(*restriction)),
+            (None, Some(restriction)) => Err(NoRole::Misspelled(restriction)),
+            (None, None) => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
         };
         if let Err(reason) = &role {
             tracing::warn!(
@@ -462,29 +503,57 @@ impl KeyEntry {
             }
         };
         let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
-        let namespaces = self.namespaces.into_patterns().map_err(|error| error.to_string())?;
-        let grant = role.as_ref().ok().map(|&role| Grant { role, namespaces });
-        Ok(Some(Key {
+        let grant = (role.as_ref().ok().zip(namespaces.ok())).map(|(&role, namespaces)| Grant { role, namespaces });
+        let key = Key {
             grants: Grants(grant.into_iter().collect()),
             signer: signing_key.and_then(|key| Hmac::new_from_slice(key.as_bytes()).ok()),
             digest,
             role,
             identity,
-            expires_at,
+            expires_at: expiry.flatten(),
             created_by: serde_json::from_value(self.created_by).unwrap_or_default(),
             creator_id: self.creator_id.as_str().map(str::to_owned),
             session_secret: derive_session_secret(secret, &digest),
-        }))
+        };
+        (Some(key), invalid.map(|(_, error)| error))
     }
 }
 
-/// Returns the unknown fields of each entry.
-fn unknown_fields(yaml: &str) -> Result<Vec<Vec<String>>, InvalidKeyList> {
-    let entries: Option<Vec<Option<BTreeMap<String, IgnoredAny>>>> =
-        serde_saphyr::from_str(yaml).map_err(|error| InvalidKeyList::at(&error))?;
-    let names = (entries.into_iter().flatten()).map(|entry| entry.unwrap_or_default().into_keys());
-    let is_unknown = |field: &String| !FIELDS.contains(&field.as_str());
-    Ok(names.map(|names| names.filter(is_unknown).collect()).collect())
+fn parse_entries(yaml: &str) -> Result<Vec<KeyEntry>, InvalidKeyList> {
+    let invalid = |error: serde_saphyr::Error| InvalidKeyList::at(&error);
+    let entries: Option<Vec<Option<KeyEntry>>> = serde_saphyr::from_str(yaml).map_err(invalid)?;
+    let fields: Option<Vec<Option<BTreeMap<String, IgnoredAny>>>> = serde_saphyr::from_str(yaml).map_err(invalid)?;
+    let both = entries.into_iter().flatten().zip(fields.into_iter().flatten());
+    let entries = both.map(|(entry, fields)| {
+        let names = fields.unwrap_or_default().into_keys();
+        KeyEntry {
+            unknown_fields: names.filter(|name| !FIELDS.contains(&name.as_str())).collect(),
+            ..entry.unwrap_or_default()
+        }
+    });
+    Ok(entries.collect())
+}
+
+/// Parses each entry of an invalid list by itself. An invalid entry becomes a blank one.
+fn parse_separately(yaml: &str) -> Vec<KeyEntry> {
+    // An entry can have an alias of a value in an earlier one.
+    let (mut with_anchors, mut entries) = (String::new(), Vec::new());
+    for text in entries::split(yaml) {
+        let parsed = match parse_entries(&text) {
+            Err(_) if text.contains('*') => parse_entries(&format!("{with_anchors}{text}")),
+            parsed => parsed,
+        };
+        match parsed {
+            Ok(mut parsed) => {
+                entries.extend(parsed.pop());
+                if text.contains('&') {
+                    with_anchors.push_str(&text);
+                }
+            }
+            Err(_) => entries.push(KeyEntry::default()),
+        }
+    }
+    entries
 }
 
 /// Unknown fields are not an error, because the ChatCLI operator accepts them. The text does not

@@ -1,7 +1,7 @@
 //! The command `opsdeck config check`.
 
 use super::{config_convert::ConvertArgs, serve::ServeArgs};
-use crate::config::Config;
+use crate::config::{Config, ConfigError};
 use axum::BoxError;
 use clap::Subcommand;
 
@@ -14,10 +14,13 @@ pub enum ConfigCommand {
     Convert(ConvertArgs),
 }
 
-/// Fails if `serve` would not start. A key with an unknown role or field is only a warning, because
-/// `serve` starts with such a key.
+/// Fails if `serve` would not start, or would skip invalid entries of the list of API keys. A key
+/// with an unknown role or field is only a warning.
 pub fn run(args: ServeArgs) -> Result<(), BoxError> {
     let config = Config::try_from(args)?;
+    if let Some(error) = config.access.keys.load().error() {
+        return Err(ConfigError(format!("--api-keys-file: {error}")).into());
+    }
     for key in config.access.keys.load().iter() {
         if let Err(reason) = &key.role {
             let (name, id) = (&key.identity, key.id());

@@ -117,6 +117,27 @@ async fn key_works_from_creation_to_revocation() {
 }
 
 #[tokio::test]
+async fn invalid_entry_prevents_no_revocation() {
+    for invalid in [
+        "- {key: late, role: viewer, name: late, expiresAt: tomorrow}\n",
+        "- {keyHash: 'sha256:abc', role: viewer}\n",
+        "- {key: late, role: viewer, name: late, namespaces: shop}\n",
+        "- {key: [\n",
+    ] {
+        let site = Site::start(&format!("{invalid}{KEYS}"), 0o600).await;
+        assert!(site.accepts("shop"), "{invalid}");
+        assert_eq!(site.revoke("root", "shop"), 200, "{invalid}");
+        assert!(!site.accepts("shop") && site.accepts("twice"), "{invalid}");
+        assert!(site.file().starts_with(invalid));
+        if invalid.contains("late") {
+            assert_eq!(site.send("late", "GET", "/incidents", "").status, 403);
+            assert_eq!(site.revoke("root", "late"), 200);
+            assert!(!site.file().contains("late"));
+        }
+    }
+}
+
+#[tokio::test]
 async fn key_never_exceeds_its_creator() {
     let site = Site::start(KEYS, 0o600).await;
     let body = |namespaces| json!({"name": "eu", "role": "admin", "namespaces": namespaces});

@@ -108,8 +108,9 @@ async fn key_revoked_during_upload_returns_401() {
 async fn start_with_invalid_keys_is_not_ready() {
     let app = TestApp::with_access(AccessControl::new(KeySet::unknown())).await;
     let mut update = cluster_key_updater(app.state.access.keys.clone(), None, KeyMetrics::default());
-    // After a valid list, its keys stay active, and the overview has the warning.
-    for (yaml, status) in [("- {key: [", 503), (KEYS, 200), ("- {key: [", 200)] {
+    // The valid entries of a list stay active, and the overview has the warning.
+    let partly_valid = format!("{KEYS}- {{key: [");
+    for (yaml, status) in [("- {key: [", 503), (partly_valid.as_str(), 200), (KEYS, 200)] {
         update(Some(StoredKeys {
             yaml: yaml.into(),
             ..StoredKeys::default()

@@ -192,3 +192,60 @@ fn unknown_field_is_reported_without_text() {
     assert!(problems[0].contains("ignored: entry 2, entry 4."), "{problems:?}");
     assert!(!problems[0].contains("planted"));
 }
+
+/// Returns the keys from `a` to `c` that have permissions in an invalid list.
+fn usable(yaml: &str) -> String {
+    let set = KeySet::read(yaml, None);
+    assert!(set.error().is_some(), "{yaml}");
+    let has_role = |key: &&str| set.find(key, now()).is_some_and(|key| key.role.is_ok());
+    ["a", "b", "c"].into_iter().filter(has_role).collect()
+}
+
+#[test]
+fn invalid_entry_locks_out_no_other() {
+    for invalid in [
+        "- {key: b, role: admin, expiresAt: tomorrow}",
+        "- {key: b, role: admin}\n- {key: b, role: admin, namespaces: [Shop]}",
+        "- {keyHash: 'sha256:abc', role: admin}",
+        "- {key: [b], role: admin}",
+        "- {key: b, role: admin",
+        "- key: \"b\n  role: admin",
+        "- key: b\n\trole: admin",
+        "   - key: b\n  role: admin",
+        "key: b\nrole: admin\nnamespaces: [shop]",
+        "# - {key: b, role: admin}\n<<<<<<< HEAD",
+        "revoked:\n  - key: b\n    role: admin",
+    ] {
+        let (first, last) = ("- key: a\n  role: admin\n", "- role: viewer\n  key: c\n");
+        assert_eq!(usable(&format!("{first}{invalid}\n{last}")), "ac", "{invalid}");
+        assert_eq!(usable(&format!("---\n{first}{last}{invalid}")), "ac", "{invalid}");
+        assert_eq!(usable(&format!("{invalid}\n{first}{last}")), "ac", "{invalid}");
+    }
+}
+
+#[test]
+fn invalid_list_of_any_style_keeps_keys() {
+    for list in [
+        r#"[{"key": "a", "role": "admin"} {"key": "b, "role": "admin"}, {"key": "c", "role": "admin"}]"#,
+        "[\n  {key: a,\n   role: admin},\n  # {key: b, role: admin},\n  {key: c, role: admin, namespaces: [shop]}\n",
+        "[]\n- {key: a, role: admin}\n- {key: c, role: admin}",
+        "  - key: a\r\n    role: admin\r\noops\r\n  - role: admin\r\n    key: c\r\n",
+        "- {key: a, role: admin, namespaces: &team [shop]}\n- {key: [\n- {key: c, role: admin, namespaces: *team}",
+    ] {
+        assert_eq!(usable(list), "ac", "{list}");
+    }
+}
+
+#[test]
+fn misplaced_restriction_widens_no_key() {
+    for list in [
+        "- key: b\n  role: admin\nnamespaces: [shop]\n- {key: a, role: admin}",
+        "- key: b\n  role: admin\n  - namespaces: [shop]\n- {key: a, role: admin}",
+        "- key: b\n  role: admin\n=======\n>>>>>>> main\n  expires: 2020-01-01\n- {key: a, role: admin}",
+        "- key: b\n  role: admin\n---\n  namespaces: [shop]\n- {key: a, role: admin}",
+        "- {key: b, role: admin}, namespaces: [shop]}\n- {key: a, role: admin}",
+        "[{key: b, role: admin}, namespaces: [shop]}, {key: a, role: admin}]",
+    ] {
+        assert_eq!(usable(list), "a", "{list}");
+    }
+}

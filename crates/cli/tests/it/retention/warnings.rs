@@ -80,7 +80,7 @@ async fn invalid_key_file_names_the_pod() {
     let warning = || get(&server, "/api/v1/warnings").body["items"][0].clone();
     assert_eq!(warning(), Value::Null);
 
-    fs::write(&keys, "- {key: [").unwrap();
+    fs::write(&keys, format!("{KEYS}- {{key: [")).unwrap();
     wait_until("the server warns", async || warning()["type"] == "access").await;
     assert_eq!(warning()["pod"], "opsdeck-7d9f");
 }
