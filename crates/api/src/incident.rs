@@ -19,6 +19,8 @@ pub const SILENT_CLUSTER_CAUSE: &str = "ClusterUnreachable";
 pub const DECLARED_CAUSE: &str = "Declared";
 /// The cause of the incident about a time in which Opsdeck could not write to its cluster.
 pub const WRITE_OUTAGE_CAUSE: &str = "ClusterNotWritable";
+/// The cause of the incident about emptied Secrets of Opsdeck.
+pub const LOST_STATE_CAUSE: &str = "StateLost";
 
 const fn kind_choice(kind: WorkloadKind) -> (&'static str, &'static str) {
     (kind.name(), kind.name())
@@ -427,7 +429,7 @@ impl IncidentItem {
     pub fn is_symptom(&self) -> bool {
         matches!(
             self.cause.as_str(),
-            ALERT_CAUSE | SLO_CAUSE | SILENT_CLUSTER_CAUSE | DECLARED_CAUSE | WRITE_OUTAGE_CAUSE
+            ALERT_CAUSE | SLO_CAUSE | SILENT_CLUSTER_CAUSE | DECLARED_CAUSE | WRITE_OUTAGE_CAUSE | LOST_STATE_CAUSE
         )
     }
 

@@ -12,7 +12,7 @@ mod source;
 use crate::config::{Config, SourceConfig};
 use axum::BoxError;
 use jiff::Timestamp;
-use opsdeck_controllers::{Name, sample_log, write_sample_finding};
+use opsdeck_controllers::{Name, lost_state, sample_log, write_sample_finding};
 use opsdeck_server::{
     auth::{key_reload::LoadedKeys, key_store::KeyStore},
     http::{
@@ -117,6 +117,8 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         let statuses = controllers.statuses();
         signing.repair_while(move || statuses.report().leader);
     }
+    let (state_secrets, statuses) = (opened.state_secrets.clone(), controllers.statuses());
+    state_secrets.follow_election(move || statuses.report().leader);
     let app = Arc::new(App {
         base_path: config.base_path,
         controllers: controllers.statuses(),
@@ -164,6 +166,10 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     tokio::spawn(async move { state.silences.follow(&followed, &state.writer).await });
     let (state, followed) = (app.clone(), catalog.clone());
     tokio::spawn(async move { state.log_rules.follow(&followed, &state.writer).await });
+    let (state, followed) = (app.clone(), catalog.clone());
+    tokio::spawn(async move {
+        lost_state::report(&state_secrets, &followed, &state.writer, &state.notifications.cluster).await;
+    });
     tokio::spawn(update_catalog_by_time(catalog, Timestamp::now));
     tokio::spawn(clean_up_rate_limits(app.clone()));
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {

@@ -14,6 +14,7 @@ pub mod incidents;
 pub mod instance_alerts;
 pub mod instances;
 pub mod investigations;
+pub mod lost_state;
 pub mod metrics;
 pub mod notifications;
 pub mod on_call;

@@ -26,6 +26,7 @@ pub mod lifecycle;
 pub mod limits;
 pub mod log_rules;
 pub mod logs;
+pub mod lost_state;
 pub mod manifest;
 pub mod measure;
 pub mod members;

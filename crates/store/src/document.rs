@@ -1,7 +1,12 @@
 //! A JSON document that only Opsdeck may read and write. It is not in a custom resource, because
 //! others can write those.
 
-use crate::{lock, source::BoxError, writer::ConflictRetries};
+use crate::{
+    lock,
+    source::BoxError,
+    state_secrets::{Reading, StateSecrets, mark_first_data},
+    writer::ConflictRetries,
+};
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use kube::{
     Api, Client,
@@ -38,6 +43,7 @@ enum Place<D> {
     Secret {
         api: Box<Api<Secret>>,
         name: String,
+        copies: StateSecrets,
     },
     /// The file is None if the document ends with the process.
     Local {
@@ -53,7 +59,17 @@ impl<D: Document> Location<D> {
         Self(Place::Secret {
             api: Box::new(Api::namespaced(client, namespace)),
             name: name.to_owned(),
+            copies: StateSecrets::default(),
         })
+    }
+
+    /// Lets the document survive if its Secret is emptied.
+    #[must_use]
+    pub fn kept_by(mut self, secrets: &StateSecrets) -> Self {
+        if let Place::Secret { copies, .. } = &mut self.0 {
+            copies.clone_from(secrets);
+        }
+        self
     }
 
     /// A file beside the embedded store, which belongs to one server.
@@ -79,7 +95,7 @@ impl<D: Document> Location<D> {
 
     async fn apply(&self, change: &Edit<'_, D>) -> Result<D, BoxError> {
         match &self.0 {
-            Place::Secret { api, name } => update_secret(api, name, change).await,
+            Place::Secret { api, name, copies } => update_secret(api, name, copies, change).await,
             Place::Local { file, written } => update_local(file.as_deref(), written, change).await,
         }
     }
@@ -110,10 +126,15 @@ impl<D> fmt::Debug for Location<D> {
     }
 }
 
-async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: &Edit<'_, D>) -> Result<D, BoxError> {
+async fn update_secret<D: Document>(
+    api: &Api<Secret>,
+    name: &str,
+    copies: &StateSecrets,
+    change: &Edit<'_, D>,
+) -> Result<D, BoxError> {
     let mut retries = ConflictRetries::start();
     loop {
-        let secret = in_time(api.get_opt(name)).await??;
+        let Reading { secret, is_copy } = in_time(copies.read(api, name)).await??;
         let entry = secret.as_ref().and_then(|secret| secret.data.as_ref()?.get(D::ENTRY));
         let old: D = entry.map_or(Ok(D::default()), |json| serde_json::from_slice(&json.0))?;
         let mut new = old.clone();
@@ -121,14 +142,21 @@ async fn update_secret<D: Document>(api: &Api<Secret>, name: &str, change: &Edit
         if new == old {
             return Ok(new);
         }
+        if is_copy {
+            return Err(format!("the Secret {name} was emptied, and its state is not written back yet").into());
+        }
         let version = secret.as_ref().map(|secret| &secret.metadata.resource_version);
-        let content = json!({
+        let mut content = json!({
             "metadata": {"name": name, "resourceVersion": version},
             "data": {(D::ENTRY): ByteString(encode(&new, entry.map(|json| json.0.as_slice()))?)},
         });
-        let written = match secret {
-            Some(_) => in_time(api.patch(name, &PatchParams::default(), &Patch::Merge(content))).await?,
-            None => in_time(api.create(&PostParams::default(), &serde_json::from_value(content)?)).await?,
+        let written = if let Some(found) = &secret {
+            mark_first_data(found, &mut content);
+            let (params, patch) = (PatchParams::default(), Patch::Merge(content));
+            in_time(copies.write(name, api.patch(name, &params, &patch))).await?
+        } else {
+            let (params, created) = (PostParams::default(), serde_json::from_value(content)?);
+            in_time(copies.write(name, api.create(&params, &created))).await?
         };
         match written {
             Ok(_) => return Ok(new),

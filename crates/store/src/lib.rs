@@ -16,6 +16,7 @@ pub mod relocation;
 pub mod set_aside;
 pub mod silences;
 pub mod source;
+pub mod state_secrets;
 pub mod writer;
 
 use std::sync::{Mutex, MutexGuard, PoisonError};

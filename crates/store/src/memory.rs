@@ -1,6 +1,6 @@
 //! Stores the journal of changes. Every replica reads it at its start, and the leader writes it.
 
-use crate::{document::Location, fixes::Control, source::BoxError};
+use crate::{document::Location, fixes::Control, source::BoxError, state_secrets::StateSecrets};
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
 use k8s_openapi::{ByteString, api::core::v1::Secret};
@@ -46,6 +46,9 @@ pub struct MemoryStore {
     rewritten: Option<Instant>,
     /// None before the first read.
     has_read_as_leader: Option<bool>,
+    state_secrets: StateSecrets,
+    /// The count of `state_secrets` at the last round.
+    times_emptied: u64,
 }
 
 #[derive(Debug)]
@@ -76,7 +79,19 @@ impl MemoryStore {
             key: None,
             rewritten: None,
             has_read_as_leader: None,
+            state_secrets: StateSecrets::default(),
+            times_emptied: 0,
         }
+    }
+
+    /// Writes all shards again when the other Secrets of the server were emptied.
+    #[must_use]
+    pub fn kept_by(mut self, secrets: &StateSecrets) -> Self {
+        if let Place::Secrets(api, control) = self.place {
+            self.place = Place::Secrets(api, control.kept_by(secrets));
+        }
+        self.state_secrets = secrets.clone();
+        self
     }
 
     /// Keeps the stored journal current until `stop`, and then saves the last changes.
@@ -138,6 +153,10 @@ impl MemoryStore {
             self.load().await?;
         }
         self.has_read_as_leader = Some(leads);
+        let times_emptied = self.state_secrets.times_emptied();
+        if self.times_emptied != times_emptied {
+            (self.times_emptied, self.rewritten) = (times_emptied, None);
+        }
         let rewritten = self.rewritten.take().filter(|at| at.elapsed() < REWRITE_INTERVAL);
         if !leads {
             return Ok(());

@@ -4,6 +4,7 @@
 use crate::{
     document::{Document, Location},
     source::BoxError,
+    state_secrets::StateSecrets,
 };
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client, api::ListParams};
@@ -32,9 +33,9 @@ impl Document for Choice {
 }
 
 impl RelocationStore {
-    pub fn new(client: Client, own_namespace: &str, secret: &str, watched: Vec<String>) -> Self {
+    pub fn new(client: Client, own_namespace: &str, secret: &str, copies: &StateSecrets, watched: Vec<String>) -> Self {
         Self {
-            location: Location::secret(client.clone(), own_namespace, secret),
+            location: Location::secret(client.clone(), own_namespace, secret).kept_by(copies),
             namespaces: Api::all(client),
             watched,
         }

@@ -230,7 +230,13 @@ async fn relocation(config: &Config, opened: &Opened) -> Result<Option<Arc<Reloc
         return Ok(None);
     };
     let (client, secret) = (access.config().await?.client().await?, &config.notifications.secret);
-    let store = RelocationStore::new(client, &operator_namespace(), secret, namespaces.clone());
+    let store = RelocationStore::new(
+        client,
+        &operator_namespace(),
+        secret,
+        &opened.state_secrets,
+        namespaces.clone(),
+    );
     Ok(Some(Arc::new(Relocation::new(store))))
 }
 

@@ -69,7 +69,7 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
         own_namespace: own_namespace.to_owned(),
         ..config.fixes.settings.clone()
     };
-    let mut store = FixStore::new(settings, location);
+    let mut store = FixStore::new(settings, location.kept_by(&opened.state_secrets));
     store.drills = config.drills.clone();
     if let SourceConfig::Cluster { namespaces, .. } = &config.source {
         store.watched.clone_from(namespaces);

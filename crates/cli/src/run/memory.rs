@@ -40,6 +40,7 @@ pub(super) async fn open(
         None => {
             let client = access.config().await?.client().await?;
             MemoryStore::in_secrets(journal, client, &namespace, memory_secrets, fixes_secret)
+                .kept_by(&opened.state_secrets)
         }
     }))
 }

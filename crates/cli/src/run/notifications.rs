@@ -60,7 +60,10 @@ pub(super) async fn open(
                 &config.notifications.channel_secrets,
                 &reserved,
             );
-            (Location::secret(client, &namespace, state), secrets)
+            (
+                Location::secret(client, &namespace, state).kept_by(&opened.state_secrets),
+                secrets,
+            )
         }
         _ => Default::default(),
     };

@@ -27,6 +27,7 @@ use opsdeck_store::{
         kubernetes::{Kubernetes, SigningSecrets, operator_namespace},
         sample,
     },
+    state_secrets::StateSecrets,
 };
 use std::{path::PathBuf, sync::Arc};
 
@@ -42,6 +43,7 @@ pub(super) struct Opened {
     pub about: About,
     /// The place of the API keys without --api-keys-file.
     pub key_store: KeyStore,
+    pub state_secrets: StateSecrets,
     /// The cluster of the preview.
     pub sample: Option<Arc<SimulatedCluster>>,
 }
@@ -54,6 +56,7 @@ impl Opened {
             file: None,
             about: About { source, context },
             key_store: KeyStore::default(),
+            state_secrets: StateSecrets::default(),
             sample: None,
         }
     }
@@ -76,7 +79,8 @@ impl Opened {
         Ok(match (&self.file, &config.source) {
             (Some(file), _) => Location::file(file.with_file_name(file_name)),
             (None, SourceConfig::Cluster { access, .. }) => {
-                Location::secret(access.config().await?.client().await?, &operator_namespace(), secret)
+                let client = access.config().await?.client().await?;
+                Location::secret(client, &operator_namespace(), secret).kept_by(&self.state_secrets)
             }
             (None, _) => Location::default(),
         })
@@ -191,6 +195,7 @@ async fn open_cluster(
     }
     let context = cluster.context().map(str::to_owned);
     Ok(Opened {
+        state_secrets: cluster.state_secrets().clone(),
         source: Arc::new(cluster),
         key_store,
         embedded: None,

@@ -10,9 +10,17 @@ use opsdeck_resources::{
     issue::{CAUSE_LABEL, annotation},
 };
 
-pub use opsdeck_api::incident::{ALERT_CAUSE, DECLARED_CAUSE, SILENT_CLUSTER_CAUSE, SLO_CAUSE, WRITE_OUTAGE_CAUSE};
+pub use opsdeck_api::incident::{
+    ALERT_CAUSE, DECLARED_CAUSE, LOST_STATE_CAUSE, SILENT_CLUSTER_CAUSE, SLO_CAUSE, WRITE_OUTAGE_CAUSE,
+};
 
-const OTHER_CAUSES: [&str; 4] = [ALERT_CAUSE, SLO_CAUSE, SILENT_CLUSTER_CAUSE, WRITE_OUTAGE_CAUSE];
+const OTHER_CAUSES: [&str; 5] = [
+    ALERT_CAUSE,
+    SLO_CAUSE,
+    SILENT_CLUSTER_CAUSE,
+    WRITE_OUTAGE_CAUSE,
+    LOST_STATE_CAUSE,
+];
 /// Annotation of a moved Issue with its former namespace.
 pub const MOVED_FROM: &str = "opsdeck.io/moved-from";
 /// Annotation of an Issue that others have created and Opsdeck continues, with its first signal.
@@ -31,7 +39,8 @@ pub fn is_diagnosed(issue: &Issue) -> bool {
 /// Returns whether another outage is unlikely to explain the incident. A tenant can edit the
 /// answer, which only chooses between a page at once and one in a summary.
 pub(crate) fn has_own_cause(issue: &Issue) -> bool {
-    issue.annotation(keys::OWN_CAUSE) == Some("true") || cause(issue) == Some(WRITE_OUTAGE_CAUSE)
+    issue.annotation(keys::OWN_CAUSE) == Some("true")
+        || matches!(cause(issue), Some(WRITE_OUTAGE_CAUSE | LOST_STATE_CAUSE))
 }
 
 /// Returns whether Opsdeck opens incidents with this cause by itself.

@@ -177,7 +177,7 @@ pub fn report_timeout(issue: &Issue, has_insight: bool) -> Option<SignedDuration
     let is_new = issue.annotation(keys::DELIVERIES).is_none() && is_open(issue);
     let gets_no_insight = matches!(
         origin::cause(issue),
-        Some(origin::SLO_CAUSE | origin::WRITE_OUTAGE_CAUSE)
+        Some(origin::SLO_CAUSE | origin::WRITE_OUTAGE_CAUSE | origin::LOST_STATE_CAUSE)
     );
     let is_described = issue.status.is_some() && (has_insight || gets_no_insight);
     let timeout = match (issue.annotation(keys::FIRST_CAUSE), &issue.status) {

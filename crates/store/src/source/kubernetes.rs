@@ -1,6 +1,6 @@
 //! The Kubernetes source. One watch per kind fills the catalog, and writes are conditional.
 
-mod api_keys;
+pub(crate) mod api_keys;
 pub mod backup;
 mod journal;
 mod probe;
@@ -20,6 +20,7 @@ use super::memory::Memory;
 use crate::{
     catalog::Catalog,
     source::{remove_annotation, strip_bookkeeping},
+    state_secrets::StateSecrets,
 };
 use kube::{
     Api, Client, ResourceExt as _,
@@ -47,6 +48,7 @@ pub struct Kubernetes {
     status: Arc<WatchStatus>,
     journal: Option<Arc<Journal>>,
     signing: Option<Arc<Signing>>,
+    state_secrets: StateSecrets,
     refusals: Arc<refusals::Refusals>,
     memory: Memory,
     /// Background tasks. They are aborted on drop.
@@ -87,7 +89,17 @@ impl Kubernetes {
             .collect();
         let status = Arc::new(WatchStatus::new(ids.iter().cloned()).with_optional(added));
         let mut tasks = JoinSet::new();
-        let signing = secrets.map(|secrets| Arc::new(Signing::new(&client, secrets)));
+        let state_secrets = StateSecrets::default();
+        if let Some(secrets) = secrets {
+            state_secrets.keep(&secrets.fixes);
+            state_secrets.keep(&secrets.notifications);
+            tasks.spawn(
+                state_secrets
+                    .clone()
+                    .watch(Api::namespaced(client.clone(), &secrets.namespace)),
+            );
+        }
+        let signing = secrets.map(|secrets| Arc::new(Signing::new(&client, secrets, &state_secrets)));
         if let Some(signing) = &signing {
             tasks.spawn(signing.clone().keep_up(status.clone()));
         }
@@ -111,9 +123,14 @@ impl Kubernetes {
             status,
             journal: None,
             signing,
+            state_secrets,
             refusals,
             tasks,
         })
+    }
+
+    pub fn state_secrets(&self) -> &StateSecrets {
+        &self.state_secrets
     }
 
     /// Returns the name of the kubeconfig context, if there is one.

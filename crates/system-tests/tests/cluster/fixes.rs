@@ -7,6 +7,7 @@ mod backup;
 mod command;
 mod credentials;
 mod drills;
+mod emptied_secrets;
 mod explanations;
 mod failover;
 mod forgery;

@@ -166,6 +166,15 @@ async fn replicas_share_the_first_admin_key() {
         replica.wait_for_keys(&[&first, &sender]).await;
     }
 
+    // A replaced Secret gets its keys back, and they stay valid meanwhile.
+    let before = secrets.get(SECRET).await.unwrap().data;
+    secrets.replace(SECRET, &PostParams::default(), &empty).await.unwrap();
+    wait_until("the keys are written back", async || {
+        assert!(replicas.iter().all(|replica| replica.has_only(&[&first, &sender])));
+        secrets.get(SECRET).await.unwrap().data == before
+    })
+    .await;
+
     // The reset works even if the list is invalid.
     let typo = Patch::Merge(json!({"stringData": {"api-keys": "- {key: ["}}));
     secrets.patch(SECRET, &PatchParams::default(), &typo).await.unwrap();
@@ -178,7 +187,7 @@ async fn replicas_share_the_first_admin_key() {
     let second = String::from_utf8(reset.stdout).unwrap().trim().to_owned();
     assert_eq!(stored_key().await, second);
     for replica in &replicas {
-        replica.wait_for_keys(&[&second, &sender]).await;
+        replica.wait_for_keys(&[&second]).await;
     }
 
     // An empty list revokes all keys, and no new one is created.

@@ -1,7 +1,10 @@
 //! Reads the API keys from a Secret or the operator's ConfigMap.
 
 use super::Kubernetes;
-use crate::source::BoxError;
+use crate::{
+    source::BoxError,
+    state_secrets::{StateSecrets, mark_first_data},
+};
 use k8s_openapi::{
     ByteString,
     api::core::v1::{ConfigMap, Secret},
@@ -16,8 +19,8 @@ use std::{fmt, path::Path, sync::Arc, time::Duration};
 use tokio::{sync::Notify, time::timeout};
 
 const CONFIG_MAP: &str = "chatcli-operator-config";
-const KEYS_ENTRY: &str = "api-keys";
-const ADMIN_KEY_ENTRY: &str = "admin-key";
+pub(crate) const KEYS_ENTRY: &str = "api-keys";
+pub(crate) const ADMIN_KEY_ENTRY: &str = "admin-key";
 const SESSION_SECRET_ENTRY: &str = "session-secret";
 const POD_NAMESPACE_FILE: &str = "/var/run/secrets/kubernetes.io/serviceaccount/namespace";
 
@@ -43,6 +46,7 @@ pub struct KeySecret {
     secrets: Api<Secret>,
     config_maps: Api<ConfigMap>,
     name: String,
+    copies: StateSecrets,
     /// Signals a write of this process, which need not wait for the next poll.
     written: Arc<Notify>,
 }
@@ -119,6 +123,7 @@ impl KeySecret {
             secrets: Api::namespaced(client.clone(), namespace),
             config_maps: Api::namespaced(client.clone(), namespace),
             name: name.to_owned(),
+            copies: StateSecrets::default(),
             written: Arc::default(),
         }
     }
@@ -155,7 +160,8 @@ impl KeySecret {
                 patch["data"] = json!({ADMIN_KEY_ENTRY: null});
             }
             let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
-            let written = self.secrets.patch(&self.name, &params, &patch).await;
+            let request = self.secrets.patch(&self.name, &params, &patch);
+            let written = self.copies.write(&self.name, request).await;
             if !matches!(&written, Err(kube::Error::Api(status)) if status.is_conflict()) {
                 self.written.notify_one();
                 return Ok(written.map(|_| result)?);
@@ -166,33 +172,32 @@ impl KeySecret {
 
     /// Returns the keys. If there are none, stores and returns the `initial` ones.
     async fn read(&self, initial: Option<&StoredKeys>) -> kube::Result<Option<StoredKeys>> {
-        let secret = self.secrets.get_opt(&self.name).await?;
-        let version = secret
-            .as_ref()
-            .and_then(|secret| secret.metadata.resource_version.clone());
+        let secret = self.copies.read(&self.secrets, &self.name).await?.secret;
         let without_keys = secret.as_ref().and_then(StoredKeys::only_session_secret);
-        let mut keys = secret.and_then(StoredKeys::in_secret);
+        let mut keys = secret.clone().and_then(StoredKeys::in_secret);
         if keys.is_none() {
             let config_map = self.config_maps.get_opt(CONFIG_MAP).await?;
             keys = config_map.and_then(StoredKeys::in_config_map);
         }
-        match (keys, initial, version) {
-            (None, Some(initial), Some(version)) => self.store(initial, &version).await.map(Some),
+        match (keys, initial, secret) {
+            (None, Some(initial), Some(secret)) => self.store(initial, &secret).await.map(Some),
             (keys, ..) => Ok(keys.or(without_keys)),
         }
     }
 
     /// Stores the first keys. Fails with a conflict if another replica was faster.
-    async fn store(&self, keys: &StoredKeys, version: &str) -> kube::Result<StoredKeys> {
-        let patch = json!({
-            "metadata": {"resourceVersion": version},
+    async fn store(&self, keys: &StoredKeys, found: &Secret) -> kube::Result<StoredKeys> {
+        let mut patch = json!({
+            "metadata": {"resourceVersion": found.metadata.resource_version},
             "data": {
                 ADMIN_KEY_ENTRY: keys.admin_key.clone().map(|key| ByteString(key.into_bytes())),
                 SESSION_SECRET_ENTRY: keys.session_secret.clone().map(ByteString),
             },
         });
-        let params = PatchParams::default();
-        self.secrets.patch(&self.name, &params, &Patch::Merge(patch)).await?;
+        mark_first_data(found, &mut patch);
+        let (params, patch) = (PatchParams::default(), Patch::Merge(patch));
+        let request = self.secrets.patch(&self.name, &params, &patch);
+        self.copies.write(&self.name, request).await?;
         tracing::info!(
             secret = self.name,
             "created the first admin key, in the entry {ADMIN_KEY_ENTRY}"
@@ -240,7 +245,14 @@ impl Kubernetes {
         initial: Option<StoredKeys>,
         on_change: impl FnMut(Option<StoredKeys>) + Send + 'static,
     ) -> KeySecret {
-        let secret = KeySecret::new(&self.client, namespace, secret);
+        // Otherwise another tool owns the Secret, and revokes all keys by deleting it.
+        if initial.is_some() {
+            self.state_secrets.keep(secret);
+        }
+        let secret = KeySecret {
+            copies: self.state_secrets.clone(),
+            ..KeySecret::new(&self.client, namespace, secret)
+        };
         let mut watch = KeyWatch {
             secret: secret.clone(),
             initial,

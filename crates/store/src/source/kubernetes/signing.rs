@@ -3,7 +3,7 @@
 
 mod upkeep;
 
-use crate::{document::Location, fixes::Control, lock};
+use crate::{document::Location, fixes::Control, lock, state_secrets::StateSecrets};
 use jiff::Timestamp;
 use kube::Client;
 use opsdeck_domain::{
@@ -65,12 +65,12 @@ struct Known {
 }
 
 impl Signing {
-    pub(super) fn new(client: &Client, secrets: &SigningSecrets) -> Self {
+    pub(super) fn new(client: &Client, secrets: &SigningSecrets, copies: &StateSecrets) -> Self {
         Self {
             client: client.clone(),
             started: Instant::now(),
-            control: Location::secret(client.clone(), &secrets.namespace, &secrets.fixes),
-            channels: Location::secret(client.clone(), &secrets.namespace, &secrets.notifications),
+            control: Location::secret(client.clone(), &secrets.namespace, &secrets.fixes).kept_by(copies),
+            channels: Location::secret(client.clone(), &secrets.namespace, &secrets.notifications).kept_by(copies),
             mode: watch::Sender::new(None),
             relist: watch::Sender::new(()),
             is_leader: OnceLock::new(),
