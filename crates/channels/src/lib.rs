@@ -17,6 +17,7 @@ mod teams;
 mod text;
 mod webhook;
 
+pub use pager::TRIGGER_TIME;
 pub use pagerduty::webhook::Acknowledgement;
 pub use slack::{
     app::SlackApp,
@@ -54,6 +55,7 @@ const KEYS: [(ChannelType, &[&str]); 6] = [
 pub struct Channel {
     vendor: Arc<Vendor>,
     groups_pages: bool,
+    has_own_prefix: bool,
     hash: String,
 }
 
@@ -117,6 +119,7 @@ impl Channel {
         Ok(Self {
             vendor: Arc::new(vendor?),
             groups_pages: groups_pages.map_err(|_| invalid(GROUP_PAGES, "must be true or false"))?,
+            has_own_prefix: settings.optional(pager::PREFIX_KEY).is_some(),
             hash: hex::encode(&Sha256::digest(json!([kind, settings.0]).to_string())[..8]),
         })
     }
@@ -129,6 +132,19 @@ impl Channel {
     /// Returns whether the pages that can belong to one outage wait for a summary.
     pub fn groups_pages(&self) -> bool {
         self.groups_pages
+    }
+
+    /// Returns whether the settings choose the start of the keys of alerts.
+    pub fn has_own_prefix(&self) -> bool {
+        self.has_own_prefix
+    }
+
+    /// Returns a reason why the channel will stop working.
+    pub fn warning(&self) -> Option<&'static str> {
+        match &*self.vendor {
+            Vendor::Opsgenie(opsgenie) => opsgenie.warning(),
+            _ => None,
+        }
     }
 
     /// Like [`Self::new`], for a `config` whose author need not know the entries of the Secret.

@@ -30,6 +30,10 @@ pub(crate) const KEYS: &[&str] = &[
 ];
 
 const API_URL: &str = "https://api.opsgenie.com";
+/// <https://support.atlassian.com/opsgenie/docs/what-happens-when-opsgenie-is-turned-off/>
+const RETIRED_HOSTS: [&str; 2] = ["api.opsgenie.com", "api.eu.opsgenie.com"];
+const RETIRED: &str = "Opsgenie's API ends on 5 April 2027, and this channel pages nobody from that day on. Move to Jira \
+                       Service Management, and set base_url to https://api.atlassian.com/jsm/ops/integration.";
 const PATH: &str = "/v2/alerts";
 const SOURCE: &str = "Opsdeck";
 const MAX_MESSAGE_CHARS: usize = 130;
@@ -60,6 +64,11 @@ impl Opsgenie {
             tags,
             responders: settings.json("responders", r#"[{"type": "team", "name": "sre"}]"#)?,
         })
+    }
+
+    pub(crate) fn warning(&self) -> Option<&'static str> {
+        let is_retired = |host: &&str| self.endpoint.host.eq_ignore_ascii_case(host);
+        RETIRED_HOSTS.iter().any(is_retired).then_some(RETIRED)
     }
 
     fn request(&self, page: &Page<'_>) -> Request<Bytes> {

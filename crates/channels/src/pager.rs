@@ -18,13 +18,15 @@ use opsdeck_resources::{IssueState, Severity};
 use sha2::{Digest as _, Sha256};
 use std::time::Duration;
 
-/// The prefix of the ChatCLI operator, so that either can resolve the alerts of the other.
+pub(crate) const PREFIX_KEY: &str = "dedup_prefix";
+/// The prefix of the ChatCLI operator, so that Opsdeck can resolve the alerts that it takes over.
 const DEFAULT_PREFIX: &str = "chatcli";
 const MAX_PREFIX_LENGTH: usize = 63;
 /// The limit of PagerDuty. That of Opsgenie is higher.
 const MAX_KEY_LENGTH: usize = 255;
-/// Both vendors process requests asynchronously, and drop a resolve that overtakes its trigger.
-const TEST_ALERT_DURATION: Duration = Duration::from_secs(1);
+/// Both vendors process requests asynchronously, and drop a resolve that overtakes its trigger. So
+/// the next request about an alert waits this long after a trigger.
+pub const TRIGGER_TIME: Duration = Duration::from_secs(2);
 
 pub(crate) trait Pager {
     fn prefix(&self) -> &str;
@@ -66,10 +68,10 @@ impl Page<'_> {
 }
 
 pub(crate) fn prefix(settings: Settings<'_>) -> Result<String, InvalidSettings> {
-    let prefix = settings.optional("dedup_prefix").unwrap_or(DEFAULT_PREFIX);
+    let prefix = settings.optional(PREFIX_KEY).unwrap_or(DEFAULT_PREFIX);
     if prefix.len() > MAX_PREFIX_LENGTH || !prefix.chars().all(is_key_character) {
         let problem = format!("must have at most {MAX_PREFIX_LENGTH} letters, digits, dots, dashes and underscores");
-        return Err(invalid("dedup_prefix", &problem));
+        return Err(invalid(PREFIX_KEY, &problem));
     }
     Ok(prefix.to_owned())
 }
@@ -99,7 +101,7 @@ pub(crate) async fn send(pager: &impl Pager, client: &Client, message: &Message,
             if !opened.is_accepted() {
                 return opened;
             }
-            tokio::time::sleep(TEST_ALERT_DURATION).await;
+            tokio::time::sleep(TRIGGER_TIME).await;
             let closed = pager.page(client, &test_page(Action::Resolve), now).await;
             if closed.is_accepted() {
                 closed

@@ -10,6 +10,7 @@ pub mod credentials;
 pub mod events;
 pub mod executor;
 pub mod files;
+mod identity;
 pub mod instances;
 pub mod journal;
 pub mod lease;
@@ -27,6 +28,7 @@ pub mod signals;
 pub use callers::caller_namespaces;
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
 pub use clock::Clock;
+pub use identity::cluster_uid;
 pub use objects::{ObjectWatches, ReadMode, Touched, Unreachable};
 pub use rbac::{
     Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,

@@ -35,6 +35,7 @@ impl SlackApp {
         Ok(Channel {
             vendor: Arc::new(Vendor::Slack(self.bot()?)),
             groups_pages: false,
+            has_own_prefix: false,
             hash: String::new(),
         })
     }

@@ -119,3 +119,18 @@ fn settings_select_the_destination() {
         assert_eq!(channel(kind, settings).unwrap().destination(), expected);
     }
 }
+
+#[test]
+fn retired_address_of_opsgenie_warns() {
+    for (settings, is_retired) in [
+        ("api_key=a", true),
+        ("api_key=a|base_url=https://api.eu.opsgenie.com", true),
+        (
+            "api_key=a|base_url=https://api.atlassian.com/jsm/ops/integration",
+            false,
+        ),
+    ] {
+        let warning = channel("opsgenie", settings).unwrap().warning();
+        assert_eq!(warning.is_some_and(|text| text.contains("5 April 2027")), is_retired);
+    }
+}

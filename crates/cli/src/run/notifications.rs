@@ -4,6 +4,7 @@ use super::{fixes::Fixes, source::Opened};
 use crate::config::{Config, ConfigError, SourceConfig};
 use http::Uri;
 use jiff::{Timestamp, tz::TimeZone};
+use opsdeck_cluster::cluster_uid;
 use opsdeck_controllers::{
     Name,
     notifications::{Activity, Directory},
@@ -37,7 +38,7 @@ pub(super) async fn open(
     fixes: &Fixes,
     started: Timestamp,
 ) -> Result<Directory, ConfigError> {
-    let (location, secrets) = match &config.source {
+    let (location, secrets, cluster_id) = match &config.source {
         SourceConfig::Cluster {
             access,
             key_secret,
@@ -60,10 +61,11 @@ pub(super) async fn open(
                 &config.notifications.channel_secrets,
                 &reserved,
             );
-            (
-                Location::secret(client, &namespace, state).kept_by(&opened.state_secrets),
-                secrets,
-            )
+            let cluster_id = cluster_uid(client.clone())
+                .await
+                .map(|uid| format!("{uid}/{namespace}"));
+            let location = Location::secret(client, &namespace, state).kept_by(&opened.state_secrets);
+            (location, secrets, cluster_id)
         }
         _ => Default::default(),
     };
@@ -93,6 +95,7 @@ pub(super) async fn open(
             _ => Ok(guarded_client(config)?),
         },
         cluster: (names.into_iter().flatten().next()).unwrap_or_else(|| UNNAMED_CLUSTER.to_owned()),
+        cluster_id,
         dashboard_url: origin.map(|origin| format!("{origin}{}", config.base_path)),
         installation: Installation {
             own_namespaces: usual_namespaces.chain([operator_namespace()]).collect(),

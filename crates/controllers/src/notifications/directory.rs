@@ -16,7 +16,7 @@ use opsdeck_channels::{Channel, InvalidSettings, Outcome, SlackApp, Verdict};
 use opsdeck_domain::{
     notifications::{
         channels::{self, Definition, Installation, SharedState, SlackRule},
-        routing::route::Route,
+        routing::{is_pager, route::Route},
         texts::{
             message::{Message, Subject},
             render::Sender,
@@ -69,6 +69,8 @@ pub struct Directory {
     pub client: Result<Client, &'static str>,
     /// The name of the cluster in messages.
     pub cluster: String,
+    /// Differs between installations, and does not depend on what Opsdeck has stored.
+    pub cluster_id: Option<String>,
     /// URL of the dashboard with its base path, without a slash at the end.
     pub dashboard_url: Option<String>,
     pub installation: Installation,
@@ -134,6 +136,7 @@ impl Directory {
         let able_since = *lock(&self.activity.able_since).get_or_insert(now);
         let reconcile = |state: &mut SharedState| self.installation.reconcile(state, &definitions, able_since, now);
         let state = self.store.reconcile(reconcile).await;
+        let installation = &state.installation_id(self.cluster_id.as_deref());
         let mut destinations = Vec::new();
         for definition in &definitions {
             if let Some(mut route) = self.installation.route(*definition, &state) {
@@ -142,6 +145,9 @@ impl Directory {
                     route.has_buttons = self.has_buttons(&route, channel.as_ref().ok());
                     if let Ok(channel) = &channel {
                         (route.groups_pages, route.settings) = (channel.groups_pages(), channel.hash().to_owned());
+                    }
+                    if is_pager(&route.kind) && !channel.as_ref().is_ok_and(Channel::has_own_prefix) {
+                        route.installation.clone_from(installation);
                     }
                     Destination { route, channel }
                 });
@@ -274,6 +280,11 @@ impl Directory {
         }
         let ((state, failure), channels) = tokio::join!(self.store.read(), join_all(reads));
         for (definition, channel) in definitions.into_iter().zip(channels) {
+            if let Ok(Some(warning)) = channel.as_ref().map(Channel::warning) {
+                settings
+                    .warnings
+                    .push(format!("Channel {}: {warning}", definition.id()));
+            }
             let destination = channel.map(|channel| channel.destination()).map_err(|error| error.0);
             settings
                 .channels
@@ -400,6 +411,7 @@ impl Default for Directory {
         Self {
             client: Err("This server sends no notifications."),
             cluster: String::new(),
+            cluster_id: None,
             dashboard_url: None,
             installation: Installation::default(),
             slack: None,

@@ -157,7 +157,7 @@ impl<'a> Term<'a> {
         }
     }
 
-    /// Returns whether a channel was turned on or off, or has new settings.
+    /// Returns whether a channel was turned on or off, or has new settings or rules.
     async fn refresh_channels(&mut self, snapshot: &Snapshot) -> bool {
         let (directory, now) = (self.directory, self.context.now());
         let destinations = self.meanwhile(directory.destinations(snapshot, now)).await;
@@ -242,14 +242,16 @@ impl<'a> Term<'a> {
         self.start_requests(snapshot, now)
     }
 
-    /// Returns whether a channel was turned on or off, or has new settings.
+    /// Returns whether a channel was turned on or off, or has new settings or rules.
     fn set_channels(&mut self, destinations: Vec<Destination>) -> bool {
         let routes: Vec<_> = destinations
             .iter()
             .map(|destination| destination.route.clone())
             .collect();
-        let is_same =
-            |(old, new): (&Route, &Route)| old.id == new.id && old.since == new.since && old.settings == new.settings;
+        let is_same = |(old, new): (&Route, &Route)| {
+            let selects_alike = old.rules == new.rules && old.owners == new.owners && old.throttle == new.throttle;
+            old.id == new.id && old.since == new.since && old.settings == new.settings && selects_alike
+        };
         let is_unchanged = self.routes.len() == routes.len() && self.routes.iter().zip(&routes).all(is_same);
         let mut former = std::mem::take(self.lanes);
         for destination in destinations {

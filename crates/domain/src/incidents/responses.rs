@@ -274,6 +274,14 @@ impl<'a> Concern<'a> {
         self.responded(Response::Acknowledgement).next().is_some()
     }
 
+    /// Returns the time of the latest acknowledgement that counts. One with kubectl can lack its
+    /// time, and is then older than everything.
+    pub(crate) fn acknowledged_at(&self) -> Option<Timestamp> {
+        let time = |issue: &Issue| issue.annotation(annotation::ACKNOWLEDGED_AT).and_then(moment::parse);
+        let acknowledged = self.responded(Response::Acknowledgement);
+        acknowledged.map(|issue| time(issue).unwrap_or_default()).max()
+    }
+
     pub fn snoozed_until(&self, now: Timestamp) -> Option<Timestamp> {
         let ends = self.responded(Response::Snooze);
         ends.filter_map(|issue| triage::snoozed_until(issue, now)).max()
@@ -281,13 +289,10 @@ impl<'a> Concern<'a> {
 
     /// Returns the incidents whose response counts.
     fn responded(&self, response: Response) -> impl Iterator<Item = &'a Issue> {
+        let mut issues = beginnings(self.issue, self.joined);
         // Whoever has answered a later incident has not seen the page of the root.
-        let earlier = self.joined.iter().filter(|it| failed_at(it) <= opened_at(self.issue));
-        // Whoever has answered another fault of a victim has not seen this one. The members of a
-        // shared change or error all have the same.
-        let is_shared = origin::problem(self.issue).has_parts();
-        let earlier = earlier.filter(move |it| is_shared || !origin::has_own_cause(it));
-        let issues = [self.issue].into_iter().chain(earlier.copied());
+        issues.retain(|it| failed_at(it) <= opened_at(self.issue));
+        let issues = [self.issue].into_iter().chain(issues);
         issues.filter(move |issue| {
             let counts = |it: Values| it.severity <= *self.severity && it.rights.include(&self.namespaces, issue);
             response.current(issue).is_some_and(counts)
@@ -344,6 +349,16 @@ pub fn joined<'a>(root: &Issue, merged: &[&'a Issue]) -> Vec<&'a Issue> {
             && !impact::is_old(issue)
     };
     merged.iter().copied().filter(is_of_outage).collect()
+}
+
+/// Returns those of the `joined` incidents whose page has been one for the root's outage.
+///
+/// `cart` crashes from its own bug, and joins its database when that fails later. Whoever has
+/// answered the page of `cart` has not seen the outage of the database.
+pub fn beginnings<'a>(root: &Issue, joined: &[&'a Issue]) -> Vec<&'a Issue> {
+    // The members of a shared change or error all have the same fault.
+    let is_of_root = |issue: &&Issue| !origin::has_own_cause(issue) || origin::problem(root).has_parts();
+    joined.iter().copied().filter(is_of_root).collect()
 }
 
 /// Returns the start of the latest failure of an incident. Unlike [`opened_at`], it outlasts the

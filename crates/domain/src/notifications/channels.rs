@@ -10,7 +10,10 @@ use crate::{
     notifications::{
         record::{DeliveryRecord, open_keys::OpenKeys},
         reminder::reference,
-        routing::route::{Route, SentMessage, message_id, object_hash},
+        routing::{
+            is_pager,
+            route::{Route, SentMessage, message_id, object_hash},
+        },
         texts::{template, weekly},
     },
     storage::object::whole_second,
@@ -82,6 +85,9 @@ pub struct SlackRule {
 pub struct SharedState {
     /// Time at which Opsdeck took over the notifications of a cluster.
     pub acting_since: Option<Timestamp>,
+    /// Identifies an installation whose cluster cannot be identified, or that has none.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    first_started_at: Option<Timestamp>,
     /// The channels that are on, by id. In whole seconds like the times of objects, or an event
     /// just after that time could seem to be earlier.
     since: BTreeMap<String, Timestamp>,
@@ -149,6 +155,9 @@ impl Installation {
         able_since: Timestamp,
         now: Timestamp,
     ) {
+        if channels.iter().any(|channel| is_pager(&channel.kind())) {
+            state.first_started_at.get_or_insert(able_since);
+        }
         let able_since = whole_second(able_since);
         let acting_since = match self.is_embedded {
             true => able_since,
@@ -191,6 +200,7 @@ impl Installation {
             has_buttons: false,
             groups_pages: true,
             settings: String::new(),
+            installation: String::new(),
             id,
             name: channel.name().to_owned(),
             kind: channel.kind(),
@@ -306,6 +316,13 @@ impl<'a> Definition<'a> {
 impl SharedState {
     pub fn has_channels(&self) -> bool {
         !self.since.is_empty()
+    }
+
+    /// Returns the id of the installation in the keys of alerts. `cluster` identifies the cluster
+    /// and Opsdeck's namespace, and so outlasts this state.
+    pub fn installation_id(&self, cluster: Option<&str>) -> String {
+        let started_at = self.first_started_at.unwrap_or_default().to_string();
+        hex::encode(&Sha256::digest(cluster.unwrap_or(&started_at))[..4])
     }
 
     pub fn is_failing(&self, channel: &str) -> bool {

@@ -21,6 +21,7 @@ use crate::{
             unsent::Reason,
         },
         reminder::{Audience, reminders},
+        routing::route::Route,
         silences::Silences,
     },
     storage::{
@@ -102,7 +103,7 @@ impl<'a> Incident<'a> {
     }
 
     pub fn own_key(&self, record: &DeliveryRecord) -> AlertKey {
-        AlertKey::Incident(IncidentName {
+        AlertKey::of_incident(IncidentName {
             namespace: self.issue.namespace().to_owned(),
             name: self.issue.name().to_owned(),
             page_key: PageKey::with_record(self.issue, record, self.own_namespace),
@@ -243,6 +244,25 @@ pub(crate) fn resolved_at(issue: &Issue) -> Option<Timestamp> {
     issue.status.as_ref()?.resolved_at.filter(|_| !is_open(issue))
 }
 
+/// Returns when a fix has ended as a failure.
+pub(crate) fn failed_at(plan: &RemediationPlan) -> Option<Timestamp> {
+    let (kinds, at) = match signature::unverified(plan) {
+        Some(record) => (results_of_fix(&record), record.ended_at()),
+        None => results_of_plan(plan),
+    };
+    if kinds.contains(&EventKind::FixFailed) {
+        at.map(whole_second)
+    } else {
+        None
+    }
+}
+
+/// Everybody who may edit an Issue can claim that the ChatCLI operator has sent a message. But that
+/// operator has not run since the channel was turned on.
+pub(crate) fn can_be_sent_by_operator(issue: &Issue, route: &Route) -> bool {
+    !object::is_managed(issue) || opened_at(issue) <= route.since
+}
+
 impl Event {
     /// Returns a start or an end that a channel gets later than the others.
     pub(crate) fn delayed(kind: EventKind, issue: &Issue, now: Timestamp) -> Self {
@@ -324,7 +344,9 @@ impl Comparison<'_> {
         let needs_person = Some(state(self.issue));
         let needs_person = needs_person.filter(|state| matches!(state, IssueState::Escalated | IssueState::Contained));
         if needs_person.is_some() && needs_person != self.seen.needs_person {
-            self.add(EventKind::Escalated, "", None);
+            self.seen.needs_person_at = Some(self.add(EventKind::Escalated, "", None).at);
+        } else if needs_person.is_none() {
+            self.seen.needs_person_at = None;
         }
         self.seen.needs_person = needs_person;
     }
@@ -334,7 +356,7 @@ impl Comparison<'_> {
             let subject = if Impact::of(self.issue).is_merged() { MERGED } else { "" };
             self.add(EventKind::Resolved, subject, resolved_at(self.issue));
         }
-        (self.seen.phase, self.seen.needs_person) = (Phase::Closed, None);
+        (self.seen.phase, self.seen.needs_person, self.seen.needs_person_at) = (Phase::Closed, None, None);
     }
 
     fn add_notes(&mut self) {

@@ -1,4 +1,4 @@
-//! Turns the new events of an incident into deliveries.
+//! Turns the new events of an incident into deliveries, and lets [`pagers`] add those of its alerts.
 
 mod filters;
 mod notice_escalation;
@@ -15,13 +15,12 @@ use crate::{
         status::{is_open, outage},
     },
     notifications::{
-        events::{self, BEYOND_ACKNOWLEDGEMENT, Event, Incident},
+        events::{self, Event, Incident},
         pagers::{self, Pagers, is_paged},
         record::{
             self, DeliveryRecord, Entry, MAX_AGE, Phase,
             unsent::{Reason, Unsent},
         },
-        reminder::Audience,
         routing::{
             self, is_pager,
             route::{self, Route},
@@ -89,27 +88,24 @@ pub fn advance(
     end_outdated(record, incident, all_routes, now, &mut unsent);
     let stored = record.deliveries.iter().filter(|entry| entry.is_pending());
     let stored: BTreeSet<_> = stored.map(|entry| entry.id.clone()).collect();
-    resume_deferred(record, incident, &routes, now);
+    let chats = Vec::from_iter(routes.iter().copied().filter(|route| !is_paged(record, route)));
+    resume_deferred(record, incident, &chats, now);
     end_former_spread(record, issue);
+    let before = record.seen.clone();
     let has_buttons = routes.iter().any(|route| route.has_buttons);
-    let was_old = record.seen.is_old;
     let news = events::advance(&mut record.seen, incident, has_buttons, now);
     let (mut events, next_event) = (news.events, news.next_at);
     unsent.extend(news.held_by.map(Unsent::of_incident));
-    if was_old && !record.seen.is_old {
+    if before.is_old && !record.seen.is_old {
         // The problem has become worse, and leaves the summary of the installation.
         record.deliveries.retain(|it| !it.is_pending() || it.batch.is_none());
         record.notices.clear();
     }
     for event in &mut events {
         record.events = record.events.wrapping_add(1);
-        // A misspelled channel must not end an escalation unnoticed.
-        let mut of_owner = routes.iter().filter(|route| owners::selects(&route.owners, issue));
-        if !of_owner.any(|route| selection::is_named(route, &event.audience)) {
-            event.audience = Audience::Rules;
-        }
+        event.audience = event.audience.or_rules(issue, &routes);
         for route in &routes {
-            if is_left_to_table(record, event, route) {
+            if !takes_event(record, event, issue, route) {
                 continue;
             }
             if event.kind != EventKind::Resolved {
@@ -119,26 +115,28 @@ pub fn advance(
             }
         }
     }
-    let next_end = add_held_ends(record, incident, &routes, now, &mut unsent);
+    let next_end = add_held_ends(record, incident, &chats, now, &mut unsent);
     let owner = owners::of_incident(issue).map(str::to_owned);
     if std::mem::replace(&mut record.owner, owner) != record.owner && !is_unseen {
-        tell_new_owner(record, incident, &routes, now, &mut unsent);
+        tell_new_owner(record, incident, &chats, now, &mut unsent);
     }
     let next_notice = notices::advance(record, incident, all_routes, &pagers.holders, now);
-    let next_level = notice_escalation::advance(record, incident, all_routes, &pagers.holders, now);
-    let next_page = pagers.advance(record, &stored, (incident, all_routes), &mut unsent, now);
-    let is_start_in_chat = |entry: &&mut Entry| {
-        entry.is_start()
-            && entry.is_pending()
-            && !stored.contains(&entry.id)
-            && !record.pagers.contains_key(&entry.channel)
-    };
+    let levels = notice_escalation::advance(record, incident, all_routes, &pagers.holders, now);
+    let is_start_in_chat = |entry: &&mut Entry| entry.is_start() && entry.is_pending() && !stored.contains(&entry.id);
     if impact::is_old(issue) {
         for entry in record.deliveries.iter_mut().filter(is_start_in_chat) {
             (entry.batch, entry.held_until) = (Some(pagers.installation(&entry.channel, now)), None);
             unsent.push(Unsent::of_entry(entry, Reason::InInstallationSummary));
         }
     }
+    let inputs = pagers::Inputs {
+        incident,
+        before: &before,
+        routes: all_routes,
+        notice_calls: &levels.calls,
+        now,
+    };
+    let next_page = pagers.advance(record, &inputs, &mut unsent);
     pairs::release(record, incident, &events, &routes, now);
     // The incidents of the past stay as they are. An open one needs a record to compare with.
     if is_unseen && !is_open(issue) && record.deliveries.is_empty() && !record.seen.is_silenced {
@@ -151,7 +149,7 @@ pub fn advance(
         _ if entry.is_deferred() => entry.retry_at.max(responses::snoozed_until(issue, now)),
         _ => None,
     };
-    let timers = [next_event, next_end, next_notice, next_level, next_page]
+    let timers = [next_event, next_end, next_notice, levels.next_at, next_page]
         .into_iter()
         .flatten();
     let next_at = record.deliveries.iter().filter_map(next_change).chain(timers).min();
@@ -212,17 +210,23 @@ pub fn as_deleted(issue: &Issue, now: Timestamp) -> Issue {
     copy
 }
 
-/// Returns whether an event is about the state of an alert, which [`pagers`] finds out by itself.
-fn is_left_to_table(record: &DeliveryRecord, event: &Event, route: &Route) -> bool {
-    let is_told = record.pagers.contains_key(&route.id) || record.followers.contains(&route.id);
-    let is_about_alert = match event.kind {
-        EventKind::Acknowledged => true,
-        EventKind::Escalated => event.subject == BEYOND_ACKNOWLEDGEMENT,
-        // The rules of a webhook can select only the end.
-        EventKind::Resolved => is_told,
-        _ => false,
-    };
-    is_about_alert && is_paged(record, route)
+/// Returns whether a channel gets messages for events such as this one. A pager gets none. A webhook
+/// that pages gets those that neither open, acknowledge nor end an alert.
+fn takes_event(record: &DeliveryRecord, event: &Event, issue: &Issue, route: &Route) -> bool {
+    if !is_paged(record, route) {
+        return true;
+    }
+    let pager = record.pagers.get(&route.id).filter(|pager| !pager.is_notice);
+    let has_alert = pager.is_some_and(|pager| pager.alerts().any(|alert| !alert.is_unknown(event.at)));
+    match event.kind {
+        _ if is_pager(&route.kind) => false,
+        EventKind::Acknowledged => false,
+        // The rules can select only the end.
+        EventKind::Resolved => pager.is_none() && !routing::selects_start(route, issue),
+        // The end of the automatic repair opens no further alert, but the receiver can wait for it.
+        EventKind::Escalated if event.subject.is_empty() => has_alert,
+        kind => !routing::opens_alert(kind, &event.state),
+    }
 }
 
 /// Returns the time before which a channel is not told the end of a closed incident.
@@ -258,10 +262,8 @@ fn add_held_ends(
         return None;
     }
     let is_on = |id: &String| routes.iter().any(|route| route.id == *id);
-    record
-        .followers
-        .retain(|id| is_on(id) || record.pagers.contains_key(id));
-    let is_waiting = |route: &&&Route| record.followers.contains(&route.id) && !is_paged(record, route);
+    record.followers.retain(is_on);
+    let is_waiting = |route: &&&Route| record.followers.contains(&route.id);
     let mut times = Vec::new();
     let waiting: Vec<_> = routes.iter().filter(is_waiting).collect();
     for route in waiting {
@@ -352,11 +354,10 @@ fn add(
             false
         }
         Some(Reason::Merged) => true,
-        Some(Reason::SentByOperator) => is_pager(&route.kind),
         // The record is small, so it lacks the messages that the channel was never meant to get.
         Some(_) => false,
     };
-    if is_told && selection::follows(route, event, incident.issue) {
+    if is_told && !is_paged(record, route) && selection::follows(route, event, incident.issue) {
         record.followers.insert(route.id.clone());
     }
 }

@@ -1,5 +1,9 @@
 //! Decides when a channel gets its next request: after a failure, and during a storm.
 
+mod throttle;
+
+pub(crate) use throttle::{throttled, throttled_page};
+
 use crate::{
     formats::duration::{self, later},
     notifications::{

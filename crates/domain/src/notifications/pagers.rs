@@ -1,39 +1,68 @@
-//! Makes every trigger, acknowledgement and resolve of an alert.
+//! Makes every trigger, acknowledgement and resolve of an alert, from the present state alone.
 //!
-//! Events, rules and filters decide whether a pager is told of an incident. From then on,
-//! [`need`] says whether the incident needs a person, and [`table`] what follows for its alert. No
+//! A policy is created while `shop/web` is down. No event follows, and yet its pager must ring. So
+//! each reconciliation asks again whether a rule or one of the [`calls`] selects the pager, whether
+//! the incident needs a person ([`need`]), and what follows for the stored alert ([`table`]). No
 //! outage is ever added to a sent alert, because somebody can have acknowledged that in the pager.
 
+mod alerts;
+mod calls;
+mod entries;
+mod headline;
 mod holders;
+mod inheritance;
 mod limit;
 mod migration;
 mod need;
 mod requests;
-mod shares;
-mod table;
+pub mod table;
 
+pub(crate) use calls::Call;
 pub use {
     holders::{Holders, IncidentKey},
     migration::migrate,
     need::Need,
     requests::Request,
-    table::{Step, step},
 };
 
-use self::{limit::PageLimit, shares::Share};
+use self::{alerts::Alerts, entries::Entries, limit::PageLimit, need::Situation};
 use crate::{
-    incidents::{impact::Impact, status::closed_at},
+    incidents::{
+        impact::Impact,
+        responses,
+        status::{closed_at, is_open},
+    },
     notifications::{
-        events::Incident,
-        record::{DeliveryRecord, Entry, MAX_AGE, alert::Batch, open_keys::OpenKeys, unsent::Unsent},
+        events::{self, Incident},
+        record::{
+            DeliveryRecord, MAX_AGE, Phase, Seen,
+            alert::{Batch, Pager},
+            open_keys::OpenKeys,
+            unsent::{Reason, Unsent},
+        },
         routing::{
             pages,
             route::{Route, covers},
+            selects_start, why_no_start,
         },
     },
+    storage::{imported, object::whole_second},
 };
 use jiff::Timestamp;
-use std::collections::{BTreeMap, BTreeSet};
+use opsdeck_api::notification::EventKind;
+use std::collections::BTreeMap;
+
+/// The state from which the alerts of one incident follow.
+pub(crate) struct Inputs<'a> {
+    pub incident: &'a Incident<'a>,
+    /// The state of the incident at the last reconciliation.
+    pub before: &'a Seen,
+    /// All channels that are on.
+    pub routes: &'a [Route],
+    /// The escalations of affected teams, by the id of the channel.
+    pub notice_calls: &'a BTreeMap<String, Call>,
+    pub now: Timestamp,
+}
 
 /// The knowledge of a leader about the alerts of all incidents.
 #[derive(Debug, Default)]
@@ -62,57 +91,111 @@ impl Pagers {
         self.limit(channel).installation(now)
     }
 
-    /// Replaces the new triggers of the events by the entries that the table asks for. `stored`
-    /// has the ids of the other entries. Returns the time of the next step.
+    /// Brings the alerts of an incident up to date. Returns the time of the next step.
     pub(crate) fn advance(
         &mut self,
         record: &mut DeliveryRecord,
-        stored: &BTreeSet<String>,
-        (incident, routes): (&Incident<'_>, &[Route]),
+        inputs: &Inputs<'_>,
         unsent: &mut Vec<Unsent>,
-        now: Timestamp,
     ) -> Option<Timestamp> {
+        let (incident, issue, now) = (inputs.incident, inputs.incident.issue, inputs.now);
+        let paged = Vec::from_iter(inputs.routes.iter().filter(|route| is_paged(record, route)));
+        let is_covered = |route: &Route| covers(route.namespace.as_deref(), issue);
+        let covering = Vec::from_iter(inputs.routes.iter().filter(|route| is_covered(route)));
+        let all_calls = if paged.iter().any(|route| is_covered(route)) {
+            calls::of_incident(incident, &record.seen, &covering, now)
+        } else {
+            Vec::new()
+        };
         let mut times = Vec::new();
-        for route in routes {
-            if !is_paged(record, route) {
+        for route in paged {
+            let mut calls = Vec::new();
+            let mut is_selected = false;
+            // The channel of a tenant must learn nothing about an Issue that it does not cover.
+            if is_covered(route) {
+                migration::adopt_from_operator(record, inputs, route);
+                calls.extend(all_calls.iter().filter(|call| call.selects(route, issue)).cloned());
+                is_selected = !calls.is_empty() || calls::is_selected_by_rules(route, issue);
+            }
+            let stored = record.pagers.remove(&route.id);
+            let stored = stored.filter(|pager| pager.is_notice || is_covered(route));
+            let is_new = stored.is_none();
+            let starts = is_selected && can_start(record, inputs, route);
+            let Some(mut pager) = choose_subject(record, stored, route, starts) else {
+                if is_covered(route) && !is_selected && is_open(issue) {
+                    unsent.extend(why_no_start(route, issue).map(|mismatch| Unsent {
+                        channel: Some(route.id.clone()),
+                        event: Some(EventKind::Opened),
+                        reason: Reason::NotSelected(mismatch),
+                    }));
+                }
                 continue;
+            };
+            let situation = Situation::of(incident, record, (route, &pager), is_selected, now);
+            if pager.is_notice {
+                calls = Vec::from_iter(inputs.notice_calls.get(&route.id).cloned());
+            } else if is_selected && !selects_start(route, issue) {
+                pager.called_in = Some(situation.outage.opened_at);
             }
-            let is_call = |it: &mut Entry| it.channel == route.id && it.is_pending() && it.is_trigger();
-            let calls = record
-                .deliveries
-                .extract_if(.., |it| is_call(it) && !stored.contains(&it.id));
-            let calls: Vec<_> = calls.collect();
-            if calls.is_empty() {
-                migration::adopt(record, incident, route, now);
-            }
-            let pager = record.pagers.remove(&route.id);
-            // The channel of a tenant must learn nothing more about an Issue that it does not
-            // cover.
-            let is_covered = covers(route.namespace.as_deref(), incident.issue);
-            let pager = pager.filter(|pager| pager.is_notice || is_covered);
-            record.followers.retain(|id| is_covered || *id != route.id);
-            if pager.is_some() || !calls.is_empty() {
-                let share = Share {
-                    pagers: self,
-                    record,
-                    incident,
-                    route,
-                    pager: pager.unwrap_or_default(),
-                    unsent,
-                    now,
-                };
-                times.extend(share.advance(&calls));
-            }
+            let entries = Entries {
+                inputs,
+                route,
+                is_notice: pager.is_notice,
+                record,
+                unsent,
+            };
+            let alerts = Alerts {
+                entries,
+                pagers: self,
+                pager,
+                is_new,
+                situation,
+                calls,
+            };
+            times.extend(alerts.advance());
         }
-        times
-            .into_iter()
-            .chain(forget_lost_channels(record, incident, routes, now))
-            .min()
+        times.extend(forget_lost_channels(record, incident, inputs.routes, now));
+        times.into_iter().min()
     }
 
     fn limit(&mut self, channel: &str) -> &mut PageLimit {
         self.limits.entry(channel.to_owned()).or_default()
     }
+}
+
+/// Returns whether a pager that selects an incident may learn of it now.
+fn can_start(record: &DeliveryRecord, inputs: &Inputs<'_>, route: &Route) -> bool {
+    let issue = inputs.incident.issue;
+    if record.seen.is_silenced {
+        return false;
+    }
+    if is_open(issue) {
+        return !imported::is_copy(issue) && responses::snoozed_until(issue, inputs.now).is_none();
+    }
+    // An incident can merge into its root before anybody is paged, and a pager that does not get the
+    // root still needs it. The incidents of the past stay as they are.
+    let was_on = whole_second(route.since) <= events::opened_at(issue);
+    let is_recent = inputs.now.duration_since(events::opened_at(issue)) < MAX_AGE;
+    inputs.before.phase == Phase::Unseen && was_on && is_recent && !imported::is_copy(issue)
+}
+
+/// Returns the state of a pager that gets the incident itself, or else the notice that its
+/// workloads are affected. None if it gets neither.
+fn choose_subject(record: &mut DeliveryRecord, stored: Option<Pager>, route: &Route, starts: bool) -> Option<Pager> {
+    let has_notice = record.notices.contains_key(&route.id);
+    // The owner of a root cannot end a notice by closing its incident.
+    if starts && (record.seen.phase == Phase::Open || !has_notice) {
+        record.notices.remove(&route.id);
+        return Some(Pager {
+            is_notice: false,
+            ..stored.unwrap_or_default()
+        });
+    }
+    let new_notice = has_notice.then(|| Pager {
+        is_notice: true,
+        ..Pager::default()
+    });
+    stored.or(new_notice)
 }
 
 /// Returns whether the table decides about the alert of a channel. A webhook keeps its alert when
@@ -137,9 +220,6 @@ pub(crate) fn follow_renames(record: &mut DeliveryRecord, routes: &[Route]) {
         }
         if let Some(key) = record.notices.remove(&former) {
             record.notices.insert(heir.id.clone(), key);
-        }
-        if record.followers.remove(&former) {
-            record.followers.insert(heir.id.clone());
         }
     }
 }
@@ -167,7 +247,6 @@ fn forget_lost_channels(
         .pagers
         .extract_if(.., |id, _| routes.iter().all(|route| route.id != *id));
     for (id, _) in lost {
-        record.followers.remove(&id);
         record.notices.remove(&id);
     }
     None

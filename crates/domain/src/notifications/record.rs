@@ -14,7 +14,7 @@ pub(crate) use entry::{MERGED, REPEATED, REPLACED};
 pub use seen::{Phase, Seen};
 
 use self::{
-    alert::{AlertKey, Pager},
+    alert::{AlertKey, AlertState, Pager},
     former::FormerAlerts,
 };
 use crate::{
@@ -47,7 +47,7 @@ pub struct DeliveryRecord {
     pub imported_at: Option<Timestamp>,
     /// Oldest first.
     pub deliveries: TolerantList<Entry>,
-    /// The channels that know of the open incident, and must learn of its end.
+    /// The chats that know of the open incident, and must learn of its end.
     #[serde(skip_serializing_if = "BTreeSet::is_empty")]
     pub followers: BTreeSet<String>,
     /// Another Issue had the same key for pagers at the first event. A later one changes nothing.
@@ -136,7 +136,18 @@ impl DeliveryRecord {
     /// Returns whether a channel has or gets any message about the incident itself.
     pub(crate) fn has_told(&self, channel: &str) -> bool {
         let is_told = |entry: &Entry| entry.channel == channel && entry.is_sent_or_pending() && !entry.is_notice;
-        self.followers.contains(channel) || self.deliveries.iter().any(is_told)
+        self.follows(channel) || self.deliveries.iter().any(is_told)
+    }
+
+    /// Returns whether a chat or a pager follows the incident itself, and not only a notice.
+    pub(crate) fn follows(&self, channel: &str) -> bool {
+        self.followers.contains(channel) || self.pagers.get(channel).is_some_and(|pager| !pager.is_notice)
+    }
+
+    /// Returns whether an alert from after the last acknowledgement can still be ringing.
+    pub(crate) fn has_further_alert(&self) -> bool {
+        let mut alerts = self.pagers.values().filter_map(|pager| pager.further.as_ref());
+        alerts.any(|alert| alert.state != AlertState::Acknowledged)
     }
 
     /// Returns whether a channel has or gets a message that shows the incident as open.

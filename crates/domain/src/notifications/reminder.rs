@@ -17,8 +17,9 @@ use self::{
 };
 use crate::{
     formats::text::shorten,
-    incidents::{responses, status::is_open},
+    incidents::{owners, responses, status::is_open},
     masking,
+    notifications::routing::route::Route,
     storage::stored::{RecordKind, TolerantList, keys},
 };
 use counts::Count;
@@ -80,6 +81,27 @@ pub(crate) enum Topic {
     Escalation,
     Response,
     Resolution,
+}
+
+impl Audience {
+    pub(crate) fn names(&self, route: &Route) -> bool {
+        match self {
+            Self::Rules => false,
+            Self::Channels(names) => names.contains(&route.name),
+            Self::Policy(name) => route.policy.as_ref().is_some_and(|policy| policy.name == *name),
+        }
+    }
+
+    /// Falls back on the rules if none of `routes` is named, because a misspelled channel must not
+    /// end an escalation unnoticed.
+    pub(crate) fn or_rules(&self, issue: &Issue, routes: &[&Route]) -> Self {
+        let is_reached = |route: &&Route| self.names(route) && owners::selects(&route.owners, issue);
+        if routes.iter().any(is_reached) {
+            self.clone()
+        } else {
+            Self::Rules
+        }
+    }
 }
 
 impl Reminder {
@@ -160,6 +182,11 @@ impl ReminderRecord {
             DeadlineState::Running | DeadlineState::Met => None,
         }
     }
+}
+
+/// Returns the latest reminders of an incident, also those that are over, oldest first.
+pub(crate) fn history(issue: &Issue) -> Vec<Reminder> {
+    ReminderRecord::of(issue).history.into_known()
 }
 
 /// Returns the reminders of an incident that are still true, oldest first.

@@ -50,7 +50,11 @@ pub(crate) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> b
 }
 
 pub(crate) fn selects_start(route: &Route, issue: &Issue) -> bool {
-    has_rule(route, issue, &states_of(EventKind::Opened, &IssueState::Detected))
+    why_no_start(route, issue).is_none()
+}
+
+pub(crate) fn why_no_start(route: &Route, issue: &Issue) -> Option<Mismatch> {
+    why_no_rule(route, issue, &states_of(EventKind::Opened, &IssueState::Detected))
 }
 
 /// Returns whether a channel can get the incidents of a namespace.
@@ -62,8 +66,17 @@ pub(crate) fn selects_namespace(route: &Route, namespace: &str) -> bool {
 
 /// Returns whether each alert of a channel gets an end, whichever rule has selected it.
 pub fn ends_all_alerts(route: &Route) -> bool {
-    let has_end = |rule: &NotificationRule| rule.states.is_empty() || rule.states.contains(&IssueState::Resolved);
     is_pager(&route.kind) || (pages(route) && route.rules.iter().all(has_end))
+}
+
+/// Returns whether a channel gets the acknowledgement and the end of its alerts. The rules of a
+/// webhook can leave out the end.
+pub(crate) fn takes_ends(route: &Route) -> bool {
+    is_pager(&route.kind) || route.rules.is_empty() || route.rules.iter().any(has_end)
+}
+
+fn has_end(rule: &NotificationRule) -> bool {
+    rule.states.is_empty() || rule.states.contains(&IssueState::Resolved)
 }
 
 /// Returns the mismatch of the rule that is nearest to a match, or None if a rule matches.

@@ -1,5 +1,6 @@
 //! Decisions about notifications, with a given clock.
 
+mod calls;
 mod events;
 mod findings;
 mod merging;
@@ -73,6 +74,7 @@ fn route(kind: ChannelType) -> Route {
         owners: Vec::new(),
         has_buttons: false,
         groups_pages: true,
+        installation: String::new(),
         settings: String::new(),
     }
 }

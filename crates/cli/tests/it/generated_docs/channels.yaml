@@ -12,12 +12,12 @@ pagerduty:
   routing_key: The key of an Events API v2 integration. The severities become `critical`, `error`, `warning` and `info`.
   base_url: For an account in the EU, `https://events.eu.pagerduty.com`.
   api_url: An alias of `base_url`.
-  dedup_prefix: &prefix The start of the alert's key `PREFIX-NAMESPACE-INCIDENT`, by default `chatcli`. Give each cluster its own. When you change it, close the open alerts by hand.
+  dedup_prefix: &prefix By default, an alert's key is `chatcli-NAMESPACE-INCIDENT.ID`, where `ID` identifies the installation. With this setting, it is `PREFIX-NAMESPACE-INCIDENT`, so each cluster needs its own prefix. When you change it, close the open alerts by hand.
   webhook_secret: Verifies acknowledgements of later pages. During a rotation, separate two secrets with a space.
   group_pages: &grouping With `"false"` in `config`, a page waits for [a summary](../how-to/notifications.md#one-outage-pages-once) only in a storm.
 opsgenie:
   api_key: The key of an API integration. The severities become P1 to P4. Acknowledging in Opsgenie does not change the incident.
-  base_url: For the EU, `https://api.eu.opsgenie.com`. For Jira Service Management, `https://api.atlassian.com/jsm/ops/integration`. If the receiver refuses to change the title of an alert, a cause that is found later becomes a note.
+  base_url: For Jira Service Management, `https://api.atlassian.com/jsm/ops/integration`. The default, and `https://api.eu.opsgenie.com` for the EU, stop working on 5 April 2027. If the receiver refuses to change the title of an alert, a cause that is found later becomes a note.
   api_url: An alias of `base_url`.
   tags: Tags, separated by commas.
   responders: 'JSON, such as `[{"type": "team", "name": "sre"}]`.'

@@ -431,6 +431,7 @@ impl World {
             sent_about_deleted: Vec::new(),
             has_buttons: false,
             groups_pages: true,
+            installation: String::new(),
             settings: String::new(),
         }];
         let snapshot = self.snapshot();

@@ -31,20 +31,19 @@ impl Directory {
         channel: &Channel,
         event: &Acknowledgement,
     ) -> Vec<Arc<Issue>> {
-        let alert_of = |issue: &Issue| {
-            Some(DeliveryRecord::of(issue).pagers.remove(id)?)
-                .filter(|it| !it.is_notice)?
-                .alert
-        };
+        let pager_of = |issue: &Issue| DeliveryRecord::of(issue).pagers.remove(id).filter(|it| !it.is_notice);
         let is_named = |alert: &PagerAlert| channel.is_alert_of(event, &alert.key);
         let has_paged = |issue: &Issue| {
-            let Some(own) = alert_of(issue) else {
+            let Some(pager) = pager_of(issue) else {
                 return false;
             };
-            // A root has one alert, and each of its joined incidents can have another.
+            // Each of the incidents with which the outage of a root began can have another alert.
             let merged = responses::merged_into(issue, snapshot.believed_issues());
-            let mut others = responses::joined(issue, &merged).into_iter().filter_map(alert_of);
-            is_named(&own) || others.any(|other| is_named(&other) && other.outage.severity <= own.outage.severity)
+            let beginnings = responses::beginnings(issue, &responses::joined(issue, &merged));
+            let mut others = beginnings.into_iter().filter_map(|other| pager_of(other)?.alert);
+            let is_as_severe =
+                |other: &PagerAlert| pager.alerts().any(|own| other.outage.severity <= own.outage.severity);
+            pager.alerts().any(is_named) || others.any(|other| is_named(&other) && is_as_severe(&other))
         };
         let open = snapshot.table::<Issue>().iter().filter(|row| is_open(&row.object));
         let issues = open.map(|row| self.activity.unstored.overlay(&row.object));

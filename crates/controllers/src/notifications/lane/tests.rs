@@ -37,6 +37,7 @@ impl Pager {
             owners: Vec::new(),
             has_buttons: false,
             groups_pages: true,
+            installation: String::new(),
             settings: String::new(),
         };
         let channel = Err(InvalidSettings("the test gives the verdicts".into()));

@@ -15,7 +15,7 @@ use opsdeck_api::{
     access::Scope,
     notification::{DeliveryState, EventKind},
 };
-use opsdeck_channels::{Outcome, Verdict};
+use opsdeck_channels::{Outcome, TRIGGER_TIME, Verdict};
 use opsdeck_domain::incidents::{responses::root_of, status::is_open};
 use opsdeck_domain::notifications::{
     pagers::Request,
@@ -33,16 +33,33 @@ use opsdeck_domain::notifications::{
 };
 use opsdeck_resources::{ApprovalState, Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
-use std::sync::Arc;
-use tokio::time::Instant;
+use std::{sync::Arc, time::Duration};
+use tokio::time::{Instant, sleep};
 use tracing::{Instrument as _, Span};
 
 const DELETED: &str = "The incident was deleted.";
 const LATE: &str = "The summary was sent already, so the incident waits for the next one.";
 const SHARED: &str = "The alert also stands for another incident.";
 
-/// A message, and the key that it triggers or, with `true`, resolves.
-type Rendered = (Message, Option<(AlertKey, bool)>);
+struct Rendered {
+    message: Message,
+    /// The key that the message triggers or, with `true`, resolves.
+    change: Option<(AlertKey, bool)>,
+    /// The rest of [`TRIGGER_TIME`], for an acknowledgement or a resolve that follows its trigger.
+    pause: Duration,
+}
+
+/// Lets a summary trigger the alert with this key. That of a chat has none.
+fn under_key(mut message: Message, key: Option<AlertKey>) -> Rendered {
+    if let (Subject::Summary(summary), Some(key)) = (&mut message.subject, &key) {
+        summary.facts.set_alert(key);
+    }
+    Rendered {
+        message,
+        change: key.map(|key| (key, false)),
+        pause: Duration::ZERO,
+    }
+}
 
 impl Term<'_> {
     /// Returns the time of the next request, unless it waits for the end of a write or request.
@@ -100,7 +117,7 @@ impl Term<'_> {
                 self.render_summary(entries, route, snapshot, now)?
             }
         };
-        Ok((message, summary.map(|key| (key, false))))
+        Ok(under_key(message, summary))
     }
 
     fn render_entry(
@@ -123,6 +140,13 @@ impl Term<'_> {
         };
         let is_resolve = entry.event == EventKind::Resolved;
         let change = (is_resolve || entry.is_trigger()).then(|| (key.clone(), is_resolve));
+        let mut pause = Duration::ZERO;
+        if is_pager(&route.kind)
+            && !entry.is_trigger()
+            && let Some(triggered_at) = self.pagers.open_keys.triggered_at(&route.id, &key)
+        {
+            pause = TRIGGER_TIME.saturating_sub(now.duration_since(triggered_at).unsigned_abs());
+        }
         // If somebody has resolved a summary, its next trigger opens an alert for all its
         // incidents.
         if entry.is_trigger() && entry.batch.is_none() && key.batch().is_some() && is_pager(&route.kind) {
@@ -141,14 +165,17 @@ impl Term<'_> {
             let shares: Vec<_> = shares.collect();
             if shares.len() > 1 {
                 let entries = shares.iter().map(|(incident, entries)| (*incident, &entries[..]));
-                return Ok((self.render_summary(entries, route, snapshot, now)?, change));
+                return Ok(under_key(
+                    self.render_summary(entries, route, snapshot, now)?,
+                    Some(key),
+                ));
             }
         }
         let mut message = self.render_incident(&entry, &issue, route, snapshot, now);
         if let Subject::Incident(_, facts) = &mut message.subject {
             facts.set_alert(&key);
         }
-        Ok((message, change))
+        Ok(Rendered { message, change, pause })
     }
 
     fn render_incident(
@@ -215,8 +242,9 @@ impl Term<'_> {
         load: Load,
         rendered: Result<Rendered, &'static str>,
     ) {
-        let change = rendered.as_ref().ok().and_then(|(_, change)| change.clone());
-        let message = rendered.map(|(message, _)| message);
+        let change = rendered.as_ref().ok().and_then(|rendered| rendered.change.clone());
+        let pause = rendered.as_ref().map_or(Duration::ZERO, |rendered| rendered.pause);
+        let message = rendered.map(|rendered| rendered.message);
         let (context, directory) = (self.context, self.directory);
         let reference = match &load {
             Load::Message(job) => job.reference.clone(),
@@ -224,6 +252,9 @@ impl Term<'_> {
         };
         let span = self.span_of(&load);
         let request = async move {
+            if !pause.is_zero() {
+                sleep(pause).await;
+            }
             let started = Instant::now();
             let without_request = |verdict, answer: &str| Outcome {
                 verdict,

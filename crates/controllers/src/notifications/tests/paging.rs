@@ -19,6 +19,7 @@ struct Case {
     pager: Receiver,
     /// Has the state of the channels, which outlasts a leader.
     folder: TempDir,
+    cluster_id: Option<String>,
 }
 
 fn address(namespace: &str) -> Address {
@@ -37,6 +38,7 @@ impl Case {
             harness,
             pager,
             folder: TempDir::new().unwrap(),
+            cluster_id: Some("first".into()),
         };
         case.lead().await;
         case
@@ -56,6 +58,7 @@ impl Case {
     async fn lead(&mut self) {
         let mut directory = directory();
         directory.installation.own_namespaces = vec!["shop".into()];
+        directory.cluster_id.clone_from(&self.cluster_id);
         directory.store = ChannelStore::new(Location::file(self.folder.path().join("channels.json")));
         self.harness.start(Notifications {
             directory: Arc::new(directory),
@@ -394,5 +397,63 @@ async fn programs_get_identifier_of_shared_error() {
         let request = case.pager.accepted().remove(0);
         assert_eq!(request.json.pointer(member), Some(&json!("Error/same-error-c2aa72")));
         assert_eq!(request.body.matches("c2aa72").count(), 1, "{}", request.body);
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn keys_differ_between_clusters() {
+    let keys = async |cluster: &str, prefix: &str| {
+        let mut case = Case::new(Vendor::PagerDuty, "").await;
+        let mut config = json!(case.pager.settings());
+        config["dedup_prefix"] = prefix.into();
+        case.edit_policy(case.channel("pager", &config)).await;
+        case.cluster_id = Some(cluster.into());
+        case.lead().await;
+        for namespace in ["bank", "blog", "mail"] {
+            case.open(namespace).await;
+        }
+        case.harness.run_for(30).await;
+        Vec::from_iter(case.pager.alerts().into_iter().map(|alert| alert.key))
+    };
+    let (first, second) = (keys("first", "").await, keys("second", "").await);
+    assert_eq!((first.len(), second.len()), (2, 2));
+    assert!(first.iter().all(|key| !second.contains(key)), "{first:?}");
+    // Each case begins without stored state.
+    assert_eq!(keys("first", "").await[0], first[0]);
+    assert_eq!(keys("first", "eu").await[0], "eu-bank-web");
+}
+
+#[tokio::test(start_paused = true)]
+async fn later_policy_pages_for_lasting_outage() {
+    let narrow = json!({"rules": [{"name": "severe", "channels": ["pager"], "severities": ["critical"]}]});
+    for before in [json!({"channels": [], "rules": []}), json!({"enabled": false}), narrow] {
+        let case = Case::new(Vendor::PagerDuty, "").await;
+        let mut after = case.channel("pager", &json!(case.pager.settings()));
+        case.edit_policy(after.clone()).await;
+        case.edit_policy(before.clone()).await;
+        case.open("bank").await;
+        case.skip_minutes(3 * 24 * 60).await;
+        assert!(case.alerts().is_empty());
+        after["enabled"] = true.into();
+        case.edit_policy(after).await;
+        assert_eq!(case.alerts(), ["bank Open"], "{before}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn resolve_waits_after_its_trigger() {
+    for vendor in PAGERS {
+        let case = Case::new(vendor, "").await;
+        case.pager.set_mode(Mode::Status(503));
+        case.open("bank").await;
+        case.set_state("bank", "Resolved").await;
+        case.pager.set_mode(Mode::Normal);
+        let mut states = Vec::new();
+        for _ in 0..10 {
+            case.harness.run_for(1).await;
+            states.extend(case.alerts());
+        }
+        states.dedup();
+        assert_eq!(states, ["bank Open", "bank Resolved"]);
     }
 }

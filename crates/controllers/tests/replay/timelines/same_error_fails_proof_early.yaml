@@ -15,4 +15,5 @@ expect:
   proposals:
     - {object: shop/orders, state: Failed, text: the same error}
   pages:
-    - {object: shop/orders, repeats: "1"}
+    - {object: shop/orders, at: 2m..2m10s, resolved: never}
+    - {object: shop/orders, text: Fix failed, resolved: never}

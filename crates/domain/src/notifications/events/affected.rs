@@ -67,7 +67,7 @@ pub(crate) fn owner(spread: &Spread, object: &ResourceRef) -> Option<String> {
 
 pub(crate) fn key(issue: &Issue, route: &Route) -> AlertKey {
     let root = Impact::of(issue).spread.unwrap_or_default().root;
-    AlertKey::Affected(message_id(&format!("{root}/{}/{}", route.id, route.since)))
+    AlertKey::of_notice(&message_id(&format!("{root}/{}/{}", route.id, route.since)))
 }
 
 pub(crate) fn wants_end(issue: &Issue, route: &Route) -> bool {

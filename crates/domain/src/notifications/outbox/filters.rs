@@ -1,20 +1,19 @@
 //! The reasons for which a message is not sent, as one ordered list of filters.
 //!
-//! A message passes the list when its event is new, and again until it is sent.
+//! A message passes the list when its event is new, and again until it is sent. The requests about
+//! an alert have no event, and [`pagers`](crate::notifications::pagers) withdraws them by itself.
 
 use super::{pairs, selection};
 use crate::{
     incidents::{responses, status::is_open},
     notifications::{
         events::{self, Event, Incident},
+        pagers::is_paged,
         record::{DeliveryRecord, Entry, MAX_AGE, unsent::Reason},
         reminder::reminders,
         routing::{is_pager, route::Route},
     },
-    storage::{
-        imported::imported_at,
-        object::{is_managed, whole_second},
-    },
+    storage::{imported::imported_at, object::whole_second},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::EventKind;
@@ -58,7 +57,15 @@ impl Candidate<'_> {
         if self.entry.is_notice {
             return channel_off(self).or_else(|| too_old(self));
         }
+        if self.event.is_none() && self.is_about_alert() {
+            return imported(self).or_else(|| channel_off(self)).or_else(|| too_old(self));
+        }
         FILTERS.iter().find_map(|filter| filter(self))
+    }
+
+    fn is_about_alert(&self) -> bool {
+        let calms = matches!(self.entry.event, EventKind::Acknowledged | EventKind::Resolved);
+        (calms || self.entry.is_trigger()) && self.route.is_some_and(|route| is_paged(self.record, route))
     }
 
     fn is_follower(&self) -> bool {
@@ -68,10 +75,8 @@ impl Candidate<'_> {
 
 fn imported(message: &Candidate<'_>) -> Option<Reason> {
     let (entry, imported_at) = (message.entry, imported_at(message.incident.issue)?);
-    // The start and the alerts of a copy belong to the original.
-    let is_of_original = message.event.is_some_and(|event| {
-        event.kind == EventKind::Opened || (is_pager(&entry.kind) && !selection::is_trigger(event))
-    });
+    // The start of a copy belongs to the original.
+    let is_of_original = message.event.is_some_and(|event| event.kind == EventKind::Opened);
     (entry.at < imported_at || is_of_original).then_some(Reason::Imported)
 }
 
@@ -104,11 +109,8 @@ fn silenced(message: &Candidate<'_>) -> Option<Reason> {
 }
 
 fn sent_by_operator(message: &Candidate<'_>) -> Option<Reason> {
-    let issue = message.incident.issue;
-    // Everybody who may edit the Issue can claim that the operator has sent an event. The operator
-    // has not run since the channel was turned on.
-    let is_own = is_managed(issue) && events::opened_at(issue) > message.route?.since;
-    (message.event?.is_sent && !is_own).then_some(Reason::SentByOperator)
+    let is_believed = events::can_be_sent_by_operator(message.incident.issue, message.route?);
+    (message.event?.is_sent && is_believed).then_some(Reason::SentByOperator)
 }
 
 fn merged(message: &Candidate<'_>) -> Option<Reason> {
@@ -140,7 +142,7 @@ fn channel_off(message: &Candidate<'_>) -> Option<Reason> {
 }
 
 /// Returns whether an escalation level is about an incident from before the channel was turned on.
-/// Otherwise a new pager would get all incidents that nobody has ever acknowledged.
+/// Otherwise a new chat would get all incidents that nobody has ever acknowledged.
 fn escalates_old_incident(event: &Event, record: &DeliveryRecord, since: Timestamp) -> bool {
     let max_age = if event.is_first_level {
         SignedDuration::ZERO
@@ -160,7 +162,7 @@ fn snoozed(message: &Candidate<'_>) -> Option<Reason> {
     responses::snoozed_until(issue, message.now)?;
     let passes = match message.event {
         _ if message.entry.is_edit() => true,
-        Some(_) => kind == EventKind::Resolved && (message.is_follower() || is_pager(&message.entry.kind)),
+        Some(_) => kind == EventKind::Resolved && message.is_follower(),
         None => !is_open(issue) || matches!(kind, EventKind::Acknowledged | EventKind::Resolved),
     };
     (!passes).then_some(Reason::Snoozed)
@@ -185,6 +187,5 @@ fn decided(message: &Candidate<'_>) -> Option<Reason> {
 
 fn throttled(message: &Candidate<'_>) -> Option<Reason> {
     let (route, event) = message.route.zip(message.event).filter(|_| !message.entry.is_edit())?;
-    let (text, until) = selection::throttled(route, event, message.incident.issue, message.record, message.now)?;
-    Some(Reason::Throttled { text, until })
+    selection::throttled(route, event, message.incident.issue, message.record, message.now)
 }

@@ -14,7 +14,7 @@ use crate::{
     },
     notifications::{
         events::{Incident, affected},
-        pagers::Holders,
+        pagers::{Call, Holders, is_paged},
         record::{DeliveryRecord, NoticeLevel},
         reminder::{Policies, Scoped, escalation},
         routing::{
@@ -27,25 +27,36 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{EscalationPolicy, Issue, Typed as _, escalation_policy::EscalationLevel};
-use std::{collections::BTreeSet, sync::Arc};
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    sync::Arc,
+};
 
-/// Advances each team by one level at most. Returns the time of the next level.
+#[derive(Default)]
+pub(super) struct Levels {
+    /// The time of the next level.
+    pub next_at: Option<Timestamp>,
+    /// By the id of a pager, the latest level that names it, apart from a first one.
+    pub calls: BTreeMap<String, Call>,
+}
+
+/// Advances each team by one level at most.
 pub(super) fn advance(
     record: &mut DeliveryRecord,
     incident: &Incident<'_>,
     routes: &[Route],
     holders: &Holders,
     now: Timestamp,
-) -> Option<Timestamp> {
+) -> Levels {
     let issue = incident.issue;
     // The levels outlast a time without policies or channels, so that nobody is paged again.
     let Some(spread) = Impact::of(issue).spread.filter(|it| it.ended_at.is_none()) else {
         record.notice_levels.clear();
-        return None;
+        return Levels::default();
     };
     let is_quiet = imported::is_copy(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
     if is_quiet || record.seen.is_silenced || routes.is_empty() {
-        return None;
+        return Levels::default();
     }
     // The policies of the whole cluster escalate the root itself.
     let of_team = |policy: &Arc<EscalationPolicy>| Scoped {
@@ -56,7 +67,7 @@ pub(super) fn advance(
         escalations: incident.escalations.iter().copied().map(of_team).collect(),
         slas: Vec::new(),
     };
-    let (mut next_times, mut told) = (Vec::new(), BTreeSet::new());
+    let (mut next_times, mut told, mut calls) = (Vec::new(), BTreeSet::new(), BTreeMap::<_, Call>::new());
     for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
         if Concern::whole(issue, &incident.joined)
             .limited_to(|it| it == namespace)
@@ -80,23 +91,30 @@ pub(super) fn advance(
         };
         record.notice_levels.insert(key, reached);
         next_times.extend(ends_at(reached, levels));
-        if stored != Some(reached)
-            && let Some(level) = levels.get(reached.level)
-        {
-            for route in audience(level, own, routes) {
-                if notices::knows_outage(record, incident, route, holders) || told.contains(&route.id) {
-                    continue;
+        let Some(level) = levels.get(reached.level) else {
+            continue;
+        };
+        for route in audience(level, own, routes) {
+            if notices::knows_outage(record, incident, route, holders) || told.contains(&route.id) {
+                continue;
+            }
+            if is_paged(record, route) {
+                notices::tell(record, EventKind::Opened, issue, route, holders, now);
+                if reached.level > 0 && calls.get(&route.id).is_none_or(|call| call.at < reached.since) {
+                    calls.insert(route.id.clone(), Call::of_notice(route, reached.since));
                 }
-                if reached.level > 0 {
-                    told.insert(route.id.clone());
-                    notices::tell(record, EventKind::Escalated, issue, route, holders, now);
-                } else if !record.notices.contains_key(&route.id) {
-                    notices::tell(record, EventKind::Opened, issue, route, holders, now);
-                }
+            } else if stored != Some(reached) && reached.level > 0 {
+                told.insert(route.id.clone());
+                notices::tell(record, EventKind::Escalated, issue, route, holders, now);
+            } else if stored != Some(reached) && !record.notices.contains_key(&route.id) {
+                notices::tell(record, EventKind::Opened, issue, route, holders, now);
             }
         }
     }
-    next_times.into_iter().min()
+    Levels {
+        next_at: next_times.into_iter().min(),
+        calls,
+    }
 }
 
 /// Returns the incidents that the affected objects of a namespace would have, unless they are

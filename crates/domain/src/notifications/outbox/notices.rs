@@ -84,10 +84,11 @@ pub(super) fn knows_outage(record: &DeliveryRecord, incident: &Incident<'_>, rou
             .iter()
             .any(|it| !impact::is_old(it) && holders.has_told(it, &route.id))
     };
-    record.followers.contains(&route.id) || (!is_paged(record, route) && has_merged())
+    record.follows(&route.id) || (!is_paged(record, route) && has_merged())
 }
 
-/// Adds a notice that opens the alert of a channel, or repeats it.
+/// Notes that a channel gets the notice. A chat gets a message, and the alert of a pager follows
+/// from the note.
 pub(super) fn tell(
     record: &mut DeliveryRecord,
     kind: EventKind,
@@ -100,7 +101,7 @@ pub(super) fn tell(
     let alert = record.notices.entry(route.id.clone()).or_insert_with(new).clone();
     // The successor of a deleted root continues its notices. An escalation is news.
     let is_continued = kind == EventKind::Opened && holders.is_held_by_others(&route.id, &alert, issue);
-    if !is_continued || is_paged(record, route) {
+    if !is_continued && !is_paged(record, route) {
         add(record, kind, alert, issue, route, now);
     }
 }

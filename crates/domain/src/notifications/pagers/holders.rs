@@ -71,7 +71,10 @@ impl Holders {
     /// Returns the sent alerts of all incidents, each with its channel.
     pub fn sent(&self) -> impl Iterator<Item = (&String, &AlertKey)> {
         let pagers = self.0.values().flat_map(|holder| &holder.pagers);
-        pagers.filter_map(|(channel, pager)| Some((channel, &sent(pager)?.key)))
+        pagers.flat_map(|(channel, pager)| {
+            let sent = pager.alerts().filter(|alert| alert.is_sent());
+            sent.map(move |alert| (channel, &alert.key))
+        })
     }
 
     pub fn of_key<'a>(&'a self, channel: &'a str, key: &'a AlertKey) -> impl Iterator<Item = Share<'a>> {
@@ -79,7 +82,10 @@ impl Holders {
         self.0.iter().filter_map(move |(incident, holder)| {
             let is_notice = holder.notices.contains_key(channel);
             let (held, state) = match holder.pagers.get(channel) {
-                Some(pager) => pager.alert.as_ref().map(|alert| (&alert.key, Some(alert.state)))?,
+                Some(pager) => {
+                    let alert = pager.alerts().find(|alert| alert.key.id() == id)?;
+                    (&alert.key, Some(alert.state))
+                }
                 None => (holder.notices.get(channel)?, None),
             };
             (held.id() == id).then_some(Share {
@@ -96,7 +102,7 @@ impl Holders {
         self.of_key(channel, key).any(|share| *share.incident != own)
     }
 
-    /// Returns whether a channel waits for the end of an incident, or of its notice.
+    /// Returns whether a chat waits for the end of an incident, or of its notice.
     pub(crate) fn has_told(&self, issue: &Issue, channel: &str) -> bool {
         let holder = self.0.get(&key_of(issue));
         holder.is_some_and(|it| it.followers.contains(channel) || it.notices.contains_key(channel))
@@ -134,8 +140,7 @@ impl Share<'_> {
 }
 
 fn sent(pager: &Pager) -> Option<&PagerAlert> {
-    let is_sent = |alert: &&PagerAlert| matches!(alert.state, AlertState::Open { .. } | AlertState::Acknowledged);
-    pager.alert.as_ref().filter(is_sent)
+    pager.alert.as_ref().filter(|alert| alert.is_sent())
 }
 
 pub(super) fn key_of(issue: &Issue) -> IncidentKey {

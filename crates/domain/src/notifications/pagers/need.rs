@@ -37,13 +37,26 @@ pub enum Need {
     Page,
 }
 
+impl Need {
+    /// Returns None if the pager must ring.
+    pub(super) fn why_no_page(&self) -> Option<Reason> {
+        match self {
+            Self::End => Some(Reason::Closed),
+            Self::Acknowledged => Some(Reason::Reacted),
+            Self::Wait(reason) => Some(reason.clone()),
+            Self::Relapse | Self::Page => None,
+        }
+    }
+}
+
 /// The facts from which the need for one pager follows.
 #[derive(Debug)]
 pub(super) struct Situation {
     pub outage: Outage,
     /// The end of the alert. None while the incident is open.
     ends_at: Option<Timestamp>,
-    pub is_acknowledged: bool,
+    /// The time of the latest acknowledgement that counts for the pager.
+    pub acknowledged_at: Option<Timestamp>,
     /// The first reason to wait, apart from a snooze.
     wait: Option<Reason>,
     snoozed_until: Option<Timestamp>,
@@ -54,12 +67,12 @@ pub(super) struct Situation {
 }
 
 impl Situation {
-    /// `is_called` is true if an event has just selected the pager.
+    /// `is_selected` is true if a rule or a call selects the pager now.
     pub(super) fn of(
         incident: &Incident<'_>,
         record: &DeliveryRecord,
         (route, pager): (&Route, &Pager),
-        is_called: bool,
+        is_selected: bool,
         now: Timestamp,
     ) -> Self {
         let mut situation = if pager.is_notice {
@@ -67,8 +80,7 @@ impl Situation {
         } else {
             Self::of_incident(incident, record, route, now)
         };
-        let is_selected = is_called || pager.is_notice || pager.called_in == Some(situation.outage.opened_at);
-        if !is_selected && !selects_start(route, incident.issue) {
+        if !is_selected && !pager.is_notice && pager.called_in != Some(situation.outage.opened_at) {
             situation.wait.get_or_insert(Reason::NoLongerSelected);
         }
         // So the problem gets a page of its own when it is no longer old.
@@ -90,7 +102,10 @@ impl Situation {
         }
         let concern = |issue, joined| Concern::whole(issue, joined).limited_to(|it| selects_namespace(route, it));
         let own = concern(issue, &incident.joined);
-        let mut is_acknowledged = own.is_acknowledged() && (is_open(issue) || impact.is_merged());
+        let mut acknowledged_at = None;
+        if is_open(issue) || impact.is_merged() {
+            acknowledged_at = own.acknowledged_at();
+        }
         let wait = if is_open(issue) {
             // A reopening removes the time of the earlier recovery with its second write.
             let is_recovering = status::outage(issue).ended_at >= Some(opened_at) && !impact.affects_other_tenants();
@@ -99,7 +114,9 @@ impl Situation {
         } else if let Some(root) = incident.root {
             let gets_root = covers(route.namespace.as_deref(), root) && selects_start(route, root);
             // Otherwise the alert of a joined incident would ring on beside that of its root.
-            is_acknowledged |= gets_root && concern(root, &[]).is_acknowledged();
+            if gets_root {
+                acknowledged_at = acknowledged_at.max(concern(root, &[]).acknowledged_at());
+            }
             let is_replaced = gets_root || DeliveryRecord::of(root).pagers.contains_key(&route.id);
             // A pager that learns nothing of the root still needs this incident.
             (is_replaced || incident.silences.until(issue, now).is_some()).then_some(Reason::Closed)
@@ -113,7 +130,7 @@ impl Situation {
                 severity: issue.spec.severity.clone(),
             },
             ends_at: (!is_open(issue)).then(|| impact::alert_ends_at(issue).unwrap_or(Timestamp::MIN)),
-            is_acknowledged,
+            acknowledged_at,
             wait,
             snoozed_until: own.snoozed_until(now),
             returned_at: (is_reopened && !origin::is_reopened_by_person(issue)).then_some(opened_at),
@@ -146,7 +163,7 @@ impl Situation {
                 severity: spread.severity.clone(),
             },
             ends_at: (!record.notices.contains_key(&route.id)).then_some(Timestamp::MIN),
-            is_acknowledged: concerns().any(|concern| concern.is_acknowledged()),
+            acknowledged_at: concerns().filter_map(|concern| concern.acknowledged_at()).max(),
             wait: recovery.or(is_silenced.then_some(Reason::Silenced)),
             snoozed_until: concerns().filter_map(|concern| concern.snoozed_until(now)).max(),
             returned_at: spread.returned_at.filter(|at| Some(*at) > spread.renewed_at),
@@ -154,11 +171,15 @@ impl Situation {
         }
     }
 
-    /// Returns the first need that applies.
     pub(super) fn need(&self, now: Timestamp) -> Need {
+        self.need_if(self.acknowledged_at.is_some(), now)
+    }
+
+    /// Returns the first need that applies.
+    pub(super) fn need_if(&self, is_acknowledged: bool, now: Timestamp) -> Need {
         if self.ends_at.is_some_and(|at| at <= now) {
             Need::End
-        } else if self.is_acknowledged {
+        } else if is_acknowledged {
             Need::Acknowledged
         } else if let Some(reason) = &self.wait {
             Need::Wait(reason.clone())

@@ -1,23 +1,35 @@
-//! The stored alerts of an incident, and the keys by which receivers know them.
+//! The stored alerts of an incident.
 
-use super::page_key::PageKey;
-use jiff::Timestamp;
+mod key;
+
+pub use key::{AlertKey, Batch, IncidentName};
+
+use crate::formats::duration::later;
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::Severity;
 use serde::{Deserialize, Serialize};
+
+/// A breached SLA and the escalation that it starts are stored one after the other, and ring once.
+const SAME_CALL: SignedDuration = SignedDuration::from_secs(10);
 
 /// The state of a pager that has been told of an incident, or will be.
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
 pub struct Pager {
-    /// None while the page waits, for example for the end of a snooze.
+    /// The alert of the outage. None while the page waits, for example for the end of a snooze.
     pub alert: Option<PagerAlert>,
+    /// The alert of the latest escalation, breached SLA or failed fix.
+    pub further: Option<PagerAlert>,
+    /// The time of the acknowledgement that the incident had when `further` rang. Only a later one
+    /// counts for that alert.
+    pub(crate) acknowledged_before_further: Option<Timestamp>,
     /// A hash of the settings, by which a renamed or corrected channel is recognized.
     pub(crate) settings: String,
     /// The pager learns only that its workloads are affected.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_notice: bool,
-    /// The start of the outage in which an event has called the pager, although its rules do not
+    /// The start of the outage in which a call has selected the pager, although its rules do not
     /// select the start of the incident. An escalation does that.
     pub(crate) called_in: Option<Timestamp>,
 }
@@ -35,6 +47,9 @@ pub struct PagerAlert {
     /// The time of the last trigger. None if an earlier release or the ChatCLI operator has sent
     /// it.
     pub triggered_at: Option<Timestamp>,
+    /// The time of the first trigger, and then that of its acceptance.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub rang_at: Option<Timestamp>,
 }
 
 /// One open period of an incident.
@@ -54,8 +69,8 @@ pub struct Outage {
 /// | `Open` | may ring, or somebody has acknowledged or resolved the alert there | `Acknowledged` |
 /// | `Acknowledged` | is quiet, unless another holder needs a person | none |
 ///
-/// A page after an acknowledgement gets a new key. An alert is forgotten if a filter drops its
-/// first trigger. The incident can leave its alert in each state. The last holder resolves the key.
+/// A page after an acknowledgement gets a new key. An alert is forgotten if its first trigger is
+/// not sent. The incident can leave its alert in each state. The last holder resolves the key.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase", rename_all_fields = "camelCase")]
 pub enum AlertState {
@@ -65,81 +80,32 @@ pub enum AlertState {
     Acknowledged,
 }
 
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub enum AlertKey {
-    Incident(IncidentName),
-    Summary(Batch),
-    /// Contains a hash of the root and the channel.
-    Affected(String),
+// === impl Pager ===
+
+impl Pager {
+    pub fn alerts(&self) -> impl Iterator<Item = &PagerAlert> {
+        self.alert.iter().chain(&self.further)
+    }
 }
 
-#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(default, rename_all = "camelCase")]
-pub struct IncidentName {
-    pub namespace: String,
-    pub name: String,
-    pub page_key: PageKey,
-}
+// === impl PagerAlert ===
 
-/// A summary, identified by the time at which it is sent.
-#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
-pub enum Batch {
-    Storm(Timestamp),
-    Installation(Timestamp),
-}
+impl PagerAlert {
+    pub(crate) fn is_sent(&self) -> bool {
+        matches!(self.state, AlertState::Open { .. } | AlertState::Acknowledged)
+    }
 
-// === impl AlertKey ===
-
-impl AlertKey {
-    /// Returns the name that takes the place of an incident's. No Issue lacks a namespace.
-    pub fn name(&self) -> IncidentName {
-        let name = match self {
-            Self::Incident(name) => return name.clone(),
-            Self::Summary(Batch::Storm(due)) => format!("summary-{}", due.as_second()),
-            Self::Summary(Batch::Installation(due)) => format!("installation-{}", due.as_second()),
-            Self::Affected(hash) => format!("affected-{hash}"),
-        };
-        IncidentName {
-            name,
-            ..IncidentName::default()
+    /// Returns whether no trigger can have reached the pager.
+    pub(crate) fn is_unknown(&self, now: Timestamp) -> bool {
+        match self.state {
+            AlertState::Unsent => self.key.batch().is_some_and(|batch| now < batch.due()),
+            AlertState::Refused { .. } => true,
+            AlertState::Open { .. } | AlertState::Acknowledged => false,
         }
     }
 
-    /// Returns a text that is equal for two keys that a pager cannot tell apart.
-    pub fn id(&self) -> String {
-        let name = self.name();
-        format!("{}-{}", name.page_key.namespace(&name.namespace), name.name)
-    }
-
-    pub fn batch(&self) -> Option<Batch> {
-        match self {
-            Self::Summary(batch) => Some(*batch),
-            Self::Incident(_) | Self::Affected(_) => None,
-        }
-    }
-
-    pub(crate) fn is_suffixed(&self, plain: &Self) -> bool {
-        self.id()
-            .strip_prefix(&plain.id())
-            .is_some_and(|rest| rest.starts_with('_'))
-    }
-
-    /// Returns another key for the same subject. No Issue has an underscore in its name.
-    pub(crate) fn with_suffix(mut self, second: i64) -> Self {
-        if let Self::Incident(IncidentName { name, .. }) | Self::Affected(name) = &mut self {
-            *name = format!("{name}_{second}");
-        }
-        self
-    }
-}
-
-// === impl Batch ===
-
-impl Batch {
-    pub fn due(self) -> Timestamp {
-        let (Self::Storm(due) | Self::Installation(due)) = self;
-        due
+    /// Returns whether the alert has rung for a call of this time, or is about to.
+    pub(crate) fn answers_call(&self, called_at: Timestamp) -> bool {
+        self.state == AlertState::Unsent || self.rang_at.is_some_and(|at| called_at <= later(at, SAME_CALL))
     }
 }

@@ -71,6 +71,12 @@ impl OpenKeys {
         self.get(channel, &key.id()).is_some_and(|open| open.is_taken(now))
     }
 
+    /// Returns when the pager has accepted the last trigger of an open key.
+    pub fn triggered_at(&self, channel: &str, key: &AlertKey) -> Option<Timestamp> {
+        let open = self.get(channel, &key.id())?;
+        (!open.is_resolved).then_some(open.at)
+    }
+
     fn get(&self, channel: &str, id: &str) -> Option<&OpenKey> {
         self.0.get(channel)?.get(id)
     }

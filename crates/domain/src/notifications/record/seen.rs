@@ -31,6 +31,7 @@ pub struct Seen {
     pub(crate) is_beyond_acknowledgement: bool,
     /// `Escalated` or `Contained`: the automatic repair has ended, and a person must act.
     pub(crate) needs_person: Option<IssueState>,
+    pub(crate) needs_person_at: Option<Timestamp>,
     pub(crate) operator_state: Option<String>,
     /// The events of plans, approval requests and reminders, which happen once each.
     #[serde(skip_serializing_if = "Vec::is_empty")]

@@ -32,8 +32,6 @@ pub enum Reason {
     SentByOperator,
     #[error("Another message has the same content.")]
     Merged,
-    #[error("The alert of the incident is still open on the channel.")]
-    AlertOpen,
     #[error("The problem is older than the installation.")]
     OldProblem,
     #[error("The channel has the alert of an incident that has merged into this one.")]

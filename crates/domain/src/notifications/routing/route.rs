@@ -31,7 +31,7 @@ pub struct Route {
     pub rules: Vec<NotificationRule>,
     pub throttle: Option<Throttle>,
     pub templates: StringMap,
-    /// Time at which the channel was turned on. It gets no earlier events.
+    /// Time at which the channel was turned on. A chat gets no earlier events.
     pub since: Timestamp,
     /// The recent messages about deleted incidents, which still count for `maxPerHour`.
     pub sent_about_deleted: Vec<SentMessage>,
@@ -41,6 +41,9 @@ pub struct Route {
     pub groups_pages: bool,
     /// A hash of the settings, including the credentials. Empty while they are invalid.
     pub settings: String,
+    /// The id with which the key of a new alert ends. Empty if the receiver tells clusters apart
+    /// in another way: by `dedup_prefix`, or by the member `cluster` of a webhook.
+    pub installation: String,
 }
 
 /// A message as far as a limit needs it. Hashes keep its size fixed.

@@ -7,7 +7,10 @@ use crate::{
     fixes::{FixState, Plan, approval::plan_of, remarks::QuoteRights, view},
     formats::text::clean,
     incidents::{responses, status},
-    notifications::{events::Incident, record::Entry},
+    notifications::{
+        events::Incident,
+        record::{DeliveryRecord, Entry},
+    },
     storage::object::{uid, whole_second},
 };
 use jiff::{SignedDuration, Timestamp};
@@ -183,7 +186,7 @@ pub fn why_not_acknowledged(
     let began_at = issue.created().max(status::outage(issue).relapsed_at());
     if !status::is_open(issue) {
         Some("The incident is closed.")
-    } else if responses::is_fully_acknowledged(issue) {
+    } else if responses::is_fully_acknowledged(issue) && !DeliveryRecord::of(issue).has_further_alert() {
         Some("The incident is acknowledged already.")
     } else if Some(at) < began_at || Some(whole_second(at)) <= reset_at || now.duration_since(at).abs() > MAX_REPLY_AGE
     {

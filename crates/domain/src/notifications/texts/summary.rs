@@ -56,7 +56,7 @@ impl Sender<'_> {
             (None, _) => format!("{total} incidents: {open} open, {} merged or resolved", total - open),
         };
         if let Some(batch) = batch {
-            facts.set_alert(&AlertKey::Summary(batch));
+            facts.set_alert(&AlertKey::of_summary(batch));
         }
         let mut bytes = 0;
         let lines = sorted.iter().take(MAX_LINES).map(|(member, facts)| line(member, facts));

@@ -74,7 +74,8 @@ impl Setup<'_> {
             return answers;
         }
         // A full record has dropped its oldest deliveries.
-        let was_told = !record.followers.is_empty() || (!is_open(&issue) && view::is_anybody_told(&issue));
+        let has_alert = record.pagers.values().any(|it| !it.is_notice && it.alert.is_some());
+        let was_told = has_alert || !record.followers.is_empty() || (!is_open(&issue) && view::is_anybody_told(&issue));
         if calls.is_empty() && was_told {
             answers.push(Paging.answer(NOT_ON_RECORD, ""));
             answers.extend(self.nearest_mismatches(&issue, &record));
@@ -226,7 +227,8 @@ pub(super) fn without_delivery(
     let is_imported = |it: &ChannelStatus| it.state == ChannelState::Imported && covers(it.namespace.as_deref(), issue);
     let covering = || routes.iter().filter(|route| covers(route.namespace.as_deref(), issue));
     let selecting: Vec<_> = covering().filter(|route| mismatch(route, issue).is_none()).collect();
-    let was_on = |route: &&Route| whole_second(route.since) <= events::opened_at(issue);
+    let was_on =
+        |route: &&Route| whole_second(route.since) <= events::opened_at(issue) || (pages(route) && is_open(issue));
     if RECORD.read(issue).is_err() {
         Paging.answer(
             "The record of the deliveries cannot be read. Messages are still sent, but not shown here.",

@@ -1,7 +1,10 @@
 //! Old problems, and alerts that stand for several incidents.
 
 use super::*;
-use opsdeck_domain::{notifications::record::alert::AlertState, storage::stored::keys::IMPACT};
+use opsdeck_domain::{
+    notifications::record::alert::AlertState,
+    storage::stored::keys::{IMPACT, OWN_CAUSE},
+};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack},
     Severity,
@@ -48,6 +51,19 @@ fn root_continues_only_a_ringing_alert() {
     }
 }
 
+#[test]
+fn root_continues_no_alert_of_another_fault() {
+    let [mut root, mut joined] = [(); 2].map(|()| Case::new(&[Pagerduty]));
+    root.annotate(IMPACT, r#"{"spread": {"root": "a", "isOfTenant": true}}"#);
+    root.issue.metadata.name = Some("postgres".into());
+    joined.annotate(OWN_CAUSE, "true").send();
+    joined.send();
+    (root.joined, root.pagers) = (vec![joined.issue], joined.pagers);
+    assert_eq!(root.at(3).send(), [EventKind::Opened]);
+    let key = |record: &DeliveryRecord| record.pagers["pagerduty"].alert.clone().unwrap().key;
+    assert_ne!(key(&root.record), key(&joined.record));
+}
+
 /// The records have the form in which c64e7583 and fd1759bc store them.
 #[test]
 fn released_records_keep_their_keys() {
@@ -76,6 +92,7 @@ fn released_records_keep_their_keys() {
         ),
     ] {
         let mut case = Case::new(&[Pagerduty]);
+        case.routes[0].namespace = members.get("notices").map(|_| "bank".into());
         let seen = json!({"phase": "open", "severity": case.issue.spec.severity});
         let mut record = json!({"seen": seen, "events": 1, "deliveries": [], "followers": ["pagerduty"]});
         record

@@ -117,7 +117,7 @@ fn end_follows_start_despite_severity() {
     assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved]);
 }
 
-fn escalate(case: &mut Case, number: u32) {
+pub(super) fn escalate(case: &mut Case, number: u32) {
     let reminder = json!({
         "number": number, "kind": "escalated", "topic": "escalation", "at": case.now, "text": "Level",
         "audience": {"channels": ["slack", "pagerduty"]}, "isFirstLevel": number == 1,
@@ -136,13 +136,14 @@ fn escalation_reaches_channels_without_rules() {
     case.routes[1].rules.clear();
     escalate(&mut case, 1);
     assert_eq!(case.send_all(), [[Opened], [Escalated], [Opened]]);
-    escalate(case.at(15), 2);
+    escalate(case.at(5), 2);
     assert_eq!(case.send_all(), [vec![Escalated], vec![Escalated], vec![]]);
-    escalate(case.at(30), 3);
+    escalate(case.at(10), 3);
     case.advance();
+    // The third level has not left, and has replaced the alert of the second.
     assert_eq!(
         case.acknowledge().send_all(),
-        [[Acknowledged], [Acknowledged], [Acknowledged]]
+        [vec![Acknowledged], vec![Resolved, Acknowledged], vec![Acknowledged]]
     );
 }
 
@@ -187,7 +188,7 @@ fn throttled_reopening_is_sent_later() {
 
 #[test]
 fn old_incident_escalates_only_after_worsening() {
-    let mut case = Case::new(&[Pagerduty]);
+    let mut case = Case::new(&[Slack]);
     case.routes[0].rules.clear();
     case.routes[0].since = minutes(60);
     for (minute, number) in [(60, 1), (75, 2)] {

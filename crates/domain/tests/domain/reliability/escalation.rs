@@ -46,6 +46,7 @@ fn route(name: &str, namespace: &str) -> Route {
         owners: Vec::new(),
         has_buttons: false,
         groups_pages: true,
+        installation: String::new(),
         settings: String::new(),
     }
 }
