@@ -15,7 +15,7 @@ pub fn awaits_confirmation(issue: &Issue) -> bool {
 }
 
 /// Returns false for a full Issue, which would refuse its confirmation and never page.
-pub(super) fn is_unconfirmed(issue: &Issue) -> bool {
+pub(crate) fn is_unconfirmed(issue: &Issue) -> bool {
     let imported_at = issue.annotation(keys::IMPORTED_AT);
     imported_at.is_some() && imported_at != issue.annotation(keys::IMPORT_CONFIRMED) && has_room(issue)
 }

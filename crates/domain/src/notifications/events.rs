@@ -9,6 +9,7 @@ use crate::{
     fixes::{FixRecord, FixState, requests::ApprovalContext, signature},
     incidents::{
         impact::{self, Impact},
+        imported::is_unconfirmed,
         responses,
         status::{is_open, outage, state},
         triage,
@@ -437,8 +438,8 @@ impl Comparison<'_> {
     }
 
     fn add_reminders(&mut self) {
-        // Nobody is expected to react to a copy of an incident.
-        if self.is_snoozed || imported::imported_at(self.issue).is_some() {
+        // Nobody is expected to react to a copy of an incident whose problem may be over.
+        if self.is_snoozed || is_unconfirmed(self.issue) {
             return;
         }
         for reminder in reminders(self.issue) {

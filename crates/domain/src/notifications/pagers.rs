@@ -29,6 +29,7 @@ use self::{alerts::Alerts, entries::Entries, limit::PageLimit, need::Situation};
 use crate::{
     incidents::{
         impact::Impact,
+        imported::is_unconfirmed,
         responses,
         status::{closed_at, is_open},
     },
@@ -46,7 +47,7 @@ use crate::{
             selects_start, why_no_start,
         },
     },
-    storage::{imported, object::whole_second},
+    storage::object::whole_second,
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
@@ -166,17 +167,17 @@ impl Pagers {
 /// Returns whether a pager that selects an incident may learn of it now.
 fn can_start(record: &DeliveryRecord, inputs: &Inputs<'_>, route: &Route) -> bool {
     let issue = inputs.incident.issue;
-    if record.seen.is_silenced {
+    if record.seen.is_silenced || is_unconfirmed(issue) {
         return false;
     }
     if is_open(issue) {
-        return !imported::is_copy(issue) && responses::snoozed_until(issue, inputs.now).is_none();
+        return responses::snoozed_until(issue, inputs.now).is_none();
     }
     // An incident can merge into its root before anybody is paged, and a pager that does not get the
     // root still needs it. The incidents of the past stay as they are.
     let was_on = whole_second(route.since) <= events::opened_at(issue);
     let is_recent = inputs.now.duration_since(events::opened_at(issue)) < MAX_AGE;
-    inputs.before.phase == Phase::Unseen && was_on && is_recent && !imported::is_copy(issue)
+    inputs.before.phase == Phase::Unseen && was_on && is_recent
 }
 
 /// Returns the state of a pager that gets the incident itself, or else the notice that its

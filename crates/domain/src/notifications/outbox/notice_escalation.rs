@@ -9,6 +9,7 @@ use crate::{
     incidents::{
         drilled,
         impact::{self, Impact, Spread},
+        imported::is_unconfirmed,
         owners,
         responses::Concern,
     },
@@ -22,7 +23,7 @@ use crate::{
             selects_start,
         },
     },
-    storage::{imported, object::whole_second},
+    storage::object::whole_second,
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
@@ -54,7 +55,7 @@ pub(super) fn advance(
         record.notice_levels.clear();
         return Levels::default();
     };
-    let is_quiet = imported::is_copy(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
+    let is_quiet = is_unconfirmed(issue) || impact::is_old(issue) || drilled::is_drill(issue, now);
     if is_quiet || record.seen.is_silenced || routes.is_empty() {
         return Levels::default();
     }

@@ -8,6 +8,7 @@ use crate::{
     incidents::{
         correction,
         impact::{self, HEALTHY_TIME, Impact},
+        imported::is_unconfirmed,
         lifecycle::RECOVERY_TIME,
     },
     notifications::{
@@ -23,7 +24,6 @@ use crate::{
             selects_start,
         },
     },
-    storage::imported,
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
@@ -38,7 +38,7 @@ pub(super) fn advance(
     now: Timestamp,
 ) -> Option<Timestamp> {
     let issue = incident.issue;
-    let spread = Impact::of(issue).spread.filter(|_| !imported::is_copy(issue));
+    let spread = Impact::of(issue).spread.filter(|_| !is_unconfirmed(issue));
     (record.notices).retain(|id, _| {
         spread.is_some() && (routes.iter().any(|route| route.id == *id) || record.pagers.contains_key(id))
     });

@@ -3,6 +3,7 @@
 use super::{Policies, RECORD, ReminderRecord};
 use crate::{
     access::audit::AuditAction,
+    incidents::imported::is_unconfirmed,
     notifications::reminder::{escalation, sla},
     storage::{
         imported, object,
@@ -51,18 +52,20 @@ pub(crate) struct Outcome {
 
 /// Call it again after the write: a write has one audit event at most, so further ones can follow.
 pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
-    // A copy of another installation must page nobody.
-    let is_imported = imported::is_copy(issue);
     // Opsdeck opens an incident with several writes, which must not conflict with this one.
     let is_incomplete = object::is_managed(issue) && issue.status.is_none();
-    if is_imported || is_incomplete {
+    if is_unconfirmed(issue) || is_incomplete {
         return Step::default();
     }
     let Ok(stored) = RECORD.read(issue).map(Option::unwrap_or_default) else {
         return Step::default();
     };
     let mut record = stored.clone();
-    let mut outcome = sla::judge(&mut record, issue, inputs);
+    let mut outcome = Outcome::default();
+    // The time between an export and its import is nobody's delay.
+    if !imported::is_copy(issue) {
+        outcome = sla::judge(&mut record, issue, inputs);
+    }
     if outcome.audit.is_none() {
         let preferred = sla::escalation_after_breach(&record, inputs.policies);
         let policy = inputs.policies.escalation_for(issue, preferred);

@@ -5,7 +5,9 @@
 
 use crate::{
     incidents::{
-        impact, responses,
+        impact,
+        imported::awaits_confirmation,
+        responses,
         status::{self, is_open},
     },
     masking,
@@ -255,6 +257,11 @@ pub(super) fn without_delivery(
         )
     } else if selecting.is_empty() {
         NotPaged.answer(NO_RULE, CHANGE_RULES)
+    } else if awaits_confirmation(issue) && selecting.iter().any(|route| pages(route)) {
+        NotPaged.answer(
+            "The incident was imported, and pages only if its problem is found again.",
+            NO_SETTING,
+        )
     } else if imported_at(issue).is_some() {
         Paging.answer("The incident was imported, and its past is not sent.", NO_SETTING)
     } else if !selecting.iter().any(was_on) {

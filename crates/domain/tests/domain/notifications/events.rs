@@ -262,6 +262,15 @@ fn imported_copy_sends_only_new_events() {
 }
 
 #[test]
+fn imported_incident_pages_when_found_again() {
+    let (mut case, imported_at) = (Case::new(&[Pagerduty]), moment::format(minutes(1)));
+    assert_eq!(case.annotate(keys::IMPORTED_AT, &imported_at).at(2).send(), []);
+    assert_eq!(case.annotate(keys::IMPORT_CONFIRMED, &imported_at).send(), [Opened]);
+    super::routing::escalate(case.at(7), 2);
+    assert_eq!(case.send(), [Escalated]);
+}
+
+#[test]
 fn import_marks_copies_and_old_incidents() {
     let (now, earlier) = (moment::format(noon()), moment::format(minutes(-2)));
     for (mut manifest, expected) in [
