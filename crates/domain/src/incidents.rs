@@ -38,6 +38,7 @@ pub mod redaction;
 pub mod related;
 pub mod report;
 pub mod responses;
+pub(crate) mod share_name;
 pub mod signals;
 pub mod status;
 pub mod triage;

@@ -4,6 +4,8 @@
 //! the members of that namespace alone, so nothing has to be removed from them. Only the share of
 //! a displaced incident is a copy, which is redacted like an incident of that namespace.
 
+pub use crate::incidents::share_name::of as name;
+
 use crate::{
     access::tenancy,
     incidents::{
@@ -21,7 +23,7 @@ use crate::{
         view,
     },
     storage::{
-        object::{MANAGED_BY_LABEL, MANAGER, resource, uid},
+        object::{MANAGED_BY_LABEL, MANAGER, resource},
         stored::keys,
     },
 };
@@ -31,7 +33,7 @@ use opsdeck_api::{
     diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
     incident::NUMBER_LABEL,
     insight::RULES_PROVIDER,
-    member::{IncidentMember, SHARE_PREFIX},
+    member::IncidentMember,
     phrase,
     why::{WhyAnswer, WhyQuestion},
 };
@@ -42,17 +44,10 @@ use opsdeck_resources::{
     moment,
 };
 use serde_json::json;
-use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
 
 /// Stands for the name of a person who has rights in other namespaces, too.
 const OUTSIDER: &str = "an admin";
-
-/// Returns the name of all shares of an incident. It tells nothing about that incident.
-pub fn name(root: &Issue) -> String {
-    let digest = Sha256::digest([root.namespace(), root.name(), uid(root)].join("/"));
-    format!("{SHARE_PREFIX}{}", hex::encode(&digest[..6]))
-}
 
 /// Returns the object of a namespace's share in the incident about `root`.
 pub fn subject(root: &opsdeck_diagnosis::ResourceRef, namespace: &str) -> opsdeck_resources::ResourceRef {

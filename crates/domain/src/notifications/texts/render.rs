@@ -21,7 +21,7 @@ use crate::{
         impact::Impact,
         origin, owners, redaction,
         report::{self, Additions, deciding_line},
-        triage,
+        share_name, triage,
     },
     notifications::{
         events::{
@@ -32,7 +32,6 @@ use crate::{
         routing::route::Route,
     },
     storage::stored::keys,
-    views::shares,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -177,7 +176,7 @@ impl Sender<'_> {
             }
             // The team cannot read the Issue in Opsdeck's namespace.
             _ => match route.namespace.as_deref().and(origin::displaced_from(issue)) {
-                Some(namespace) => self.link(&["incidents", namespace, &shares::name(issue)]),
+                Some(namespace) => self.link(&["incidents", namespace, &share_name::of(issue)]),
                 None => self.link(&["incidents", issue.namespace(), issue.name()]),
             },
         };
