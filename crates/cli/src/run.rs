@@ -221,6 +221,9 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
             memory.run(is_leader, app.shutdown.requested.cancelled()).await;
         }
         app.shutdown.requested.cancelled().await;
+        if app.is_local {
+            fixes::finish(&app.fixes, &app.catalog).await;
+        }
         finish_writes(controllers.stop()).await;
     };
     tokio::join!(requests, controllers);

@@ -11,12 +11,13 @@ mod machine;
 mod merge;
 mod propose;
 mod reconcile;
+mod server_freezes;
 #[cfg(test)]
 mod tests;
 mod workflow;
 
 pub(crate) use commits::{COMMITS_TIMEOUT, awaits_commits};
-pub use local::LocalFix;
+pub use local::{LocalFix, Restrictions};
 pub use workflow::{FixError, Workflow};
 
 use crate::runtime::{

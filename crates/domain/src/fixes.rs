@@ -24,6 +24,7 @@ mod no_fix;
 mod observed;
 pub mod options;
 pub mod parts;
+mod policy_change;
 mod proof;
 pub mod proposal;
 pub mod public_freezes;
@@ -51,7 +52,10 @@ pub use automatic::AutomaticFixes;
 pub use no_fix::NoFix;
 pub use observed::Observed;
 pub use opsdeck_api::fix::FixState;
-pub use record::{Approval, Execution, FixRecord, IncidentRef, Origin, Plan, Proposed, Step, StepKind};
+pub use policy_change::PolicySet;
+pub use record::{
+    Approval, Execution, FixRecord, ForbiddenTransition, IncidentRef, Origin, Plan, Proposed, Step, StepKind,
+};
 pub use reverted::Overwrite;
 pub use settings::{Mode, Settings, freeze_of};
 pub use terms::former_node_policy;

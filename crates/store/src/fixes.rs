@@ -5,9 +5,11 @@ mod control;
 mod freeze_copy;
 pub mod installation;
 mod lost;
+mod server_freezes;
 
 pub use control::Control;
 pub use freeze_copy::FreezeCopy;
+pub use server_freezes::{Search, ServerFreezes};
 
 use crate::{
     catalog::{Indexed, Selection, Snapshot},
@@ -20,7 +22,7 @@ use opsdeck_api::access::Scope;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_domain::{
     drills,
-    fixes::{FixRecord, Plan, Settings, signature::Signer},
+    fixes::{FixRecord, ForbiddenTransition, Plan, Settings, signature::Signer},
     storage::stored,
 };
 use opsdeck_resources::{
@@ -33,6 +35,7 @@ use std::{
     time::Duration,
 };
 use tokio::{sync::RwLock, time::timeout};
+use tokio_util::sync::CancellationToken;
 
 const CONTROL_TIMEOUT: Duration = Duration::from_secs(1);
 const ANNOTATIONS: &str = "metadata.annotations";
@@ -69,6 +72,10 @@ pub struct FixStore {
     pub writes_in_progress: RwLock<()>,
     /// None unless the freezes are in a Secret.
     pub freeze_copy: Option<FreezeCopy>,
+    /// None unless this is the server of `opsdeck mcp`, which runs beside those of the cluster.
+    pub server_freezes: Option<ServerFreezes>,
+    /// Cancelled when the process only finishes its running fixes, and starts no other.
+    pub closing: CancellationToken,
     api_keys: OnceLock<Box<dyn ApiKeys>>,
     location: Location<Control>,
     /// The control as last read.
@@ -96,6 +103,8 @@ impl FixStore {
             drills: drills::Settings::default(),
             writes_in_progress: RwLock::default(),
             freeze_copy: None,
+            server_freezes: None,
+            closing: CancellationToken::new(),
             api_keys: OnceLock::new(),
             location,
             control: Mutex::default(),
@@ -253,7 +262,13 @@ impl FixStore {
     }
 
     /// Replaces the record, on the condition that the plan has not changed.
-    pub async fn store(&self, writer: &Writer, plan: &RemediationPlan, record: FixRecord) -> Result<Plan, WriteError> {
+    pub async fn store(
+        &self,
+        writer: &Writer,
+        plan: &RemediationPlan,
+        mut record: FixRecord,
+    ) -> Result<Plan, WriteError> {
+        log_forbidden_transition(&mut record);
         let signer = self.signer()?;
         let change = signer.store(plan, &record).map_err(not_storable)?;
         let change = without_bulky_metadata(change, plan);
@@ -301,6 +316,14 @@ impl FixStore {
 impl Default for FixStore {
     fn default() -> Self {
         Self::off(NO_CLUSTER)
+    }
+}
+
+/// Logs the change of state that a record has ignored, and clears it.
+pub fn log_forbidden_transition(record: &mut FixRecord) {
+    if let Some(ForbiddenTransition { from, to }) = record.forbidden_transition.take() {
+        let (incident, object) = (&record.incident.name, &record.proposal.target);
+        tracing::error!(incident, %object, ?from, ?to, "ignored a forbidden transition of a fix: report this defect");
     }
 }
 

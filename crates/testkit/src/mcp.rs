@@ -79,6 +79,11 @@ impl StdioServer {
         self.stderr.iter().collect::<Vec<_>>().join("\n")
     }
 
+    pub fn send_sigterm(&self) {
+        let kill = format!("kill -TERM {}", self.child.id());
+        assert!(Command::new("sh").args(["-c", &kill]).status().unwrap().success());
+    }
+
     pub fn send(&mut self, message: &str) {
         writeln!(self.child.stdin.as_ref().unwrap(), "{message}").unwrap();
     }

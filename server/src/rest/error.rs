@@ -341,7 +341,7 @@ impl From<VoteError> for Error {
                 conflict(Reason::AlreadyVoted).with_change(Some(voter(&approver).to_owned()), at)
             }
             VoteError::Expired { at } => conflict(Reason::Expired).with_change(None, at),
-            VoteError::PlanChanged { hash } => {
+            VoteError::PlanChanged { hash } | VoteError::HashRequired { hash } => {
                 let mut error = conflict(Reason::PlanChanged);
                 error.0.plan_hash = Some(hash);
                 error

@@ -94,6 +94,7 @@ impl ApiRequest {
             writer: &self.app.writer,
             controllers: &self.app.controllers,
             executor: self.app.executor.as_ref(),
+            observed: self.app.observed(),
             explainer: self.explainer(),
             caller: &self.caller.principal,
             scope: self.scope(),

@@ -4,6 +4,7 @@ use super::{
     prometheus::SignalArgs,
     values::{parse_proof_timeout, parse_soak_time},
 };
+mod detached;
 mod local;
 
 pub(super) use self::local::open_in_browser;
@@ -22,7 +23,7 @@ use opsdeck_mcp::Backend;
 use opsdeck_remediation::{Rights, proof::ProofTimes};
 use opsdeck_server::state::SignInLink;
 use std::{collections::BTreeMap, path::PathBuf, pin::pin, sync::Arc};
-use tokio::{runtime::Runtime, task::spawn_blocking};
+use tokio::task::spawn_blocking;
 use tokio_util::sync::CancellationToken;
 
 #[derive(Clone, Debug, Args)]
@@ -70,7 +71,7 @@ pub struct McpArgs {
     pub lists: super::lists::ListArgs,
 }
 
-/// Serves one agent until the end of standard input, or a signal.
+/// Serves one agent until the end of standard input, or a signal. Running fixes are finished.
 pub fn run(args: &McpArgs) -> Result<(), BoxError> {
     if args.file.as_ref().is_some_and(|path| path.as_os_str() == "-") {
         return Err(ConfigError("--file: standard input carries the protocol, so name a file".into()).into());
@@ -80,11 +81,7 @@ pub fn run(args: &McpArgs) -> Result<(), BoxError> {
     if args.context.len() > 1 {
         args.signals.for_several_clusters()?;
     }
-    let runtime = Runtime::new()?;
-    let result = runtime.block_on(serve(args, namespace.as_deref()));
-    // After a signal, a thread still reads standard input.
-    runtime.shutdown_background();
-    result
+    detached::run(async || serve(args, namespace.as_deref()).await)
 }
 
 async fn serve(args: &McpArgs, namespace: Option<&str>) -> Result<(), BoxError> {

@@ -1,4 +1,4 @@
-//! Opens the store of fixes.
+//! Opens and closes the store of fixes.
 
 use super::source::Opened;
 use crate::config::{Config, ConfigError, DiagnosisInput, SourceConfig};
@@ -7,15 +7,21 @@ use opsdeck_cluster::{ClusterAccess, executor::Executor};
 use opsdeck_controllers::Name;
 use opsdeck_domain::fixes::Settings;
 use opsdeck_remediation::{Rights, proof::ProofTimes};
+use opsdeck_resources::Typed as _;
 use opsdeck_store::{
+    catalog::Catalog,
     document::Location,
-    fixes::{FixStore, FreezeCopy},
+    fixes::{FixStore, FreezeCopy, ServerFreezes},
     source::{kubernetes::operator_namespace, sample},
 };
-use std::sync::Arc;
+use std::{sync::Arc, time::Duration};
+use tokio::time::timeout;
 
 /// File name of the signing key and the freezes, beside the embedded store.
 const CONTROL_FILE: &str = "fixes.json";
+
+/// A fix waits without a limit during a freeze or an outage, but the process must end.
+const MAX_CLOSING_DELAY: Duration = Duration::from_hours(1);
 
 const CONTROLLER_OFF: &str = "Opsdeck proposes no fixes, because its controller remediation or incidents is off. \
                               See --controllers and --detect, or permissions.diagnosis in the Helm chart.";
@@ -71,6 +77,9 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
     };
     let mut store = FixStore::new(settings, location.kept_by(&opened.state_secrets));
     store.drills = config.drills.clone();
+    if matches!(config.source, SourceConfig::Diagnosed(_)) {
+        store.server_freezes = Some(ServerFreezes::new(executor.client.clone()));
+    }
     if let SourceConfig::Cluster { namespaces, .. } = &config.source {
         store.watched.clone_from(namespaces);
         let copy = FreezeCopy::new(executor.client.clone(), &operator_namespace(), &config.fixes.secret);
@@ -80,6 +89,45 @@ pub(super) async fn open(config: &Config, opened: &Opened, own_namespace: &str) 
         store: Arc::new(store),
         executor: Some(executor),
     })
+}
+
+/// Waits for the results of the running fixes, and starts no other. For a server whose records are
+/// only in memory, so that no other process can continue them.
+pub(super) async fn finish(store: &FixStore, catalog: &Catalog) {
+    store.closing.cancel();
+    let running = || {
+        let plans = store.plans(&catalog.snapshot());
+        Vec::from_iter(plans.iter().filter(|plan| plan.record.is_running()).cloned())
+    };
+    let unfinished = running();
+    if unfinished.is_empty() {
+        return;
+    }
+    tracing::info!(
+        fixes = unfinished.len(),
+        pid = std::process::id(),
+        "finishing the running fixes before the exit"
+    );
+    let times = store.settings.times;
+    let limit = (times.timeout + times.soak).unsigned_abs() + MAX_CLOSING_DELAY;
+    let mut changes = catalog.subscribe();
+    let _ = timeout(limit, changes.wait_for(|_| running().is_empty()))
+        .await
+        .map(drop);
+    for plan in unfinished {
+        let latest = store.plan(&catalog.snapshot(), plan.object.namespace(), plan.object.name());
+        let record = latest.unwrap_or(plan).record;
+        let (fix, result) = (record.title(), &record.message);
+        if record.is_running() {
+            tracing::warn!(
+                fix,
+                result,
+                "stopped before the result: check the change with opsdeck diagnose"
+            );
+        } else {
+            tracing::info!(fix, result, "fix finished");
+        }
+    }
 }
 
 /// The times are short, so that a visitor sees the result of a fix.

@@ -355,6 +355,90 @@ async fn outdated_plan_hash_returns_409() {
     );
 }
 
+async fn edit(app: &TestApp, kind: Kind, name: &str, spec: Value) {
+    let change = external_write(kind, "shop", name, Verb::Patch(json!({ "spec": spec })));
+    app.state.source.write(change).await.expect("the edit");
+}
+
+#[tokio::test]
+async fn changed_actions_need_hash() {
+    let other = json!([{"type": "ScaleDeployment", "params": {"replicas": "0"}}]);
+    for (kind, name, spec) in [
+        (Kind::RemediationPlan, "checkout-oom-plan-1", json!({"actions": other})),
+        (Kind::ApprovalRequest, REQUEST, json!({"requestedActions": other})),
+    ] {
+        let app = app(2).await;
+        edit(&app, kind, name, spec).await;
+        let refused = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
+        refused.assert_error(409, "plan_changed");
+        assert!(vote_events(&app).is_empty());
+
+        let body = json!({"approver": "Mira", "planHash": refused.json()["planHash"]}).to_string();
+        assert_eq!(vote(&app, "approve", OPERATOR, &body).await.json()["spec"]["given"], 1);
+        let rejected = vote(&app, "reject", ADMIN, r#"{"approver":"Ana"}"#).await;
+        assert_eq!(rejected.json()["spec"]["state"], "Rejected");
+    }
+}
+
+#[tokio::test]
+async fn new_request_needs_no_hash() {
+    let mut edited = plan(1);
+    edited["spec"]["actions"] = request(1)["spec"]["requestedActions"].take();
+    edited["metadata"]["generation"] = 3.into();
+    let app = TestApp::with_approval_controller(vec![edited, request(1)], KEYS).await;
+    let approved = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
+    assert_eq!(approved.json()["spec"]["state"], "Approved");
+}
+
+#[tokio::test]
+async fn later_deploy_makes_rollback_need_hash() {
+    for (seconds_ago, is_refused) in [(600, false), (10, true)] {
+        let mut request = request(1);
+        request["spec"]["requestedActions"] = json!([{"type": "RollbackDeployment"}]);
+        let apps = |kind: &str, name: &str| {
+            let mut object = object(kind, name, json!({"template": {"spec": {"containers": []}}}));
+            object["apiVersion"] = "apps/v1".into();
+            object
+        };
+        let mut revision = apps("ReplicaSet", "checkout-2");
+        let created_at = Timestamp::now() - SignedDuration::from_secs(seconds_ago);
+        revision["metadata"]["creationTimestamp"] = created_at.strftime("%Y-%m-%dT%H:%M:%SZ").to_string().into();
+        revision["metadata"]["ownerReferences"] =
+            json!([{"apiVersion": "apps/v1", "kind": "Deployment", "name": "checkout", "uid": "a"}]);
+        let resource = json!({"kind": "Deployment", "name": "checkout", "namespace": "shop"});
+        let spec = json!({"severity": "high", "source": "webhook", "resource": resource, "description": "slow"});
+        let objects = vec![
+            request,
+            object("Issue", "checkout-oom", spec),
+            apps("Deployment", "checkout"),
+            revision,
+        ];
+        let app = TestApp::with_approval_controller(objects, KEYS).await;
+        let response = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
+        if is_refused {
+            response.assert_error(409, "plan_changed");
+        } else {
+            assert_eq!(response.json()["spec"]["state"], "Approved");
+        }
+    }
+}
+
+#[tokio::test]
+async fn approval_of_former_plan_is_void() {
+    let app = app(2).await;
+    let first = vote(&app, "approve", OPERATOR, r#"{"approver":"Mira"}"#).await;
+    assert_eq!(first.json()["spec"]["given"], 1);
+    let actions = json!({"actions": [{"type": "RestartDeployment"}]});
+    edit(&app, Kind::RemediationPlan, "checkout-oom-plan-1", actions).await;
+    let read = app.get(&format!("/api/v1/approvals/{REQUEST}")).key(VIEWER);
+    let read = read.expect_ok().await.json()["spec"].take();
+    assert_eq!(read["given"], 0);
+    for (key, approver, state) in [(ADMIN, "Ana", "Pending"), (OPERATOR, "Mira", "Approved")] {
+        let body = json!({"approver": approver, "planHash": read["planHash"]}).to_string();
+        assert_eq!(vote(&app, "approve", key, &body).await.json()["spec"]["state"], state);
+    }
+}
+
 #[tokio::test]
 async fn without_controller_state_stays_pending() {
     let app = TestApp::with_objects(vec![request(1), plan(1)]).await;

@@ -336,6 +336,7 @@ impl Turn<'_> {
             writer: &self.context.writer,
             controllers: self.api.controllers(),
             executor: None,
+            observed: None,
             explainer: Ok(&self.controller.explainer),
             caller: &self.stored.run.started_by,
             scope: Scope::Namespaces(vec![self.issue.namespace().to_owned()]),

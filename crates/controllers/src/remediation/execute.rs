@@ -2,7 +2,7 @@
 
 use super::reconcile::{Interruption, Worker};
 use jiff::SignedDuration;
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
@@ -14,7 +14,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::Typed as _;
 use opsdeck_store::{
-    fixes::{Control, KeyState},
+    fixes::{Control, KeyState, Search},
     source::WriteError,
     writer::ConflictRetries,
 };
@@ -26,10 +26,32 @@ const URGENT_CHECK_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 const RESEND_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 
 const FREEZE_UNKNOWN: &str = "The fix waits until Opsdeck can check for a freeze.";
+const CLOSING: &str = "The fix does not start, because Opsdeck is exiting.";
 
 impl Worker<'_> {
+    /// Takes the next step of a fix that waits or runs.
+    pub(super) async fn execute(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
+        let mut incident = incident.clone();
+        match self.server_freezes(plan, Search::UnlessFound).await {
+            Ok(freezes) => incident.freezes.extend(freezes),
+            Err(error) => {
+                tracing::debug!(%error, "failed to read the freezes of the cluster, retrying");
+                let mut record = FixRecord::clone(&plan.record);
+                record.set_message(FREEZE_UNKNOWN);
+                return self.save(plan, record).await.map(drop);
+            }
+        }
+        if plan.record.is_running() {
+            self.run(plan, &incident).await
+        } else if self.store.closing.is_cancelled() {
+            Ok(())
+        } else {
+            self.wait(plan, &incident).await
+        }
+    }
+
     /// Moves a waiting fix on: withdraws it, records the decision, or starts it.
-    pub(super) async fn wait(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
+    async fn wait(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         let is_revoked = |key: &str| self.store.key_state(key) == KeyState::Revoked;
         if let Some(record) = approval::without_revoked_keys(&plan.record, is_revoked, incident.now) {
             return self.save(plan, record).await.map(drop);
@@ -91,7 +113,7 @@ impl Worker<'_> {
     }
 
     /// Takes the next step of a running fix.
-    pub(super) async fn run(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
+    async fn run(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         // A remark can come while the first operation waits for the cluster.
         let mut record = incident.with_remarks(FixRecord::clone(&plan.record));
         if !record.is_running() {
@@ -112,13 +134,9 @@ impl Worker<'_> {
     async fn send(&self, plan: &Plan, incident: &Incident<'_>) -> Result<(), Interruption> {
         let mut record = FixRecord::clone(&plan.record);
         let in_progress = self.store.writes_in_progress.read().await;
-        let freeze = match self.store.refresh().await {
-            Ok(control) => record.freeze(&control.freezes, plan.object.namespace()),
-            Err(_) => Some(FREEZE_UNKNOWN.into()),
-        };
-        if let Some(freeze) = freeze {
+        if let Some(reason) = self.why_held_back(plan).await {
             drop(in_progress);
-            record.hold_back(freeze);
+            record.hold_back(reason);
             return self.save(plan, record).await.map(drop);
         }
         if !self.context.may_write() {
@@ -127,6 +145,20 @@ impl Worker<'_> {
         self.machine(incident).send(&mut record).await;
         drop(in_progress);
         self.save_result(plan, record).await
+    }
+
+    /// Reads the freezes just before a write.
+    async fn why_held_back(&self, plan: &Plan) -> Option<Phrase> {
+        // The process may have seen no running fix, and so be about to exit.
+        if self.store.closing.is_cancelled() && plan.record.is_untouched() {
+            return Some(CLOSING.into());
+        }
+        let of_servers = self.server_freezes(plan, Search::Again).await;
+        let (Ok(mut freezes), Ok(control)) = (of_servers, self.store.refresh().await) else {
+            return Some(FREEZE_UNKNOWN.into());
+        };
+        freezes.extend(control.freezes);
+        plan.record.freeze(&freezes, plan.object.namespace())
     }
 
     /// Stores the result of a request, also if the status of the plan has changed meanwhile. The

@@ -2,15 +2,24 @@
 
 use super::machine::Machine;
 use crate::runtime::Clock;
+use opsdeck_api::{Phrase, fix::Freeze};
 use opsdeck_cluster::executor::{ExecutorError, FixCluster};
-use opsdeck_domain::fixes::{FixRecord, FixState, Observed, Settings, incident::Incident};
+use opsdeck_domain::fixes::{FixRecord, FixState, Observed, Plan, Settings, incident::Incident};
 use opsdeck_remediation::{Rights, proof::ProofTimes};
+use opsdeck_store::fixes::log_forbidden_transition;
 use std::time::Duration;
 use tokio::time::Instant;
 
 /// The controller waits for the end of any outage, but a command must end.
 const MAX_WRITE_OUTAGE: Duration = Duration::from_mins(1);
 const MAX_PROOF_OUTAGE: Duration = Duration::from_mins(30);
+
+/// The decisions on the servers of the cluster that the user has not overruled.
+#[derive(Debug, Default)]
+pub struct Restrictions {
+    pub freezes: Vec<Freeze>,
+    pub rejected: Vec<Plan>,
+}
 
 #[derive(Debug)]
 pub struct LocalFix<'a> {
@@ -24,19 +33,28 @@ pub struct LocalFix<'a> {
 
 impl<'a> LocalFix<'a> {
     /// Starts a confirmed fix, unless its objects have changed. `before` is the latest diagnosis.
+    /// The error is the freeze, the hold or the rejection that stops the fix.
     pub async fn start(
         mut record: FixRecord,
         before: &Observed,
+        restrictions: Restrictions,
         cluster: &'a dyn FixCluster,
         times: ProofTimes,
         clock: Clock,
-    ) -> Self {
+    ) -> Result<Self, Phrase> {
         let settings = Settings {
             rights: Rights::All,
             times,
             ..Settings::default()
         };
         let incident = &Incident::without_issue(&settings, Some(before), clock.now());
+        let restricted = Incident {
+            namespace: &record.incident.problem.namespace,
+            all_plans: &restrictions.rejected,
+            freezes: restrictions.freezes,
+            ..incident.clone()
+        };
+        let clearance = restricted.clear(&record, true)?;
         incident.start_proof(&mut record);
         let machine = Machine {
             cluster,
@@ -46,21 +64,19 @@ impl<'a> LocalFix<'a> {
         };
         if record.fix().is_some() {
             match machine.check_before_write(&mut record).await {
-                Ok(()) => match incident.clear(&record, true) {
-                    Ok(clearance) => record.start(clearance),
-                    Err(reason) => record.fail(reason, clock.now()),
-                },
+                Ok(()) => record.start(clearance),
                 Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, clock.now()),
                 Err(error) => record.fail(error.to_string(), clock.now()),
             }
         }
-        Self {
+        log_forbidden_transition(&mut record);
+        Ok(Self {
             record: record.storable(),
             cluster,
             clock,
             settings,
             seen_at: Instant::now(),
-        }
+        })
     }
 
     /// Takes one step of a running fix. `observed` is None while the cluster cannot be read.
@@ -85,6 +101,7 @@ impl<'a> LocalFix<'a> {
             record.give_up(self.clock.now());
             self.seen_at = Instant::now();
         }
+        log_forbidden_transition(&mut record);
         self.record = record.storable();
     }
 }

@@ -6,17 +6,17 @@ use opsdeck_api::{diagnosis::IncidentCommit, phrase};
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, IncidentRef, NoFix, Origin, Plan, Proposed,
+        FixRecord, IncidentRef, NoFix, Plan, Proposed,
         incident::{self, Incident, OUT_OF_SCOPE},
         mirror,
-        names::request_name,
+        names::new_request_name,
         revert, waiting,
     },
     incidents::{commits, status::is_open},
     storage::object::uid,
 };
 use opsdeck_remediation::{PreparedFix, Refusal};
-use opsdeck_resources::{Address, ApprovalRequest, Issue, RemediationPlan, Runbook, Typed as _};
+use opsdeck_resources::{Address, ApprovalRequest, AuditEvent, Issue, RemediationPlan, Runbook, Typed as _};
 use opsdeck_store::{catalog::Snapshot, fixes::of_incident, lock};
 
 const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
@@ -146,6 +146,7 @@ impl Worker<'_> {
         let result = match self.dry_run(proposal, uid(&*plan.object), incident).await {
             Ok(mut fix) => {
                 fix.advise_on_release(incident.observed.map(|observed| &observed.cluster));
+                fix.warnings.extend(self.unknown_freezes(&fix).await);
                 Ok(fix)
             }
             Err(ExecutorError::Refused(refusal)) => Err(refusal),
@@ -164,18 +165,9 @@ impl Worker<'_> {
                 return self.save_result(plan, record).await;
             }
         };
-        // A request that came with a hand-made plan becomes the real one.
         let requests = of_incident::<ApprovalRequest>(snapshot, incident.namespace, incident.name);
-        let is_given = |request: &&ApprovalRequest| {
-            proposal.origin == Origin::Manifest && request.spec.remediation_plan_ref == plan.object.name()
-        };
-        let given = requests
-            .into_iter()
-            .find(is_given)
-            .map(|request| request.name().to_owned());
-        let mut names = given.into_iter().chain([request_name(plan.object.name())]);
-        let request = names.find(|name| !incident.has_request(name));
-        let request = request.unwrap_or_else(|| request_name(uid(&*plan.object)));
+        let events = of_incident::<AuditEvent>(snapshot, incident.namespace, incident.name);
+        let request = new_request_name(plan, incident, &requests, &events);
         let record = waiting::prepared(&plan.record, result, request, incident);
         self.save_result(plan, record).await
     }

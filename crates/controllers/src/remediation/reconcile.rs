@@ -26,7 +26,7 @@ use opsdeck_domain::{
 use opsdeck_resources::{Address, ApprovalPolicy, ApprovalRequest, Change, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},
-    fixes::{Control, FixStore},
+    fixes::{Control, FixStore, log_forbidden_transition},
     lock,
     source::{WriteError, kubernetes::operator_namespace},
 };
@@ -132,7 +132,8 @@ impl<'a> Worker<'a> {
     }
 
     /// Like [`Self::save`], but a conflict keeps the stored plan.
-    pub(super) async fn store_if_changed(&self, plan: &Plan, record: FixRecord) -> Result<Plan, WriteError> {
+    pub(super) async fn store_if_changed(&self, plan: &Plan, mut record: FixRecord) -> Result<Plan, WriteError> {
+        log_forbidden_transition(&mut record);
         let is_stored = |record: &FixRecord| plan.is_intact && !plan.record.needs_rewrite && *record == *plan.record;
         if is_stored(&record) || is_stored(&record.clone().storable()) {
             return Ok(plan.clone());
@@ -232,8 +233,7 @@ impl<'a> Worker<'a> {
                     }
                     FixState::Preparing => self.prepare(plan, incident, snapshot).await,
                     FixState::WaitingForMerge => self.await_merge(plan, incident).await,
-                    _ if plan.record.is_running() => self.run(plan, incident).await,
-                    _ if plan.record.is_waiting() => self.wait(plan, incident).await,
+                    _ if plan.record.is_running() || plan.record.is_waiting() => self.execute(plan, incident).await,
                     _ => self.save(plan, incident.after_undo(plan)).await.map(drop),
                 }
             };

@@ -1,26 +1,26 @@
 //! The state machine of a fix with both of its drivers, against a cluster that loses requests and
 //! responses, with a clock that the test sets.
 
-use super::{Latest, LocalFix, Remediation, Workflow, reconcile::Worker};
+use super::{Latest, LocalFix, Remediation, Restrictions, Workflow, reconcile::Worker};
 use crate::{
     runtime::{Clock, Context, Controller, Run, Statuses},
     testing::{Harness, issue},
 };
 use async_trait::async_trait;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{access::Scope, controller::ControllerState};
+use opsdeck_api::{access::Scope, controller::ControllerState, fix::Freeze};
 use opsdeck_cluster::executor::{Drafter, ExecutorError, FixCluster, FixContext};
 use opsdeck_diagnosis::{Point, Signal};
 use opsdeck_domain::{
     access::principal::Principal,
     approvals::vote::NewVote,
     fixes::{
-        Execution, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings, approval, mirror,
-        remarks::QuoteRights,
+        Execution, FixRecord, FixState, ForbiddenTransition, IncidentRef, Observed, Origin, Plan, Proposed, Settings,
+        approval, mirror, remarks::QuoteRights,
     },
 };
 use opsdeck_remediation::{Operation, PreparedFix, Progress, Query, Refusal, Request, Rights, proof::ProofTimes};
-use opsdeck_resources::{ActionType, Address, Issue, Kind, Verb, vocabulary::VoteChoice};
+use opsdeck_resources::{ActionType, Address, Issue, Kind, RemediationPlan, Verb, vocabulary::VoteChoice};
 use opsdeck_store::{
     catalog::Catalog,
     document::Location,
@@ -29,7 +29,7 @@ use opsdeck_store::{
     writer::Writer,
 };
 use opsdeck_testkit::{
-    fixtures::{action, incident, noon},
+    fixtures::{self, action, force_state, incident, noon},
     wait::wait_until,
 };
 use serde_json::{Value, json};
@@ -38,7 +38,9 @@ use std::{
     sync::{Arc, Mutex},
     time::Duration,
 };
+use tempfile::NamedTempFile;
 use tokio::{sync::watch, time::advance};
+use tracing::{Dispatch, dispatcher, subscriber::NoSubscriber};
 
 const TIMES: ProofTimes = ProofTimes {
     soak: SignedDuration::from_mins(45),
@@ -207,7 +209,16 @@ async fn run_observed(
     let (mut record, clock) = (proposed(IncidentRef::of(&incident())), cluster.clock());
     record.incident.cause = Some("OutOfMemory".into());
     record.change = Some(Execution::new(cluster.fix(&["one", "two"])));
-    let mut running = LocalFix::start(record, &observe(noon()), &**cluster, TIMES, clock.clone()).await;
+    let mut running = LocalFix::start(
+        record,
+        &observe(noon()),
+        Restrictions::default(),
+        &**cluster,
+        TIMES,
+        clock.clone(),
+    )
+    .await
+    .unwrap();
     while running.record.is_running() {
         assert!(
             clock.now() < noon() + SignedDuration::from_hours(1),
@@ -398,6 +409,71 @@ async fn changed_object_gets_no_write() {
 }
 
 #[tokio::test(start_paused = true)]
+async fn command_meets_freezes_and_rejections() {
+    let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+    let mut record = proposed(IncidentRef::of(&incident()));
+    (record.proposal.origin, record.change) = (Origin::Rules, Some(Execution::new(cluster.fix(&["one"]))));
+    // Without the signing key, the user reads only the outline of the rejected fix.
+    let mut outline = record.clone();
+    force_state(&mut outline, FixState::WaitingForApproval);
+    outline.end(FixState::Rejected, "Rejected by ines.", noon());
+    outline.sealed = Some(String::new());
+    let rejected = Plan {
+        object: Arc::new(RemediationPlan::clone(&fixtures::plan())),
+        record: Arc::new(outline),
+        is_intact: true,
+    };
+    for (freezes, rejected, reason) in [
+        (vec![Freeze::default()], Vec::new(), "has frozen all fixes"),
+        (Vec::new(), vec![rejected], "had the same change. Rejected by ines."),
+    ] {
+        let (restrictions, before) = (Restrictions { freezes, rejected }, healthy(noon()));
+        let started = LocalFix::start(record.clone(), &before, restrictions, &*cluster, TIMES, cluster.clock()).await;
+        let refusal = started.unwrap_err();
+        assert!(refusal.contains(reason), "{refusal}");
+    }
+}
+
+#[tokio::test(start_paused = true)]
+async fn forbidden_transition_is_logged_once() {
+    // With only one subscriber, tracing can take the answer of another test's thread.
+    let _second = Dispatch::new(NoSubscriber::default());
+    let file = NamedTempFile::new().unwrap();
+    let subscriber = tracing_subscriber::fmt()
+        .with_writer(Arc::new(file.reopen().unwrap()))
+        .with_ansi(false);
+    let _default = dispatcher::set_default(&Dispatch::new(subscriber.finish()));
+    let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+    let (harness, store) = propose(&cluster, None).await;
+    harness.run_for(5).await;
+    let plan = stored_plan(&harness, &store);
+    let mut record = FixRecord::clone(&plan.record);
+    record.forbidden_transition = Some(ForbiddenTransition {
+        from: FixState::WaitingForApproval,
+        to: FixState::Fixed,
+    });
+    store
+        .store(&Writer::new(harness.store.clone()), &plan.object, record)
+        .await
+        .unwrap();
+    harness.run_for(5).await;
+    let log = std::fs::read_to_string(file.path()).unwrap();
+    assert_eq!(log.matches("from=WaitingForApproval to=Fixed").count(), 1, "{log}");
+}
+
+#[tokio::test(start_paused = true)]
+async fn closing_store_starts_no_fix() {
+    let cluster = Arc::new(FakeCluster::new(&[], Progress::Done));
+    let (harness, store) = propose(&cluster, None).await;
+    harness.run_for(5).await;
+    store.closing.cancel();
+    approve(&harness, &store, &Principal::key("ines")).await;
+    harness.run_for(5).await;
+    let state = stored_plan(&harness, &store).record.state();
+    assert_eq!((&*cluster.effects(), state), ("", FixState::WaitingForApproval));
+}
+
+#[tokio::test(start_paused = true)]
 async fn unanswered_exec_is_not_repeated() {
     let cluster = Arc::new(FakeCluster {
         request: Request::Exec {
@@ -461,6 +537,7 @@ async fn vote_needs_no_current_catalog() {
         writer: &Writer::new(harness.store.clone()),
         controllers: &Statuses::default(),
         executor: None,
+        observed: None,
         explainer: Err("There is no model."),
         caller: &Principal::key("ines"),
         scope: Scope::Cluster,

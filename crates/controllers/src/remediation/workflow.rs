@@ -8,7 +8,7 @@ mod pull_requests;
 mod suggestions;
 mod why;
 
-use super::reconcile::next_plan;
+use super::{Latest, reconcile::next_plan};
 use crate::{Name, explanations::Explainer, runtime::Statuses};
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -57,6 +57,8 @@ pub struct Workflow<'a> {
     pub controllers: &'a Statuses,
     /// None if this server changes no cluster.
     pub executor: Option<&'a Executor>,
+    /// The latest diagnosis, whose holds can stop a pull request.
+    pub observed: Latest,
     /// The error tells why there is no model.
     pub explainer: Result<&'a Explainer, &'static str>,
     pub caller: &'a Principal,

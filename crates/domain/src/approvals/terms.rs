@@ -62,6 +62,15 @@ impl Terms {
         }
     }
 
+    /// Returns whether the terms ask of people all that `other` does. Any policy excludes the
+    /// proposer.
+    pub fn asks_as_much_as(&self, other: &Self) -> bool {
+        self.required >= other.required
+            && (self.requires_sign_in || !other.requires_sign_in)
+            && (!self.policy.is_empty() || other.policy.is_empty())
+            && other.windows.iter().all(|window| self.windows.contains(window))
+    }
+
     /// Returns terms that are as strict as both. Name and timeout are those of the stricter ones.
     #[must_use]
     pub fn and(self, other: Self) -> Self {

@@ -19,7 +19,7 @@ pub struct NewVote {
     /// Formatted by [`approver::of_vote`].
     pub approver: String,
     pub reason: String,
-    /// Hash of the plan that the voter has read. `None` skips the check.
+    /// Hash of the plan that the voter has read. `None` stands for the plan as it was requested.
     pub plan_hash: Option<String>,
 }
 
@@ -42,6 +42,11 @@ pub enum VoteError {
     SharedVote(String),
     #[error("the plan has changed since you read it; reload it and vote again (new hash: {hash})")]
     PlanChanged { hash: String },
+    #[error(
+        "the change is no longer the one that was requested; read it and approve with its planHash, or reject it and \
+         approve a new request"
+    )]
+    HashRequired { hash: String },
     #[error("the fix was withdrawn: {0}")]
     Withdrawn(String),
     #[error("the policy requires that another person approves your proposal")]

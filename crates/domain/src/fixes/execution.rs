@@ -31,11 +31,24 @@ impl FixRecord {
 
     /// Describes a freeze of the plan's `namespace`, or of one in which a drain evicts pods.
     pub fn freeze(&self, freezes: &[Freeze], namespace: &str) -> Option<Phrase> {
+        (self.namespaces(namespace)).find_map(|namespace| freeze_of(freezes, namespace))
+    }
+
+    /// Returns the namespaces whose freeze holds the fix back. `namespace` is that of its plan.
+    pub fn namespaces<'a>(&'a self, namespace: &'a str) -> impl Iterator<Item = &'a str> {
         let operations = self.fix().into_iter().flat_map(|fix| &fix.operations);
-        let mut namespaces = operations
-            .map(|operation| operation.object.namespace.as_str())
-            .chain([namespace]);
-        namespaces.find_map(|namespace| freeze_of(freezes, namespace))
+        (operations.map(|operation| operation.object.namespace.as_str())).chain([namespace])
+    }
+
+    /// Returns whether the fix is about to write, unless a freeze holds it back.
+    pub fn is_due(&self) -> bool {
+        let is_approved = || (self.evaluation()).is_some_and(|votes| votes.has_quorum() && !votes.is_rejected());
+        matches!(self.state(), FixState::Applying | FixState::Undoing) || (self.is_waiting() && is_approved())
+    }
+
+    /// Returns whether no operation of the fix has been applied.
+    pub fn is_untouched(&self) -> bool {
+        self.change.as_ref().is_some_and(|change| change.applied() == 0)
     }
 
     /// Returns whether the next operation may have been sent.
@@ -54,8 +67,14 @@ impl FixRecord {
     /// checked again before it starts.
     pub fn hold_back(&mut self, reason: Phrase) {
         self.set_sending(false);
-        let is_untouched = self.change.as_ref().is_some_and(|change| change.applied() == 0);
-        self.set_state(if is_untouched { FixState::Approved } else { self.state() }, reason);
+        self.set_state(
+            if self.is_untouched() {
+                FixState::Approved
+            } else {
+                self.state()
+            },
+            reason,
+        );
     }
 
     /// Waits for the condition of the next operation, and fails after `timeout`. The time between

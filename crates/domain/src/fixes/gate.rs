@@ -6,6 +6,9 @@
 //! | [`Incident::stop`] | a held or a rejected change | by requesting the change |
 //! | [`automatic_refusal`] | an approval by a policy, as for a fix with remarks | by approving it |
 //! | [`Incident::clear`] | the start: during a freeze, or on outdated objects | no |
+//!
+//! A pull request meets the same freezes, holds and rejections in
+//! [`Incident::clear_pull_request`]. Its review in Git takes the place of the approval.
 
 use super::{
     FixRecord, FixState, Origin, Plan, Proposed, choices,
@@ -14,7 +17,7 @@ use super::{
 use crate::storage::object::uid;
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, fix::Suggester, phrase, remark::RemarkKind};
-use opsdeck_diagnosis::{Remark, Remedy};
+use opsdeck_diagnosis::{Finding, Remark, Remedy, ResourceRef};
 use opsdeck_remediation::{
     Caution, PreparedFix,
     propose::{self, Proposal},
@@ -24,9 +27,15 @@ use opsdeck_resources::{ActionType, Typed as _};
 /// A rejection and a model's objection cover other proposals for this long.
 const MEMORY: SignedDuration = SignedDuration::from_hours(1);
 
+const CLUSTER_UNKNOWN: &str = "The fix waits until Opsdeck can read the cluster.";
+
 /// Shows that a fix has passed all checks. Nothing else lets it start.
 #[derive(Debug)]
 pub struct Clearance(());
+
+/// Shows that a fix may become a pull request. It does not let the fix start.
+#[derive(Debug)]
+pub struct PullRequestClearance(());
 
 impl Proposed {
     /// Returns whether a person has asked for the change, and so answers for a hold or a rejection.
@@ -36,6 +45,18 @@ impl Proposed {
 
     fn only_reads(&self) -> bool {
         self.revert.is_none() && self.actions.iter().all(|it| it.action == ActionType::ExecDiagnostic)
+    }
+}
+
+impl FixRecord {
+    /// Returns whether this fix has a part of the change of another one. A user who may not read
+    /// the signing key gets only an outline, whose title stands for its values.
+    pub fn shares_change(&self, other: &PreparedFix) -> bool {
+        match self.fix() {
+            Some(own) if self.sealed.is_some() => (&own.target, &own.title) == (&other.target, &other.title),
+            Some(own) => own.shares_change(other),
+            None => false,
+        }
     }
 }
 
@@ -51,25 +72,64 @@ impl<'a> Incident<'a> {
                 "The fix waits for {}, which changes the same object.",
                 other.object.name()
             ))
-        } else if self.observed.is_none_or(|it| it.is_outdated) {
-            Err("The fix waits until Opsdeck can read the cluster.".into())
+        } else if self.lacks_current_objects() {
+            Err(CLUSTER_UNKNOWN.into())
         } else if record.unsupported_since.is_some() {
             Err("The fix waits, because the diagnosis does not call for it at present.".into())
-        } else if let Some(reason) = self.stop(&record.proposal, record.fix()) {
+        } else if let Some(reason) = self.stop_of_record(record) {
             Err(reason)
         } else {
             Ok(Clearance(()))
         }
     }
 
+    /// Returns the clearance to open the pull request of a waiting fix, or what speaks against it.
+    pub fn clear_pull_request(&self, record: &FixRecord) -> Result<PullRequestClearance, Phrase> {
+        if let Some(freeze) = record.freeze(&self.freezes, self.namespace) {
+            Err(freeze)
+        } else if let Some(rejection) = record.rejection() {
+            Err(rejection)
+        } else if let Some(reason) = self.stop_of_record(record) {
+            Err(reason)
+        } else if self.lacks_current_objects() && !record.proposal.is_requested_by_person() {
+            // A hold could be unknown.
+            Err(CLUSTER_UNKNOWN.into())
+        } else {
+            Ok(PullRequestClearance(()))
+        }
+    }
+
+    /// Returns the remark that tells a person in the terminal of a rejection, which they overrule
+    /// by confirming the fix.
+    pub fn rejection_remark(&self, fix: &PreparedFix) -> Option<Remark> {
+        Some(stop_remark(&fix.target, self.rejection_of(fix)?))
+    }
+
+    fn lacks_current_objects(&self) -> bool {
+        self.observed.is_none_or(|it| it.is_outdated)
+    }
+
+    /// Like [`Self::stop`]. A caller without the Issue gets the holds of the record's problem.
+    fn stop_of_record(&self, record: &FixRecord) -> Option<Phrase> {
+        let finding = match self.issue {
+            Some(_) => self.finding(),
+            None => (self.observed.and_then(|it| it.finding_of(record.incident.clone()))).map(|(finding, _)| finding),
+        };
+        self.stop_with(finding, &record.proposal, record.fix())
+    }
+
     /// Returns the hold or the rejection that stops a proposal, unless a person has requested it.
     /// `fix` is None before the dry run.
     pub(super) fn stop(&self, proposal: &Proposed, fix: Option<&PreparedFix>) -> Option<Phrase> {
+        self.stop_with(self.finding(), proposal, fix)
+    }
+
+    fn stop_with(&self, finding: Option<&Finding>, proposal: &Proposed, fix: Option<&PreparedFix>) -> Option<Phrase> {
         if proposal.is_requested_by_person() {
             return None;
         }
         let hold = self
-            .hold_of_finding(proposal, fix)
+            .hold_of_finding(finding, proposal, fix)
             .or_else(|| self.annotated_hold(proposal, fix));
         hold.or_else(|| self.rejection_of(fix?))
     }
@@ -85,15 +145,10 @@ impl<'a> Incident<'a> {
         let hold = if is_annotated {
             None
         } else {
-            self.hold_of_finding(proposal, record.fix())
+            self.hold_of_finding(self.finding(), proposal, record.fix())
         };
         let reason = hold.or_else(|| self.rejection_of(record.fix()?))?;
-        Some(Remark::new(
-            "stop".into(),
-            RemarkKind::Note,
-            proposal.target.clone(),
-            reason,
-        ))
+        Some(stop_remark(&proposal.target, reason))
     }
 
     fn annotated_hold(&self, proposal: &Proposed, fix: Option<&PreparedFix>) -> Option<Phrase> {
@@ -104,8 +159,13 @@ impl<'a> Incident<'a> {
         Some(choices::annotated_hold(&proposal.target))
     }
 
-    fn hold_of_finding(&self, proposal: &Proposed, fix: Option<&PreparedFix>) -> Option<Phrase> {
-        let (finding, cluster) = (self.finding()?, &self.observed?.cluster);
+    fn hold_of_finding(
+        &self,
+        finding: Option<&Finding>,
+        proposal: &Proposed,
+        fix: Option<&PreparedFix>,
+    ) -> Option<Phrase> {
+        let (finding, cluster) = (finding?, &self.observed?.cluster);
         let mut harmful = finding.holds.iter().filter(|it| it.does_harm && !proposal.only_reads());
         let hold = if proposal.runbook.is_some() {
             // Other actions can do the same harm: more memory also replaces the pods.
@@ -140,9 +200,7 @@ impl<'a> Incident<'a> {
     }
 
     pub(super) fn rejection_of(&self, fix: &PreparedFix) -> Option<Phrase> {
-        let plan = self
-            .rejected()
-            .find(|it| it.record.fix().is_some_and(|other| other.shares_change(fix)))?;
+        let plan = self.rejected().find(|it| it.record.shares_change(fix))?;
         if plan.object.namespace() != self.namespace {
             return Some(phrase!("A fix with the same change was rejected within the last hour."));
         }
@@ -157,6 +215,10 @@ impl<'a> Incident<'a> {
     pub(super) fn is_recent(&self, record: &FixRecord) -> bool {
         record.ended_at().is_none_or(|at| self.now.duration_since(at) < MEMORY)
     }
+}
+
+fn stop_remark(target: &ResourceRef, reason: Phrase) -> Remark {
+    Remark::new("stop".into(), RemarkKind::Note, target.clone(), reason)
 }
 
 /// Tells why a fix that its terms would let run needs a person.

@@ -30,7 +30,7 @@ pub const OUT_OF_SCOPE: &str = "A fix may change only objects in the namespace o
      about nodes count only in the namespace of Opsdeck.";
 
 /// An incident with everything that the decisions about its fixes depend on.
-#[derive(Debug)]
+#[derive(Clone, Debug)]
 pub struct Incident<'a> {
     pub namespace: &'a str,
     pub name: &'a str,
@@ -403,9 +403,7 @@ impl<'a> Incident<'a> {
 
     fn finding_with_proposals(&self) -> Option<(&'a Finding, &'a Vec<Proposal>)> {
         let incident = IncidentRef::of(self.issue.filter(|_| self.has_say())?);
-        let cause = incident.cause.clone();
-        let findings = self.observed?.about(incident);
-        findings.min_by_key(|(finding, _)| Some(finding.cause.name()) != cause.as_deref())
+        self.observed?.finding_of(incident)
     }
 }
 

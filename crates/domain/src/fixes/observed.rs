@@ -119,6 +119,13 @@ impl Observed {
         )
     }
 
+    /// Returns the finding with the cause of an incident, or else another one about its object.
+    pub(super) fn finding_of(&self, incident: IncidentRef) -> Option<(&Finding, &Vec<Proposal>)> {
+        let cause = incident.cause.clone();
+        let findings = self.about(incident);
+        findings.min_by_key(|(finding, _)| Some(finding.cause.name()) != cause.as_deref())
+    }
+
     /// Returns the findings about the object of an incident, with their proposals.
     pub(super) fn about(&self, incident: IncidentRef) -> impl Iterator<Item = (&Finding, &Vec<Proposal>)> {
         let all = self.diagnosis.findings.iter().zip(&self.proposals);

@@ -75,14 +75,14 @@ impl PullRequest {
 // === impl FixRecord ===
 
 impl FixRecord {
-    /// Records a pull request. A fix that has started or ended meanwhile keeps its state.
+    /// Records a pull request. A fix that was started, ended or rejected meanwhile keeps its state.
     pub fn add_pull_request(&mut self, pull_request: PullRequest, by: &Principal, now: Timestamp) {
         if self.pull_request.is_some() {
             return;
         }
         self.log(StepKind::PullRequestOpened, pull_request.url.clone(), now).by = Some(by.clone());
         (self.pull_request, self.pull_request_refusal) = (Some(pull_request), None);
-        if self.is_waiting() {
+        if self.is_waiting() && self.rejection().is_none() {
             self.set_state(FixState::WaitingForMerge, WAITS_FOR_MERGE);
             if let Some(Execution { fix, .. }) = &mut self.change {
                 // A direct undo would be reverted by the next sync.

@@ -4,8 +4,9 @@ mod proposed;
 mod transitions;
 
 pub use proposed::{IncidentRef, Origin, Proposed};
+pub use transitions::ForbiddenTransition;
 
-use super::{FixState, Overwrite, failed_values::Experiment, pull_request::PullRequest, remarks::Remarks};
+use super::{FixState, Overwrite, PolicySet, failed_values::Experiment, pull_request::PullRequest, remarks::Remarks};
 use crate::{
     access::{principal::Principal, visibility::Visibility},
     approvals::terms::Terms,
@@ -100,6 +101,9 @@ pub struct FixRecord {
     /// An earlier release has stored the record with values or errors in clear.
     #[serde(skip)]
     pub needs_rewrite: bool,
+    /// A change of the state that was ignored. Whoever keeps the record takes and logs it.
+    #[serde(skip)]
+    pub forbidden_transition: Option<ForbiddenTransition>,
 }
 
 /// A prepared fix, and how far it has been applied.
@@ -121,8 +125,10 @@ pub struct Approval {
     /// The start of the hash of the prepared fix. A note that voids the votes changes it.
     pub hash: String,
     pub requested_at: Timestamp,
-    /// A later change of a policy can only make them stricter, except for the hours of a window.
+    /// Only a change of the `policies` can ease them.
     pub terms: Terms,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub policies: Option<PolicySet>,
     pub votes: Vec<ApprovalDecision>,
     pub state: ApprovalState,
     pub decided_at: Option<Timestamp>,
@@ -221,6 +227,7 @@ impl FixRecord {
             original_uid: None,
             sealed: None,
             needs_rewrite: false,
+            forbidden_transition: None,
         }
     }
 

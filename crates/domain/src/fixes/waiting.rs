@@ -1,7 +1,7 @@
 //! A fix before its first write: the result of the dry run, the approval, and the withdrawal.
 
 use super::{
-    Approval, Execution, FixRecord, FixState, Origin, Plan, StepKind, gate,
+    Approval, Execution, FixRecord, FixState, Origin, Plan, PolicySet, StepKind, gate,
     incident::{Incident, OUT_OF_SCOPE, Presence},
     view,
 };
@@ -110,6 +110,7 @@ pub fn prepared(
         hash: fix.hash().chars().take(HASH_DIGITS).collect(),
         requested_at: now,
         terms: incident.terms(&record, &fix),
+        policies: Some(PolicySet::of(&incident.policies)),
         votes: Vec::new(),
         state: ApprovalState::Pending,
         decided_at: None,
@@ -228,43 +229,15 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
     }
 }
 
-/// Raises the terms to those of the present policies. Returns false if the request has lost its
-/// change window.
-fn update_terms(record: &mut FixRecord, incident: &Incident<'_>) -> bool {
-    let current = record.fix().map(|fix| incident.terms(record, fix));
-    // Without the finding, its confidence and its severity are missing for a moment.
-    let rests_on_finding = record.proposal.origin == Origin::Rules && !record.incident.is_from_alert();
-    let is_complete = incident.observed.is_some() && (incident.finding().is_some() || !rests_on_finding);
-    let Some((approval, mut current)) = record.approval.as_mut().zip(current) else {
-        return true;
-    };
-    let terms = &mut approval.terms;
-    if !is_complete {
-        current.allows_automatic = true;
-    } else if terms.has_window && !current.has_window {
-        return false;
-    } else {
-        terms.windows.clear();
-    }
-    if approval.state == ApprovalState::Pending {
-        *terms = terms.clone().and(current);
-    } else {
-        // The votes are final, but the fix still has to start within the windows.
-        let both = terms.clone().and(current);
-        (terms.has_window, terms.windows) = (both.has_window, both.windows);
-    }
-    true
-}
-
 fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
-    let (now, keeps_window) = (incident.now, update_terms(record, incident));
-    let Some((approval, of_people)) = record.approval.as_ref().zip(record.evaluation()) else {
-        return;
-    };
-    if !keeps_window && !of_people.is_rejected() {
+    let now = incident.now;
+    if incident.update_terms(record).is_err() {
         let reason = "The policy no longer has the change window of this request.";
         return withdraw_outdated(record, reason, now);
     }
+    let Some((approval, of_people)) = record.approval.as_ref().zip(record.evaluation()) else {
+        return;
+    };
     let clearance = incident.clear(record, of_people.is_window_open(now));
     let obstacle = gate::automatic_refusal(plan, record, incident).or(clearance.as_ref().err().cloned());
     let state = match record.evaluate(approval, obstacle.is_none()).outcome(now) {
@@ -283,6 +256,7 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
             return record.set_state(
                 FixState::WaitingForApproval,
                 message
+                    .or(record.why_policy_asks_again())
                     .or(record.why_asked_again())
                     .unwrap_or(WAITS_FOR_APPROVAL.into()),
             );
@@ -302,6 +276,14 @@ fn decide(record: &mut FixRecord, plan: &Plan, incident: &Incident<'_>) {
             record.until = of_people.window_opens_at(now);
         }
         Ok(clearance) => record.start(clearance),
+    }
+}
+
+impl FixRecord {
+    /// Describes the rejecting votes. They are stored a moment before the controller ends the fix.
+    pub(super) fn rejection(&self) -> Option<Phrase> {
+        let approval = self.approval.as_ref()?;
+        self.evaluation()?.is_rejected().then(|| rejection(approval))
     }
 }
 

@@ -13,6 +13,7 @@ mod merges;
 mod opinions;
 mod parts;
 mod people;
+mod policy_changes;
 mod released;
 pub(crate) mod remarks;
 mod restraint;
@@ -442,7 +443,7 @@ fn every_change_window_holds() {
             let plan = approved(fix(Risk::Low), &incident);
             assert_eq!(waiting::next(&plan, &incident).state(), state);
             incident.policies.clear();
-            assert_eq!(waiting::next(&plan, &incident).state(), FixState::Withdrawn);
+            assert_eq!(waiting::next(&plan, &incident).state(), FixState::WaitingForApproval);
         });
     }
 }

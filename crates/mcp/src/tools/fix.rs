@@ -192,7 +192,11 @@ fn next_step(state: FixState, is_contained: bool) -> &'static str {
             "Nothing is changed yet. Ask the user to decide at `url`, and call wait_for_fix."
         }
         FixState::WaitingForMerge => "A person must merge the pull request. Call wait_for_fix.",
-        FixState::Preparing | FixState::Approved | FixState::Applying | FixState::Verifying | FixState::Undoing => {
+        FixState::Approved => {
+            "Nothing is changed yet. Tell the user `message`, which has the reason, such as a freeze. Do not make the \
+             change in another way. Call wait_for_fix."
+        }
+        FixState::Preparing | FixState::Applying | FixState::Verifying | FixState::Undoing => {
             "There is no result yet. Call wait_for_fix."
         }
         FixState::Fixed => "The fix is applied, and the problem has stayed away. Nothing is left to do.",

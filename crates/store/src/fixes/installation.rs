@@ -1,4 +1,5 @@
-//! The servers of a cluster as `opsdeck fix` sees them, with the permissions of its user.
+//! The servers of a cluster as `opsdeck fix` and `opsdeck mcp` see them, with the permissions of
+//! their user.
 
 use super::{Control, FreezeCopy};
 use crate::{document::Location, source::BoxError};
@@ -9,13 +10,17 @@ use kube::{
     api::{ListParams, PostParams},
 };
 use opsdeck_api::fix::Freeze;
-use opsdeck_domain::{fixes::reported, incidents::status::is_open, storage::object::uid};
+use opsdeck_domain::{
+    fixes::{FixState, Plan, reported, signature},
+    incidents::status::is_open,
+    storage::object::uid,
+};
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{
-    ApprovalRequest, ApprovalState, AuditEvent, GROUP, Issue, ResourceRef, Typed as _, Verb,
+    ApprovalRequest, ApprovalState, AuditEvent, GROUP, Issue, RemediationPlan, ResourceRef, Typed as _, Verb,
     audit_event::AuditedResource,
 };
-use std::{collections::BTreeSet, time::Duration};
+use std::{collections::BTreeSet, sync::Arc, time::Duration};
 use tokio::time::timeout;
 
 /// The namespaces of the install guide and of `opsdeck rbac`.
@@ -34,13 +39,44 @@ pub struct Installation {
     needs_copies: bool,
 }
 
+/// Tells whether the servers have frozen the fixes of some namespaces.
+#[derive(Debug)]
+pub enum FreezeState {
+    Free,
+    /// The user may not read the freezes.
+    Unknown,
+    /// `origin` names the Secret or the copy that has the freeze.
+    Frozen {
+        freeze: Freeze,
+        origin: String,
+    },
+}
+
+/// A failure that can hide a freeze.
+#[derive(Debug, thiserror::Error)]
+#[error("The freezes in the {origin} cannot be read: {source}.")]
+pub struct UnreadableFreezes {
+    origin: String,
+    source: BoxError,
+}
+
 /// The result of reading one Secret or copy.
 #[derive(Debug)]
-pub enum Freezes {
+enum Freezes {
     Read(Vec<Freeze>),
     /// The user may not read them, or they are not copied yet.
     Unknown,
     Failed(BoxError),
+}
+
+impl FreezeState {
+    /// Returns the freezes for the gate.
+    pub fn freezes(&self) -> Vec<Freeze> {
+        match self {
+            Self::Frozen { freeze, .. } => vec![freeze.clone()],
+            Self::Free | Self::Unknown => Vec::new(),
+        }
+    }
 }
 
 impl Freezes {
@@ -101,8 +137,68 @@ impl Installation {
         }))
     }
 
+    /// Returns the first freeze of any server that covers one of the namespaces.
+    pub async fn freeze(&self, namespaces: &BTreeSet<&str>) -> Result<FreezeState, UnreadableFreezes> {
+        let covers = |freeze: &Freeze| (freeze.namespace.as_deref()).is_none_or(|it| namespaces.contains(it));
+        let all = self.freezes(namespaces).await;
+        let mut is_hidden = all.is_empty();
+        for (origin, freezes) in all {
+            match freezes {
+                Freezes::Read(freezes) => {
+                    if let Some(freeze) = freezes.into_iter().find(covers) {
+                        return Ok(FreezeState::Frozen { freeze, origin });
+                    }
+                }
+                Freezes::Failed(source) => return Err(UnreadableFreezes { origin, source }),
+                Freezes::Unknown => is_hidden = true,
+            }
+        }
+        Ok(if is_hidden {
+            FreezeState::Unknown
+        } else {
+            FreezeState::Free
+        })
+    }
+
+    /// Returns the rejected fixes that can concern an object.
+    ///
+    /// A user without the signing key gets unverified outlines. A forged one does no more than
+    /// to ask for a confirmation.
+    pub async fn rejected_plans(&self, object: &ResourceRef) -> Result<Vec<Plan>, BoxError> {
+        let mut plans = Vec::new();
+        for namespace in self.namespaces_of(object) {
+            let api = Api::<RemediationPlan>::namespaced(self.client.clone(), namespace);
+            for object in limited(api.list(&ListParams::default())).await? {
+                if let Some(outline) = signature::unverified(&object)
+                    && outline.state() == FixState::Rejected
+                {
+                    plans.push(Plan {
+                        object: Arc::new(object),
+                        record: Arc::new(outline),
+                        is_intact: true,
+                    });
+                }
+            }
+        }
+        if plans.is_empty() {
+            return Ok(plans);
+        }
+        for (namespace, name) in &self.secrets {
+            let location = Location::<Control>::secret(self.client.clone(), namespace, name);
+            let Ok(Some(control)) = Control::read_with_key(&location).await else {
+                continue;
+            };
+            for plan in &mut plans {
+                if let Some(record) = control.signer().verify(&plan.object) {
+                    plan.record = Arc::new(record);
+                }
+            }
+        }
+        Ok(plans)
+    }
+
     /// Returns the present freezes of each server, with the kind and the name of their source.
-    pub async fn freezes(&self, namespaces: &BTreeSet<&str>) -> Vec<(String, Freezes)> {
+    async fn freezes(&self, namespaces: &BTreeSet<&str>) -> Vec<(String, Freezes)> {
         let mut all = Vec::new();
         for (namespace, name) in &self.secrets {
             let location = Location::<Control>::secret(self.client.clone(), namespace, name);

@@ -31,7 +31,10 @@ use crate::{
     shared::scenarios,
     testbed::{TestCluster, wait_until},
 };
-use agents::person_approves_fix_of_local_agent;
+use agents::{
+    local_agent_respects_freeze, local_fix_outlives_end_of_input, local_fix_outlives_sigkill,
+    local_fix_outlives_sigterm, person_approves_fix_of_local_agent,
+};
 use alerts::{
     end_of_alert_proves_own_proposal, end_of_alert_proves_rollback, end_of_alert_withdraws_proposal,
     finding_continues_incident_of_alert,
@@ -53,7 +56,7 @@ use serde_json::json;
 use takeover::{anomalies_open_one_incident, hand_made_issue_gets_proposal};
 use team::{
     command_approves_only_shown_diff, command_of_tenant_respects_freeze, command_respects_freeze_and_reports,
-    command_starts_fix_before_next_answer, show_explains_missing_incident,
+    command_respects_rejection, command_starts_fix_before_next_answer, show_explains_missing_incident,
 };
 use workloads::deployment;
 
@@ -71,6 +74,7 @@ scenarios! {
     rejected_proposal_does_not_return,
     recovery_withdraws_proposal,
     quorum_excludes_proposer,
+    deleted_policy_frees_request,
     window_delays_fix,
     freeze_holds_back_fix_and_undo,
     status_of_old_generation_proves_nothing,
@@ -97,6 +101,11 @@ scenarios! {
     end_of_alert_withdraws_proposal,
     finding_continues_incident_of_alert,
     person_approves_fix_of_local_agent,
+    local_agent_respects_freeze,
+    local_fix_outlives_end_of_input,
+    local_fix_outlives_sigterm,
+    local_fix_outlives_sigkill,
+    command_respects_rejection,
     command_respects_freeze_and_reports,
     command_of_tenant_respects_freeze,
     command_starts_fix_before_next_answer,
@@ -469,7 +478,6 @@ async fn quorum_excludes_proposer(case: &Case<'_>) {
         .await
         .assert_error(409, "already_voted");
 
-    case.policy(json!({"name": "two", "mode": "auto", "match": {}})).await;
     case.apply(
         "ApprovalRequest",
         json!({"metadata": {"name": request}, "spec": {"requiredApprovers": 1}}),
@@ -484,6 +492,24 @@ async fn quorum_excludes_proposer(case: &Case<'_>) {
     case.wait_for_state(&fix, "Fixed").await;
     case.wait_for("ApprovalPolicy", "changes", "/status/totalApproved", json!(1))
         .await;
+}
+
+async fn deleted_policy_frees_request(case: &Case<'_>) {
+    case.policy(json!({"name": "two", "mode": "quorum", "requiredApprovers": 2, "match": {}}))
+        .await;
+    let incident = case.break_web().await;
+    let fix = case.propose_image(&incident, "new").await;
+    let request = text(&fix["approval"]["name"]);
+    case.approve(INES, &fix).await;
+    let policies = workloads::api(&case.lab.client, "ApprovalPolicy", Some(&case.namespace));
+    policies.delete("changes", &Default::default()).await.unwrap();
+    case.wait_for("ApprovalRequest", &request, "/spec/requiredApprovers", json!(1))
+        .await;
+    case.settle(&incident).await;
+    assert_eq!(case.web().await.1, 2);
+
+    case.approve(MIRA, &fix).await;
+    case.wait_for_state(&fix, "Fixed").await;
 }
 
 async fn window_delays_fix(case: &Case<'_>) {

@@ -25,7 +25,7 @@ use opsdeck_domain::{
         Plan,
         approval::{is_proposed_by_agent_of, own_proposal_refusal},
         requests::operator::{
-            approved_diff,
+            approved_diff, changed_plan,
             diff::{diff, why_not_run},
         },
         view,
@@ -184,8 +184,11 @@ pub(super) async fn vote(
         let snapshot = catalog.snapshot();
         let context = approval_context(approval, &snapshot.context(now));
         let write = context.record(&vote, approval, now)?;
+        changed_plan::check_vote(&vote, approval, &context, snapshot.objects::<ReplicaSet>())?;
         Ok(match vote.choice {
-            VoteChoice::Approved => approved_diff::store(write, approval, &current_diff(approval, &snapshot, now)),
+            VoteChoice::Approved => {
+                approved_diff::store(write, approval, &context, &current_diff(approval, &snapshot, now))
+            }
             _ => write,
         })
     };

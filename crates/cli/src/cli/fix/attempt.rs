@@ -4,14 +4,19 @@ use super::{
     observer::Observer,
     output::Output,
     result::Outcome,
-    team::{FreezeState, STOPPED_BY_FREEZE, Team},
+    team::{Decisions, STOPPED_BY_FREEZE, Team},
 };
 use jiff::Timestamp;
 use opsdeck_cluster::executor::Executor;
-use opsdeck_controllers::{remediation::LocalFix, runtime::Clock};
+use opsdeck_controllers::{
+    remediation::{LocalFix, Restrictions},
+    runtime::Clock,
+};
 use opsdeck_diagnosis::Finding;
-use opsdeck_domain::fixes::{FixRecord, FixState, StepKind};
+use opsdeck_domain::fixes::{FixRecord, FixState, Plan, StepKind, view};
 use opsdeck_remediation::{PreparedFix, proof::ProofTimes};
+use opsdeck_resources::Typed as _;
+use opsdeck_store::fixes::installation::FreezeState;
 use tokio_util::sync::CancellationToken;
 
 /// The connection to the cluster and to the user, which all fixes share.
@@ -28,13 +33,24 @@ pub(super) struct Runner {
 
 impl Runner {
     /// Returns the result with its message, and reports both the change and the result to the team.
-    pub(super) async fn run(&self, problem: &Finding, fix: &PreparedFix) -> (Outcome, String) {
-        // A freeze can have begun while the question was open.
-        let remark = match self.team.freeze(problem, fix).await {
-            FreezeState::Free => "",
-            FreezeState::Unknown => " Freezes could not be read.",
-            FreezeState::Frozen(_) if self.ignores_freeze => " A freeze was ignored.",
-            FreezeState::Frozen(freeze) => return (Outcome::Skipped, format!("{freeze} {STOPPED_BY_FREEZE}")),
+    /// The user has read the `overruled` rejections before the confirmation.
+    pub(super) async fn run(&self, problem: &Finding, fix: &PreparedFix, overruled: &[Plan]) -> (Outcome, String) {
+        // Somebody can have frozen or rejected the fix while the question was open.
+        let Decisions { freeze, rejected } = self.team.decisions(problem, fix).await;
+        let mut restrictions = Restrictions {
+            freezes: Vec::new(),
+            rejected: rejected.unwrap_or_default(),
+        };
+        (restrictions.rejected).retain(|plan| overruled.iter().all(|it| it.object.address() != plan.object.address()));
+        let remark = match freeze {
+            Ok(FreezeState::Free) => "",
+            Ok(FreezeState::Unknown) => " Freezes could not be read.",
+            _ if self.ignores_freeze => " A freeze was ignored.",
+            Ok(FreezeState::Frozen { freeze, .. }) => {
+                restrictions.freezes.push(freeze);
+                ""
+            }
+            Err(error) => return (Outcome::Skipped, view::masked(&format!("{error} {STOPPED_BY_FREEZE}"))),
         };
         let mut reporter = self.team.reporter(problem, self.output);
         let mut report = async |news: &str| {
@@ -43,7 +59,9 @@ impl Runner {
                 .await;
         };
         let (outcome, message) = self
-            .apply(problem, fix, async || report("Applied without an approval.").await)
+            .apply(problem, fix, restrictions, async || {
+                report("Applied without an approval.").await
+            })
             .await;
         if outcome.was_sent() {
             report(&format!("{}. {message}", outcome.label())).await;
@@ -56,6 +74,7 @@ impl Runner {
         &self,
         problem: &Finding,
         fix: &PreparedFix,
+        restrictions: Restrictions,
         mut on_applied: impl AsyncFnMut(),
     ) -> (Outcome, String) {
         if self.interrupted.is_cancelled() {
@@ -68,7 +87,22 @@ impl Runner {
         if let Some(repair) = self.observer.repair(&before, &problem.resource) {
             return (Outcome::Outdated, repair);
         }
-        let mut running = LocalFix::start(record, &before, &self.executor, self.times, Clock::system()).await;
+        let is_frozen = !restrictions.freezes.is_empty();
+        let started = LocalFix::start(
+            record,
+            &before,
+            restrictions,
+            &self.executor,
+            self.times,
+            Clock::system(),
+        );
+        let mut running = match started.await {
+            Ok(running) => running,
+            Err(reason) if is_frozen => {
+                return (Outcome::Skipped, view::masked(&format!("{reason} {STOPPED_BY_FREEZE}")));
+            }
+            Err(reason) => return (Outcome::Skipped, view::masked(reason.as_str())),
+        };
         let (mut observed, mut waits, mut shown) = (Some(before), false, String::new());
         while running.record.is_running() {
             let (is_proof, logged) = (

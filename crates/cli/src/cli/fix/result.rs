@@ -48,7 +48,7 @@ pub(super) enum Outcome {
     NoFix,
     /// Shown by a dry run.
     Proposed,
-    /// Not confirmed, or stopped by a freeze.
+    /// Not confirmed, or stopped by a freeze, a hold or a rejection.
     Skipped,
     /// Not applied, because of the API server or a missing permission.
     Refused,

@@ -8,7 +8,7 @@ use super::{
     releases,
     result::{Item, Outcome, Report, ShownFix},
     scope::{self, Scope},
-    team::{FreezeState, STOPPED_BY_FREEZE},
+    team::{Decisions, STOPPED_BY_FREEZE},
 };
 use crate::cli::{diagnose::finding::add_context_to_advice, question::ask};
 use futures_util::{StreamExt as _, stream::FuturesOrdered};
@@ -17,7 +17,7 @@ use opsdeck_cluster::executor::{FixCluster as _, FixContext};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 use opsdeck_domain::{
     fixes::{
-        Observed,
+        Observed, Plan,
         alternatives::MAX_OFFERS,
         remarks::{Opinion, Remarks, is_note_in},
         view,
@@ -64,6 +64,8 @@ struct Confirmed {
     problem: Problem,
     fix: PreparedFix,
     shown: ShownFix,
+    /// The rejected fixes with the same change, which the user knew of.
+    overruled: Vec<Plan>,
 }
 
 #[derive(Debug)]
@@ -194,7 +196,9 @@ impl<'a> Session<'a> {
     async fn run_round(&mut self) -> Vec<(Confirmed, Outcome, String)> {
         let runner = self.runner.clone();
         let run = async |confirmed: Confirmed| {
-            let (outcome, message) = runner.run(&confirmed.problem.finding, &confirmed.fix).await;
+            let (outcome, message) = runner
+                .run(&confirmed.problem.finding, &confirmed.fix, &confirmed.overruled)
+                .await;
             runner.output.result(&confirmed.shown, outcome, &message);
             (confirmed, outcome, message)
         };
@@ -271,16 +275,22 @@ impl<'a> Session<'a> {
             for command in shown.commands.iter_mut().chain(&mut shown.undo_commands) {
                 add_context_to_pipeline(&self.args.connection.access(), command);
             }
-            let freeze = self.runner.team.freeze(&problem.finding, &fix).await;
+            let decisions = self.runner.team.decisions(&problem.finding, &fix).await;
             shown
                 .warnings
-                .extend(self.runner.team.warnings(&problem.finding, &freeze).await);
+                .extend(self.runner.team.warnings(&problem.finding, &decisions).await);
             // Printed together, so that the progress of other fixes does not come in between.
             if !self.args.investigate {
                 output.problem(&problem.finding);
             }
-            let Some((outcome, message)) = self.review(&fix, &mut shown, &problem, &freeze).await else {
-                return Some(Confirmed { problem, fix, shown });
+            let Some((outcome, message)) = self.review(&fix, &mut shown, &problem, &decisions).await else {
+                let overruled = decisions.rejected.unwrap_or_default();
+                return Some(Confirmed {
+                    problem,
+                    fix,
+                    shown,
+                    overruled,
+                });
             };
             output.not_applied(&message, &shown.commands);
             self.finish(problem.finding, Some(shown), outcome, &message);
@@ -303,7 +313,7 @@ impl<'a> Session<'a> {
         fix: &PreparedFix,
         shown: &mut ShownFix,
         problem: &Problem,
-        freeze: &FreezeState,
+        decisions: &Decisions,
     ) -> Option<(Outcome, String)> {
         let mut remarks = Remarks::default();
         if let Some(opinion) = &problem.opinion {
@@ -312,7 +322,8 @@ impl<'a> Session<'a> {
         for is_repeated in [false, true] {
             let (observed, finding) = (self.runner.observer.latest(), &problem.finding);
             let start = finding.since.unwrap_or(observed.time);
-            let found = fix.remarks(&observed.cluster, Some(finding), start, observed.time);
+            let mut found = Vec::from_iter(decisions.rejection(finding, fix));
+            found.extend(fix.remarks(&observed.cluster, Some(finding), start, observed.time));
             let news = remarks.add(&found, &fix.target.namespace, observed.time);
             if is_repeated {
                 if !news.iter().any(|it| is_note_in(it, &fix.target.namespace)) {
@@ -324,7 +335,7 @@ impl<'a> Session<'a> {
             }
             shown.set_remarks(&remarks);
             self.runner.output.fix(shown);
-            if let Some(reason) = self.objection(fix, &remarks, problem, freeze).await {
+            if let Some(reason) = self.objection(fix, &remarks, problem, decisions).await {
                 return Some(reason);
             }
         }
@@ -337,7 +348,7 @@ impl<'a> Session<'a> {
         fix: &PreparedFix,
         remarks: &Remarks,
         problem: &Problem,
-        freeze: &FreezeState,
+        decisions: &Decisions,
     ) -> Option<(Outcome, String)> {
         let target = &fix.target;
         let skip = |text: &str| Some((Outcome::Skipped, text.to_owned()));
@@ -348,7 +359,7 @@ impl<'a> Session<'a> {
         if self.args.dry_run {
             return Some((Outcome::Proposed, "Dry run. Nothing was changed.".into()));
         }
-        if matches!(freeze, FreezeState::Frozen(_)) && !self.args.ignore_freeze {
+        if decisions.describe_freeze().is_some() && !self.args.ignore_freeze {
             return skip(&format!("Not applied. {STOPPED_BY_FREEZE}"));
         }
         if !self.args.yes {

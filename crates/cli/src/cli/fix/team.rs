@@ -1,27 +1,29 @@
-//! Respects the freezes of a server in the cluster, and tells it about the changes.
+//! Respects the freezes and rejections of a server in the cluster, and tells it about the changes.
 
 use super::output::Output;
-use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_domain::fixes::{freeze_of, view};
+use jiff::Timestamp;
+use opsdeck_diagnosis::{Finding, Remark, ResourceRef};
+use opsdeck_domain::fixes::{Plan, Settings, freeze_of, incident::Incident, view};
 use opsdeck_remediation::PreparedFix;
 use opsdeck_resources::{Issue, Typed as _};
-use opsdeck_store::fixes::installation::{Freezes, Installation};
+use opsdeck_store::fixes::installation::{FreezeState, Installation, UnreadableFreezes};
+use std::slice;
 
 pub(super) const STOPPED_BY_FREEZE: &str = "To apply the fix despite the freeze, add --ignore-freeze.";
 const UNKNOWN_FREEZES: &str = "Opsdeck seems to run in this cluster, but you cannot read whether it has frozen \
                                fixes. See Settings in its dashboard, or use opsdeck approve.";
+const UNKNOWN_REJECTIONS: &str = "You cannot read whether somebody has rejected this fix on the server.";
 
 /// Has no effect without an installation.
 #[derive(Debug)]
 pub(super) struct Team(pub Option<Installation>);
 
+/// The decisions of the team that can stop a fix.
 #[derive(Debug)]
-pub(super) enum FreezeState {
-    Free,
-    /// The user may not read the freezes.
-    Unknown,
-    /// Holds the description of a freeze, or of a failure that could hide one.
-    Frozen(String),
+pub(super) struct Decisions {
+    pub freeze: Result<FreezeState, UnreadableFreezes>,
+    /// The rejected fixes that have a part of the same change. None if the user cannot read them.
+    pub rejected: Option<Vec<Plan>>,
 }
 
 /// Writes the reports about one fix.
@@ -34,43 +36,70 @@ pub(super) struct Reporter<'a> {
     output: Output,
 }
 
+// === impl Decisions ===
+
+impl Decisions {
+    /// Describes the freeze, or a failure that could hide one.
+    pub(super) fn describe_freeze(&self) -> Option<String> {
+        let text = match &self.freeze {
+            Ok(FreezeState::Frozen { freeze, origin }) => {
+                let namespace = freeze.namespace.as_deref().unwrap_or_default();
+                format!("{} ({origin})", freeze_of(slice::from_ref(freeze), namespace)?)
+            }
+            Ok(FreezeState::Free | FreezeState::Unknown) => return None,
+            Err(error) => error.to_string(),
+        };
+        Some(view::masked(&text))
+    }
+
+    /// Returns the remark about a recent rejection of the same change.
+    pub(super) fn rejection(&self, problem: &Finding, fix: &PreparedFix) -> Option<Remark> {
+        let settings = Settings::default();
+        let incident = Incident {
+            namespace: &problem.resource.namespace,
+            all_plans: self.rejected.as_deref()?,
+            ..Incident::without_issue(&settings, None, Timestamp::now())
+        };
+        incident.rejection_remark(fix)
+    }
+}
+
 // === impl Team ===
 
 impl Team {
-    pub(super) async fn freeze(&self, problem: &Finding, fix: &PreparedFix) -> FreezeState {
+    pub(super) async fn decisions(&self, problem: &Finding, fix: &PreparedFix) -> Decisions {
         let Some(installation) = &self.0 else {
-            return FreezeState::Free;
+            return Decisions {
+                freeze: Ok(FreezeState::Free),
+                rejected: Some(Vec::new()),
+            };
         };
         let changed = fix.operations.iter().map(|operation| &operation.object.namespace);
         let namespaces = changed
             .chain([&problem.resource.namespace])
             .map(String::as_str)
             .collect();
-        let sources = installation.freezes(&namespaces).await;
-        let freeze = sources.iter().find_map(|(source, freezes)| match freezes {
-            Freezes::Read(freezes) => {
-                let freeze = namespaces.iter().find_map(|namespace| freeze_of(freezes, namespace))?;
-                Some(format!("{freeze} ({source})"))
-            }
-            Freezes::Failed(error) => Some(format!("The freezes in the {source} cannot be read: {error}.")),
-            Freezes::Unknown => None,
-        });
-        let is_hidden = sources.is_empty() || sources.iter().any(|(_, it)| matches!(it, Freezes::Unknown));
-        match freeze {
-            Some(text) => FreezeState::Frozen(view::masked(&text)),
-            None if is_hidden => FreezeState::Unknown,
-            None => FreezeState::Free,
+        let mut rejected = installation.rejected_plans(&stored(&problem.resource)).await.ok();
+        if let Some(plans) = &mut rejected {
+            plans.retain(|plan| plan.record.shares_change(fix));
+        }
+        Decisions {
+            freeze: installation.freeze(&namespaces).await,
+            rejected,
         }
     }
 
-    /// Returns the warnings about a freeze and a waiting approval.
-    pub(super) async fn warnings(&self, problem: &Finding, freeze: &FreezeState) -> Vec<String> {
-        let freeze = match freeze {
-            FreezeState::Free => None,
-            FreezeState::Unknown => Some(UNKNOWN_FREEZES.to_owned()),
-            FreezeState::Frozen(text) => Some(text.clone()),
-        };
-        freeze.into_iter().chain(self.waiting_approval(problem).await).collect()
+    /// Returns the warnings about a freeze, unknown decisions and a waiting approval.
+    pub(super) async fn warnings(&self, problem: &Finding, decisions: &Decisions) -> Vec<String> {
+        let mut warnings = Vec::from_iter(decisions.describe_freeze());
+        if matches!(decisions.freeze, Ok(FreezeState::Unknown)) {
+            warnings.push(UNKNOWN_FREEZES.to_owned());
+        }
+        if decisions.rejected.is_none() {
+            warnings.push(UNKNOWN_REJECTIONS.to_owned());
+        }
+        warnings.extend(self.waiting_approval(problem).await);
+        warnings
     }
 
     async fn waiting_approval(&self, problem: &Finding) -> Option<String> {

@@ -39,9 +39,8 @@ const INCIDENTS_TIMEOUT: Duration = Duration::from_secs(5);
 
 const OPENER: &str = if cfg!(target_os = "macos") { "open" } else { "xdg-open" };
 const OPENED: &str = "Opsdeck has asked the user's browser to open that page. If none opens, the user must start this \
-                      MCP server with --no-browser. The user must keep this client open until the fix has a result.";
-const LOGGED: &str = "The user finds a link that signs in to that page in the log of this MCP server. The user must \
-                      keep this client open until the fix has a result.";
+                      MCP server with --no-browser.";
+const LOGGED: &str = "The user finds a link that signs in to that page in the log of this MCP server.";
 const NOT_STARTED: &str = "Opsdeck is still reading the cluster. Try again in a few seconds.";
 
 /// Selects whether the page of a proposed fix opens by itself.
@@ -85,7 +84,7 @@ impl LocalServer {
         loop {
             self.start_requested.notified().await;
             let Err(error) = async { self.serve(config().await?).await }.await else {
-                return self.warn_of_unproven_fixes();
+                return;
             };
             tracing::error!(%error, "failed to start");
             let message = format!("Opsdeck cannot read the cluster, so its state is unknown: {error}");
@@ -93,24 +92,10 @@ impl LocalServer {
         }
     }
 
-    /// Asks the server to finish its writes and to stop. Returns false if it has not started.
+    /// Asks the server to finish its fixes and to stop. Returns false if it has not started.
     pub(crate) fn stop(&self) -> bool {
         let agent = self.agent.get();
         agent.inspect(|agent| agent.app.shutdown.requested.cancel()).is_some()
-    }
-
-    fn warn_of_unproven_fixes(&self) {
-        let Some(Agent { app, .. }) = self.agent.get() else {
-            return;
-        };
-        let plans = app.fixes.plans(&app.catalog.snapshot());
-        for plan in plans.iter().filter(|plan| plan.record.is_running()) {
-            let fix = plan.record.title();
-            tracing::warn!(
-                fix,
-                "stopped before verification: the change stays, check it with opsdeck diagnose"
-            );
-        }
     }
 
     async fn serve(&self, config: Config) -> Result<(), BoxError> {

@@ -245,6 +245,7 @@ async fn add_fix(app: &TestApp, by: Principal, suggested_by: Option<Suggester>) 
             allows_automatic: false,
             requires_sign_in: true,
         },
+        policies: None,
         votes: Vec::new(),
         state: ApprovalState::Pending,
         decided_at: None,

@@ -8,7 +8,9 @@ use opsdeck_cluster::executor::FixCluster as _;
 use opsdeck_diagnosis::Cause;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, Plan, freeze_of,
+        FixRecord, Plan,
+        gate::PullRequestClearance,
+        incident::Incident,
         pull_request::{self, PullRequest},
         view,
     },
@@ -35,13 +37,16 @@ impl Workflow<'_> {
             return Ok(plan);
         }
         self.store.try_refresh().await;
-        self.check(&plan)?;
+        let clearance = self.check(&plan)?;
         let fix = prepared(&plan.record)?;
-        let opened = self.open(&plan, fix, of_namespace).await.map_err(|error| match error {
-            // A refusal can quote the values of the fix.
-            GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
-            error => error,
-        });
+        let opened = self
+            .open(&plan, fix, of_namespace, clearance)
+            .await
+            .map_err(|error| match error {
+                // A refusal can quote the values of the fix.
+                GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
+                error => error,
+            });
         let rule = |plan: &Plan, now| {
             let mut record = FixRecord::clone(&plan.record);
             match opened.clone() {
@@ -92,24 +97,33 @@ impl Workflow<'_> {
     }
 
     /// Fails if something prevents a pull request, as far as that is known without a request.
-    fn check(&self, plan: &Plan) -> Result<(), GitError> {
+    fn check(&self, plan: &Plan) -> Result<PullRequestClearance, GitError> {
         let fix = prepared(&plan.record)?;
         if !plan.record.is_revert() {
             in_git(fix)?;
         }
-        let freezes = self.store.control().unwrap_or_default().freezes;
         let obstacle = pull_request::refusal(plan)
             .map(str::to_owned)
             .or_else(|| self.why_off());
-        if let Some(obstacle) = obstacle.or_else(|| freeze_of(&freezes, plan.object.namespace()).map(String::from)) {
+        if let Some(obstacle) = obstacle {
             return Err(GitError::Refused(obstacle));
         }
         // The registration is in the namespace of Opsdeck, which only some callers may see.
-        let found = self.git_access(fix, &self.catalog.snapshot()).check();
-        match self.scope.contains(&operator_namespace()) {
-            true => found,
-            false => found.map_err(|_| GitError::Refused(NO_REPOSITORY.into())),
+        let snapshot = self.catalog.snapshot();
+        match self.git_access(fix, &snapshot).check() {
+            Err(_) if !self.scope.contains(&operator_namespace()) => {
+                return Err(GitError::Refused(NO_REPOSITORY.into()));
+            }
+            found => found?,
         }
+        let incident = Incident {
+            namespace: plan.object.namespace(),
+            all_plans: &self.store.plans(&snapshot),
+            freezes: self.store.control().unwrap_or_default().freezes,
+            ..Incident::without_issue(&self.store.settings, self.observed.as_deref(), Timestamp::now())
+        };
+        let clearance = incident.clear_pull_request(&plan.record);
+        clearance.map_err(|reason| GitError::Refused(view::masked(reason.as_str())))
     }
 
     fn git_access<'a>(&'a self, fix: &'a PreparedFix, snapshot: &'a Snapshot) -> Access<'a> {
@@ -120,7 +134,13 @@ impl Workflow<'_> {
         }
     }
 
-    async fn open(&self, plan: &Plan, fix: &PreparedFix, of_namespace: &Credentials) -> Result<PullRequest, GitError> {
+    async fn open(
+        &self,
+        plan: &Plan,
+        fix: &PreparedFix,
+        of_namespace: &Credentials,
+        _: PullRequestClearance,
+    ) -> Result<PullRequest, GitError> {
         let snapshot = self.catalog.snapshot();
         let guesses = stated::repeated(&fix.actions, of_namespace);
         let change = GitFix {

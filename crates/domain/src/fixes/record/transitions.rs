@@ -8,6 +8,13 @@ use crate::fixes::{FixState, gate::Clearance};
 use jiff::Timestamp;
 use opsdeck_api::Phrase;
 
+/// A change of state that the table does not have. It shows a defect of Opsdeck.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub struct ForbiddenTransition {
+    pub from: FixState,
+    pub to: FixState,
+}
+
 /// Returns the states that can follow one. Only [`FixRecord::start`] leads to `Applying`.
 fn successors(state: FixState) -> &'static [FixState] {
     use FixState::*;
@@ -53,9 +60,9 @@ impl FixRecord {
 
     /// Sets a state that is not final.
     pub fn set_state(&mut self, state: FixState, message: impl Into<Phrase>) {
-        let starts = state == FixState::Applying && self.state != state;
-        debug_assert!(!starts, "a fix starts only with a clearance");
-        if !starts {
+        if state == FixState::Applying && self.state != state {
+            self.forbid(state);
+        } else {
             self.enter(state, message.into());
         }
     }
@@ -69,11 +76,21 @@ impl FixRecord {
     /// Returns false, and changes nothing, if the state cannot follow the present one.
     fn enter(&mut self, state: FixState, message: Phrase) -> bool {
         let is_allowed = state == self.state || successors(self.state).contains(&state);
-        debug_assert!(is_allowed, "a fix cannot go from {:?} to {state:?}", self.state);
         if is_allowed {
             (self.state, self.until, self.sightings) = (state, None, None);
             self.set_message(message);
+        } else {
+            self.forbid(state);
         }
         is_allowed
+    }
+
+    /// Notes the transition for the log. A debug build also panics, so that no test misses it.
+    fn forbid(&mut self, to: FixState) {
+        let from = self.state;
+        self.forbidden_transition = Some(ForbiddenTransition { from, to });
+        if cfg!(debug_assertions) {
+            panic!("a fix cannot go from {from:?} to {to:?}");
+        }
     }
 }

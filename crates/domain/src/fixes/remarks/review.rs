@@ -164,10 +164,16 @@ impl FixRecord {
         is_untouched && !is_merged && !self.has_ended()
     }
 
-    fn ask_again(&mut self, reason: Phrase, now: Timestamp) {
+    /// Voids all votes, and makes the request pending.
+    pub(crate) fn ask_again(&mut self, reason: Phrase, now: Timestamp) {
         let Some(approval) = &mut self.approval else { return };
         approval.votes.clear();
         approval.keys.clear();
+        self.reopen_request(reason, now);
+    }
+
+    pub(crate) fn reopen_request(&mut self, reason: Phrase, now: Timestamp) {
+        let Some(approval) = &mut self.approval else { return };
         approval.state = ApprovalState::Pending;
         approval.is_automatic = false;
         approval.decided_at = None;

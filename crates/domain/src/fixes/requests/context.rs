@@ -1,6 +1,6 @@
 //! The objects that an approval request refers to.
 
-use super::plan_hash::current_hash;
+use super::{operator::changed_plan::without_outdated_approvals, plan_hash::current_hash};
 use crate::{
     approvals::{
         evaluate::{Evaluation, votes},
@@ -45,6 +45,7 @@ impl<'a> ApprovalContext<'a> {
         {
             return evaluation;
         }
+        let request = &*without_outdated_approvals(request, self);
         let created = request.created().unwrap_or(Timestamp::UNIX_EPOCH);
         let evaluate = |terms: &Terms| Evaluation::new(terms, votes(request), created);
         let mut terms = self.terms(request);
@@ -82,6 +83,7 @@ impl<'a> ApprovalContext<'a> {
 
     /// Returns the write that adds a vote to the request.
     pub fn record(&self, vote: &NewVote, request: &ApprovalRequest, now: Timestamp) -> Result<PlannedWrite, VoteError> {
+        let request = &*without_outdated_approvals(request, self);
         vote.record_with(request, self.evaluate(request), current_hash(request, self), now)
     }
 

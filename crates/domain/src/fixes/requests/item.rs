@@ -2,7 +2,7 @@
 
 mod actions;
 
-use super::operator::rollback;
+use super::operator::{changed_plan::without_outdated_approvals, rollback};
 use super::{ApprovalContext, plan_hash::current_hash};
 use crate::{
     approvals::evaluate::{Evaluation, is_expired, votes, votes_for},
@@ -16,6 +16,7 @@ use opsdeck_api::{
 use opsdeck_resources::{AIInsight, ApprovalRequest, Typed as _, moment, shared::TimeText, vocabulary::VoteChoice};
 
 pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, now: Timestamp) -> ApprovalItem {
+    let request = &*without_outdated_approvals(request, context);
     let (meta, spec) = (&request.metadata, &request.spec);
     let status = request.status.clone().unwrap_or_default();
     let decided_at = status.approved_at.or(status.rejected_at).or(status.expired_at);

@@ -2,6 +2,7 @@
 
 pub mod annotated_vote;
 pub mod approved_diff;
+pub mod changed_plan;
 pub mod decision;
 pub mod diff;
 pub(super) mod rollback;

@@ -51,6 +51,8 @@ pub const OUTGROWN_CLOSING: &str = "opsdeck.io/outgrown-closing";
 /// Annotation with the serial, the signature and the keys of the records, separated by spaces.
 pub const SIGNATURE: &str = "opsdeck.io/records-signature";
 pub const APPROVED_DIFF: &str = "opsdeck.io/approved-diff";
+/// Annotation of an ApprovalRequest with the hash of the plan that its approvals are for.
+pub const APPROVED_HASH: &str = "opsdeck.io/approved-hash";
 pub const EXPLANATION_PREFIX: &str = "opsdeck.io/explanation-";
 pub const MODEL_USAGE: &str = "opsdeck.io/model-usage";
 
@@ -90,6 +92,7 @@ pub(crate) fn is_internal(key: &str) -> bool {
             OWN_CAUSE,
             IMPORT_CONFIRMED,
             OUTGROWN_CLOSING,
+            APPROVED_HASH,
         ]
         .contains(&key)
         || key.starts_with(FIX)

@@ -1,7 +1,7 @@
 //! Every proposer meets the same holds and rejections, and no fix starts on outdated objects.
 
 use super::{
-    approved, fix, mira,
+    approved, fix, mira, opened_at_noon,
     opinions::with_plans,
     record,
     remarks::{of_rules, remark},
@@ -11,19 +11,25 @@ use super::{
 use jiff::SignedDuration;
 use opsdeck_api::{
     access::Scope,
-    fix::Suggester,
+    fix::{Freeze, Suggester},
     remark::RemarkKind::{Event, Job, Log, Note},
 };
-use opsdeck_diagnosis::{Cluster, Diagnosis, Remark};
+use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, Hold, Remark};
 use opsdeck_domain::fixes::{
-    FixRecord, FixState, Observed, Origin,
+    FixRecord, FixState, ForbiddenTransition, Observed, Origin,
     incident::Incident,
+    names::new_request_name,
     remarks::{QuoteRights, Remarks},
     waiting,
 };
 use opsdeck_remediation::{FieldChange, PathSegment, PreparedFix, Request, Risk};
-use opsdeck_testkit::fixtures::{force_state, noon};
+use opsdeck_resources::{
+    ActionType, ApprovalRequest, AuditEvent, AuditEventSpec, approval_request::ApprovalDecision,
+    audit_event::AuditedResource,
+};
+use opsdeck_testkit::fixtures::{self, force_state, noon};
 use serde_json::json;
+use std::panic::{AssertUnwindSafe, catch_unwind};
 
 /// Returns a proposal of the rules, a runbook, a model's run and an agent.
 fn of_programs() -> [FixRecord; 4] {
@@ -161,9 +167,107 @@ fn each_kind_of_remark_keeps_a_place() {
 }
 
 #[test]
-#[should_panic(expected = "cannot go from Rejected to Approved")]
-fn rejected_fix_cannot_be_approved() {
-    let mut record = record(Origin::Rules);
-    force_state(&mut record, FixState::Rejected);
-    record.set_state(FixState::Approved, "");
+fn forbidden_transition_is_kept_for_log() {
+    for (from, to) in [
+        (FixState::Rejected, FixState::Approved),
+        (FixState::Approved, FixState::Applying),
+    ] {
+        let mut record = record(Origin::Rules);
+        force_state(&mut record, from);
+        let result = catch_unwind(AssertUnwindSafe(|| record.set_state(to, "")));
+        assert_eq!(result.is_err(), cfg!(debug_assertions));
+        assert_eq!(
+            (record.state(), record.forbidden_transition),
+            (from, Some(ForbiddenTransition { from, to }))
+        );
+    }
+}
+
+/// The terminal and the route of pull requests have no Issue.
+#[test]
+fn hold_of_finding_needs_no_issue() {
+    let hold = |finding: &mut Finding| {
+        finding.holds = vec![Hold {
+            remedy: finding.remedies.remove(0),
+            text: "It would lose unsaved data.".into(),
+            does_harm: true,
+        }];
+    };
+    with_finding(hold, &[], |incident| {
+        let record = prepared(&record(Origin::Rules), fix(Risk::Low), incident);
+        let incident = Incident::without_issue(incident.settings, incident.observed, noon());
+        assert_eq!(
+            incident.clear(&record, true).unwrap_err(),
+            "It would lose unsaved data."
+        );
+        assert_eq!(
+            incident.clear_pull_request(&record).unwrap_err(),
+            "It would lose unsaved data."
+        );
+    });
+}
+
+#[test]
+fn pull_request_meets_rejections_and_freezes() {
+    with_incident(&[], |incident| {
+        let change = || setting(&[("replicas", 3)]);
+        let [of_rules, of_person] =
+            [Origin::Rules, Origin::Person(mira())].map(|it| prepared(&record(it), change(), &incident));
+        let refusal = |record: &FixRecord, incident: &Incident<'_>| {
+            let reason = incident.clear_pull_request(record).err();
+            reason.map(String::from).unwrap_or_default()
+        };
+        assert_eq!(refusal(&of_rules, &incident), "");
+
+        let mut voted = of_person.clone();
+        voted.approval.as_mut().unwrap().votes.push(ApprovalDecision {
+            approver: "ines".into(),
+            decision: "rejected".into(),
+            ..ApprovalDecision::default()
+        });
+        assert_eq!(refusal(&voted, &incident), "Rejected by ines.");
+        // The vote can also come while the Git server responds.
+        voted.add_pull_request(opened_at_noon(), &mira(), noon());
+        let plans = [stored(waiting::next(&stored(voted, 1), &incident), 1)];
+        let after_rejection = with_plans(&plans, &incident);
+        assert!(refusal(&of_rules, &after_rejection).ends_with("had the same change. Rejected by ines."));
+        assert_eq!(refusal(&of_person, &after_rejection), "");
+
+        let mut other = incident.clone();
+        other.observed = None;
+        assert!(refusal(&of_rules, &other).contains("can read the cluster"));
+        other.freezes.push(Freeze {
+            namespace: Some("shop".into()),
+            ..Freeze::default()
+        });
+        // The plan is in another namespace than the object that it changes.
+        other.namespace = "opsdeck";
+        assert!(refusal(&of_person, &other).contains("has frozen"));
+    });
+}
+
+#[test]
+fn request_name_stands_for_one_diff() {
+    const USUAL: &str = "approval-checkout-oom-plan-1";
+    with_incident(&[], |incident| {
+        let plan = stored(record(Origin::Manifest), 1);
+        let name = |requests: &[&ApprovalRequest], events: &[&AuditEvent]| {
+            new_request_name(&plan, &incident, requests, events)
+        };
+        assert_eq!(name(&[], &[]), USUAL);
+
+        let mut given = ApprovalRequest::clone(&fixtures::request().named(USUAL));
+        given.spec.remediation_plan_ref = "checkout-oom-plan-1".into();
+        given.spec.requested_actions.clone_from(&plan.record.proposal.actions);
+        assert_eq!(name(&[&given], &[]), USUAL);
+        given.spec.requested_actions[0].action = ActionType::DeletePod;
+        assert_ne!(name(&[&given], &[]), USUAL);
+
+        let of_deleted_plan = AuditedResource::new("ApprovalRequest", "shop", USUAL);
+        let event = AuditEvent::new(
+            "audit",
+            AuditEventSpec::new("approval_requested", of_deleted_plan, noon()),
+        );
+        assert_ne!(name(&[], &[&event]), USUAL);
+    });
 }

@@ -194,7 +194,7 @@ fn later_sign_in_rule_discards_keys() {
         let plan = stored(waiting::next(&before, &incident), 1);
         let shown = view::fix(&plan, &mira()).approval.unwrap();
         assert_eq!((shown.requires_sign_in, shown.approved_by), (true, Vec::new()));
-        // The rule outlasts its policy.
+        // Deleting the policy does not revive the vote of the key.
         assert_eq!(waiting::next(&plan, &lax).state(), FixState::WaitingForApproval);
 
         let key = Principal::key("ci");

@@ -61,6 +61,32 @@ pub(super) async fn command_respects_freeze_and_reports(case: &Case<'_>) {
     assert!(case.fixes(&incident).iter().all(|fix| fix["appliedAt"].is_null()));
 }
 
+pub(super) async fn command_respects_rejection(case: &Case<'_>) {
+    let fix = case.proposal(&case.break_web().await, 1).await;
+    let ask = async || {
+        let mut command = Command::new(OPSDECK);
+        command.args(["fix", "--soak-time=1s", "-n", &case.namespace, "--kubeconfig"]);
+        let terminal = Pty::start(command.arg(case.lab.cluster.kubeconfig(ADMIN)));
+        terminal.wait_for("[y/N]").await;
+        terminal
+    };
+    let mut unaware = ask().await;
+    assert_eq!(case.vote(INES, &fix, "reject").await.status, 200);
+    case.wait_for_state(&fix, "Rejected").await;
+    unaware.type_line("y");
+    assert_eq!(unaware.exit_code().await, Some(1), "{}", unaware.screen());
+
+    let mut run = Run::spawn(case, &[]);
+    run.assert_ends(1, "Skipped").await;
+    run.wait_for("sre-ines").await;
+    assert_eq!(case.web().await, ("bad".into(), 2));
+
+    let mut informed = ask().await;
+    assert!(informed.screen().contains("sre-ines"), "{}", informed.screen());
+    informed.type_line("y");
+    assert_eq!(informed.exit_code().await, Some(0), "{}", informed.screen());
+}
+
 pub(super) async fn command_of_tenant_respects_freeze(case: &Case<'_>) {
     let metadata = json!({"name": "developer"});
     // The second rule names a copy of freezes that the tenant cannot read.

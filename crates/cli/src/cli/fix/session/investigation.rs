@@ -101,7 +101,7 @@ impl Session<'_> {
             opinion: Some(run.opinion("", &finding.resource.namespace, Stance::Suggests, &suggested.reason)),
         };
         if let Some(Some(confirmed)) = runner.interrupted.run_until_cancelled(self.confirm(problem)).await {
-            let (outcome, message) = runner.run(finding, &confirmed.fix).await;
+            let (outcome, message) = runner.run(finding, &confirmed.fix, &confirmed.overruled).await;
             runner.output.result(&confirmed.shown, outcome, &message);
             self.finish(finding.clone(), Some(confirmed.shown), outcome, &message);
         }

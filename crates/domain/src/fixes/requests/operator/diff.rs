@@ -67,6 +67,12 @@ pub fn diff<'a>(
     diff
 }
 
+pub(super) fn is_revision_of(set: &ReplicaSet, deployment: &Deployment) -> bool {
+    let mut owners = set.metadata.owner_references.iter().flatten();
+    set.namespace() == deployment.namespace()
+        && owners.any(|owner| owner.kind == "Deployment" && owner.name == deployment.name())
+}
+
 /// Returns the note for a request whose plan has not started, while no operator runs.
 pub fn why_not_run(request: &ApprovalRequest, context: &ApprovalContext<'_>) -> Option<String> {
     let is_open = matches!(

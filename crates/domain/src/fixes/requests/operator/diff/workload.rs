@@ -47,11 +47,7 @@ pub(super) fn of_snapshot(snapshot: &ResourceSnapshot) -> Value {
 }
 
 pub(super) fn revisions<'a>(deployment: &Deployment, replica_sets: impl Iterator<Item = &'a ReplicaSet>) -> Revisions {
-    let is_owned = |set: &&ReplicaSet| {
-        let mut owners = set.metadata.owner_references.iter().flatten();
-        set.namespace() == deployment.namespace()
-            && owners.any(|owner| owner.kind == "Deployment" && owner.name == deployment.name())
-    };
+    let is_owned = |set: &&ReplicaSet| super::is_revision_of(set, deployment);
     let owned = replica_sets.filter(is_owned).filter_map(|set| {
         set.annotation(REVISION_ANNOTATION)?;
         let template: Value = serde_json::from_str(&set.spec.template).ok()?;
