@@ -155,6 +155,9 @@ impl Name {
 impl Setup {
     /// Returns every name with its controller, or with None if the controller is off.
     pub fn controllers(mut self) -> Vec<(&'static str, Option<Box<dyn Controller>>)> {
+        // Silences wait for the labels of objects only if a diagnosis will bring them.
+        let (now, diagnoses) = (self.clock.now(), self.detector.is_some());
+        (self.catalog).edit_silences(now, |it| (it.facts, it.started_at) = (None, diagnoses.then_some(now)));
         let remediation = (self.remediation.as_ref()).filter(|_| self.selected.contains(&Name::Remediation));
         let git_secrets = remediation.map_or(Vec::new(), |it| it.store.settings.git_secrets.clone());
         Name::ALL

@@ -4,10 +4,10 @@
 //!
 //! | Module | Job |
 //! |---|---|
-//! | [`silences`] | Which problems are kept quiet |
 //! | [`routing`] | Which incidents a channel selects |
 //! | [`reminder`] | The escalations and SLAs that time advances |
 //! | [`record`] | What an Issue stores about its messages and alerts |
+//! | [`silences`] | Which problems are kept quiet |
 //! | [`pacing`] | When a channel gets its next request |
 //! | [`events`] | What is new about an incident |
 //! | [`texts`] | What a message says |

@@ -53,7 +53,7 @@ impl SilenceStore {
 
     /// Reads the silences for the first time. The configured ones apply even if that fails.
     pub async fn load(&self, catalog: &Catalog, now: Timestamp) {
-        catalog.edit_silences(now, |it| (it.all, it.started_at) = (self.configured.clone(), Some(now)));
+        catalog.edit_silences(now, |it| it.all.clone_from(&self.configured));
         if let Err(error) = self.update(catalog, |_| Ok(())).await {
             tracing::warn!(location = %self.location, %error, "cannot read the silences");
         }

@@ -2,6 +2,8 @@
 
 pub(crate) mod affected;
 pub mod findings;
+#[cfg(test)]
+mod restart_tests;
 
 use self::findings::Announcement;
 use crate::{

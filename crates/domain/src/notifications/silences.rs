@@ -1,6 +1,8 @@
 //! Decides which problems a silence or a highest severity covers.
 //!
-//! No Issue stores the result. So nobody can forge it there, and it ends without a write.
+//! No Issue stores the result. So nobody can forge it there, and it ends without a write. Only the
+//! diagnosis knows the labels of objects. Until its first one, a new process takes them to match
+//! where the signed record of deliveries shows the effect of the silence.
 
 mod facts;
 pub mod history;
@@ -11,6 +13,7 @@ pub mod stored;
 pub use facts::Facts;
 pub use selection::{add_covers, matches};
 
+use super::record::{DeliveryRecord, Phase, Seen};
 use crate::{
     access::tenancy,
     approvals::change_window::{InvalidWindow, WindowSchedule},
@@ -19,11 +22,11 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::silence::{Silence, SilenceWindow};
-use opsdeck_resources::{Issue, ResourceRef, Severity, Typed as _, moment};
+use opsdeck_resources::{Issue, ResourceRef, Severity, moment};
 use std::sync::Arc;
 
-/// The time for which a new process waits for the labels of the objects of earlier incidents.
-const FACTS_TIMEOUT: SignedDuration = SignedDuration::from_mins(1);
+/// The time for which a new process waits for its first diagnosis. Afterwards, no label matches.
+const FACTS_TIMEOUT: SignedDuration = SignedDuration::from_mins(5);
 
 /// The stored and the configured silences. `Snapshot::silences` returns the current ones.
 #[derive(Clone, Debug, Default, PartialEq)]
@@ -31,7 +34,7 @@ pub struct Silences {
     pub all: Vec<Silence>,
     /// None before the first diagnosis.
     pub facts: Option<Facts>,
-    /// The start of this process.
+    /// The start of this process. None if it diagnoses no cluster, and so never learns any labels.
     pub started_at: Option<Timestamp>,
 }
 
@@ -56,17 +59,27 @@ impl Silences {
 
     /// Returns the effect on an incident, which need not be stored.
     pub fn on_issue(&self, issue: &Issue, now: Timestamp) -> Effect {
-        let is_earlier = |at: &Timestamp| self.facts.is_none() && issue.created_or_zero() < *at;
-        let deadline = self.started_at.filter(is_earlier).map(|at| later(at, FACTS_TIMEOUT));
-        let deadline = deadline.filter(|at| now < *at && self.all.iter().any(|it| !it.labels.is_empty()));
-        let mut effect = self.effect(|it| self.selects_issue(it, issue, deadline.is_some()), now);
+        let deadline = self.labels_due_at(now);
+        let seen = deadline.map(|_| DeliveryRecord::of(issue).seen);
+        let has_matched = |silence: &Silence| seen.as_ref().is_some_and(|seen| has_had_effect(silence, seen));
+        let mut effect = self.effect(|it| self.selects_issue(it, issue, has_matched(it)), now);
         effect.changes_at = effect.changes_at.into_iter().chain(deadline).min();
         self.limit_by_victims(effect, &issue.spec.resource, origin::cause(issue), now)
     }
 
     /// Returns the effect on a problem of an object, such as a finding.
+    ///
+    /// No record tells which affected objects a silence has covered. So the first notice about an
+    /// object whose labels matter waits until they are known.
     pub fn on_problem(&self, object: &ResourceRef, cause: Option<&str>, now: Timestamp) -> Effect {
-        self.limit_by_victims(self.on_object(object, cause, now), object, cause, now)
+        let mut effect = self.on_object(object, cause, now);
+        if let Some(deadline) = self.labels_due_at(now) {
+            let may_match = |it: &&Silence| !it.labels.is_empty() && names(it, object, cause) && period(it, now).0;
+            let wait = self.all.iter().find(may_match).map(|it| (deadline, it.id.clone()));
+            effect.silenced = effect.silenced.max(wait);
+            effect.changes_at = effect.changes_at.into_iter().chain([deadline]).min();
+        }
+        self.limit_by_victims(effect, object, cause, now)
     }
 
     /// Returns the end of the silence that covers an incident.
@@ -102,6 +115,13 @@ impl Silences {
             active: period(silence, now).0,
             ..silence.clone()
         })
+    }
+
+    /// Returns the end of the wait for the first diagnosis, if a silence needs its labels.
+    fn labels_due_at(&self, now: Timestamp) -> Option<Timestamp> {
+        let deadline = later(self.started_at?, FACTS_TIMEOUT);
+        let needs_labels = self.facts.is_none() && self.all.iter().any(|it| !it.labels.is_empty());
+        (needs_labels && now < deadline).then_some(deadline)
     }
 
     fn on_object(&self, object: &ResourceRef, cause: Option<&str>, now: Timestamp) -> Effect {
@@ -161,6 +181,14 @@ impl Effect {
     /// Returns the highest severity if it is below `severity`.
     pub fn lowered(&self, severity: &Severity) -> Option<Severity> {
         self.max_severity.clone().filter(|highest| highest > severity)
+    }
+}
+
+/// Returns whether the last reconciliation of an incident has seen the effect of such a silence.
+fn has_had_effect(silence: &Silence, seen: &Seen) -> bool {
+    match &silence.max_severity {
+        Some(highest) => seen.phase != Phase::Unseen && seen.severity.as_str() == highest,
+        None => seen.is_silenced,
     }
 }
 
