@@ -66,13 +66,13 @@ def kill_reports_times(release: Release) -> None:
     # The running pod has read its configuration, and the next one fails on it.
     run(f"{KUBECTL} rollout status deployment/web")
     run(f"""{KUBECTL} patch configmap web --patch '{{"data": {{"MODE": "wrong"}}}}'""")
-    start(NAMESPACE, "web", experimentType="pod_kill", duration="1s")
+    start(NAMESPACE, "web", experimentType="pod_kill", duration="1s", parameters={"allowOutage": "true"})
     wait_for(lambda: result().get("firstMessageSeconds") is None, False)
+    wait_for(read_end, "Running")
+    incident = ended["incident"]
+    # The crash outlasts the drill, so its incident is a real one.
     marked = f"issues --namespace {NAMESPACE} --selector platform.chatcli.io/chaos-experiment=web"
-    wait_for(lambda: len(objects(marked)), 1)
-    metadata = objects(marked)[0]["metadata"]
-    assert "opsdeck.io/drilled" in metadata["annotations"]["opsdeck.io/records-signature"]
-    incident = metadata["name"]
+    wait_for(lambda: len(objects(marked)), 0)
     acknowledge = f"{release.url}/api/v1/incidents/{incident}/acknowledge?namespace={NAMESPACE}"
     wait_for(lambda: browser.session.post(acknowledge, timeout=REQUEST_TIMEOUT).status_code, 200)
     wait_for(lambda: result().get("acknowledgementSeconds") is None, False)

@@ -4,6 +4,7 @@
 //! audit events are derived from the record, and never start anything.
 
 pub mod approval;
+mod attribution;
 pub mod incident;
 pub mod plan;
 mod record;

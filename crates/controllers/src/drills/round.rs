@@ -71,6 +71,13 @@ impl Round<'_> {
         if run.started.is_none() {
             let store = &self.drills.store;
             run.drop_revoked_votes(|key| store.key_state(key) == KeyState::Revoked);
+            if run.lacks_preview() {
+                let target = self.read_target(&run.plan.target).await?;
+                run.preview(target.as_ref(), situation.now);
+            }
+            if run.ended_at.is_some() {
+                return Ok(None);
+            }
             if !run.admit(situation) || run.hold_for_missing_key(|key| store.key_state(key) != KeyState::Listed) {
                 return Ok(None);
             }

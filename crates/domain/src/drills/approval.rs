@@ -1,6 +1,6 @@
 //! The approval of a run. Its votes are in the signed record, and its request repeats them.
 
-use super::{Ending, Run, Situation, record::RECORD, report::owned_metadata};
+use super::{Ending, Run, Situation, plan::ALLOW_OUTAGE, record::RECORD, report::owned_metadata};
 use crate::{
     approvals::{
         evaluate::{Evaluation, Outcome},
@@ -10,7 +10,10 @@ use crate::{
     formats::duration,
     storage::object::{conditional, replace},
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{
+    phrase,
+    remark::{EffectKind, FixEffect},
+};
 use opsdeck_resources::{
     ActionType, ApprovalPolicy, ApprovalRequest, ApprovalRequestSpec, ApprovalRequestStatus, ApprovalState, Change,
     ChaosExperiment, StringMap, Typed as _, Verb,
@@ -25,6 +28,7 @@ use serde_json::json;
 const POLICY: &str = "chaos-safety";
 const RULE: &str = "chaos-experiment-approval";
 const DEFAULT_TIMEOUT_MINUTES: i32 = 30;
+const TARGET_PODS: &str = "targetPods";
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default, rename_all = "camelCase")]
@@ -194,12 +198,38 @@ pub fn request_write(wanted: &ApprovalRequest, stored: Option<&ApprovalRequest>)
     replace(stored, stored.status.as_ref(), wanted.status.as_ref()?)
 }
 
-pub(super) fn parameters(Run { plan, .. }: &Run) -> StringMap {
+/// Returns the impact of a drill on its target. It follows from the parameters of the request,
+/// because a vote counts only if those are the ones of the run.
+pub fn effect(request: &ApprovalRequest) -> Option<FixEffect> {
+    let params = &request.spec.requested_actions.first()?.params;
+    let number = |key: &str| params.get(key)?.parse::<usize>().ok();
+    let (kind, text) = match (number("count"), number(TARGET_PODS)) {
+        (None, _) => (
+            EffectKind::Other,
+            phrase!("loads a node of the target, which affects all pods on that node"),
+        ),
+        (Some(count), Some(pods)) if count < pods => {
+            (EffectKind::EndedPods, phrase!("evicts {} of {} pods", count, pods))
+        }
+        (Some(_), Some(_)) => (
+            EffectKind::Downtime,
+            phrase!("evicts all pods, so the target is down until new ones are ready"),
+        ),
+        (Some(_), None) => return None,
+    };
+    let text = text.into();
+    Some(FixEffect { kind, text })
+}
+
+pub(super) fn parameters(Run { plan, target_pods, .. }: &Run) -> StringMap {
     let of_fault = plan.fault.parameters().into_iter();
     let all = of_fault.map(|(name, value)| (name, value.to_string())).chain([
         ("experimentType", plan.kind.to_string()),
         ("target", format!("{}/{}", plan.target.kind, plan.target.name)),
         ("duration", duration::format(plan.duration)),
     ]);
+    let all = all
+        .chain(target_pods.map(|pods| (TARGET_PODS, pods.to_string())))
+        .chain(plan.allows_outage.then(|| (ALLOW_OUTAGE, true.to_string())));
     all.map(|(name, value)| (name.to_owned(), value)).collect()
 }

@@ -1,6 +1,9 @@
 //! The incidents of a run: the times of the response, and their marks.
 
-use super::{EXPERIMENT_LABEL, Run, Situation};
+use super::{
+    EXPERIMENT_LABEL, Run, Situation,
+    attribution::{self, Attribution},
+};
 use crate::{
     formats::duration::later,
     incidents::{
@@ -36,13 +39,20 @@ pub struct Response {
 }
 
 impl Run {
-    /// Notes the first incident of the run, its first message and its acknowledgement.
+    /// Notes the first incident of the run, its first message and its acknowledgement, and the
+    /// start of a real outage.
     pub fn note_response(&mut self, situation: &Situation<'_>) {
-        let first = self
-            .incidents(situation)
+        let incidents = self.incidents(situation);
+        let Some(started) = &mut self.started else {
+            return;
+        };
+        if incidents.iter().any(|(_, link)| *link != Attribution::Caused) {
+            started.real_since.get_or_insert(situation.now);
+        }
+        let related = incidents
             .into_iter()
-            .min_by_key(|issue| issue.created());
-        let Some((issue, started)) = first.zip(self.started.as_mut()) else {
+            .filter(|(_, link)| *link != Attribution::Unrelated);
+        let Some((issue, _)) = related.min_by_key(|(issue, _)| issue.created()) else {
             return;
         };
         // A reopened incident still has the times of its last outage.
@@ -63,16 +73,23 @@ impl Run {
         response.acknowledged_at = response.acknowledged_at.or(acknowledged_at.filter(is_new));
     }
 
-    /// Returns the writes that add the period of the run to its incidents.
+    /// Returns the writes that add the period of the run to the incidents that it has caused. The
+    /// period ends when a real outage shows.
     pub fn marks(&self, situation: &Situation<'_>) -> Vec<Change> {
-        let mark = |issue: &Issue| {
+        let real_since = self.started.as_ref().and_then(|started| started.real_since);
+        let mark = |(issue, link): (&Issue, Attribution)| {
             let mut periods = RECORD.read_or_default(issue);
-            let period = self.period(situation.now).filter(|period| !periods.contains(period))?;
+            let (start, end) = self.period(situation.now)?;
+            let period = (start, real_since.map_or(end, |since| since.min(end)));
+            let is_marked = periods.iter().any(|(other, _)| *other == start);
+            if periods.contains(&period) || (link != Attribution::Caused && !is_marked) {
+                return None;
+            }
             periods.retain(|(start, _)| *start != period.0);
             periods.drain(..periods.len().saturating_sub(MAX_PERIODS - 1));
             periods.push(period);
             let mut metadata = json!({"annotations": {RECORD.key: RECORD.write(issue, &periods).ok()?}});
-            if drilled::without(&periods, issue, situation.now).is_empty() {
+            if real_since.is_none() && drilled::without(&periods, issue, situation.now).is_empty() {
                 metadata["labels"] = labels(Some(situation.experiment.name()));
             }
             Some(conditional(issue, Verb::Patch(json!({ "metadata": metadata }))))
@@ -84,7 +101,13 @@ impl Run {
         self.effects().is_some() && self.ended_at.is_none_or(|at| now <= later(at, MAX_RESPONSE_TIME))
     }
 
-    /// Returns the time in which the fault explains an outage of the target.
+    /// Returns whether the target has an outage beside which a fault must not go on.
+    pub(super) fn meets_real_outage(&self, situation: &Situation<'_>) -> bool {
+        let mut incidents = self.incidents(situation).into_iter();
+        incidents.any(|(issue, link)| link == Attribution::Unrelated || attribution::is_critical(issue))
+    }
+
+    /// Returns the time in which the fault can explain an outage of the target.
     fn period(&self, now: Timestamp) -> Option<(Timestamp, Timestamp)> {
         let started = self.effects()?;
         let recovered_at = started.recovered_at.map(|at| match self.plan.fault.is_stress() {
@@ -101,18 +124,20 @@ impl Run {
         Some((later(started.at, -CLOCK_SKEW), whole_second(end.min(self.deadline()?))))
     }
 
-    fn incidents<'a>(&self, situation: &Situation<'a>) -> Vec<&'a Issue> {
-        let period = self.period(situation.now);
-        let Some((start, end)) = period.filter(|_| self.awaits_response(situation.now)) else {
+    /// Returns the incidents of the target that have begun during the run.
+    fn incidents<'a>(&self, situation: &Situation<'a>) -> Vec<(&'a Issue, Attribution)> {
+        let period = self.period(situation.now).zip(self.effects());
+        let Some(((start, end), started)) = period.filter(|_| self.awaits_response(situation.now)) else {
             return Vec::new();
         };
-        let is_caused = |issue: &&Issue| {
+        let is_in_period = |issue: &&Issue| {
             let outage = outage(issue);
             (start..end).contains(&outage.relapsed_at().unwrap_or(outage.began_at))
         };
         let issues = situation.issues.iter().copied();
         let of_target = issues.filter(|issue| issue.spec.resource == self.plan.target);
-        of_target.filter(is_caused).collect()
+        let attribute = |issue| (issue, attribution::of(issue, self.plan.fault, started));
+        of_target.filter(is_in_period).map(attribute).collect()
     }
 }
 

@@ -19,6 +19,8 @@ const MAX_NAME_BYTES: usize = 63;
 const MAX_TARGET_BYTES: usize = 253;
 /// With zero, a StatefulSet would start the replacement while the old pod still runs.
 const KILL_GRACE_SECONDS: i64 = 1;
+/// `minHealthyPods: 0` cannot allow an outage, because the ChatCLI operator writes it by default.
+pub(super) const ALLOW_OUTAGE: &str = "allowOutage";
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -29,6 +31,9 @@ pub struct Plan {
     pub duration: SignedDuration,
     pub recovery_timeout: SignedDuration,
     pub must_recover: bool,
+    /// The author allows the eviction of all pods.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub allows_outage: bool,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -69,6 +74,7 @@ impl Plan {
             duration: time("duration", &spec.duration, MAX_DURATION)?,
             recovery_timeout: time("recoveryTimeout", timeout, MAX_RECOVERY_TIMEOUT)?,
             must_recover: after.verify_recovery,
+            allows_outage: allows_outage(spec)?,
         })
     }
 }
@@ -101,6 +107,12 @@ impl Fault {
         let mut unread = spec.parameters.clone();
         // The operator divides the same amount between its workers.
         unread.remove("workers");
+        if matches!(
+            spec.experiment_type,
+            ExperimentType::PodKill | ExperimentType::PodFailure
+        ) {
+            unread.remove(ALLOW_OUTAGE);
+        }
         let mut number = |key, default, max| take_number(&mut unread, key, default, max);
         let fault = match &spec.experiment_type {
             ExperimentType::PodKill => Self::Evict {
@@ -161,6 +173,14 @@ fn check_target(experiment: &ChaosExperiment) -> Result<(), Phrase> {
         Err(phrase!("The target must be a Deployment, StatefulSet or DaemonSet."))
     } else {
         Ok(())
+    }
+}
+
+fn allows_outage(spec: &ChaosExperimentSpec) -> Result<bool, Phrase> {
+    match spec.parameters.get(ALLOW_OUTAGE).map(String::as_str) {
+        None | Some("false") => Ok(false),
+        Some("true") => Ok(true),
+        Some(_) => Err(phrase!("Set allowOutage to true or false.")),
     }
 }
 

@@ -36,6 +36,9 @@ pub struct Run {
     pub id: String,
     pub plan: Plan,
     pub due_at: Timestamp,
+    /// The number of the target's pods that the approvers of an eviction see.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub target_pods: Option<usize>,
     pub approval: Option<Approval>,
     pub started: Option<Started>,
     /// A run that was stopped has its ending while it still waits for the recovery.
@@ -73,6 +76,9 @@ pub struct Started {
     /// The target was not ready in time, even if it was for a moment at `recovered_at`.
     pub has_timed_out: bool,
     pub response: Option<Response>,
+    /// The first time at which the target had an incident that the fault does not explain.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub real_since: Option<Timestamp>,
 }
 
 impl DrillRecord {

@@ -49,6 +49,12 @@ impl Run {
             self.stop_for_freeze(now);
         } else if status.any(|it| it.state == ChaosState::Aborted && it.started_at == Some(started.at)) {
             self.stop(Ending::Aborted, phrase!("Somebody has set the state to Aborted."), now);
+        } else if self.plan.fault.is_stress() && self.meets_real_outage(situation) {
+            self.stop(
+                Ending::Aborted,
+                phrase!("A real outage of the target has stopped the drill."),
+                now,
+            );
         } else if checks.abort_on_issue_detected && started.response.is_some() {
             self.stop(
                 Ending::Aborted,

@@ -79,6 +79,7 @@ impl DrillRecord {
                 )),
                 plan,
                 due_at: now,
+                target_pods: None,
                 approval: None,
                 started: None,
                 ending: None,
@@ -90,6 +91,25 @@ impl DrillRecord {
 }
 
 impl Run {
+    /// Returns whether a waiting run needs [`Self::preview`].
+    pub fn lacks_preview(&self) -> bool {
+        self.target_pods.is_none() && !self.plan.fault.is_stress()
+    }
+
+    /// Counts the pods of the target for the approvers. Ends a run that would evict all of them, so
+    /// that nobody is asked to approve it.
+    pub fn preview(&mut self, target: Option<&Target>, now: Timestamp) {
+        let pods = target.map_or(0, |target| target.desired.max(target.ready().count()));
+        // The target can still appear while the run waits.
+        if pods == 0 {
+            return;
+        }
+        self.target_pods = Some(pods);
+        if let Some(reason) = self.why_outage(pods) {
+            self.end(Ending::Failed, reason, now);
+        }
+    }
+
     /// Updates a waiting run. Returns whether only the checks of its target remain.
     pub fn admit(&mut self, situation: &Situation<'_>) -> bool {
         if !approval::decide(self, situation) {
@@ -148,9 +168,26 @@ impl Run {
             return Some(phrase!("The target has an incident, or not all of its pods are ready."));
         }
         let left = target.ready().count().saturating_sub(self.plan.fault.pods());
-        let min = situation.experiment.spec.safety_checks.as_ref()?.min_healthy_pods;
-        (left < min.max(0) as usize)
-            .then(|| phrase!("Ready pods that would remain: {}. minHealthyPods is {}.", left, min))
+        let checks = situation.experiment.spec.safety_checks.as_ref();
+        let min = checks.map_or(0, |checks| checks.min_healthy_pods);
+        if left < min.max(0) as usize {
+            return Some(phrase!(
+                "Ready pods that would remain: {}. minHealthyPods is {}.",
+                left,
+                min
+            ));
+        }
+        self.why_outage(target.ready().count())
+    }
+
+    fn why_outage(&self, pods: usize) -> Option<Phrase> {
+        let evicts_all = !self.plan.fault.is_stress() && self.plan.fault.pods() >= pods;
+        (evicts_all && !self.plan.allows_outage).then(|| {
+            phrase!(
+                "The drill would evict all pods of the target. Lower count, add replicas, or set the parameter \
+                 allowOutage to true."
+            )
+        })
     }
 
     fn latest_start(&self) -> Timestamp {

@@ -28,6 +28,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["aiinsights", ..] if item["provider"] == RUN_PROVIDER => "analysis",
         ["analytics", "capacity"] => "Forecast.Recommendation",
         ["approvals", _, "diff"] => "availability managedBy notes",
+        ["approvals", ..] if item["requestedBy"] == "chaos-controller" => "rollback effects.text",
         ["approvals", ..] => "rollback",
         ["controllers"] => "controllers.message",
         ["doctor"] => "checks.message",

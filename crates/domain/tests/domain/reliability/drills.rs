@@ -1,16 +1,20 @@
 //! The decisions of drills.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::drill::DrillItem;
+use opsdeck_api::{drill::DrillItem, remark::EffectKind};
 use opsdeck_domain::{
     approvals::vote::NewVote,
     drills::{DrillRecord, Run, Settings, Situation, approval, incident::unmark, report, stress, target::Target, vote},
     fixes::signature::Signer,
-    incidents::{drilled::real_periods, origin::is_chaos},
+    incidents::{
+        drilled::real_periods,
+        origin::{ALERT_CAUSE, is_chaos},
+    },
     maintenance::records::signature::TrustedRecords,
 };
 use opsdeck_resources::{
-    ApprovalMode, ApprovalPolicy, ApprovalRequest, ChaosExperiment, Issue, Verb, issue::annotation,
+    ApprovalMode, ApprovalPolicy, ApprovalRequest, ChaosExperiment, Issue, Severity, Verb,
+    issue::{CAUSE_LABEL, annotation},
     vocabulary::VoteChoice,
 };
 use opsdeck_testkit::fixtures::{incident, noon, policy};
@@ -104,7 +108,11 @@ impl Drill {
 
     fn stressed() -> Self {
         let checks = json!({"abortOnIssueDetected": true, "minHealthyPods": 1});
-        let mut drill = Self::new(json!({"experimentType": "cpu_stress", "safetyChecks": checks}));
+        Self::stressed_with(json!({"experimentType": "cpu_stress", "safetyChecks": checks}))
+    }
+
+    fn stressed_with(spec: Value) -> Self {
+        let mut drill = Self::new(spec);
         drill.at(0);
         drill.stress_pod = Some(json!({"status": {"containerStatuses": [{"state": {"running": {}}}]}}));
         assert_eq!(drill.at(1).state, "Running");
@@ -118,8 +126,13 @@ impl Drill {
     }
 
     fn open_incident(&mut self, second: i64) {
-        self.issues
-            .push(Issue::clone(&incident().created(&time(second).to_string())));
+        self.open_with(second, "RequestsFail", Severity::High);
+    }
+
+    fn open_with(&mut self, second: i64, cause: &str, severity: Severity) {
+        let issue = incident().created(&time(second).to_string()).severity(severity);
+        let issue = issue.labelled("app.kubernetes.io/managed-by", "opsdeck");
+        self.issues.push(Issue::clone(&issue.labelled(CAUSE_LABEL, cause)));
     }
 
     fn edit(&mut self, spec: Value) {
@@ -151,8 +164,13 @@ impl Drill {
             run.note_response(&situation);
             if run.started.is_some() {
                 run.observe(Some(&self.target), self.stress_pod.as_ref(), &situation);
-            } else if run.admit(&situation) {
-                run.start(Some(&self.target), &situation);
+            } else {
+                if run.lacks_preview() {
+                    run.preview(Some(&self.target), situation.now);
+                }
+                if run.ended_at.is_none() && run.admit(&situation) {
+                    run.start(Some(&self.target), &situation);
+                }
             }
         }
         for mark in Vec::from_iter(self.record.runs.iter().flat_map(|run| run.marks(&situation))) {
@@ -198,6 +216,8 @@ fn unsafe_specs_fail_with_reason() {
         (json!({"safetyChecks": {"blockedNamespaces": ["shop"]}}), "exclude"),
         (json!({"safetyChecks": {"allowedNamespaces": ["lab"]}}), "exclude"),
         (json!({"safetyChecks": {"minHealthyPods": 2}}), "would remain: 1"),
+        (json!({"parameters": {"count": "2"}}), "would evict all pods"),
+        (json!({"parameters": {"allowOutage": "yes"}}), "true or false"),
         (json!({"duration": "2h"}), "from 1s to 1h"),
         (json!({"parameters": {"count": "-1"}}), "from 1 to 10"),
         (json!({"parameters": {"cuont": "2"}}), "no parameter cuont"),
@@ -316,7 +336,7 @@ fn approval_is_bound_to_spec() {
     drill.expect(0, "Pending", "approval");
     let first = drill.request();
     drill.vote(&first, VoteChoice::Approved).unwrap();
-    drill.edit(json!({"parameters": {"count": "2"}}));
+    drill.edit(json!({"parameters": {"count": "2", "allowOutage": "true"}}));
     drill.expect(5, "Aborted", "changed");
     drill.expect(5, "Pending", "approval");
     let mut disguised = drill.request();
@@ -395,7 +415,8 @@ fn ready_pod_with_errors_is_not_serving() {
 #[test]
 fn outage_beyond_the_drill_is_real() {
     let after = json!({"verifyRecovery": true, "recoveryTimeout": "20s"});
-    let mut drill = Drill::killed(json!({"parameters": {"count": "2"}, "postExperiment": after}));
+    let mut drill =
+        Drill::killed(json!({"parameters": {"count": "2", "allowOutage": "true"}, "postExperiment": after}));
     drill.open_incident(5);
     assert_eq!(drill.at(6).runs[0].kept_serving, Some(false));
     drill.expect(30, "Failed", "did not recover");
@@ -404,6 +425,95 @@ fn outage_beyond_the_drill_is_real() {
     let change = unmark(&issue, time(100)).unwrap();
     apply(&mut issue, &change.verb);
     assert!(!is_chaos(&issue));
+}
+
+#[test]
+fn stress_explains_only_its_own_effects() {
+    for (kind, cause, severity, is_drill, is_counted, is_stopped) in [
+        ("cpu_stress", "SlowResponses", Severity::High, true, true, false),
+        ("memory_stress", "OutOfMemory", Severity::High, true, true, false),
+        ("cpu_stress", "OutOfMemory", Severity::High, false, false, true),
+        ("cpu_stress", "SecretMissing", Severity::Critical, false, false, true),
+        ("cpu_stress", "ProbeFailed", Severity::Critical, false, true, true),
+        ("cpu_stress", ALERT_CAUSE, Severity::Critical, false, false, true),
+        ("cpu_stress", ALERT_CAUSE, Severity::Medium, false, true, false),
+    ] {
+        let mut drill = Drill::stressed_with(json!({"experimentType": kind, "duration": "30m"}));
+        drill.open_with(20, cause, severity);
+        let item = drill.at(21);
+        let found = (
+            is_chaos(&drill.issues[0]),
+            item.runs[0].incident.is_some(),
+            item.message.contains("real outage"),
+        );
+        assert_eq!(found, (is_drill, is_counted, is_stopped), "{kind} {cause}");
+        assert_eq!(real_periods(&drill.issues[0], time(25)).is_empty(), is_drill);
+    }
+}
+
+#[test]
+fn marked_incident_becomes_real_for_good() {
+    let mut drill = Drill::stressed_with(json!({"experimentType": "cpu_stress", "duration": "30m"}));
+    drill.open_incident(20);
+    drill.at(21);
+    assert!(is_chaos(&drill.issues[0]));
+    for (second, cause) in [(30, "SecretMissing"), (40, "RequestsFail")] {
+        merge(
+            &mut drill.issues[0],
+            &json!({"metadata": {"labels": {CAUSE_LABEL: cause}}}),
+        );
+        drill.at(second);
+        assert_eq!(real_periods(&drill.issues[0], time(50)), [(time(30), time(50))]);
+    }
+    assert!(unmark(&drill.issues[0], time(50)).is_some());
+}
+
+#[test]
+fn eviction_explains_only_missing_pods() {
+    for (count, cause, is_drill) in [
+        ("2", "UnknownCause", true),
+        ("2", "SecretMissing", false),
+        ("1", "UnknownCause", false),
+    ] {
+        let mut drill = Drill::killed(json!({"parameters": {"count": count, "allowOutage": "true"}}));
+        drill.open_with(5, cause, Severity::Critical);
+        assert!(drill.at(6).runs[0].incident.is_some());
+        assert_eq!(is_chaos(&drill.issues[0]), is_drill, "{count} {cause}");
+    }
+}
+
+#[test]
+fn last_pod_is_kept_by_default() {
+    let spec = json!({"safetyChecks": {"requireApproval": true}});
+    let (mut single, mut shrunk) = (Drill::new(spec.clone()), Drill::new(spec));
+    shrunk.expect(0, "Pending", "approval");
+    shrunk.vote(&shrunk.request(), VoteChoice::Approved).unwrap();
+    for drill in [&mut single, &mut shrunk] {
+        drill.target.desired = 1;
+        drill.target.pods.truncate(1);
+        drill.expect(6, "Failed", "would evict all pods");
+    }
+    assert_eq!(single.record.runs[0].approval, None);
+}
+
+#[test]
+fn approval_shows_impact_of_drill() {
+    let all = json!({"parameters": {"count": "2", "allowOutage": "true"}});
+    for (spec, kind, words) in [
+        (json!({}), EffectKind::EndedPods, "evicts 1 of 2 pods"),
+        (all, EffectKind::Downtime, "evicts all pods"),
+        (
+            json!({"experimentType": "cpu_stress"}),
+            EffectKind::Other,
+            "loads a node",
+        ),
+    ] {
+        let mut drill = Drill::new(spec);
+        drill.policies.clear();
+        drill.expect(0, "Pending", "approval");
+        let effect = approval::effect(&drill.request()).unwrap();
+        assert!(effect.kind == kind && effect.text.contains(words), "{effect:?}");
+    }
 }
 
 #[test]

@@ -4,7 +4,10 @@ use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
 use opsdeck_domain::{
     access::tenancy,
-    drills::{EXPERIMENT_LABEL, approval::unverified_evaluation},
+    drills::{
+        EXPERIMENT_LABEL,
+        approval::{effect, unverified_evaluation},
+    },
     fixes::requests::{ApprovalContext, item::approval_item},
     incidents::redaction,
     storage::object,
@@ -67,6 +70,9 @@ impl Project for ApprovalRequest {
             .plan
             .and_then(opsdeck_domain::fixes::outline)
             .map(|record| record.state());
+        if context.drill.is_some() {
+            item.effects.extend(effect(self));
+        }
         item.issue_title = catalog.issue_title(self, &self.spec.issue_ref.name);
         let is_undecided = item.state == ApprovalState::Pending.as_str() && !item.expired;
         let is_running = item.state == ApprovalState::Approved.as_str()

@@ -93,6 +93,7 @@ pub(super) async fn drill_needs_real_vote_once(case: &Case<'_>) {
     server
         .wait_until(&page, |page| page.text.contains("Run chaos experiment pod kill on web"))
         .await;
+    assert!(server.get(&page).text.contains("evicts 1 of 2 pods"));
     assert!(!server.get(&page).text.contains("Only the ChatCLI operator"));
     case.approve(INES, &second).await;
     case.expect_drill("kill", "Completed", "ready", 1).await;
@@ -114,8 +115,8 @@ pub(super) async fn drill_needs_real_vote_once(case: &Case<'_>) {
         .await
         .unwrap();
     wait_until("it is gone", async || case.get("/drills").body["items"][0].is_null()).await;
-    case.drill("again", json!({"safetyChecks": {"requireApproval": true}}))
-        .await;
+    let of_last_pod = json!({"parameters": {"allowOutage": "true"}, "safetyChecks": {"requireApproval": true}});
+    case.drill("again", of_last_pod).await;
     let request = case.drill_request(1).await;
     start["metadata"] = json!({"name": text(&request["approval"]["name"]).replace("chaos", "audit-drill-started")});
     case.apply("AuditEvent", start).await;
