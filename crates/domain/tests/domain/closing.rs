@@ -187,6 +187,15 @@ fn spread_while_stopped_reopens_incident() {
 }
 
 #[test]
+fn displaced_incident_of_tenant_stays_open() {
+    let mut outage = Outage::start("opsdeck", missing_image());
+    outage.affect(&["bank"]);
+    outage.resolve();
+    outage.diagnose();
+    assert!(is_open(&outage.issue));
+}
+
+#[test]
 fn very_wide_outage_stays_closed() {
     let names = Vec::from_iter((0..500).map(|number| format!("team-with-a-long-name-{number}")));
     let mut outage = Outage::of_registry(&Vec::from_iter(names.iter().map(String::as_str)));

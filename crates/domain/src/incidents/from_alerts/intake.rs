@@ -352,7 +352,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Skips less severe alerts, so that a chronic warning pages for no critical outage of the past.
+    /// Skips less severe alerts, so that a chronic warning revives no critical outage.
     fn confirm_import(&mut self, alert: &Alert) {
         let confirms = |issue| imported::is_unconfirmed(issue) && is_as_severe(alert.id, issue);
         if self.issue.is_some_and(confirms) {

@@ -8,6 +8,7 @@ use crate::{
     incidents::{
         alerts::stored::has_room,
         impact::{Closing, Impact},
+        origin,
         status::closed_at,
     },
     storage::{object::conditional, planned_write::annotations_patch, stored::keys},
@@ -34,7 +35,7 @@ pub(super) fn outage_ended_at(
 ) -> Option<Timestamp> {
     let ended_at = problem_ended_at(issue);
     // A tenant cannot end the outage of others by closing its incident.
-    let is_of_tenant = issue.namespace() != own_namespace;
+    let is_of_tenant = issue.namespace() != own_namespace || origin::displaced_from(issue).is_some();
     if is_of_tenant && finding.serving_since.is_none() && finding.foreign_objects().next().is_some() {
         return Some(ended_at.unwrap_or(now).min(now));
     }
