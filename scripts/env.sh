@@ -33,7 +33,7 @@ NODE_EXPORTER=apt
 VICTORIA_METRICS=apt
 OXLINT=1.99.0
 # The commit or tag from which the upgrade test starts. Move it after each release.
-export PREVIOUS_RELEASE=c64e75833cb4726bcfc95d889f59308686343c01
+export PREVIOUS_RELEASE=964451296574677f553272203a6242f98065cc1d
 PROMETHEUS=2.34.0
 SHELLCHECK=0.11.0
 # The programs come from apt. Raise these numbers after changing their installation in tools.sh.

@@ -1,5 +1,6 @@
 """Upgrades the previous release, with its own chart and binary: `scripts/test.sh build upgrade`."""
 
+import hashlib
 import json
 import os
 
@@ -32,24 +33,29 @@ def pager():
         receiver.shutdown()
 
 
+def apply(kind, namespace, name, spec):
+    metadata = {"name": name, "namespace": namespace}
+    manifest = {"apiVersion": "platform.chatcli.io/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}
+    run(f"echo '{json.dumps(manifest)}' | kubectl apply --filename -")
+
+
+def open_incident(name):
+    resource = {"kind": "Deployment", "namespace": "bank", "name": name}
+    apply("Issue", "bank", name, {"severity": "critical", "source": "webhook", "resource": resource, "description": "Down"})
+
+
 @pytest.fixture(scope="module")
-def grouped_alert(release, pager):
-    """Lets the previous release add the incident `second` to the alert of `first`."""
-
-    def apply(kind, namespace, name, spec):
-        metadata = {"name": name, "namespace": namespace}
-        manifest = {"apiVersion": "platform.chatcli.io/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}
-        run(f"echo '{json.dumps(manifest)}' | kubectl apply --filename -")
-
+def open_alerts(release, pager):
+    """Lets the previous release page for `first`, and with one summary for `second` and `third`."""
     channel = {"name": "pager", "type": "pagerduty", "config": {"routing_key": "key", "base_url": pager.url}}
     rule = {"name": "bank", "channels": ["pager"], "namespaces": ["bank"]}
     run("kubectl create namespace bank")
     apply("NotificationPolicy", "opsdeck", "on-call", {"enabled": True, "channels": [channel], "rules": [rule]})
-    for count, name in enumerate(["first", "second"], 1):
-        resource = {"kind": "Deployment", "namespace": "bank", "name": name}
-        spec = {"severity": "critical", "source": "webhook", "resource": resource, "description": "Down"}
-        apply("Issue", "bank", name, spec)
-        wait_for(lambda: requests_to(pager), [("trigger", "chatcli-bank-first")] * count)
+    open_incident("first")
+    wait_for(lambda: requests_to(pager), [("trigger", "chatcli-bank-first")])
+    open_incident("second")
+    open_incident("third")
+    wait_for(lambda: len(requests_to(pager)), 2)
     return requests_to(pager)
 
 
@@ -57,7 +63,7 @@ def requests_to(pager):
     return [(event["event_action"], event["dedup_key"]) for event in map(json.loads, pager.messages)]
 
 
-@pytest.mark.usefixtures("grouped_alert")
+@pytest.mark.usefixtures("open_alerts")
 def test_upgrade_keeps_incident_fix_and_journal(release):
     browser = release.sign_in()
 
@@ -103,18 +109,28 @@ def test_upgrade_keeps_incident_fix_and_journal(release):
     print(run(f'OPSDECK_API_KEY={release.key.strip()} "$OPSDECK_BIN" doctor --server {release.url}'))
 
 
-def test_upgrade_keeps_the_key_of_a_grouped_alert(release, pager, grouped_alert):
+def test_upgrade_keeps_keys_of_open_alerts(release, pager, open_alerts):
     browser = release.sign_in()
 
     def last_delivery(name):
         delivery = browser.request("GET", f"/api/v1/incidents/{name}/notifications?namespace=bank").json()
         return [(item["event"], item["state"]) for item in delivery["spec"]["deliveries"]][-1]
 
-    browser.request("POST", "/api/v1/incidents/first/resolve?namespace=bank", json={})
-    wait_for(lambda: last_delivery("first"), ("resolved", "skipped"))
-    assert requests_to(pager) == grouped_alert
-    browser.request("POST", "/api/v1/incidents/second/resolve?namespace=bank", json={})
-    wait_for(lambda: requests_to(pager), [*grouped_alert, ("resolve", "chatcli-bank-first")])
+    def resolve(name):
+        browser.request("POST", f"/api/v1/incidents/{name}/resolve?namespace=bank", json={})
+
+    resolve("second")
+    wait_for(lambda: last_delivery("second"), ("resolved", "skipped"))
+    assert requests_to(pager) == open_alerts
+    resolve("first")
+    resolve("third")
+    wait_for(lambda: sorted(requests_to(pager)[2:]), sorted(("resolve", key) for _, key in open_alerts))
+
+    open_incident("fourth")
+    wait_for(lambda: len(requests_to(pager)), 5)
+    cluster = run("kubectl get namespace kube-system --output 'jsonpath={.metadata.uid}'").strip()
+    installation = hashlib.sha256(f"{cluster}/opsdeck".encode()).hexdigest()[:8]
+    assert requests_to(pager)[-1] == ("trigger", f"chatcli-bank-fourth.{installation}")
 
 
 def test_rollback_and_upgrade_lose_no_requests(release):
