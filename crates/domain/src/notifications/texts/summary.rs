@@ -89,10 +89,11 @@ impl Sender<'_> {
     }
 }
 
-/// Puts the open and severe incidents first, and among them one of each cause, the rarest first.
-/// So the many incidents of a storm cannot displace an unrelated one.
+/// Puts the open and severe incidents first, and among them one of each cause and of each namespace,
+/// the rarest first. So the many incidents of a storm cannot displace an unrelated one.
 fn sorted<'a>(members: &'a [Member<'a>]) -> Vec<(&'a Member<'a>, &'a IncidentFacts)> {
     let (mut groups, mut signals) = (BTreeMap::<_, Vec<_>>::new(), BTreeMap::<_, usize>::new());
+    let mut namespaces = BTreeMap::<_, usize>::new();
     for member in members {
         if let Subject::Incident(_, facts) = &member.message.subject {
             let mut cause = facts.evidence.replace(&facts.resource.name, "");
@@ -101,14 +102,33 @@ fn sorted<'a>(members: &'a [Member<'a>]) -> Vec<(&'a Member<'a>, &'a IncidentFac
             let group = groups.entry((rank, &facts.signal, cause)).or_default();
             group.push((member, &**facts));
             *signals.entry(&facts.signal).or_default() += 1;
+            *namespaces.entry(&facts.resource.namespace).or_default() += 1;
         }
     }
     let mut ranked = Vec::new();
     for ((rank, signal, _), group) in &groups {
-        let places = group.iter().enumerate();
-        ranked.extend(places.map(|(place, member)| ((rank, place, group.len(), signals.get(signal)), *member)));
+        let mut turns = BTreeMap::<_, usize>::new();
+        let mut ordered = Vec::new();
+        for member @ (_, facts) in group {
+            let turn = turns.entry(&facts.resource.namespace).or_default();
+            *turn += 1;
+            ordered.push(((*turn, namespaces.get(&facts.resource.namespace)), *member));
+        }
+        ordered.sort_by_key(|(turn, _)| *turn);
+        for (place, ((_, neighbors), member)) in ordered.into_iter().enumerate() {
+            ranked.push(((rank, place, group.len(), signals.get(signal), neighbors), member));
+        }
     }
-    ranked.sort_by_key(|(rank, _)| *rank);
+    ranked.sort_by_key(|(order, _)| *order);
+    // Each incident of one namespace's storm can have a cause of its own.
+    let mut earlier = BTreeMap::<_, usize>::new();
+    for ((rank, place, ..), (_, facts)) in &mut ranked {
+        let facts: &IncidentFacts = facts;
+        let count = earlier.entry((*rank, facts.resource.namespace.clone())).or_default();
+        *place = (*place).max(*count);
+        *count += 1;
+    }
+    ranked.sort_by_key(|(order, _)| *order);
     ranked.into_iter().map(|(_, member)| member).collect()
 }
 

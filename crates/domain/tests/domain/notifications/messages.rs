@@ -246,6 +246,28 @@ fn summary_starts_with_open_critical_incidents() {
 }
 
 #[test]
+fn summary_names_critical_incident_beside_storm() {
+    for has_own_causes in [false, true] {
+        let mut cases: Vec<_> = (0..100).map(|_| Case::new(&[Slack])).collect();
+        cases[99].issue.spec.resource.namespace = "bank".into();
+        let mut waiting = Vec::new();
+        for (number, case) in cases.iter_mut().enumerate() {
+            case.issue.spec.severity = Severity::Critical;
+            let mut message = last_message(case, None);
+            if let (Subject::Incident(_, facts), true) = (&mut message.subject, has_own_causes) {
+                facts.evidence = "a".repeat(number);
+            }
+            let entries = case.record.deliveries.as_slice();
+            waiting.push(Member { entries, message });
+        }
+        let Subject::Summary(summary) = SENDER.summary(&waiting, noon()).unwrap().subject else {
+            panic!("no summary");
+        };
+        assert!(summary.lines[0].text.contains("(bank)"), "{:?}", summary.lines[0]);
+    }
+}
+
+#[test]
 fn failing_channel_keeps_policy_unready() {
     let policy = json!({
         "metadata": {"name": "team"},
