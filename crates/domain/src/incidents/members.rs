@@ -14,8 +14,10 @@ use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Half of a report, which is enough for about 400 workloads.
+/// Half of a report, which is enough for about 400 workloads without their texts and changes.
 const MAX_BYTES: usize = 100 * 1024;
+/// The room that each workload reserves for the time of its recovery.
+const RECOVERY_BYTES: usize = r#","recoveredAt":"2026-09-23T12:00:00Z""#.len();
 const MAX_TEXT_CHARS: usize = 300;
 
 /// Returns the members by namespace and name. When the outage ends, all have recovered.
@@ -167,10 +169,11 @@ fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a 
     with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
 }
 
-/// Keeps one text for each namespace, if possible of a workload that is still down. Beyond the
-/// limit, each namespace keeps its first workloads.
+/// Keeps one text for each namespace, if possible of a workload that is still down. Rows come before
+/// details, and the namespaces take turns. So the last workloads of each namespace first lose their
+/// change, and only then their row.
 fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
-    let mut ranked = Vec::new();
+    let mut turns = Vec::new();
     for of_namespace in members.chunk_by_mut(|a, b| a.resource.namespace == b.resource.namespace) {
         let speaker = (0..of_namespace.len()).min_by_key(|&rank| {
             let member = &of_namespace[rank];
@@ -184,18 +187,45 @@ fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
             if Some(rank) != speaker {
                 (member.detail, member.error) = (None, None);
             }
-            ranked.push((rank, key(member), json!(member).to_string().len()));
+            turns.push((Some(rank) != speaker, rank));
         }
     }
-    ranked.sort();
-    let mut bytes = 0;
-    let fitting = ranked.into_iter().take_while(|(.., size)| {
-        bytes += size;
-        bytes <= MAX_BYTES
-    });
-    let kept: BTreeSet<_> = fitting.map(|(_, id, _)| id).collect();
-    members.retain(|it| kept.contains(&key(it)));
-    members
+    let mut ranked: Vec<_> = turns.into_iter().zip(members).collect();
+    ranked.sort_by_key(|(turn, _)| *turn);
+    let (mut bytes, mut kept) = (0, Vec::new());
+    for (_, member) in ranked {
+        let row = IncidentMember {
+            detail: None,
+            error: None,
+            change: None,
+            ..member.clone()
+        };
+        if bytes + size(&row) > MAX_BYTES {
+            break;
+        }
+        bytes += size(&row);
+        kept.push((row, member));
+    }
+    for (row, member) in &mut kept {
+        let more = size(member) - size(row);
+        if bytes + more <= MAX_BYTES {
+            bytes += more;
+            std::mem::swap(row, member);
+        }
+    }
+    let mut rows: Vec<_> = kept.into_iter().map(|(row, _)| row).collect();
+    rows.sort_by_cached_key(key);
+    rows
+}
+
+/// Returns the stored size, which does not grow with a recovery.
+fn size(member: &IncidentMember) -> usize {
+    let reserved = if member.recovered_at.is_none() {
+        RECOVERY_BYTES
+    } else {
+        0
+    };
+    json!(member).to_string().len() + reserved
 }
 
 fn key(member: &IncidentMember) -> [String; 3] {
@@ -218,6 +248,32 @@ mod tests {
         members[0].recovered_at = Some("2026-09-23T12:00:00Z".into());
         let details: Vec<_> = within_limit(members).into_iter().map(|it| it.detail).collect();
         assert_eq!(details, [None, Some("web crashes.".to_owned())]);
+    }
+
+    #[test]
+    fn four_hundred_workloads_keep_their_rows() {
+        let member = |number: usize| -> IncidentMember {
+            let (namespace, name) = (format!("team-{:02}", number / 20), format!("service-{number:03}"));
+            let resource = opsdeck_api::ResourceRef::new("Deployment", &namespace, &name);
+            let change = json!({
+                "summary": "container logship: image 1.9 → 2.0", "resource": resource, "manager": "argocd-controller",
+                "field": "spec.template.spec.containers[logship].image", "time": "2026-09-23T12:00:00Z",
+                "from": "registry.example.com/logship:1.9", "to": "registry.example.com/logship:2.0",
+            });
+            let fields = json!({
+                "resource": resource, "owner": namespace, "severity": "critical", "since": "2026-09-23T12:00:00Z",
+                "cause": "ApplicationCrash", "detail": "The container crashes.", "change": change,
+            });
+            serde_json::from_value(fields).unwrap()
+        };
+        for (count, rows) in [(200, 200..=200), (400, 400..=400), (1000, 400..=600)] {
+            let kept = within_limit((0..count).map(member).collect());
+            assert!(rows.contains(&kept.len()), "{} of {count}", kept.len());
+            assert!(kept.iter().map(size).sum::<usize>() <= MAX_BYTES);
+            assert!(kept.is_sorted_by_key(key));
+            let explained = kept.iter().filter(|it| it.detail.is_some() && it.change.is_some());
+            assert!(count > 400 || explained.count() == count / 20);
+        }
     }
 
     #[test]
