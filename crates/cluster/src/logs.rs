@@ -90,7 +90,7 @@ impl LogCache {
         cluster
             .logs
             .unread
-            .extend(waiting.map(|container| (container, Unread::OverBudget)));
+            .extend(waiting.map(|container| (container, Unread::Queued)));
         for (container, log) in &self.logs {
             if let Some(why) = log.unread() {
                 cluster.logs.unread.insert(container.clone(), why);

@@ -139,7 +139,9 @@ impl Reconciler for Fixes<'_> {
             // Without a controller `incidents`, there is no sender.
             latest.changed().await.ok()?;
             let observed = latest.borrow().clone();
-            Some((diagnosed(&context.catalog.snapshot(), observed.as_deref()), latest))
+            let snapshot = context.catalog.snapshot();
+            let plans = self.worker.store.plans(&snapshot);
+            Some((diagnosed(&snapshot, observed.as_deref(), &plans), latest))
         })
     }
 
@@ -198,7 +200,7 @@ async fn follow_control(Fixes { worker, control_error }: &Fixes<'_>) -> Infallib
 }
 
 /// Returns the incidents that a new diagnosis can concern. There can be thousands of alerts.
-fn diagnosed(snapshot: &Snapshot, observed: Option<&Observed>) -> Vec<Address> {
+fn diagnosed(snapshot: &Snapshot, observed: Option<&Observed>, plans: &[Plan]) -> Vec<Address> {
     let has_runbooks = snapshot.count(Kind::Runbook) > 0;
     let has_proposal = |issue: &Issue| {
         let workload = observed.and_then(|observed| observed.alerts.of(issue));
@@ -207,7 +209,7 @@ fn diagnosed(snapshot: &Snapshot, observed: Option<&Observed>) -> Vec<Address> {
     let issues = snapshot.objects::<Issue>();
     let concerned =
         issues.filter(|issue| is_open(issue) && (!is_from_alert(issue) || is_contained(issue) || has_proposal(issue)));
-    let parts = Parts::new(snapshot.believed_issues(), observed).addresses();
+    let parts = Parts::new(snapshot.believed_issues(), observed).addresses(plans);
     concerned.map(|issue| issue.address()).chain(parts).collect()
 }
 

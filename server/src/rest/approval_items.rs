@@ -9,6 +9,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes::{Plan, approval::plan_of, parts},
+    incidents::responses,
     storage::object::{is_managed, uid},
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};
@@ -56,6 +57,15 @@ impl ApiRequest {
         let Some(root) = parts::root_uid(&plan.record.incident) else {
             return;
         };
+        // The fixes of a namespace's shared incident continue after its merge into a wider one.
+        let all = self.unrestricted_catalog().snapshot();
+        let own = Selection::default().filter("namespace", [&item.namespace]);
+        let former = all
+            .table::<Issue>()
+            .matching(&own)
+            .find(|row| uid(&*row.object) == root);
+        let wider = former.and_then(|row| responses::root_of(&row.object, all.believed_issues()));
+        let root = wider.map_or(root, uid);
         let (snapshot, open) = (self.snapshot(), Selection::default().filter("state", UNRESOLVED));
         let mut issues = snapshot.table::<Issue>().matching(&open).map(|row| &*row.object);
         let is_root = |it: &&Issue| uid(*it) == root && (!is_share(it.name()) || it.namespace() == item.namespace);

@@ -32,6 +32,10 @@ struct Request {
 
 pub(super) fn client(cluster: Shared, clock: Clock) -> Client {
     let handler = move |method: Method, uri: Uri, Query(query): Query<Texts>, body: Bytes| async move {
+        let delay = lock(&cluster).log_delay;
+        if uri.path().ends_with("/log") && !delay.is_zero() {
+            sleep(delay).await;
+        }
         let request = Request {
             method,
             query,

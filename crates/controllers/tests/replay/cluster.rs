@@ -31,6 +31,8 @@ pub(super) struct Cluster {
     pub nodes: Nodes,
     pub lines: Lines,
     pub metrics: Metrics,
+    /// The time that each request for a log takes.
+    pub log_delay: std::time::Duration,
     /// True after a step or a write, which can concern any Deployment.
     pub is_changed: bool,
     /// The objects whose specification Opsdeck has written in this second.
@@ -142,6 +144,10 @@ impl Cluster {
                 let mut node = nodes::manifest(target, zone.as_ref(), labels);
                 nodes::set_state(&mut node, true, false, now);
                 self.write(node, now)?;
+            }
+            Action::SlowLogs {} => {
+                let delay: SignedDuration = target.parse().map_err(|_| "use a time such as 1s")?;
+                self.log_delay = delay.unsigned_abs();
             }
             Action::Deployment(new) => self.create(target, new, now)?,
             Action::Rollout { image, env, replicas } => {

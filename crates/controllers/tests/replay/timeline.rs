@@ -10,13 +10,14 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 22] = [
+const ACTIONS: [&str; 23] = [
     "node",
     "deployment",
     "silence",
     "rollout",
     "not-ready",
     "unreachable",
+    "slow-logs",
     "drain",
     "recover",
     "apply",
@@ -82,6 +83,7 @@ pub(super) enum Action {
     },
     NotReady {},
     Unreachable {},
+    SlowLogs {},
     Drain {},
     Recover {},
     Apply(Value),

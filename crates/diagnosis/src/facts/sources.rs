@@ -23,6 +23,8 @@ pub enum Unread {
     Forbidden,
     Failed,
     OverBudget,
+    /// One of the next diagnoses reads the log.
+    Queued,
     #[serde(other)]
     NotRecorded,
 }
@@ -33,7 +35,7 @@ impl Unread {
         match self {
             Self::Forbidden => "Opsdeck lacks the permission",
             Self::Failed => "the request failed",
-            Self::OverBudget => "too many containers have problems",
+            Self::OverBudget | Self::Queued => "too many containers have problems",
             Self::NotRecorded => "the recording is incomplete",
         }
     }

@@ -50,6 +50,9 @@ named_times! {
     /// Grace period for an unresponsive node to come back, and for a client to recover from a short
     /// outage.
     RETURN_TIME = SignedDuration::from_secs(90);
+    /// When many workloads fail at once, each waits at most this long for its log to be read, because
+    /// the log can show a shared cause.
+    LOG_QUEUE_TIME = SignedDuration::from_secs(90);
     /// A Service that has lost its last ready pod is reported after this time at the latest, unless
     /// the pod moves to another node. That leaves ten seconds to page within two minutes.
     MAX_LOSS_TIME = SignedDuration::from_secs(110);
@@ -92,7 +95,13 @@ mod tests {
 
     #[test]
     fn waits_leave_time_to_page() {
-        for wait in [FIRST_WAIT, EVIDENCE_WAIT, PROBE_REPORT_TIME, RETURN_TIME] {
+        for wait in [
+            FIRST_WAIT,
+            EVIDENCE_WAIT,
+            PROBE_REPORT_TIME,
+            RETURN_TIME,
+            LOG_QUEUE_TIME,
+        ] {
             assert!(wait < MAX_LOSS_TIME, "{wait:#}");
         }
         assert!(MAX_LOSS_TIME + TIME_TOLERANCE <= SignedDuration::from_secs(120));

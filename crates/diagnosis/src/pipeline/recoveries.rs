@@ -257,9 +257,14 @@ impl Recoveries {
                 || (repair.awaits_start(finding, &finding.resource, now)
                     && (shows_no_fault || awaits_node || can_follow(cause)))
         };
+        // A shared incident that has merged into a wider change was not repaired.
+        let has_merged = |cause: &ResourceRef| {
+            cause.has_parts() && (finding.part_of.as_ref()).is_some_and(|it| it.is_shared_change() && it != cause)
+        };
         finding.is_relevant()
             && repairs.any(|(cause, repair)| {
-                (can_follow(cause) && repair.at.is_none_or(is_recent)) || is_returning(cause, repair)
+                !has_merged(cause)
+                    && ((can_follow(cause) && repair.at.is_none_or(is_recent)) || is_returning(cause, repair))
             })
     }
 

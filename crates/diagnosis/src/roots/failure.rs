@@ -4,7 +4,7 @@ use std::ops::Deref;
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::Root;
+use super::{Root, waiting::has_unreadable_crash};
 use crate::{
     changes::{
         releases::{Release, fails_after_own_change},
@@ -54,6 +54,8 @@ pub(crate) struct Failure<'r> {
     /// Those of the server that the errors are about.
     pub protocols: Protocols,
     pub has_address: bool,
+    /// The program has crashed, and its log cannot tell why.
+    pub lacks_log: bool,
 }
 
 impl Deref for Failure<'_> {
@@ -97,6 +99,7 @@ impl<'r> Failure<'r> {
         Self {
             problem,
             position: 0,
+            lacks_log: has_unreadable_crash(index, problem),
             latest_start: problem.start().unwrap_or(index.now),
             former,
             release: index

@@ -9,7 +9,7 @@ use crate::{
     graph::errors::{is_host, logged_line},
     model::{
         Cause, Reason, Severity,
-        time::{EVIDENCE_WAIT, FIRST_WAIT, SAME_START, after},
+        time::{EVIDENCE_WAIT, FIRST_WAIT, LOG_QUEUE_TIME, SAME_START, after},
     },
     rules::losses,
 };
@@ -50,6 +50,8 @@ fn end_of_wait(index: &Index<'_>, problem: &Root, is_during_outage: bool) -> Opt
     let past = &index.cluster.past;
     let time = if is_during_outage && may_share_change(index, problem) {
         SAMPLING_TIME
+    } else if is_log_queued(index, problem) {
+        LOG_QUEUE_TIME
     } else {
         FIRST_WAIT
     };
@@ -119,18 +121,36 @@ fn seen_since(index: &Index<'_>, problem: &Root) -> Option<Timestamp> {
 }
 
 fn lacks_log(index: &Index<'_>, problem: &Root) -> bool {
-    let is_unexplained =
-        problem.cause == Cause::ApplicationCrash && !problem.evidence.iter().any(|it| it.is_from_log());
-    if !is_unexplained {
-        return false;
-    }
+    let is_unexplained = problem.cause == Cause::ApplicationCrash && !has_quote(problem);
+    let is_missing = |(_, why): (bool, Unread)| matches!(why, Unread::Failed | Unread::OverBudget);
+    is_log_queued(index, problem) || (is_unexplained && unread_logs(index, problem).any(is_missing))
+}
+
+/// Returns whether the log of a failing container is still to be read. That happens only in a storm,
+/// and the namespaces take turns, so an outage beside the storm does not wait for it.
+fn is_log_queued(index: &Index<'_>, problem: &Root) -> bool {
+    !has_quote(problem) && unread_logs(index, problem).any(|log| log == (false, Unread::Queued))
+}
+
+/// Returns whether a program has crashed, and no diagnosis is about to read its log.
+pub(super) fn has_unreadable_crash(index: &Index<'_>, problem: &Root) -> bool {
+    let is_unreadable = |log| matches!(log, (false, Unread::Failed | Unread::OverBudget));
+    problem.cause == Cause::ApplicationCrash && !has_quote(problem) && unread_logs(index, problem).any(is_unreadable)
+}
+
+fn has_quote(problem: &Root) -> bool {
+    problem.evidence.iter().any(|it| it.is_from_log())
+}
+
+/// Returns for each container without a log whether it is ready, and why the log is missing.
+fn unread_logs(index: &Index<'_>, problem: &Root) -> impl Iterator<Item = (bool, Unread)> {
     let workload = index.workload(&problem.resource);
-    let mut all = workload
+    let all = workload
         .into_iter()
         .flat_map(|it| &it.pods)
         .flat_map(|pod| containers(pod));
-    all.any(|container| {
-        let state = index.cluster.log_state(&container.reference());
-        matches!(state, SourceState::NotRead(Unread::Failed | Unread::OverBudget))
+    all.filter_map(move |container| match index.cluster.log_state(&container.reference()) {
+        SourceState::NotRead(why) => Some((container.status.ready, why)),
+        SourceState::Read | SourceState::Empty => None,
     })
 }

@@ -54,31 +54,34 @@ impl<'a> Parts<'a> {
     }
 
     /// Returns the addresses under which the present parts get their fixes.
-    pub fn addresses(&self) -> Vec<Address> {
-        self.present().map(|(address, ..)| address).collect()
+    pub fn addresses(&self, plans: &[Plan]) -> Vec<Address> {
+        let places = self.findings().filter_map(|finding| self.place(finding, plans));
+        places.map(|(address, _)| address).collect()
     }
 
     /// Returns the Issue of the part at an address. A part keeps its fixes while a diagnosis lacks
     /// it, until the incident of its change ends.
     pub fn issue(&self, address: &Address, plans: &[Plan]) -> Option<Issue> {
-        let present = self.present().find(|(own, ..)| own == address);
+        let mut near = self.findings().filter(|it| it.resource.namespace == address.namespace);
+        let present = near.find_map(|finding| {
+            let (own, root) = self.place(finding, plans)?;
+            (own == *address).then_some((root, finding))
+        });
         let own = plans.iter().filter(|it| it.object.namespace() == address.namespace);
         let mut records = own.map(|it| &it.record.incident).filter(|it| it.name == address.name);
         if let Some(merged) = self.merged.iter().find(|it| it.address() == *address) {
             return self.is_member(merged).then(|| opened(Issue::clone(merged)));
         }
         let (root, incident) = match present {
-            Some((_, root, finding)) => (root, reference(root, finding)),
+            Some((root, finding)) => (root, reference(root, finding)),
             None => {
                 let incident = records.next_back()?;
-                (
-                    self.roots.iter().copied().find(|it| is_part_of(incident, it))?,
-                    incident.clone(),
-                )
+                (self.root_of_fix(incident)?, incident.clone())
             }
         };
         let mut issue = derived(&address.namespace, &incident);
-        issue.spec.severity = root.spec.severity.clone();
+        let widest = present.and_then(|(_, finding)| self.root_of(finding));
+        issue.spec.severity = widest.unwrap_or(root).spec.severity.clone();
         issue
             .metadata
             .creation_timestamp
@@ -106,18 +109,35 @@ impl<'a> Parts<'a> {
         self.observed.into_iter().flat_map(|it| &it.diagnosis.findings)
     }
 
-    /// A workload that had an incident before the change was recognized continues the fixes of
-    /// that.
-    fn present(&self) -> impl Iterator<Item = (Address, &'a Issue, &'a Finding)> {
-        self.findings().filter_map(|finding| {
-            let root = self.root_of(finding)?;
-            let mut stored = self.merged.iter().chain(&self.single);
-            let address = match stored.rfind(|it| origin::problem(it).key() == finding.resource.key()) {
-                Some(own) => own.address(),
-                None => Address::new(Kind::Issue, &finding.resource.namespace, name(root, &finding.resource)),
-            };
-            Some((address, root, finding))
-        })
+    /// Returns the shared incident under which a fix was proposed, while its outage lasts.
+    fn root_of_fix(&self, incident: &IncidentRef) -> Option<&'a Issue> {
+        let uid_of_root = root_uid(incident)?;
+        let mut lasting = self.roots.iter().chain(&self.merged).copied();
+        lasting.find(|it| uid(*it) == uid_of_root)
+    }
+
+    /// Returns the address of the fixes of a part, and the shared incident that they name. A workload
+    /// continues the fixes of an incident that has merged into the present one: of its own, or of a
+    /// narrower shared one.
+    fn place(&self, part: &Finding, plans: &[Plan]) -> Option<(Address, &'a Issue)> {
+        let (root, workload) = (self.root_of(part)?, &part.resource);
+        let mut stored = self.merged.iter().chain(&self.single);
+        if let Some(own) = stored.rfind(|it| origin::problem(it).key() == workload.key()) {
+            return Some((own.address(), root));
+        }
+        let latest = plans.iter().rfind(|it| it.record.incident.is_about(workload));
+        let former = latest.and_then(|plan| {
+            let former = self.root_of_fix(&plan.record.incident)?;
+            // The diagnosis shows a merge before the Issue does.
+            let is_gone = || self.findings().all(|it| it.resource != origin::problem(former));
+            let is_other = uid(former) != uid(root);
+            (is_other && (impact::is_merged(former) || (!plan.record.has_ended() && is_gone()))).then_some(former)
+        });
+        let root = former.unwrap_or(root);
+        Some((
+            Address::new(Kind::Issue, &workload.namespace, name(root, workload)),
+            root,
+        ))
     }
 }
 
@@ -125,14 +145,15 @@ impl<'a> Incident<'a> {
     /// Returns the root of an incident or a part, and the incidents that have joined it.
     pub fn joined(&self, incident: &IncidentRef) -> Vec<&'a Issue> {
         let Some(own) = self.issue else { return Vec::new() };
-        let is_root = |it: &&Issue| is_part_of(incident, it) || impact::has_joined(own, it);
+        let former = self.merged_issues.iter().copied().find(|it| is_part_of(incident, it));
+        let is_root = |it: &&Issue| is_part_of(incident, it) || impact::has_joined(former.unwrap_or(own), it);
         let roots = self.open_issues.iter().copied().filter(is_root);
         let members = self
             .merged_issues
             .iter()
             .copied()
             .filter(|it| impact::has_joined(it, own));
-        roots.chain(members).collect()
+        roots.chain(former).chain(members).collect()
     }
 
     /// Returns whether the incident of a fix has joined another one, and the outage may last.

@@ -12,6 +12,7 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     access::visibility::Visibility,
     fixes::parts,
+    incidents::impact,
     instances::active::{ActiveInstance, InstanceChoice},
     notifications::silences::Silences,
 };
@@ -122,7 +123,17 @@ impl<'a> Context<'a> {
             let earlier = Issue::table(self.tables)
                 .matching(&earlier)
                 .map(|row| row.name().to_owned());
-            let parts = workloads.map(|it| parts::name(issue, &ResourceRef::new(&it.kind, namespace, &it.name)));
+            // So does a workload of the namespace's own incident about the same change.
+            let narrower = in_namespace.clone().filter("resource", [&issue.spec.resource.name]);
+            let narrower = Issue::table(self.tables).matching(&narrower).map(|row| &*row.object);
+            let roots: Vec<_> = narrower
+                .filter(|it| impact::has_joined(it, issue))
+                .chain([issue])
+                .collect();
+            let parts = workloads.flat_map(|it| {
+                let workload = ResourceRef::new(&it.kind, namespace, &it.name);
+                roots.iter().map(move |root| parts::name(root, &workload))
+            });
             let selection = in_namespace.filter("issue", parts.chain(earlier));
             plans.extend(
                 RemediationPlan::table(self.tables)

@@ -109,10 +109,19 @@ pub(crate) fn have_same_setting_fault(a: &Failure<'_>, b: &Failure<'_>) -> bool 
     are_close(a, b) && (is_only_setting || have_same_state || a.is_like(b) || a.has_same_error(b))
 }
 
-/// New code has faults of its own, so the errors must be alike.
+/// New code has faults of its own, so the errors must be alike. Without one of the logs, the image
+/// must be the same.
 pub(crate) fn have_same_image_fault(a: &Failure<'_>, b: &Failure<'_>) -> bool {
     let lack_same_part = || part_of_image(a).is_some_and(|part| part_of_image(b) == Some(part));
-    are_close(a, b) && (a.is_like(b) || a.has_same_error(b) || lack_same_part())
+    let stands_for = |read: &Failure<'_>, unread: &Failure<'_>| {
+        unread.lacks_log && !read.errors.is_empty() && have_same_image(read, unread)
+    };
+    are_close(a, b) && (a.is_like(b) || a.has_same_error(b) || lack_same_part() || stands_for(a, b) || stands_for(b, a))
+}
+
+fn have_same_image(a: &Failure<'_>, b: &Failure<'_>) -> bool {
+    let mut images = changes(a).iter().filter(|it| it.is_of_image() && it.to.is_some());
+    images.any(|own| changes(b).iter().any(|other| other.is_of_image() && other.to == own.to))
 }
 
 pub(crate) fn fingerprint(first: &Failure<'_>) -> u64 {

@@ -70,7 +70,7 @@ fn merged(has_ended: bool) -> Fixture<Issue> {
 fn derived() -> Issue {
     let (root, observed) = (shared(), observed(findings("")));
     let parts = Parts::new([&*root].into_iter(), Some(&observed));
-    parts.issue(&parts.addresses()[0], &[]).unwrap()
+    parts.issue(&parts.addresses(&[])[0], &[]).unwrap()
 }
 
 fn commit(id: usize) -> IncidentCommit {
@@ -164,7 +164,7 @@ fn joining_workload_keeps_its_address() {
     let (root, observed) = (shared(), observed(findings("")));
     for own in [diagnosed("own"), merged(false)] {
         let parts = Parts::new([&*root, &*own].into_iter(), Some(&observed));
-        assert_eq!(parts.addresses(), [own.address()]);
+        assert_eq!(parts.addresses(&[]), [own.address()]);
     }
 }
 
