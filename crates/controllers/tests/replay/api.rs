@@ -1,7 +1,7 @@
 //! A stand-in for the API server, which a client calls without a socket. It allows everything.
 
 use super::{
-    cluster::{Cluster, Shared},
+    cluster::{Cluster, Shared, Write},
     logs,
     objects::{Key, Objects, text},
     timeline::Texts,
@@ -104,12 +104,13 @@ impl Request {
             return ok(&object);
         }
         let key = Key::of(&object);
-        if cluster
-            .objects
-            .get(&key)
-            .is_none_or(|old| old["spec"] != object["spec"])
-        {
-            cluster.written.push(format!("{}/{}", key.name.0, key.name.1));
+        let old = cluster.objects.get(&key);
+        if old.is_none_or(|old| old["spec"] != object["spec"]) {
+            cluster.written.push(Write {
+                object: format!("{}/{}", key.name.0, key.name.1),
+                before: old.map(|old| old["spec"].clone()).unwrap_or_default(),
+                after: object["spec"].clone(),
+            });
         }
         cluster.objects.put(object);
         cluster.is_changed = true;

@@ -35,12 +35,28 @@ pub(super) struct Cluster {
     pub log_delay: std::time::Duration,
     /// True after a step or a write, which can concern any Deployment.
     pub is_changed: bool,
-    /// The objects whose specification Opsdeck has written in this second.
-    pub written: Vec<String>,
+    /// The writes of Opsdeck in this second.
+    pub written: Vec<Write>,
     /// The Deployments of the step `deployment`, by `namespace/name`. Others get no pods.
     deployments: BTreeMap<String, Deployment>,
     /// By target, in the order of the steps.
     periods: BTreeMap<String, Vec<Period>>,
+}
+
+/// A change of the specification of an object.
+#[derive(Clone)]
+pub(super) struct Write {
+    pub object: String,
+    pub before: Value,
+    pub after: Value,
+}
+
+/// The numbers of pods of a Deployment.
+pub(super) struct Pods {
+    pub name: String,
+    pub replicas: usize,
+    pub ready: usize,
+    pub unready: usize,
 }
 
 impl Cluster {
@@ -90,17 +106,16 @@ impl Cluster {
         stopped.map(|(name, _)| name)
     }
 
-    /// Returns the name, the ready pods and the wanted replicas of each Deployment.
-    pub(super) fn pods(&self) -> Vec<(String, usize, usize)> {
+    pub(super) fn pods(&self) -> Vec<Pods> {
         let count = |(name, deployment): (&String, &Deployment)| {
-            let replicas = self.objects.get(&deployment.key)?["spec"]["replicas"].as_u64()?;
-            Some((name.clone(), deployment.ready(), replicas as usize))
+            Some(Pods {
+                name: name.clone(),
+                replicas: self.objects.get(&deployment.key)?["spec"]["replicas"].as_u64()? as usize,
+                ready: deployment.ready(),
+                unready: deployment.pods.len() - deployment.ready(),
+            })
         };
         self.deployments.iter().filter_map(count).collect()
-    }
-
-    pub(super) fn has_unready_pod(&self) -> bool {
-        self.deployments.values().any(|it| it.ready() < it.pods.len())
     }
 
     pub(super) fn periods(&self, target: &str) -> &[Period] {
@@ -200,7 +215,9 @@ impl Cluster {
             Action::Rule { .. } => return Err("save a rule after the start".into()),
             Action::Restart { .. } | Action::Stop {} => return Err("restart Opsdeck after the start".into()),
             Action::Freeze {} => return Err("freeze fixes after the start".into()),
-            Action::Pagers {} | Action::Writes {} => return Err("nothing can fail before the start".into()),
+            Action::Pagers {} | Action::Writes {} | Action::Quota { .. } | Action::Plant {} => {
+                return Err("nothing can fail before the start".into());
+            }
             Action::Silence { .. } => return Err("create a silence after the start".into()),
             Action::Acknowledge {} | Action::Person { .. } | Action::InPager { .. } => {
                 return Err("there is no incident before the start".into());

@@ -1,16 +1,29 @@
 //! Checks the promise of paging in each second of a timeline. `developers/replay.md` numbers the
 //! invariants.
 //!
-//! The judge knows the pods, the pagers, and what people have done or can read. It never reads the
-//! records of Opsdeck.
+//! The judge knows the pods, the policies, the pagers, and what people have done or can read. It
+//! never reads the records of Opsdeck.
 
+mod escalations;
+mod policies;
+mod workloads;
+
+use self::{
+    policies::Policies,
+    workloads::{Faults, MAX_OUTAGE_GAP, STABLE_TIME, Workloads, namespace},
+};
 use super::{
     behavior::Behavior,
+    cluster::Pods,
     pager::{Actor, Alert, Pagers},
     people::{Deed, Does, SNOOZE_TIME},
 };
 use opsdeck_api::access::Scope;
-use std::collections::{BTreeMap, BTreeSet};
+use serde_json::Value;
+use std::{
+    collections::{BTreeMap, BTreeSet},
+    mem,
+};
 
 // All times are in seconds.
 const DETECTION: i64 = 120;
@@ -20,48 +33,41 @@ const REPETITION: i64 = 900;
 /// The longest pause after a failed write or request.
 const RETRY: i64 = 60;
 const ACKNOWLEDGEMENT: i64 = 10;
-/// A workload that was healthy for this long has a new outage when it fails.
-const OUTAGE_GAP: i64 = 150;
-/// A pod that has crashed often counts as healthy only after this time.
-const STABLE_TIME: i64 = 180;
-const INCIDENT_END: i64 = OUTAGE_GAP + STABLE_TIME;
+const INCIDENT_END: i64 = MAX_OUTAGE_GAP + STABLE_TIME;
 const QUIET_TIME: i64 = 20;
-
-/// An object, and the servers that its errors name. Objects that share one have the same fault.
-type Faults = BTreeSet<String>;
 
 #[derive(Default)]
 pub(super) struct Judge {
-    /// A pager with the name of a namespace selects only that. Others select all.
+    /// The channels that must keep the promise.
     pagers: Vec<String>,
-    workloads: BTreeMap<String, Workload>,
+    policies: Policies,
+    workloads: Workloads,
     answers: Vec<Answer>,
     /// By namespace, the end of its last silence.
     silences: BTreeMap<String, i64>,
-    /// One entry for each thing that may open an alert.
-    reasons: Vec<Faults>,
-    /// The time since which a pager has not rung for a workload, although it should.
-    quiet_since: BTreeMap<(String, String), i64>,
+    reasons: Vec<Reason>,
+    /// By pager and workload, the waits for a page that is due.
+    waits: BTreeMap<(String, String), Wait>,
+    /// The time since which a workload that is down has lacked an incident.
+    hidden_since: BTreeMap<String, i64>,
+    /// By the object and the start of an outage, the time since which its escalation has run.
+    unattended_since: BTreeMap<(String, i64), i64>,
+    /// By the position of an alert, the workloads that had only a bug of their own at its start.
+    own_bugs: BTreeMap<usize, BTreeSet<String>>,
     /// The objects whose incident an admin has acknowledged, with the time.
     acknowledged: Vec<(i64, String)>,
     /// The objects whose incident only a person can close.
     reopened: BTreeSet<String>,
     /// The last time at which Opsdeck or a pager did not work.
     disturbed_at: Option<i64>,
-    failed_at: i64,
     busy_at: i64,
 }
 
-#[derive(Default)]
-struct Workload {
-    servers: Faults,
-    ready: usize,
-    has_crashed: bool,
-    down_since: Option<i64>,
-    /// The last time at which a pod was missing, or a fault was injected.
-    failed_at: Option<i64>,
-    /// An earlier outage has ended, or somebody has closed its incident.
-    can_relapse: bool,
+/// Something that may open one alert at each pager.
+struct Reason {
+    faults: Faults,
+    /// None if it counts for all pagers.
+    pager: Option<String>,
 }
 
 /// A reason for which a workload that is down needs no ringing alert.
@@ -70,19 +76,34 @@ struct Answer {
     faults: Faults,
     /// None if it counts for all pagers.
     pager: Option<String>,
+    /// The namespaces that were failing when a person closed the incident. None for other deeds.
+    closed_for: Option<BTreeSet<String>>,
     until: i64,
+}
+
+#[derive(Clone, Copy)]
+struct Wait {
+    since: i64,
+    /// The start of a relapse for which the pager has held an earlier alert.
+    relapse_at: Option<i64>,
 }
 
 /// The state of a timeline at the end of a second.
 pub(super) struct Moment<'a> {
     pub now: i64,
-    /// The name, the ready pods and the replicas of each workload.
-    pub pods: Vec<(String, usize, usize)>,
-    pub has_unready_pod: bool,
+    pub pods: Vec<Pods>,
     pub pagers: &'a Pagers,
-    /// The objects of the open incidents.
-    pub incidents: Vec<String>,
+    pub incidents: Vec<Incident>,
+    /// The objects with an approved fix that has not ended.
+    pub under_repair: Vec<String>,
     pub is_disturbed: bool,
+}
+
+/// An open incident, as people see it.
+pub(super) struct Incident {
+    pub object: String,
+    pub opened_at: i64,
+    pub is_critical: bool,
 }
 
 impl Judge {
@@ -93,30 +114,32 @@ impl Judge {
         }
     }
 
-    pub(super) fn inject(&mut self, target: &str, behavior: &Behavior, now: i64) {
-        let workload = self.workloads.entry(target.into()).or_default();
-        workload.failed_at = Some(now);
-        if let Behavior::Crash(crash) = behavior {
-            workload.has_crashed = true;
-            workload
-                .servers
-                .extend(crash.lines.iter().filter_map(|line| server(line)));
-        }
-        self.reasons.push(self.faults(target));
+    pub(super) fn apply_policy(&mut self, object: &Value) {
+        self.policies.apply(object);
     }
 
-    pub(super) fn silence(&mut self, namespace: &str, until: i64) {
-        let end = self.silences.entry(namespace.into()).or_default();
+    pub(super) fn inject(&mut self, target: &str, behavior: &Behavior, now: i64) {
+        // The faults of `start` last until the first second.
+        if self.workloads.entry(target).inject(behavior, now.max(0)) {
+            self.add_reason(self.workloads.faults(target), None);
+        }
+    }
+
+    pub(super) fn silence(&mut self, silenced: &str, until: i64) {
+        let end = self.silences.entry(silenced.into()).or_default();
         *end = until.max(*end);
-        self.reasons.push(self.workloads.keys().cloned().collect());
+        self.add_reason(self.workloads.faults_of(|it| namespace(it) == silenced), None);
     }
 
     pub(super) fn add_deed(&mut self, deed: Deed, now: i64) {
-        let (faults, object) = (self.faults(&deed.object), deed.object.clone());
-        self.reasons.push(faults.clone());
+        let (faults, object) = (self.workloads.faults(&deed.object), deed.object.clone());
+        // An approved fix can fail, and a snooze ends.
+        if !matches!(deed.does, Does::Acknowledge | Does::Reject | Does::Comment) {
+            self.add_reason(faults.clone(), None);
+        }
         self.acknowledged.retain(|(_, other)| *other != object);
         match deed.does {
-            Does::Acknowledge if deed.rights == Scope::Cluster => self.acknowledged.push((now, object.clone())),
+            Does::Acknowledge if deed.rights == Scope::Cluster => self.acknowledged.push((now, object)),
             Does::Unacknowledge => self.withdraw(&object, &[Does::Acknowledge], now),
             Does::Reopen => {
                 self.withdraw(&object, &[Does::Acknowledge, Does::Snooze, Does::Resolve], now);
@@ -124,10 +147,6 @@ impl Judge {
             }
             Does::Resolve | Does::Delete => {
                 self.reopened.remove(&object);
-                let related: Vec<_> = self.related(&faults).map(|(name, _)| name.clone()).collect();
-                for name in related {
-                    self.workloads.entry(name).or_default().can_relapse = true;
-                }
             }
             _ => {}
         }
@@ -136,7 +155,10 @@ impl Judge {
             Does::Snooze => now + SNOOZE_TIME.as_secs(),
             _ => return,
         };
+        let failing = self.workloads.related(&faults).filter(|(_, it)| it.is_in_outage(now));
+        let failing = BTreeSet::from_iter(failing.map(|(name, _)| namespace(name).to_owned()));
         self.answers.push(Answer {
+            closed_for: (deed.does == Does::Resolve).then_some(failing),
             deed,
             faults,
             pager: None,
@@ -146,8 +168,12 @@ impl Judge {
 
     /// Adds a deed with the rights of the pager.
     pub(super) fn add_deed_in_pager(&mut self, alert: &Alert, does: Does, now: i64) {
-        let faults = self.faults_of(|object| alert.names(object));
-        self.reasons.push(faults.clone());
+        let faults = self.workloads.faults_of(|object| alert.names(object));
+        let mut until = i64::MAX;
+        if does == Does::Resolve {
+            until = now + REPETITION;
+            self.add_reason(faults.clone(), Some(alert.channel.clone()));
+        }
         self.answers.push(Answer {
             deed: Deed {
                 does,
@@ -157,11 +183,8 @@ impl Judge {
             },
             faults,
             pager: Some(alert.channel.clone()),
-            until: if does == Does::Resolve {
-                now + REPETITION
-            } else {
-                i64::MAX
-            },
+            closed_for: None,
+            until,
         });
     }
 
@@ -169,8 +192,10 @@ impl Judge {
     pub(super) fn check(&mut self, moment: &Moment<'_>) -> Result<(), String> {
         self.observe(moment);
         self.check_pages(moment)?;
+        self.check_escalations(moment)?;
         self.check_acknowledgements(moment)?;
         self.check_triggers(moment)?;
+        self.check_ends(moment)?;
         self.check_incidents(moment)
     }
 
@@ -181,158 +206,196 @@ impl Judge {
 
     fn observe(&mut self, moment: &Moment<'_>) {
         let now = moment.now;
-        // The new pods of a bad deploy fail while the old ones keep all replicas ready.
-        if moment.has_unready_pod {
-            self.failed_at = now;
-        }
-        for (name, ready, replicas) in &moment.pods {
-            let faults = self.faults(name);
-            let workload = self.workloads.entry(name.clone()).or_default();
-            if *ready < workload.ready {
-                self.reasons.push(faults);
-            }
-            // A rollout that has waited for the end of a fault starts new pods.
-            if std::mem::replace(&mut workload.ready, *ready) != *ready {
-                self.failed_at = now;
-            }
-            let gap = OUTAGE_GAP + if workload.has_crashed { STABLE_TIME } else { 0 };
-            workload.down_since = (*ready == 0).then(|| workload.down_since.unwrap_or(now));
-            if ready < replicas {
-                (workload.failed_at, self.failed_at) = (Some(now), now);
-            } else if workload.failed_at.take_if(|at| now - *at >= gap).is_some() {
-                workload.can_relapse = true;
+        for pods in &moment.pods {
+            let (is_shown, workload) = (self.is_shown(&pods.name, moment), self.workloads.entry(&pods.name));
+            workload.shown_seconds += i64::from(is_shown);
+            let is_worse = workload.observe(pods, now);
+            self.busy_at = self.busy_at.max(workload.unsettled_at);
+            if is_worse {
+                self.add_reason(self.workloads.faults(&pods.name), None);
             }
         }
-        let mut answers = std::mem::take(&mut self.answers);
-        answers.retain(|it| now < it.until && self.related(&it.faults).any(|(_, it)| it.failed_at.is_some()));
+        let mut answers = mem::take(&mut self.answers);
+        answers.retain(|it| now < it.until && self.workloads.related(&it.faults).any(|(_, it)| it.is_in_outage(now)));
         self.answers = answers;
         if moment.is_disturbed {
             self.disturbed_at = Some(now);
+            // The time of a relapse starts when Opsdeck can store it.
+            let returns = self.workloads.iter_mut().filter_map(|it| it.returned_at.as_mut());
+            returns
+                .filter(|at| now - **at <= DETECTION + RETRY)
+                .for_each(|at| *at = now);
         }
         let has_alert = moment.pagers.alerts.iter().any(|alert| alert.resolved.is_none());
         if has_alert || moment.is_disturbed || !moment.incidents.is_empty() {
             self.busy_at = now;
         }
-        self.busy_at = self.busy_at.max(self.failed_at).max(moment.pagers.last_request_at);
+        self.busy_at = self.busy_at.max(moment.pagers.last_request_at);
     }
 
     fn check_pages(&mut self, moment: &Moment<'_>) -> Result<(), String> {
-        let mut quiet = BTreeMap::new();
-        for name in self.down(moment.now, 0) {
-            let faults = self.faults(name);
-            let is_silenced = self.silences.get(namespace(name)).is_some_and(|end| moment.now < *end);
-            for pager in self.pagers.iter().filter(|pager| self.selects(pager, name)) {
-                let mut alerts = moment.pagers.alerts.iter().filter(|it| it.channel == *pager);
-                let rings = alerts.any(|alert| alert.rings() && faults.iter().any(|it| alert.names(it)));
-                let is_answered = self
-                    .answers_for(name, pager)
-                    .any(|it| it.is_critical || it.does != Does::Acknowledge);
-                if rings || is_answered || is_silenced || moment.is_disturbed {
+        let (now, mut waits) = (moment.now, BTreeMap::new());
+        for name in self.workloads.down(now, 0) {
+            let faults = self.workloads.faults(name);
+            for pager in &self.pagers {
+                let mut alerts = moment.pagers.of(pager).filter(|alert| alert.names_any(&faults));
+                if moment.is_disturbed
+                    || self.is_silenced(name, now)
+                    || !self.policies.selects(pager, namespace(name))
+                    || self.answers_at(name, pager).any(|deed| deed.is_critical)
+                    || alerts.clone().any(Alert::rings)
+                {
                     continue;
                 }
                 let key = (pager.clone(), name.clone());
-                let since = self.quiet_since.get(&key).copied().unwrap_or(moment.now);
-                let can_relapse = self.related(&faults).any(|(_, it)| it.can_relapse);
-                let limit = DETECTION + SUMMARY + if can_relapse { RELAPSE } else { 0 } + self.retry_time(since);
-                if moment.now - since > limit {
-                    return Err(format!("invariant 1: {pager} has not rung for {name} for {limit} s"));
+                let mut wait = self.waits.get(&key).copied().unwrap_or(Wait {
+                    since: now,
+                    relapse_at: None,
+                });
+                let related = self.workloads.related(&faults);
+                let returned_at = related.filter_map(|(_, it)| it.returned_at).max();
+                if alerts.any(|it| it.is_held && it.is_critical() && Some(it.opened_at()) < returned_at) {
+                    wait.relapse_at = returned_at;
                 }
-                quiet.insert(key, since);
+                let start = wait.relapse_at.map_or(wait.since, |at| wait.since.max(at + RELAPSE));
+                if now - start > DETECTION + SUMMARY + self.retry_time(wait.relapse_at.unwrap_or(now).min(wait.since)) {
+                    let time = now - wait.since;
+                    return Err(format!("invariant 1: {pager} has not rung for {name} for {time} s"));
+                }
+                waits.insert(key, wait);
             }
         }
-        self.quiet_since = quiet;
+        self.waits = waits;
         Ok(())
     }
 
     fn check_acknowledgements(&self, moment: &Moment<'_>) -> Result<(), String> {
         let now = moment.now;
-        for alert in &moment.pagers.alerts {
-            let is_new = alert.acknowledged == Some((now, Actor::Opsdeck)) && self.retry_time(now) == 0;
-            for name in self
-                .down(now, ACKNOWLEDGEMENT)
-                .filter(|name| is_new && alert.names(name))
-            {
-                if !self.answers_for(name, &alert.channel).any(|it| it.does != Does::Snooze) {
+        let is_new = |alert: &&Alert| alert.acknowledged == Some((now, Actor::Opsdeck)) && self.retry_time(now) == 0;
+        for alert in moment.pagers.alerts.iter().filter(is_new) {
+            let counts = |deed: &Deed| deed.does != Does::Snooze && (deed.is_critical || !alert.is_critical());
+            for name in self.workloads.down(now, ACKNOWLEDGEMENT) {
+                if alert.names(name) && !self.answers_at(name, &alert.channel).any(counts) {
                     return Err(format!("invariant 2: {} is acknowledged, but {name} is not", alert.key));
                 }
             }
         }
         let due = self.acknowledged.iter();
-        let due = due.filter(|(at, _)| now - at == ACKNOWLEDGEMENT && self.retry_time(*at) == 0);
-        for (at, object) in due.filter(|(_, object)| moment.incidents.contains(object)) {
+        for (at, object) in due.filter(|(at, _)| now - at == ACKNOWLEDGEMENT && self.retry_time(*at) == 0) {
+            let Some(incident) = moment.incidents.iter().find(|it| it.object == *object) else {
+                continue;
+            };
+            // An outage that gets worse meanwhile has another alert.
+            let was_down = self.workloads.down(now, ACKNOWLEDGEMENT * 2).any(|name| name == object);
+            if !was_down || self.workloads.related(&self.workloads.faults(object)).count() > 1 {
+                continue;
+            }
             let is_own = |alert: &&Alert| {
                 let mut triggers = alert.triggers.iter();
                 triggers.all(|it| it.object() == *object && it.at < *at && !it.is_notice())
             };
-            // An outage that gets worse meanwhile has another alert.
-            let was_down = self.down(now, ACKNOWLEDGEMENT * 2).any(|name| name == object);
-            let is_alone = self.related(&self.faults(object)).count() == 1;
-            // An earlier alert belongs to an incident that has ended, and stays open for a while.
+            // An alert from before this outage can belong to an incident that has ended, and stays
+            // open for a while. It is that of a relapse only if no later one exists.
             let own = moment.pagers.alerts.iter().filter(is_own);
-            let newest: BTreeMap<_, _> = own.map(|alert| (&alert.channel, alert)).collect();
-            let mut alerts = newest.into_values();
-            if let Some(alert) = alerts.find(|it| it.rings() && it.is_critical() && was_down && is_alone) {
-                return Err(format!(
-                    "invariant 2: {object} is acknowledged, but {} is not",
-                    alert.key
-                ));
+            let newest: BTreeMap<_, _> = own.clone().map(|alert| (&alert.channel, alert)).collect();
+            let present = own.filter(|alert| alert.opened_at() >= incident.opened_at);
+            let mut alerts = newest.into_values().chain(present);
+            if let Some(Alert { key, .. }) = alerts.find(|it| it.rings() && it.is_critical()) {
+                return Err(format!("invariant 2: {object} is acknowledged, but {key} is not"));
             }
         }
         Ok(())
     }
 
-    fn check_triggers(&self, moment: &Moment<'_>) -> Result<(), String> {
-        let alerts = &moment.pagers.alerts;
-        for alert in alerts {
+    fn check_triggers(&mut self, moment: &Moment<'_>) -> Result<(), String> {
+        for (position, alert) in moment.pagers.alerts.iter().enumerate() {
             let (first, last) = (&alert.triggers[0], &alert.triggers[alert.triggers.len() - 1]);
             if last.at != moment.now {
                 continue;
             }
-            let named = self.faults_of(|object| first.names(object));
-            let is_foreign = |name: &&String| last.names(name) && self.faults(name).is_disjoint(&named);
-            if let Some(name) = self.workloads.keys().find(is_foreign)
-                && !named.is_empty()
-            {
-                return Err(format!("invariant 3: {name} is added to the sent alert {}", alert.key));
+            let objects = Vec::from_iter(self.workloads.objects().into_iter().filter(|it| first.names(it)));
+            if objects.is_empty() {
+                continue;
             }
-            let has_reason = |object: &String| {
-                let faults = self.faults(object);
-                let pages = alerts.iter().filter(|it| it.channel == alert.channel);
-                let reasons = self.reasons.iter().filter(|it| !it.is_disjoint(&faults));
-                pages.filter(|it| it.triggers[0].names(object)).count() <= reasons.count()
-            };
-            let mut objects = self.objects().into_iter().filter(|it| first.names(it)).peekable();
-            if first.at == moment.now && objects.peek().is_some() && !objects.any(|it| has_reason(&it)) {
-                return Err(format!("invariant 3: nothing has happened that explains {}", alert.key));
+            if first.at == moment.now {
+                if !objects.iter().any(|it| self.has_reason(it, &alert.channel, moment)) {
+                    return Err(format!("invariant 3: nothing has happened that explains {}", alert.key));
+                }
+                let buggy = self.workloads.iter().filter(|(_, it)| it.has_own_bug());
+                self.own_bugs
+                    .insert(position, buggy.map(|(name, _)| name.clone()).collect());
+            }
+            // A workload with a bug loses its database later. Its alert is still about the bug.
+            let own_bugs = self.own_bugs.get(&position);
+            let mut named = Faults::from_iter(objects.iter().cloned());
+            for object in objects
+                .iter()
+                .filter(|it| own_bugs.is_none_or(|all| !all.contains(*it)))
+            {
+                named.extend(self.workloads.faults(object));
+            }
+            let mut added = self.workloads.iter().filter(|(name, _)| last.names(name));
+            if let Some((name, _)) = added.find(|(name, _)| self.workloads.faults(name).is_disjoint(&named)) {
+                return Err(format!("invariant 3: {name} is added to the sent alert {}", alert.key));
             }
         }
         Ok(())
     }
 
-    fn check_incidents(&self, moment: &Moment<'_>) -> Result<(), String> {
+    /// Returns whether enough has happened to explain all alerts of an object at a pager.
+    fn has_reason(&self, object: &str, pager: &str, moment: &Moment<'_>) -> bool {
+        let faults = self.workloads.faults(object);
+        let counts = |it: &&Reason| !it.faults.is_disjoint(&faults) && it.pager.as_ref().is_none_or(|it| it == pager);
+        let reasons = self.reasons.iter().filter(counts).count();
+        let seconds = self.workloads.related(&faults).map(|(_, it)| it.shown_seconds).max();
+        let further = self.policies.further_alerts(pager, reasons, seconds.unwrap_or(0));
+        let alerts = moment.pagers.of(pager).filter(|it| it.triggers[0].names(object));
+        alerts.count() <= reasons + further
+    }
+
+    fn check_ends(&self, moment: &Moment<'_>) -> Result<(), String> {
         let now = moment.now;
         if self.retry_time(now - INCIDENT_END) > 0 {
             return Ok(());
         }
-        let lasting = moment.incidents.iter().find(|object| !self.reopened.contains(*object));
-        if let Some(object) = lasting
-            && now - self.failed_at > INCIDENT_END
-        {
-            return Err(format!("invariant 4: the incident of {object} outlasts all faults"));
-        }
-        for name in self.down(now, DETECTION) {
-            let faults = self.faults(name);
-            let own = moment.incidents.iter().filter(|object| *object == name).count();
-            let is_shown = moment
-                .incidents
-                .iter()
-                .any(|object| !self.faults(object).is_disjoint(&faults));
-            let was_closed = self.related(&faults).any(|(_, it)| it.can_relapse);
-            if own > 1 || !(is_shown || was_closed) {
-                return Err(format!("invariant 5: {name} is down, and has {own} open incidents"));
+        for Incident { object, .. } in &moment.incidents {
+            let faults = self.workloads.faults(object);
+            let own = self.workloads.related(&faults).map(|(_, it)| it.unsettled_at).max();
+            // The judge does not know the workloads of a node or of a shared change.
+            let unsettled_at = own.or_else(|| self.workloads.iter().map(|(_, it)| it.unsettled_at).max());
+            if now - unsettled_at.unwrap_or(0) > INCIDENT_END && !self.reopened.contains(object) {
+                return Err(format!("invariant 4: the incident of {object} outlasts its faults"));
             }
         }
         Ok(())
+    }
+
+    fn check_incidents(&mut self, moment: &Moment<'_>) -> Result<(), String> {
+        let (now, mut hidden) = (moment.now, BTreeMap::new());
+        for name in self.workloads.down(now, DETECTION) {
+            let own = moment.incidents.iter().filter(|it| it.object == *name).count();
+            if own > 1 && self.retry_time(now - INCIDENT_END) == 0 {
+                return Err(format!("invariant 5: {name} has {own} open incidents"));
+            }
+        }
+        for name in self.workloads.down(now, 0) {
+            let mut answers = self.answers_for(name);
+            let is_closed = answers.any(|it| it.closed_for.is_some() && it.deed.is_critical);
+            if moment.is_disturbed || is_closed || self.is_shown(name, moment) {
+                continue;
+            }
+            let since = self.hidden_since.get(name).copied().unwrap_or(now);
+            if now - since > DETECTION + self.retry_time(since) {
+                return Err(format!("invariant 5: {name} is down, and no open incident shows it"));
+            }
+            hidden.insert(name.clone(), since);
+        }
+        self.hidden_since = hidden;
+        Ok(())
+    }
+
+    fn add_reason(&mut self, faults: Faults, pager: Option<String>) {
+        self.reasons.push(Reason { faults, pager });
     }
 
     /// An acknowledgement that is on its way to the pager still arrives.
@@ -344,24 +407,29 @@ impl Judge {
         }
     }
 
-    fn answers_for<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Deed> {
-        let faults = self.faults(name);
-        let answers = self.answers.iter().filter(move |answer| {
-            answer.deed.rights.contains(namespace(name))
-                && answer.pager.as_ref().is_none_or(|only| only == pager)
+    /// Returns the answers to the fault of a workload, by people who have the rights for it.
+    fn answers_for<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Answer> {
+        let (faults, namespace) = (self.workloads.faults(name), namespace(name));
+        self.answers.iter().filter(move |answer| {
+            answer.deed.rights.contains(namespace)
+                && answer.closed_for.as_ref().is_none_or(|all| all.contains(namespace))
                 && !answer.faults.is_disjoint(&faults)
-        });
+        })
+    }
+
+    fn answers_at<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Deed> {
+        let answers = self.answers_for(name);
+        let answers = answers.filter(move |answer| answer.pager.as_ref().is_none_or(|only| only == pager));
         answers.map(|answer| &answer.deed)
     }
 
-    /// Returns the workloads that have had no ready pod for this time.
-    fn down(&self, now: i64, time: i64) -> impl Iterator<Item = &String> {
-        let workloads = self.workloads.iter();
-        workloads.filter_map(move |(name, it)| (now - it.down_since? >= time).then_some(name))
+    fn is_shown(&self, name: &str, moment: &Moment<'_>) -> bool {
+        let (faults, mut incidents) = (self.workloads.faults(name), moment.incidents.iter());
+        incidents.any(|it| !self.workloads.faults(&it.object).is_disjoint(&faults))
     }
 
-    fn selects(&self, pager: &str, workload: &str) -> bool {
-        pager == namespace(workload) || self.workloads.keys().all(|name| namespace(name) != pager)
+    fn is_silenced(&self, name: &str, now: i64) -> bool {
+        self.silences.get(namespace(name)).is_some_and(|end| now < *end)
     }
 
     /// Returns the extra time for a wait that has begun at `since`.
@@ -372,42 +440,4 @@ impl Judge {
             0
         }
     }
-
-    fn objects(&self) -> Faults {
-        self.workloads.keys().flat_map(|name| self.faults(name)).collect()
-    }
-
-    fn faults(&self, object: &str) -> Faults {
-        let mut faults = self
-            .workloads
-            .get(object)
-            .map(|it| it.servers.clone())
-            .unwrap_or_default();
-        faults.insert(object.into());
-        faults
-    }
-
-    fn faults_of(&self, is_named: impl Fn(&str) -> bool) -> Faults {
-        let named = self.objects().into_iter().filter(|object| is_named(object));
-        named.flat_map(|object| self.faults(&object)).collect()
-    }
-
-    fn related<'a>(&'a self, faults: &'a Faults) -> impl Iterator<Item = (&'a String, &'a Workload)> {
-        self.workloads
-            .iter()
-            .filter(|(name, _)| !self.faults(name).is_disjoint(faults))
-    }
-}
-
-fn namespace(workload: &str) -> &str {
-    workload.split_once('/').map_or("", |(namespace, _)| namespace)
-}
-
-/// Returns the object for the host in an error such as `dial tcp postgres.data.svc:5432: …`.
-fn server(line: &str) -> Option<String> {
-    let (host, _) = line.split_once("dial tcp ")?.1.split_once(':')?;
-    Some(match host.split('.').collect::<Vec<_>>()[..] {
-        [name, namespace, "svc", ..] => format!("{namespace}/{name}"),
-        _ => host.to_owned(),
-    })
 }

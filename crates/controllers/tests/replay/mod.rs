@@ -5,7 +5,9 @@ mod behavior;
 mod capture;
 mod cluster;
 mod decisions;
+mod defects;
 mod deployments;
+mod diffs;
 mod expect;
 mod fix_judge;
 mod history;
@@ -15,6 +17,7 @@ mod metrics;
 mod months;
 mod nodes;
 mod objects;
+mod opsgenie;
 mod outcome;
 mod pager;
 mod people;
@@ -286,9 +289,11 @@ replays! {
     chart_with_wrong_probe_keeps_each_rollback,
     clients_with_own_mistakes_stay_apart,
     closed_channel_after_broker_restart_restarts,
+    closed_partial_outage_rings_when_total,
     cluster_database_with_fifty_callers_pages_once,
     crash_beside_new_sidecar_keeps_rollback,
     crashing_client_of_repaired_database_pages,
+    database_behind_buggy_client_rings,
     drained_pool_without_successors_pages_once,
     enabled_authentication_is_not_switched_off,
     ended_error_proves_fix,
@@ -317,10 +322,12 @@ replays! {
     last_team_of_change_holds_back_no_page,
     lasting_relapse_rings_after_five_minutes,
     late_callers_and_repair_open_nothing_new,
+    late_policies_ring_for_lasting_outage,
     late_rollback_under_shared_change_pages_nobody,
     late_root_merges_without_page,
     leak_of_only_replica_gets_rolling_restart,
     leaked_descriptors_restart_waits_in_auto,
+    levels_ring_beside_open_alerts,
     neighbor_with_large_pool_is_blamed,
     new_error_of_caller_fails_proof,
     new_leader_continues_shared_incident,
@@ -368,6 +375,7 @@ replays! {
     stopped_dns_and_its_repair_page_once,
     storm_pages_once_for_the_rest,
     team_acknowledges_no_notice_of_another,
+    team_with_full_quota_is_paged,
     ten_minutes_of_flapping_page_once,
     timeout_in_wrong_unit_is_set_back,
     two_hosts_failing_together_stay_two_incidents,

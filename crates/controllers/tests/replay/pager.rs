@@ -9,6 +9,7 @@ use super::{
 };
 use jiff::{SignedDuration, Timestamp};
 use serde_json::Value;
+use std::collections::BTreeSet;
 
 /// All times are seconds since the start of the timeline.
 #[derive(Default)]
@@ -25,6 +26,8 @@ pub(super) struct Alert {
     pub triggers: Vec<Trigger>,
     pub acknowledged: Option<(i64, Actor)>,
     pub resolved: Option<(i64, Actor)>,
+    /// Opsdeck has sent no resolve. It does not learn of that of a person.
+    pub is_held: bool,
 }
 
 #[derive(Clone, Copy, Eq, PartialEq)]
@@ -35,11 +38,11 @@ pub(super) enum Actor {
 
 pub(super) struct Trigger {
     pub at: i64,
-    payload: Value,
+    pub payload: Value,
 }
 
 impl Pagers {
-    /// Applies an event of the Events API. Returns a line for the story.
+    /// Applies an event of PagerDuty, or one from [`super::opsgenie::event`]. Returns a line for the story.
     pub(super) fn receive(&mut self, at: i64, channel: &str, event: &Value) -> String {
         self.last_request_at = at;
         let (key, action) = (text(&event["dedup_key"]), text(&event["event_action"]));
@@ -48,33 +51,51 @@ impl Pagers {
             payload: event["payload"].clone(),
         };
         let title = trigger.title().to_owned();
-        let is_match = |alert: &&mut Alert| alert.channel == channel && alert.key == key && alert.resolved.is_none();
-        let effect = match (self.alerts.iter_mut().find(is_match), action) {
-            (None, "trigger") => {
+        let is_match = |alert: &&mut Alert| alert.channel == channel && alert.key == key;
+        if action == "resolve" {
+            self.alerts
+                .iter_mut()
+                .filter(is_match)
+                .for_each(|it| it.is_held = false);
+        }
+        let open = self.alerts.iter_mut().filter(is_match).find(|it| it.resolved.is_none());
+        let effect = match (open, action) {
+            (None, "trigger" | "create") => {
                 self.alerts.push(Alert {
                     channel: channel.into(),
                     key: key.into(),
                     triggers: vec![trigger],
                     acknowledged: None,
                     resolved: None,
+                    is_held: true,
                 });
                 "RINGS"
             }
             (None, _) => "has no alert to",
-            (Some(alert), "trigger") => {
+            (Some(alert), "trigger" | "rewrite") => {
                 alert.triggers.push(trigger);
                 "repeats"
+            }
+            (Some(alert), "create") => {
+                let payload = alert.triggers[alert.triggers.len() - 1].payload.clone();
+                alert.triggers.push(Trigger { at, payload });
+                "counts"
             }
             (Some(alert), "acknowledge") => {
                 alert.acknowledged.get_or_insert((at, Actor::Opsdeck));
                 "gets"
             }
-            (Some(alert), _) => {
+            (Some(alert), "resolve") => {
                 alert.resolved = Some((at, Actor::Opsdeck));
                 "gets"
             }
+            (Some(_), _) => "gets",
         };
         format!("{channel} {effect} {action} {key}: {title}")
+    }
+
+    pub(super) fn of<'a>(&'a self, channel: &'a str) -> impl Iterator<Item = &'a Alert> + Clone {
+        self.alerts.iter().filter(move |alert| alert.channel == channel)
     }
 
     /// Returns the newest open alert of a channel that names an object.
@@ -91,6 +112,14 @@ impl Alert {
 
     pub(super) fn names(&self, object: &str) -> bool {
         self.triggers.iter().any(|trigger| trigger.names(object))
+    }
+
+    pub(super) fn names_any(&self, objects: &BTreeSet<String>) -> bool {
+        objects.iter().any(|object| self.names(object))
+    }
+
+    pub(super) fn opened_at(&self) -> i64 {
+        self.triggers[0].at
     }
 
     pub(super) fn is_critical(&self) -> bool {

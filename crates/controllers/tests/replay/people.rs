@@ -1,17 +1,17 @@
 //! The steps of people, which pass the same decisions as requests to the API.
 
-use super::{outcome::object_name, player::Player};
+use super::{defects::Defect, outcome::object_name, player::Player};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::access::Scope;
 use opsdeck_channels::{Acknowledgement, Channel};
 use opsdeck_domain::{
     access::{audit::Author, principal::Principal},
     approvals::vote::NewVote,
-    fixes::{FixState, Plan, approval},
+    fixes::{FixState, Plan, approval, view},
     incidents::{status::is_open, triage::Triage},
     notifications::texts::replies::why_not_acknowledged,
 };
-use opsdeck_resources::{AuditEvent, Change, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};
+use opsdeck_resources::{AuditEvent, Change, ChannelType, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};
 use opsdeck_store::{fixes::of_incident, source::Source as _, writer::Writer};
 use serde::Deserialize;
 use serde_json::json;
@@ -46,7 +46,7 @@ pub(super) struct Deed {
 
 impl Player {
     /// Acts on the newest incident of an object. None if there is nothing that the person can do.
-    pub(super) async fn act(&self, object: &str, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+    pub(super) async fn act(&mut self, object: &str, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
         let snapshot = self.harness.catalog.snapshot();
         let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
         let newest = issues
@@ -57,10 +57,11 @@ impl Player {
     }
 
     /// Delivers the event of PagerDuty's webhook for the acknowledgement of an alert.
-    pub(super) async fn report_acknowledgement(&self, channel: &str, key: &str, now: Timestamp) -> Vec<Deed> {
+    pub(super) async fn report_acknowledgement(&mut self, channel: &str, key: &str, now: Timestamp) -> Vec<Deed> {
         let snapshot = self.harness.catalog.snapshot();
         let routes = self.directory.routes(&snapshot, now).await;
-        let Some(route) = routes.iter().find(|route| route.name == channel) else {
+        let mut with_webhook = routes.iter().filter(|route| route.kind == ChannelType::Pagerduty);
+        let Some(route) = with_webhook.find(|route| route.name == channel) else {
             return Vec::new();
         };
         let channel: Channel = self.directory.pagerduty(&snapshot, &route.id).await.unwrap().unwrap();
@@ -70,7 +71,8 @@ impl Player {
         }});
         let event = Acknowledgement::parse(event.to_string().as_bytes()).unwrap();
         let mut deeds = Vec::new();
-        for issue in self.directory.paged_incidents(&snapshot, &route.id, &channel, &event) {
+        let directory = self.directory.clone();
+        for issue in directory.paged_incidents(&snapshot, &route.id, &channel, &event) {
             let events = of_incident::<AuditEvent>(&snapshot, issue.namespace(), issue.name());
             let may_act = route.scope().contains(issue.namespace());
             if may_act && why_not_acknowledged(&issue, &events, now, now).is_none() {
@@ -80,7 +82,7 @@ impl Player {
         deeds
     }
 
-    pub(super) async fn vote(&self, object: &str, choice: VoteChoice, now: Timestamp) -> Result<(), String> {
+    pub(super) async fn vote(&mut self, object: &str, choice: VoteChoice, now: Timestamp) -> Result<(), String> {
         let waits = |Plan { record, .. }: &&Plan| {
             let target = &record.proposal.target;
             record.state() == FixState::WaitingForApproval && object_name(&target.namespace, &target.name) == object
@@ -96,12 +98,19 @@ impl Player {
             reason: "Seen".into(),
             plan_hash: None,
         };
-        let record = approval::vote(plan, &vote, &Principal::key(PERSON), now).map_err(|error| error.to_string())?;
-        let stored = self.fixes.store(&self.writer(), &plan.object, record).await;
-        stored.map(drop).map_err(|error| error.to_string())
+        let voter = Principal::key(PERSON);
+        let record = approval::vote(plan, &vote, &voter, now).map_err(|error| error.to_string())?;
+        if !self.defects.has(Defect::LostRejection) {
+            let stored = self.fixes.store(&self.writer(), &plan.object, record).await;
+            stored.map_err(|error| error.to_string())?;
+        }
+        if !self.defects.has(Defect::ForgedVote) {
+            self.fix_judge.add_vote(&view::fix(plan, &voter), &vote.choice, now);
+        }
+        Ok(())
     }
 
-    async fn change(&self, issue: &Arc<Issue>, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+    async fn change(&mut self, issue: &Arc<Issue>, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
         let deed = Deed {
             does,
             object: object_of(issue),

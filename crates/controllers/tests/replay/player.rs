@@ -3,15 +3,16 @@
 use super::{
     api,
     cluster::Shared,
+    defects::{Defect, Defects},
     fix_judge::FixJudge,
-    judge::{Judge, Moment},
+    judge::{Incident, Judge, Moment},
     objects::text,
     outcome::{Outcome, STEP},
     pager::Actor,
-    people::{Does, object_of},
+    people::{Deed, Does, object_of},
     server::{self, OWN_NAMESPACE},
     services::Services,
-    timeline::{Action, Step, Timeline, show},
+    timeline::{Action, QuotaState, Step, Timeline, show},
     truth::{Truth, check_verdicts, check_why},
 };
 use crate::{notifications::Directory, remediation::Latest, testing::Harness};
@@ -19,11 +20,14 @@ use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{access::Scope, controller::ControllerState, fix::Freeze};
 use opsdeck_cluster::journal::{Journal, SHARDS, Shard};
-use opsdeck_domain::{incidents::status::is_open, notifications::silences::request::requested};
-use opsdeck_resources::{GROUP, Issue, moment, vocabulary::VoteChoice};
+use opsdeck_domain::{
+    incidents::status::{is_open, opened_at},
+    notifications::silences::request::requested,
+};
+use opsdeck_resources::{GROUP, Issue, Severity, moment, vocabulary::VoteChoice};
 use opsdeck_store::{fixes::FixStore, lock};
 use serde_json::Value;
-use std::{collections::VecDeque, mem, sync::Arc, time::Duration};
+use std::{collections::VecDeque, mem, ops::RangeInclusive, sync::Arc, time::Duration};
 use tempfile::TempDir;
 use tokio::{
     runtime,
@@ -41,6 +45,8 @@ const AGE: SignedDuration = SignedDuration::from_hours(24);
 const WARM_UP_SECONDS: i64 = 20 * 60;
 /// A controller that has failed to write reports that until its next attempt.
 const RETRY_TIME: SignedDuration = SignedDuration::from_mins(1);
+/// The record of a request is written within this many seconds.
+const RECORD_DELAY: i64 = 2;
 
 pub(super) struct Player {
     timeline: Timeline,
@@ -54,11 +60,14 @@ pub(super) struct Player {
     pub latest: watch::Receiver<Latest>,
     pub outcome: Outcome,
     judge: Judge,
-    fix_judge: FixJudge,
+    pub fix_judge: FixJudge,
+    pub defects: Defects,
     /// The last time at which the server was stopped, or could not write.
     hindered_at: Option<Timestamp>,
-    /// A process has ended while it could not write, so it can have sent pages without a record.
-    has_lost_records: bool,
+    /// The second since which writes fail.
+    unwritable_since: Option<i64>,
+    /// The periods in which a process has paged from memory, and at whose end it was stopped.
+    unrecorded: Vec<RangeInclusive<i64>>,
 }
 
 /// Fails for a step that cannot be applied, a controller that fails, and an untrue message.
@@ -93,7 +102,9 @@ pub(super) fn with_player<T>(
                 judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
                 fix_judge: FixJudge::default(),
                 hindered_at: None,
-                has_lost_records: false,
+                defects: Defects::default(),
+                unwritable_since: None,
+                unrecorded: Vec::new(),
                 timeline,
                 harness,
                 cluster,
@@ -165,7 +176,9 @@ impl Player {
             observed.map_err(|error| format!("at {}: contradiction: {error}", show(elapsed)))?;
             for notification in self.services.take() {
                 let checked = truth.check(&notification.body, notification.time);
-                self.outcome.receive(notification);
+                if let Some(delivered) = self.defects.deliver(notification, &self.outcome.pagers) {
+                    self.outcome.receive(delivered);
+                }
                 checked.map_err(|error| format!("at {}: untrue message: {error}", show(elapsed)))?;
             }
             self.check_controllers(now)?;
@@ -184,10 +197,9 @@ impl Player {
                 return Err("at the end: invariant 4: an incident or an alert is still open".into());
             }
             let routes = self.directory.routes(&snapshot, now).await;
-            if !self.has_lost_records {
-                check_why(&snapshot, &routes, &self.outcome.pagers, now)
-                    .map_err(|error| format!("at the end: {error}"))?;
-            }
+            let pagers = &self.outcome.pagers;
+            check_why(&snapshot, &routes, pagers, &self.unrecorded, &self.defects, now)
+                .map_err(|error| format!("at the end: {error}"))?;
         }
         check_verdicts(&self.journal, &snapshot)
     }
@@ -222,19 +234,22 @@ impl Player {
         if self.hindered_at == Some(now) {
             self.fix_judge.disturb(now);
         }
+        let plans = self.fixes.plans(&snapshot);
         self.fix_judge
-            .check(&self.fixes.plans(&snapshot), &mut lock(&self.cluster), now)?;
-        let has_unready_pod = lock(&self.cluster).has_unready_pod();
+            .check(&plans, &mut lock(&self.cluster), &self.defects, now)?;
+        let open = snapshot.objects::<Issue>().filter(|it| is_open(it));
+        let mut incidents = Vec::from_iter(open.map(|issue| Incident {
+            object: object_of(issue),
+            opened_at: self.second(opened_at(issue)),
+            is_critical: issue.spec.severity == Severity::Critical,
+        }));
+        self.defects.change_incidents(&mut incidents);
         self.judge.check(&Moment {
             now: self.second(now),
             pods: lock(&self.cluster).pods(),
-            has_unready_pod,
             pagers: &self.outcome.pagers,
-            incidents: snapshot
-                .objects::<Issue>()
-                .filter(|it| is_open(it))
-                .map(object_of)
-                .collect(),
+            incidents,
+            under_repair: self.fix_judge.under_repair.clone(),
             is_disturbed: self.hindered_at == Some(now) || !lock(&self.services.pager_status).is_success(),
         })
     }
@@ -354,10 +369,23 @@ impl Player {
                         faults.is_down = target == "down";
                         faults.is_flaky = target == "flaky";
                     });
+                    self.unwritable_since = (target != "up").then(|| self.unwritable_since.unwrap_or(second));
+                }
+                Action::Quota { is } if !is_setup => {
+                    let mut full = lock(&self.harness.source.full_namespaces);
+                    match is {
+                        QuotaState::Full => full.insert(target.clone()),
+                        QuotaState::Free => full.remove(target),
+                    };
+                }
+                Action::Plant {} if !is_setup => {
+                    if let Some(request) = self.defects.plant(target, &self.outcome.pagers, now)? {
+                        self.outcome.receive(request);
+                    }
                 }
                 Action::Stop {} | Action::Restart { .. } if !is_setup => {
-                    self.harness
-                        .set_faults(|faults| self.has_lost_records |= faults.is_down || faults.is_flaky);
+                    self.unrecorded
+                        .extend(self.unwritable_since.map(|since| since - RECORD_DELAY..=second));
                     if matches!(step.action, Action::Stop {}) {
                         self.harness.stop();
                     } else {
@@ -371,12 +399,22 @@ impl Player {
                     }
                 }
                 Action::Freeze {} if !is_setup => {
-                    let freezes = Vec::from_iter((target == "start").then(Freeze::default));
+                    let is_stored = target == "start" && !self.defects.has(Defect::LostFreeze);
+                    let freezes = Vec::from_iter(is_stored.then(Freeze::default));
                     let changed = self.fixes.change_control(|it| it.freezes.clone_from(&freezes)).await;
                     changed.map_err(|error| error.to_string())?;
                     self.fix_judge.is_frozen = target == "start";
                 }
-                Action::Approve {} if !is_setup => self.vote(target, VoteChoice::Approved, now).await?,
+                Action::Approve {} if !is_setup => {
+                    self.vote(target, VoteChoice::Approved, now).await?;
+                    let deed = Deed {
+                        does: Does::Approve,
+                        object: target.clone(),
+                        rights: Scope::Cluster,
+                        is_critical: false,
+                    };
+                    self.judge.add_deed(deed, second);
+                }
                 action => {
                     lock(&self.cluster).apply(action, target, is_setup, now)?;
                     if let Action::Behave(behavior, _) = action {
@@ -420,7 +458,8 @@ impl Player {
     }
 
     /// Stores one of Opsdeck's own objects, such as a policy.
-    async fn store(&self, object: &Value, now: Timestamp) -> Result<(), String> {
+    async fn store(&mut self, object: &Value, now: Timestamp) -> Result<(), String> {
+        self.judge.apply_policy(object);
         let text = object.to_string().replace("$RECEIVER", &self.services.url);
         let mut object: Value = serde_json::from_str(&text).unwrap();
         object["metadata"]["creationTimestamp"] = now.to_string().into();

@@ -1,14 +1,15 @@
 //! Makes random timelines of faults and people, and shrinks those that violate an invariant.
 
-use super::{player, timeline::Timeline};
+use super::{player, server::OWN_NAMESPACE, timeline::Timeline};
 use fastrand::Rng;
+use opsdeck_store::lock;
 use serde_json::{Value, json};
-use std::{collections::BTreeMap, env, fmt::Write as _, fs, ops::Range, path::Path};
+use std::{collections::BTreeMap, env, fmt::Write as _, fs, ops::Range, path::Path, sync::Mutex, thread};
 
 const CLUSTER: &str = "tests/replay/seeds.yaml";
 const WORKLOADS: [&str; 3] = ["shop/cart", "bank/ledger", "data/postgres"];
 const CLIENTS: [&str; 2] = ["shop/cart", "bank/ledger"];
-const PAGERS: [&str; 3] = ["pager", "severe", "bank"];
+const POSTGRES: &str = "postgres.data.svc.cluster.local:8080";
 const HOST: &str = "db.example.com";
 const DEEDS: [&str; 9] = [
     "acknowledge",
@@ -33,6 +34,8 @@ struct Story {
     parts: Vec<Part>,
     /// The objects that may have an incident, with the seconds of their faults.
     faults: Vec<(&'static str, Range<i64>)>,
+    /// The pagers that have a policy.
+    pagers: Vec<&'static str>,
 }
 
 #[test]
@@ -49,22 +52,38 @@ fn random_seeds_keep_the_promise() {
 }
 
 fn check(seeds: Range<u64>) {
-    let mut failed = Vec::new();
-    for seed in seeds {
-        let parts = Story::of(seed);
-        let Err(error) = play(&parts) else { continue };
-        // Shrinking plays a timeline many times, so only the first failure gets it.
-        let (parts, error) = if failed.is_empty() && env::var("OPSDECK_SHRINK").as_deref() != Ok("false") {
-            shrink(parts, error)
-        } else {
-            (parts, error)
-        };
-        let path = env::temp_dir().join(format!("opsdeck-seed-{seed}.yaml"));
-        fs::write(&path, yaml(&parts)).unwrap();
-        println!("seed {seed}: {error}\nThe timeline is in {}\n", path.display());
-        failed.push(seed);
+    let (waiting, failed) = (Mutex::new(seeds), Mutex::new(BTreeMap::new()));
+    let next = || lock(&waiting).next();
+    let work = || {
+        while let Some(seed) = next() {
+            let parts = Story::of(seed);
+            if let Err(error) = play(&parts) {
+                report(seed, &parts, &error);
+                lock(&failed).insert(seed, (parts, error));
+            }
+        }
+    };
+    thread::scope(|scope| {
+        for _ in 0..thread::available_parallelism().map_or(1, usize::from) {
+            scope.spawn(work);
+        }
+    });
+    let mut failed = lock(&failed);
+    let seeds = Vec::from_iter(failed.keys().copied());
+    // Shrinking plays a timeline many times, so only the first failure gets it.
+    if env::var("OPSDECK_SHRINK").as_deref() != Ok("false")
+        && let Some((seed, (parts, error))) = failed.pop_first()
+    {
+        let (parts, error) = shrink(parts, error);
+        report(seed, &parts, &error);
     }
-    assert!(failed.is_empty(), "these seeds fail: {failed:?}");
+    assert!(seeds.is_empty(), "these seeds fail: {seeds:?}");
+}
+
+fn report(seed: u64, parts: &[Part], error: &str) {
+    let path = env::temp_dir().join(format!("opsdeck-seed-{seed}.yaml"));
+    fs::write(&path, yaml(parts)).unwrap();
+    println!("seed {seed}: {error}\nThe timeline is in {}\n", path.display());
 }
 
 fn play(parts: &[Part]) -> Result<(), String> {
@@ -115,11 +134,21 @@ impl Story {
             random: Rng::with_seed(seed),
             parts: Vec::new(),
             faults: Vec::new(),
+            pagers: vec!["pager", "severe", "bank"],
         };
+        if story.random.u8(..4) == 0 {
+            story.add_opsgenie();
+        }
         if seed.is_multiple_of(4) {
             story.add_bad_deploy();
         } else {
             (0..story.random.usize(1..3)).for_each(|_| story.add_fault());
+        }
+        let settings: [fn(&mut Self); 3] = [Self::add_late_policy, Self::add_escalation, Self::add_quota];
+        for add in settings {
+            if story.random.u8(..5) == 0 {
+                add(&mut story);
+            }
         }
         // An acknowledgement can hide the most, so it has two chances.
         let kinds: [fn(&mut Self); 7] = [
@@ -141,7 +170,7 @@ impl Story {
 
     fn add_fault(&mut self) {
         let (start, length) = (self.random.i64(5..100), self.pick(&[40, 100, 250, 250, 400]));
-        let (workload, kind) = (self.pick(&WORKLOADS), self.random.u8(..9));
+        let (workload, kind) = (self.pick(&WORKLOADS), self.random.u8(..12));
         let own_error = format!("panic: {} has no plan", workload.replace('/', " "));
         match kind {
             // A relapse, before or after the end of the incident.
@@ -154,16 +183,21 @@ impl Story {
                     self.faults.push((workload, period.start + 55..period.end));
                 }
             }
-            2 => {
-                let first = json!({"crash": workload, "pod": 1, "lines": [own_error], "for": "120s"});
-                self.parts.push(vec![(start, first)]);
-                self.faults.push((workload, start..start + 100));
-                self.crash(workload, &own_error, start + 100..start + 100 + length);
+            2 | 9 => self.add_worsening(workload, &own_error, start, length),
+            10 => self.add_database_behind_bug(start),
+            // Too short a recovery for a new outage.
+            11 => {
+                for flap in 0..self.random.i64(2..4) {
+                    let period = start + flap * 130..start + flap * 130 + 80;
+                    let step = json!({"unready": workload, "for": "80s"});
+                    self.parts.push(vec![(period.start, step)]);
+                    self.faults.push((workload, period));
+                }
             }
             3 | 7 => {
                 let period = start..start + length.max(250);
                 self.crash("data/postgres", "panic: the disk is read-only", period.clone());
-                self.crash_clients("postgres.data.svc.cluster.local:8080", period);
+                self.crash_clients(POSTGRES, period);
             }
             4 => {
                 self.faults.push((HOST, start..start + length));
@@ -178,6 +212,39 @@ impl Story {
             6 if self.random.u8(..3) == 0 => self.crash(workload, &own_error, start..start + 1250),
             _ => self.crash(workload, &own_error, start..start + length),
         }
+    }
+
+    /// One pod crashes, and later all. A person can answer the milder incident in between.
+    fn add_worsening(&mut self, workload: &'static str, error: &str, start: i64, length: i64) {
+        let first = json!({"crash": workload, "pod": 1, "lines": [error], "for": "120s"});
+        self.parts.push(vec![(start, first)]);
+        self.faults.push((workload, start..start + 100));
+        if self.random.u8(..3) > 0 {
+            let does = self.pick(&["resolve", "resolve", "snooze"]);
+            let answer = (start + self.random.i64(20..95), self.person(workload, does));
+            self.parts.push(vec![answer]);
+        }
+        self.crash(workload, error, start + 100..start + 100 + length);
+    }
+
+    /// A client crashes from its own bug, which is acknowledged only in a pager. Then its database
+    /// refuses connections, and crashes.
+    fn add_database_behind_bug(&mut self, start: i64) {
+        let client = self.pick(&CLIENTS);
+        let refused_at = start + self.pick(&[30, 70, 150]);
+        let crashed_at = refused_at + self.pick(&[0, 20, 20, 40]);
+        let end = crashed_at + 200;
+        if self.random.bool() {
+            let release =
+                json!({"rollout": client, "env": {"DB_URL": format!("http://{POSTGRES}/{}", self.parts.len())}});
+            self.parts.push(vec![(start, release)]);
+        }
+        self.crash(client, "panic: assignment to entry in nil map", start..end);
+        let channel = self.pick_pager();
+        let answer = json!({"in-pager": client, "does": "acknowledge", "channel": channel});
+        self.parts.push(vec![(start + 25, answer)]);
+        self.crash(client, &refusal(POSTGRES), refused_at..end);
+        self.crash("data/postgres", "panic: the disk is read-only", crashed_at..end);
     }
 
     /// Adds a deploy with two changes, so that it has two fixes, and the people who decide on them.
@@ -210,9 +277,8 @@ impl Story {
     fn crash_clients(&mut self, address: &str, period: Range<i64>) {
         for client in CLIENTS {
             let start = period.start + self.pick(&[0, 3, 30, 80]);
-            let error = format!("FATAL dial tcp {address}: connect: connection refused");
             if start < period.end {
-                self.crash(client, &error, start..period.end);
+                self.crash(client, &refusal(address), start..period.end);
             }
         }
     }
@@ -221,6 +287,63 @@ impl Story {
         let step = json!({"crash": workload, "lines": [error], "for": format!("{}s", period.end - period.start)});
         self.parts.push(vec![(period.start, step)]);
         self.faults.push((workload, period));
+    }
+
+    fn add_opsgenie(&mut self) {
+        let policy = notification_policy(OWN_NAMESPACE, "genie", "opsgenie");
+        self.parts.push(vec![(1, policy)]);
+        self.pagers.push("genie");
+    }
+
+    /// A policy is created, enabled or widened during a fault.
+    fn add_late_policy(&mut self) {
+        let ((second, _), kind) = (self.during_fault(), self.pick(&["pagerduty", "opsgenie"]));
+        let policy = notification_policy(self.pick(&[OWN_NAMESPACE, OWN_NAMESPACE, "shop"]), "late", kind);
+        let mut earlier = policy.clone();
+        let spec = &mut earlier["apply"]["spec"];
+        match self.random.u8(..4) {
+            0 => spec["enabled"] = false.into(),
+            1 => spec["rules"][0]["severities"] = json!(["low"]),
+            2 => spec["rules"][0]["namespaces"] = json!(["mail"]),
+            _ => {}
+        }
+        if earlier != policy {
+            self.parts.push(vec![(1, earlier)]);
+        }
+        self.parts.push(vec![(second, policy)]);
+        self.pagers.push("late");
+    }
+
+    /// A level calls a pager that has an alert already, or `lead`, which has no rule.
+    fn add_escalation(&mut self) {
+        let mut lead = notification_policy(OWN_NAMESPACE, "lead", self.pick(&["pagerduty", "opsgenie"]));
+        lead["apply"]["spec"]["rules"] = json!([]);
+        let (mut levels, count) = (Vec::new(), self.random.usize(2..4));
+        for number in 1..=count {
+            let channels: &[&str] = if number == 1 {
+                self.pick(&[&["chat"][..], &["chat"], &["pager"], &[]])
+            } else {
+                self.pick(&[&["pager"][..], &["lead"], &["pager", "lead"], &[]])
+            };
+            levels.push(json!({
+                "name": format!("level {number}"), "targets": [], "notifyChannels": channels,
+                "timeoutMinutes": self.pick(&[1, 1, 2]),
+                "repeatIntervalMinutes": if number == count { self.pick(&[0, 0, 2]) } else { 0 },
+            }));
+        }
+        let spec = json!({"enabled": true, "severities": ["critical"], "levels": levels});
+        let escalation = policy("EscalationPolicy", OWN_NAMESPACE, "night", &spec);
+        self.parts.push(vec![(1, lead), (1, escalation)]);
+        self.pagers.push("lead");
+    }
+
+    /// Fills the quota of Issues of `bank`, which has its own pager.
+    fn add_quota(&mut self) {
+        self.parts.push(vec![(1, json!({"quota": "bank", "is": "full"}))]);
+        if self.random.bool() {
+            let (second, _) = self.during_fault();
+            self.parts.push(vec![(second, json!({"quota": "bank", "is": "free"}))]);
+        }
     }
 
     fn add_acknowledgement(&mut self) {
@@ -245,7 +368,7 @@ impl Story {
 
     fn add_deed_in_pager(&mut self) {
         let ((second, object), does) = (self.during_fault(), self.pick(&["acknowledge", "resolve"]));
-        let (channel, has_webhook) = (self.pick(&PAGERS), self.random.bool());
+        let (channel, has_webhook) = (self.pick_pager(), self.random.bool());
         let step = json!({"in-pager": object, "does": does, "channel": channel, "webhook": has_webhook});
         self.parts.push(vec![(second, step)]);
     }
@@ -293,7 +416,30 @@ impl Story {
         (self.random.i64(period.start + 10..latest), object)
     }
 
+    fn pick_pager(&mut self) -> &'static str {
+        self.pick(&self.pagers.clone())
+    }
+
     fn pick<T: Copy>(&mut self, options: &[T]) -> T {
         *self.random.choice(options).unwrap()
     }
+}
+
+fn refusal(address: &str) -> String {
+    format!("FATAL dial tcp {address}: connect: connection refused")
+}
+
+/// Returns the step that stores a policy with one pager, for critical incidents.
+fn notification_policy(namespace: &str, name: &str, kind: &str) -> Value {
+    let key = if kind == "opsgenie" { "api_key" } else { "routing_key" };
+    let spec = json!({
+        "channels": [{"name": name, "type": kind, "config": {"base_url": format!("$RECEIVER/{name}"), key: format!("secret-of-{name}")}}],
+        "rules": [{"name": "critical", "severities": ["critical"], "channels": [name]}],
+    });
+    policy("NotificationPolicy", namespace, name, &spec)
+}
+
+fn policy(kind: &str, namespace: &str, name: &str, spec: &Value) -> Value {
+    let metadata = json!({"name": name, "namespace": namespace});
+    json!({"apply": {"apiVersion": "platform.chatcli.io/v1alpha1", "kind": kind, "metadata": metadata, "spec": spec}})
 }

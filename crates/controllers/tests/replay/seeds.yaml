@@ -1,6 +1,6 @@
 # The cluster of the random timelines. Beside `pager`, `severe` gets all high and critical incidents,
-# and `bank` the critical ones of its namespace.
-invariants: [pager, severe, bank]
+# and `bank` the critical ones of its namespace. Some seeds add the other pagers.
+invariants: [pager, severe, bank, genie, late, lead]
 start:
   - node: node-1
   - {deployment: "shop/cart, bank/ledger, data/postgres", replicas: 2}

@@ -1,6 +1,6 @@
 //! Stand-ins for Prometheus and for the receivers of notifications, on one local port.
 
-use super::{cluster::Shared, timeline::Texts};
+use super::{cluster::Shared, opsgenie, timeline::Texts};
 use crate::runtime::Clock;
 use axum::{Router, extract::Query};
 use bytes::Bytes;
@@ -45,13 +45,18 @@ impl Services {
                 return query_range(&cluster, &query);
             }
             let status = *lock(&status);
-            if uri.path().ends_with("/v2/enqueue") && !status.is_success() {
+            let of_opsgenie = uri.path().split_once(opsgenie::PATH);
+            if (of_opsgenie.is_some() || uri.path().ends_with("/v2/enqueue")) && !status.is_success() {
                 return (status, String::new());
+            }
+            let mut body: Value = serde_json::from_slice(&body).unwrap_or_default();
+            if let Some((_, rest)) = of_opsgenie {
+                body = opsgenie::event(rest, &body);
             }
             lock(&inbox).push(Notification {
                 time: clock.now(),
                 channel: uri.path().split('/').nth(1).unwrap_or_default().into(),
-                body: serde_json::from_slice(&body).unwrap_or_default(),
+                body,
             });
             (StatusCode::ACCEPTED, "{}".to_owned())
         };

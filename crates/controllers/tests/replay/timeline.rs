@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 23] = [
+const ACTIONS: [&str; 25] = [
     "node",
     "deployment",
     "silence",
@@ -29,6 +29,8 @@ const ACTIONS: [&str; 23] = [
     "rule",
     "restart",
     "stop",
+    "plant",
+    "quota",
     "person",
     "in-pager",
     "pagers",
@@ -105,6 +107,10 @@ pub(super) enum Action {
     },
     Freeze {},
     Stop {},
+    Plant {},
+    Quota {
+        is: QuotaState,
+    },
     Person {
         does: Does,
         /// The namespace in which the person is an operator. None for an admin.
@@ -137,6 +143,13 @@ pub(super) struct NewDeployment {
     pub nodes: Option<String>,
     /// The time from the start of a container until it is ready.
     pub startup: Option<SignedDuration>,
+}
+
+#[derive(Clone, Copy, Deserialize, Eq, PartialEq)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum QuotaState {
+    Full,
+    Free,
 }
 
 /// Limits a behavior to some pods, or to some time.

@@ -3,6 +3,7 @@
 //! verdict and post-mortem.
 
 use super::{
+    defects::Defects,
     objects::text,
     outcome::{object_name, shown_name},
     pager::Pagers,
@@ -27,6 +28,7 @@ use serde_json::{Value, json};
 use std::{
     collections::{BTreeMap, BTreeSet},
     mem,
+    ops::RangeInclusive,
 };
 
 const MAX_FIGURE_AGE: SignedDuration = SignedDuration::from_secs(90);
@@ -300,7 +302,15 @@ fn untrue_statements_are_found() {
 }
 
 /// Fails unless "why" says that a pager was paged exactly if an alert there has named the incident.
-pub(super) fn check_why(snapshot: &Snapshot, routes: &[Route], pagers: &Pagers, now: Timestamp) -> Result<(), String> {
+/// It cannot know the triggers of the `unrecorded` seconds.
+pub(super) fn check_why(
+    snapshot: &Snapshot,
+    routes: &[Route],
+    pagers: &Pagers,
+    unrecorded: &[RangeInclusive<i64>],
+    defects: &Defects,
+    now: Timestamp,
+) -> Result<(), String> {
     let setup = why::Setup {
         channels: &[],
         routes,
@@ -313,15 +323,19 @@ pub(super) fn check_why(snapshot: &Snapshot, routes: &[Route], pagers: &Pagers, 
         let (object, answers) = (object_of(issue), setup.answers(issue.clone()));
         // The pager does not tell which of several incidents of an object it has got.
         let is_only = snapshot.objects::<Issue>().filter(|it| object_of(it) == object).count() == 1;
-        for route in routes.iter().filter(|route| route.kind == ChannelType::Pagerduty) {
-            let says_paged = answers
+        for route in routes
+            .iter()
+            .filter(|route| matches!(route.kind, ChannelType::Pagerduty | ChannelType::Opsgenie))
+        {
+            let is_on_record = answers
                 .iter()
                 .any(|it| it.question == WhyQuestion::Paged && it.subjects.contains(&route.id));
-            let alerts = pagers.alerts.iter().filter(|alert| alert.channel == route.name);
+            let (says_paged, alerts) = (defects.says_paged(is_on_record), pagers.of(&route.name));
             let mut triggers = alerts.flat_map(|alert| &alert.triggers).filter(|it| !it.is_notice());
             let is_named = triggers.clone().any(|trigger| trigger.names(&object));
             let since = issue.created_or_zero().duration_since(pagers.start).as_secs();
-            let is_named_since = triggers.any(|trigger| trigger.names(&object) && trigger.at >= since);
+            let is_known = |at: i64| at >= since && !unrecorded.iter().any(|period| period.contains(&at));
+            let is_named_since = triggers.any(|trigger| trigger.names(&object) && is_known(trigger.at));
             if (says_paged && !is_named) || (!says_paged && is_named_since && is_only) {
                 return Err(format!(
                     "invariant 10: about {object} and {}, why says {answers:?}",

@@ -13,6 +13,7 @@ use opsdeck_store::{
 use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::{Value, json};
 use std::{
+    collections::BTreeSet,
     sync::{
         Arc, Mutex,
         atomic::{AtomicUsize, Ordering},
@@ -38,6 +39,8 @@ pub(crate) struct FaultySource {
     faults: Mutex<Faults>,
     writes: AtomicUsize,
     memory: Memory,
+    /// The namespaces whose quota of Issues is full.
+    pub full_namespaces: Mutex<BTreeSet<String>>,
 }
 
 #[derive(Clone, Copy, Default)]
@@ -66,6 +69,12 @@ impl Source for FaultySource {
         let turn = faults.is_flaky.then(|| self.writes.fetch_add(1, Ordering::Relaxed) % 3);
         if faults.is_down || turn == Some(0) {
             return Box::pin(async { Err(WriteError::Unavailable("outage".into())) });
+        }
+        let Change { address, verb, .. } = &batch.first;
+        if matches!((address.kind, verb), (Kind::Issue, Verb::Create(_)))
+            && lock(&self.full_namespaces).contains(&address.namespace)
+        {
+            return Box::pin(async { Err(WriteError::ForbiddenByCluster("exceeded quota: issues".into())) });
         }
         let written = self.store.commit(batch);
         if turn == Some(1) {
@@ -114,6 +123,7 @@ impl Harness {
                 faults: Mutex::default(),
                 writes: AtomicUsize::default(),
                 memory,
+                full_namespaces: Mutex::default(),
             }),
             store,
             jumps,
