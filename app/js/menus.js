@@ -1,4 +1,5 @@
 // Closes menus. The field of a menu gets the focus, suggestions for namespaces, or a date picker.
+// The field of a filter keeps what is typed until its value in the address changes.
 import { element, getList } from "./dom.js";
 
 const findField = (menu) => menu.querySelector(".typed input:not([type=hidden])");
@@ -36,21 +37,39 @@ async function suggestNamespaces(field) {
   field.setAttribute("list", list.id);
 }
 
-addEventListener(
-  "toggle",
-  ({ target }) => {
-    const field = target.matches("details.menu") && findField(target);
-    if (!field) return;
-    if (field.type === "date") hideDatePicker(field);
-    if (!target.open) return;
-    if (findTimeOfDay(field)) showDatePicker(field);
-    // Without suggestions, the field still works.
-    if (field.name === "namespace" && !field.list) suggestNamespaces(field).catch(() => {});
-    field.focus();
-  },
-  // This event does not bubble.
-  { capture: true },
-);
+function prepareField(menu) {
+  const field = findField(menu);
+  if (!field) return;
+  if (field.type === "date") hideDatePicker(field);
+  if (!menu.open) return;
+  if (findTimeOfDay(field)) showDatePicker(field);
+  // Without suggestions, the field still works.
+  if (field.name === "namespace" && !field.list) suggestNamespaces(field).catch(() => {});
+  field.focus();
+}
+
+/** Replaces what is typed with the value of the filter in the address of the page. */
+function resetField(field) {
+  const hasPicker = field.type === "date";
+  if (hasPicker) field.type = "text";
+  field.value = field.defaultValue;
+  if (hasPicker) showDatePicker(field);
+}
+
+/** Calls `action` with each matching element whose attribute has changed, before any further input. */
+function observe(selector, attribute, action) {
+  new MutationObserver((changes) => {
+    // A render removes an attribute and sets it again, so only the earliest value counts.
+    const before = new Map(changes.reverse().map(({ target, oldValue }) => [target, oldValue]));
+    for (const [target, value] of before) {
+      if (target.matches(selector) && target.getAttribute(attribute) !== value) action(target);
+    }
+  }).observe(document.documentElement, { subtree: true, attributeFilter: [attribute], attributeOldValue: true });
+}
+
+// A busy browser sends the event `toggle` after the first keys, and the picker would discard them.
+observe("details.menu", "open", prepareField);
+observe("form[method=get] input:not([type=hidden])", "value", resetField);
 
 addEventListener(
   "submit",

@@ -25,6 +25,15 @@ test("tabs change without loading the page", async ({ page }) => {
     await expect(lines.last()).toContainText("priced a basket");
   });
 
+  await test.step("new lines keep the typed range", async () => {
+    const [from, last] = [page.getByLabel("From", { exact: true }), page.locator("#log time").last()];
+    await page.getByText("Range", { exact: true }).click();
+    await from.fill("2026-01-02");
+    await expect(last).not.toHaveText(await last.innerText(), { timeout: 30_000 });
+    await expect(from).toHaveValue("2026-01-02");
+    await page.keyboard.press("Escape");
+  });
+
   await test.step("event leads to its pod and that pod's log", async () => {
     await openTab("Events");
     await page.getByRole("link", { name: /^Pod\/checkout-/ }).first().click();

@@ -11,3 +11,4 @@ pub mod origin;
 pub mod payload;
 pub mod rate_limits;
 pub mod router;
+pub(crate) mod shares;

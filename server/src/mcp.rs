@@ -6,14 +6,16 @@ pub use endpoint::{PATH, is_mcp, router};
 
 use crate::{
     auth::authentication::{AuthResult, Caller},
-    http::load_limits::MAX_WAITS_PER_KEY,
+    http::load_limits::{MAX_PARSED_BYTES, MAX_WAITS_PER_KEY},
     rest,
     state::{App, AppState},
 };
-use axum::{Router, body::Body};
+use axum::{
+    Router,
+    body::{Body, to_bytes},
+};
 use bytes::Bytes;
 use http::{Request, Response};
-use http_body_util::BodyExt as _;
 use opsdeck_api::{
     Role,
     access::{Grant, Grants},
@@ -73,8 +75,9 @@ impl Backend for Agent {
         Box::pin(async move {
             let Ok(response) = self.api.clone().oneshot(request.map(Body::from)).await;
             let (parts, body) = response.into_parts();
-            let body = body.collect().await.map_err(|error| error.to_string())?;
-            Ok(Response::from_parts(parts, body.to_bytes()))
+            let body = to_bytes(body, MAX_PARSED_BYTES).await;
+            let body = body.map_err(|error| format!("The response cannot be read ({error}). Select less."))?;
+            Ok(Response::from_parts(parts, body))
         })
     }
 

@@ -7,6 +7,8 @@ const LIMIT_FILES: [&str; 2] = [
     "/sys/fs/cgroup/memory.max",
     "/sys/fs/cgroup/memory/memory.limit_in_bytes",
 ];
+/// The memory of a process without a limit.
+pub const ASSUMED_BYTES: usize = 4 << 30;
 const WARNING_PERCENT: u64 = 80;
 /// The first lists of a large cluster fill the memory within seconds.
 const CHECK_INTERVAL: Duration = Duration::from_secs(2);
@@ -19,10 +21,10 @@ pub async fn log_warnings() {
     }
 }
 
-/// Returns the limit, or 4 GiB without one. cgroup v1 shows none as a huge number.
-pub fn assumed_bytes() -> usize {
-    let bytes = limit().and_then(|text| text.trim().parse::<usize>().ok());
-    bytes.filter(|bytes| *bytes < 1 << 50).unwrap_or(4 << 30)
+/// Returns the limit, if there is one. cgroup v1 shows none as a huge number.
+pub fn bytes() -> Option<usize> {
+    let bytes = limit()?.trim().parse::<usize>().ok()?;
+    (bytes < 1 << 50).then_some(bytes)
 }
 
 fn limit() -> Option<String> {

@@ -5,6 +5,7 @@ mod assets;
 mod fix_editor;
 mod forms;
 mod proposal_editor;
+mod reads;
 mod redirect;
 mod reference;
 mod runbook_editor;
@@ -12,7 +13,10 @@ mod single_sign_on;
 
 pub use single_sign_on::{CALLBACK_PATH, START_PATH, TOKEN_PATH};
 
-use self::redirect::{local_path, see_other};
+use self::{
+    reads::{Turn, call_api},
+    redirect::{local_path, see_other},
+};
 use crate::{
     auth::authentication::{AuthResult, cookies},
     http::{
@@ -25,14 +29,13 @@ use crate::{
 };
 use axum::{
     Router,
-    body::Body,
+    body::{Body, to_bytes},
     extract::{Request, State},
     response::{Html, IntoResponse, Response},
     routing::{any, get, post},
 };
 use cookie::{Cookie, SameSite, time::Duration};
 use http::{HeaderMap, Method, StatusCode, Uri, header};
-use http_body_util::BodyExt as _;
 use jiff::Timestamp;
 use leptos::{
     context::provide_context,
@@ -49,7 +52,6 @@ use opsdeck_app::{
     session, shell, wallboard,
 };
 use std::sync::{Arc, Mutex};
-use tower::ServiceExt as _;
 
 /// State of the page handlers.
 #[derive(Clone, Debug)]
@@ -253,7 +255,12 @@ impl Pages {
             Err(message) => return (StatusCode::TOO_MANY_REQUESTS, format!("{message}\n")).into_response(),
         };
         let language = language(&request);
-        let api = self.api_client(auth).in_language(language);
+        // The contexts of Leptos can outlive this function, so they must not own the turn.
+        let turn = Arc::new(Turn::default());
+        let weak_turn = Arc::downgrade(&turn);
+        let api = self.api_client_with(auth.clone(), move || weak_turn.upgrade());
+        let api = api.in_language(language);
+        let is_read = request.method().is_safe();
         let context = PageContext {
             base: self.app.base_path.clone(),
             now: Timestamp::now().as_second(),
@@ -306,7 +313,18 @@ impl Pages {
             }
         };
         let request = to_page_request(request, &self.app.base_path);
-        let mut response = render_app_async_with_context(provide_contexts, shell)(request).await;
+        let page = render_app_async_with_context(provide_contexts, shell)(request).await;
+        // Leptos keeps the data of a page until its body is read, and a client can be slow.
+        let (parts, body) = page.into_parts();
+        let html = to_bytes(body, usize::MAX).await.unwrap_or_default();
+        drop(turn);
+        let mut response = Response::from_parts(parts, html.into());
+        if is_read {
+            response = match self.app.load_limits.hold(&auth, response) {
+                Ok(response) => response,
+                Err(message) => return (StatusCode::TOO_MANY_REQUESTS, format!("{message}\n")).into_response(),
+            };
+        }
         *response.status_mut() = match (sign_in_status, action_status) {
             (Some(status), _) => status,
             (None, _) if is_signed_out && is_home => StatusCode::OK,
@@ -331,10 +349,23 @@ impl Pages {
 
     /// Returns the API client of a page, with the permissions of the caller.
     fn api_client(&self, auth: AuthResult) -> ServerApi {
-        let router = self.api.clone();
+        let turn = Arc::new(Turn::default());
+        self.api_client_with(auth, move || Some(turn.clone()))
+    }
+
+    /// Like [`Self::api_client`]. `turn` returns None once the page is rendered.
+    fn api_client_with(
+        &self,
+        auth: AuthResult,
+        turn: impl Fn() -> Option<Arc<Turn>> + Send + Sync + 'static,
+    ) -> ServerApi {
+        let (app, router) = (self.app.clone(), self.api.clone());
         ServerApi(Arc::new(move |target| {
-            let (router, auth) = (router.clone(), auth.clone());
-            Box::pin(call_api(router, auth, Request::new(Body::empty()), target))
+            let (app, router, auth, turn) = (app.clone(), router.clone(), auth.clone(), turn().unwrap_or_default());
+            Box::pin(async move {
+                let response = call_api(router, auth.clone(), Request::new(Body::empty()), target).await;
+                turn.admit(&app, &auth, response).await
+            })
         }))
     }
 
@@ -351,19 +382,6 @@ impl Pages {
         });
         cookies.collect()
     }
-}
-
-/// Sends a request to the API in process. Returns the status and the body of the response.
-async fn call_api(router: Router, auth: AuthResult, mut request: Request, target: String) -> (u16, Vec<u8>) {
-    request.extensions_mut().insert(auth);
-    match target.parse() {
-        Ok(uri) => *request.uri_mut() = uri,
-        Err(_) => return (StatusCode::NOT_FOUND.as_u16(), Vec::new()),
-    }
-    let Ok(response) = router.oneshot(request).await;
-    let status = response.status().as_u16();
-    let body = response.into_body().collect().await;
-    (status, body.map(|body| body.to_bytes().to_vec()).unwrap_or_default())
 }
 
 /// Converts a request to the form that Leptos expects: GET, with the base path, without a host.

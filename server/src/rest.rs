@@ -1,11 +1,13 @@
 //! The REST API under `/api/v1`. `routes.rs` lists every operation with its required role; the
 //! other modules are shared by all routes.
 
+mod abbreviation;
 mod approval_items;
 mod csv;
 mod error;
 mod fallback;
 mod freshness;
+mod items;
 mod json;
 mod limits;
 mod links;

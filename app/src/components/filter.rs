@@ -1,5 +1,8 @@
 //! Filters of a page, stored in the query of its URL. They are links and forms, so they work
 //! without JavaScript.
+//!
+//! A field gets the attribute `value`, and never the property, because each render would replace
+//! what is typed. `app/js/menus.js` updates the field when the attribute changes.
 
 use crate::components::{
     link::{href, use_query},
@@ -136,8 +139,7 @@ pub(crate) fn TextFilter(
                 <input
                     id=id
                     name=name
-                    prop:value=move || value.get()
-                    value=value.get_untracked()
+                    value=move || value.get()
                     placeholder=tr(hint)
                     autocomplete="off"
                     spellcheck="false"

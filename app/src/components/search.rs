@@ -29,8 +29,7 @@ pub(crate) fn Search(
                 id=id
                 type="search"
                 name="q"
-                value=value.get_untracked()
-                prop:value=move || value.get()
+                value=move || value.get()
                 placeholder=tr("Search")
                 autocomplete="off"
                 spellcheck="false"

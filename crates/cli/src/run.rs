@@ -65,7 +65,10 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     // The random epoch makes entity tags and event ids of different processes differ.
     let catalog = Catalog::new(getrandom::u32()?.into());
     let catalog = Arc::new(catalog.with_instance_choice(aiops::instance_choice(&config)));
-    catalog.set_memory_limit(opsdeck_server::memory_limit::assumed_bytes());
+    match opsdeck_server::memory_limit::bytes() {
+        Some(bytes) => catalog.set_memory_limit(bytes),
+        None => catalog.assume_memory_limit(opsdeck_server::memory_limit::ASSUMED_BYTES),
+    }
     let opened = source::open(&config, &catalog, &metrics).await?;
     // Before the controllers start, so that a server that cannot listen takes no Lease.
     let socket = socket::bind("--listen", config.listen).await?;

@@ -29,7 +29,7 @@ pub use callers::caller_namespaces;
 pub use client::{ClusterAccess, ClusterConfig, ClusterConfigError, runs_in_pod, serves_custom_resources};
 pub use clock::Clock;
 pub use identity::cluster_uid;
-pub use objects::{ObjectWatches, ReadMode, Touched, Unreachable};
+pub use objects::{ObjectWatches, ReadMode, Touched, Unparsed, Unreachable};
 pub use rbac::{
     Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,
     instance_manifests, rbac_manifests, remediation_manifests,

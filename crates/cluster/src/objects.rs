@@ -11,7 +11,10 @@ mod source;
 #[cfg(test)]
 mod tests;
 
-pub use self::list::{ReadMode, Touched};
+pub use self::{
+    list::{ReadMode, Touched},
+    parsed::Unparsed,
+};
 
 use self::{
     discovery::CustomKinds,

@@ -4,6 +4,7 @@
 mod context;
 mod dependencies;
 mod feed;
+mod footprint;
 mod hidden;
 mod index;
 mod order;
@@ -23,7 +24,6 @@ mod writer;
 
 pub use context::Context;
 pub use feed::{RowChange, Since};
-pub use room::MIN_OBJECT_BYTES;
 pub use row::{Projection, Row, RowKey};
 pub use select::{Page, Selection};
 pub use snapshot::Snapshot;

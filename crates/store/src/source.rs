@@ -8,16 +8,16 @@ pub mod kubernetes;
 pub mod memory;
 pub mod sample;
 mod sync_state;
+mod update;
 
 pub use sync_state::{SyncState, UnavailableReason};
 
-use crate::catalog::Catalog;
-use jiff::Timestamp;
 use opsdeck_domain::incidents::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
-use opsdeck_resources::{Address, Change, Invalid, Kind, Object, manifest::Rejection};
+use opsdeck_resources::{Address, Change, Invalid, Kind, manifest::Rejection};
 use serde_json::{Map, Value};
-use std::{collections::BTreeMap, future::Future, pin::Pin};
+use std::{future::Future, pin::Pin};
+use update::CatalogUpdate;
 
 pub type BoxError = Box<dyn std::error::Error + Send + Sync>;
 
@@ -173,10 +173,6 @@ pub trait Source: Send + Sync {
     }
 }
 
-/// Changes to the catalog: the latest state of each object, or `None` if it was deleted.
-#[derive(Default)]
-struct CatalogUpdate(BTreeMap<Address, Option<Object>>);
-
 // === impl Batch ===
 
 impl Batch {
@@ -191,35 +187,6 @@ impl Batch {
 impl From<Change> for Batch {
     fn from(change: Change) -> Self {
         Self::new(change, Vec::new())
-    }
-}
-
-// === impl CatalogUpdate ===
-
-impl CatalogUpdate {
-    fn apply(&mut self, object: Object) {
-        self.0.insert(object.address(), Some(object));
-    }
-
-    fn delete(&mut self, address: Address) {
-        self.0.insert(address, None);
-    }
-
-    fn publish(self, catalog: &Catalog) {
-        let (mut applied, mut deleted) = (Vec::new(), Vec::new());
-        for (address, object) in self.0 {
-            match object {
-                Some(object) => applied.push(object),
-                None => deleted.push(address),
-            }
-        }
-        let now = Timestamp::now();
-        if !deleted.is_empty() {
-            catalog.delete(deleted, now);
-        }
-        if !applied.is_empty() {
-            catalog.apply(applied, now);
-        }
     }
 }
 

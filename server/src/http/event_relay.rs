@@ -1,7 +1,10 @@
 //! Converts changes of the catalog to server-sent events, once for all clients with the same
 //! namespaces.
 
-use crate::http::load_limits::KeyPermits;
+use crate::{
+    auth::authentication::Caller,
+    http::shares::{Share, Shares},
+};
 use bytes::Bytes;
 use opsdeck_api::access::Scope;
 use opsdeck_resources::Kind;
@@ -16,7 +19,6 @@ use std::{
 };
 use tokio::{
     sync::{
-        OwnedSemaphorePermit,
         broadcast::{Receiver, Sender},
         watch,
     },
@@ -28,18 +30,19 @@ use tokio::{
 const MERGE_DELAY: Duration = Duration::from_millis(100);
 /// With more changed objects, a `reset` event tells clients to reload.
 const MAX_MERGED_CHANGES: usize = 256;
+/// With larger items too, because a client that lags behind keeps the items of its batches.
+const MAX_MERGED_BYTES: usize = 1 << 20;
 /// Maximum number of batches that a client may lag behind.
 const MAX_LAG: usize = 64;
 /// Maximum number of streams. Lower than the connection limit, so that other requests still get
 /// through.
 const MAX_STREAMS: usize = 1024;
-const MAX_STREAMS_PER_KEY: usize = 256;
 
 /// The state that all event streams share.
 #[derive(Debug)]
 pub struct EventRelay {
     updates: Sender<Arc<Update>>,
-    permits: KeyPermits,
+    streams: Shares,
     /// Started by the first client.
     relay: OnceLock<JoinHandle<()>>,
 }
@@ -65,7 +68,8 @@ pub(crate) struct EventBatch {
 pub(crate) struct Event {
     /// None for a `reset` event, which no filter of a stream applies to.
     pub change: Option<RowChange>,
-    pub text: Bytes,
+    /// The text. An item is a part of its own, which all streams share with the catalog.
+    pub parts: Vec<Bytes>,
 }
 
 // === impl EventRelay ===
@@ -74,17 +78,16 @@ impl Default for EventRelay {
     fn default() -> Self {
         Self {
             updates: Sender::new(MAX_LAG),
-            permits: KeyPermits::new(MAX_STREAMS_PER_KEY),
+            streams: Shares::new(MAX_STREAMS),
             relay: OnceLock::new(),
         }
     }
 }
 
 impl EventRelay {
-    /// Returns the permit for a stream, or None if there are too many.
-    pub(crate) fn acquire(&self, key_id: &str) -> Option<OwnedSemaphorePermit> {
-        let permit = self.permits.acquire(key_id)?;
-        (self.updates.receiver_count() < MAX_STREAMS).then_some(permit)
+    /// Returns the permit for a stream, or None if the caller's team has its share.
+    pub(crate) fn acquire(&self, caller: &Caller) -> Option<Share> {
+        self.streams.take(caller, 1)
     }
 
     pub(crate) fn subscribe(&self, catalog: &Arc<Catalog>) -> Receiver<Arc<Update>> {
@@ -150,8 +153,8 @@ impl EventBatch {
         merged.unwrap_or_else(|| {
             let up_to = catalog.snapshot_of(scope.clone()).revision();
             let data = json!({ "epoch": format!("{epoch:08x}"), "revision": up_to });
-            let text = format_event("reset", Some(event_id(epoch, up_to)), data);
-            let events = vec![Event { change: None, text }];
+            let parts = vec![format_event("reset", Some(event_id(epoch, up_to)), data)];
+            let events = vec![Event { change: None, parts }];
             Self { events, up_to }
         })
     }
@@ -165,7 +168,8 @@ impl EventBatch {
             change.kind.info().is_some() && seen.insert(object)
         });
         let merged: Vec<_> = newest_first.collect();
-        if merged.len() > MAX_MERGED_CHANGES {
+        let bytes: usize = merged.iter().map(RowChange::item_bytes).sum();
+        if merged.len() > MAX_MERGED_CHANGES || bytes > MAX_MERGED_BYTES {
             return None;
         }
         let mut next_revision = u64::MAX;
@@ -175,7 +179,7 @@ impl EventBatch {
             let id = change.revision - u64::from(change.revision == next_revision);
             next_revision = change.revision;
             Event {
-                text: format_change(event_id(epoch, id), &change),
+                parts: format_change(&event_id(epoch, id), &change),
                 change: Some(change),
             }
         });
@@ -196,16 +200,19 @@ pub(crate) fn revision_of(epoch: u64, id: &str) -> Option<u64> {
     revision.parse().ok()
 }
 
-fn format_change(id: String, change: &RowChange) -> Bytes {
-    let data = format!(
-        r#"{{"kind":"{}","namespace":{},"name":{},"deleted":{},"item":{}}}"#,
+fn format_change(id: &str, change: &RowChange) -> Vec<Bytes> {
+    let start = format!(
+        r#"{{"kind":"{}","namespace":{},"name":{},"deleted":{},"item":"#,
         change.kind,
         Value::from(&*change.namespace),
         Value::from(&*change.name),
         change.item.is_none(),
-        String::from_utf8_lossy(change.item.as_deref().unwrap_or(b"null"))
     );
-    format_event("change", Some(id), data)
+    vec![
+        format!("event: change\nid: {id}\ndata: {start}").into(),
+        change.item.clone().unwrap_or(Bytes::from_static(b"null")),
+        Bytes::from_static(b"}\n\n"),
+    ]
 }
 
 /// Formats an event (<https://html.spec.whatwg.org/multipage/server-sent-events.html>). `data` must
@@ -235,7 +242,7 @@ mod tests {
 
     /// Parses name, item and id of an event.
     fn read(event: &Event) -> (String, Value, u64) {
-        let text = std::str::from_utf8(&event.text).unwrap();
+        let text = String::from_utf8(event.parts.concat()).unwrap();
         let lines: Vec<_> = text.lines().collect();
         assert_eq!((lines[0], lines[3]), ("event: change", ""));
         let data: Value = serde_json::from_str(lines[2].strip_prefix("data: ").unwrap()).unwrap();
@@ -262,6 +269,16 @@ mod tests {
         let changes = |count: usize| (0..count).map(|index| change(1, &index.to_string(), None));
         assert!(EventBatch::merge(EPOCH, 0, changes(MAX_MERGED_CHANGES).collect()).is_some());
         assert!(EventBatch::merge(EPOCH, 0, changes(MAX_MERGED_CHANGES + 1).collect()).is_none());
+    }
+
+    #[test]
+    fn too_large_changes_are_not_merged() {
+        let large = |name: &str| RowChange {
+            item: Some(vec![b'1'; MAX_MERGED_BYTES / 2].into()),
+            ..change(1, name, None)
+        };
+        assert!(EventBatch::merge(EPOCH, 0, ["a", "b"].map(large).into()).is_some());
+        assert!(EventBatch::merge(EPOCH, 0, ["a", "b", "c"].map(large).into()).is_none());
     }
 
     proptest! {

@@ -1,7 +1,10 @@
 //! Limits for expensive requests: CPU-bound work, and responses that clients read for a long time.
 
+use super::shares::{Share, Shares};
 use crate::auth::authentication::{AuthResult, Caller};
+use axum::{body::HttpBody as _, response::Response};
 use opsdeck_api::{Role, access::Scope};
+use opsdeck_resources::limits::JsonShape;
 use std::{
     collections::HashMap,
     sync::{Arc, Mutex, PoisonError},
@@ -16,9 +19,21 @@ use tokio::{
 pub(crate) const MAX_EXPORTS_PER_KEY: usize = 4;
 /// Calls of `wait_for_fix` in progress. Each is an open response, and must leave room for others.
 pub(crate) const MAX_WAITS_PER_KEY: usize = 8;
-/// Responses that clients have not read yet, apart from exports and event streams. Each needs up to
-/// half a megabyte.
+/// Responses that clients have not read yet, apart from exports and event streams.
 const MAX_OPEN_RESPONSES_PER_KEY: usize = 32;
+/// The bytes of the large responses that clients have not read yet. Teams share them.
+const MAX_UNREAD_BYTES: usize = 128 << 20;
+/// For smaller responses, the limit on their number is enough.
+const LARGE_RESPONSE_BYTES: usize = 256 << 10;
+/// A streamed response holds one chunk, which can end with the largest item.
+const STREAMED_BYTES: usize = 1 << 20;
+/// The largest response that a page or the tool of an agent reads.
+pub(crate) const MAX_PARSED_BYTES: usize = 8 << 20;
+/// A parsed key or value takes up to 250 bytes.
+const MANY_VALUES: usize = 10_000;
+/// Pages whose data is costly to parse.
+const MAX_LARGE_PAGES: usize = 2;
+const MAX_LARGE_PAGES_PER_TEAM: usize = 1;
 /// How long a request waits for a thread for CPU-bound work, or for the end of other requests.
 pub(crate) const WAIT_TIMEOUT: Duration = Duration::from_secs(2);
 /// The time for a whole request that only reads, including its waits.
@@ -50,6 +65,8 @@ pub struct LoadLimits {
     pub(crate) exports: KeyPermits,
     pub(crate) waits: KeyPermits,
     responses: KeyPermits,
+    unread_bytes: Shares,
+    pub(crate) large_pages: LogLimits,
     pub(crate) logs: LogLimits,
     pub(crate) log_scans: LogLimits,
     pub(crate) source_code: LogLimits,
@@ -62,6 +79,19 @@ pub struct LoadLimits {
 /// client has read the body.
 #[derive(Clone, Debug)]
 pub struct ResponsePermit(#[expect(dead_code, reason = "released on drop")] Arc<OwnedSemaphorePermit>);
+
+/// Marks a response whose body is a list or an export in chunks.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct Streamed;
+
+/// The memory of a large response, which is released like a [`ResponsePermit`].
+#[derive(Clone, Debug)]
+struct UnreadBytes(#[expect(dead_code, reason = "released on drop")] Arc<Share>);
+
+/// Returns whether a parsed JSON text can take megabytes.
+pub(crate) fn is_costly_to_parse(json: &[u8]) -> bool {
+    json.len() > 2 * LARGE_RESPONSE_BYTES || (json.len() > MANY_VALUES && JsonShape::of(json).values > MANY_VALUES)
+}
 
 /// A number of permits for each API key and each person.
 #[derive(Debug)]
@@ -83,7 +113,8 @@ pub(crate) struct Threads {
     all: Arc<Semaphore>,
 }
 
-/// The turns for reading logs or source code. No namespace and no team can take all of them.
+/// The turns for reading logs, source code or large objects. No namespace and no team can take all
+/// of them.
 #[derive(Debug)]
 pub(crate) struct LogLimits {
     teams: KeyPermits,
@@ -102,6 +133,8 @@ impl Default for LoadLimits {
             exports: KeyPermits::new(MAX_EXPORTS_PER_KEY),
             waits: KeyPermits::new(MAX_WAITS_PER_KEY),
             responses: KeyPermits::new(MAX_OPEN_RESPONSES_PER_KEY),
+            unread_bytes: Shares::new(MAX_UNREAD_BYTES),
+            large_pages: LogLimits::new(MAX_LARGE_PAGES, MAX_LARGE_PAGES_PER_TEAM),
             logs: LogLimits::new(MAX_LOG_READS, MAX_LOG_READS_PER_TEAM),
             log_scans: LogLimits::new(MAX_LOG_SCANS, MAX_LOG_SCANS_PER_TEAM),
             source_code: LogLimits::new(MAX_SOURCE_READS, MAX_SOURCE_READS_PER_TEAM),
@@ -124,6 +157,22 @@ impl LoadLimits {
             Ok(Ok(permit)) => Ok(Some(ResponsePermit::new(permit))),
             _ => Err("too many requests of this API key or person at the same time; try again"),
         }
+    }
+
+    /// Counts the memory of a response against its team's share, until the client has read it.
+    pub(crate) fn hold(&self, auth: &AuthResult, mut response: Response) -> Result<Response, &'static str> {
+        let bytes = match response.extensions().get::<Streamed>() {
+            Some(Streamed) => STREAMED_BYTES,
+            None => usize::try_from(response.body().size_hint().lower()).unwrap_or(usize::MAX),
+        };
+        if bytes > LARGE_RESPONSE_BYTES
+            && let Ok(caller) = auth.caller()
+        {
+            let share = self.unread_bytes.take(caller, bytes);
+            let share = share.ok_or("too many large responses are in progress; try again")?;
+            response.extensions_mut().insert(UnreadBytes(Arc::new(share)));
+        }
+        Ok(response)
     }
 }
 

@@ -1,13 +1,12 @@
 //! List responses as CSV (RFC 4180).
 
-use super::{Error, request::ApiRequest};
+use super::{Error, items::Items, request::ApiRequest};
+use crate::http::load_limits::Streamed;
 use axum::{
     Extension,
-    body::Body,
     response::{IntoResponse as _, Response},
 };
 use bytes::Bytes;
-use futures_util::{StreamExt as _, stream};
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use opsdeck_api::{
     incident::{INCIDENTS, IncidentItem},
@@ -15,18 +14,9 @@ use opsdeck_api::{
 };
 use opsdeck_domain::formats::text::visible;
 use opsdeck_resources::moment;
-use opsdeck_store::catalog::{Indexed, Row};
 use regex::Regex;
 use serde_json::Value;
-use std::{
-    borrow::Cow,
-    io,
-    sync::{Arc, LazyLock},
-};
-use tokio::task::yield_now;
-
-/// Number of rows that are formatted at a time. Limits the memory of a client that reads slowly.
-const ROWS_PER_CHUNK: usize = 64;
+use std::{borrow::Cow, io, sync::LazyLock};
 
 /// Excel needs it to read a file as UTF-8. Many parsers take it for a part of the first column.
 const BYTE_ORDER_MARK: &str = "\u{feff}";
@@ -55,16 +45,7 @@ const INCIDENT_COLUMNS: &[Column] = &[
 ];
 
 /// Responds with a file that has one line per row and the columns of the kind.
-pub(super) fn response<K: Indexed>(request: &ApiRequest, rows: Vec<Arc<Row<K>>>) -> Result<Response, Error> {
-    let items = rows.into_iter().map(|row| row.item.clone());
-    export(request, K::info(), Box::new(items))
-}
-
-fn export(
-    request: &ApiRequest,
-    info: &'static KindInfo,
-    items: Box<dyn Iterator<Item = Bytes> + Send>,
-) -> Result<Response, Error> {
+pub(super) fn response(request: &ApiRequest, info: &'static KindInfo, items: Items) -> Result<Response, Error> {
     let permit = request.start_export()?;
     let mut columns = info.csv_columns.to_vec();
     columns.extend(derived_columns(info).iter().map(|(name, _)| name));
@@ -73,20 +54,18 @@ fn export(
     } else {
         ""
     };
-    let head = Bytes::from(format!("{start}{}\r\n", columns.join(",")));
-    let chunks = stream::unfold(items, move |mut items| async move {
-        // Lets other requests run between the chunks.
-        yield_now().await;
-        let chunk: Vec<_> = items.by_ref().take(ROWS_PER_CHUNK).collect();
-        (!chunk.is_empty()).then(|| (lines(info, &chunk), items))
-    });
-    // The compression polls the stream again after its end.
-    let chunks = stream::iter([Ok(head)]).chain(chunks).fuse();
+    let head = format!("{start}{}\r\n", columns.join(","));
+    let body = items.into_body(
+        request,
+        head.into(),
+        move |_, items, _| lines(info, &items),
+        |_| String::new(),
+    );
     let name = info.list.trim_start_matches('/').replace('/', "-");
     let time = request.now.strftime("%Y%m%d-%H%M%S");
     let file = format!("attachment; filename={name}-{time}.csv");
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &*file)];
-    Ok((headers, Extension(permit), Body::from_stream(chunks)).into_response())
+    Ok((headers, Extension(permit), Extension(Streamed), body).into_response())
 }
 
 /// Returns the columns that follow those of the members.
@@ -98,7 +77,7 @@ fn derived_columns(info: &KindInfo) -> &'static [Column] {
     }
 }
 
-fn lines(info: &KindInfo, items: &[Bytes]) -> io::Result<Bytes> {
+fn lines(info: &KindInfo, items: &[Bytes]) -> io::Result<Vec<u8>> {
     let mut writer = csv::WriterBuilder::new()
         .terminator(csv::Terminator::CRLF)
         .from_writer(Vec::new());
@@ -108,8 +87,7 @@ fn lines(info: &KindInfo, items: &[Bytes]) -> io::Result<Bytes> {
         let derived = derived_columns(info).iter().map(|(_, value)| cell(&value(&item)));
         writer.write_record(members.chain(derived))?;
     }
-    let lines = writer.into_inner().map_err(csv::IntoInnerError::into_error)?;
-    Ok(lines.into())
+    writer.into_inner().map_err(csv::IntoInnerError::into_error)
 }
 
 fn cell(value: &Value) -> String {

@@ -1,6 +1,11 @@
 //! Requests for lists and single objects of any kind.
 
-use super::{Error, csv, request::ApiRequest, response::json_bytes};
+use super::{
+    Error, csv,
+    items::{Items, MAX_BUFFERED_BYTES},
+    request::ApiRequest,
+    response::json_bytes,
+};
 use axum::response::Response;
 use opsdeck_api::{
     API_VERSION, ListMeta, ResourceMeta,
@@ -45,7 +50,8 @@ impl ApiRequest {
         self.conditional(&[K::KIND], |snapshot| {
             let table = snapshot.table::<K>();
             if self.wants_csv {
-                return csv::response(self, table.all(selection)?);
+                let items = Items::new(&table.all(selection)?, |_, _, row: &Row<K>| row.item.clone());
+                return csv::response(self, K::info(), items);
             }
             let (page, size) = (self.params.page(), self.params.page_size());
             let rows = table.page(selection, page, size)?;
@@ -54,22 +60,23 @@ impl ApiRequest {
             } else {
                 Arc::default()
             };
-            if !self.translates(K::KIND) && plans.is_empty() {
-                return Ok(json_bytes(list_body(&rows, page, size)));
+            let mut body = page_start(&rows, page, size);
+            if !self.translates(K::KIND) && plans.is_empty() && rows.size() < MAX_BUFFERED_BYTES {
+                body.reserve(rows.size() + 3);
+                rows.join(&mut body);
+                body.extend(b"]}\n");
+                return Ok(json_bytes(body));
             }
-            let items = rows.rows.iter().map(|row| {
+            let items = Items::new(&rows.rows, move |request, snapshot, row: &Row<K>| {
                 let changed = if K::KIND == Kind::ApprovalRequest {
-                    let request = snapshot.get::<ApprovalRequest>(row.namespace(), row.object.name());
-                    request.and_then(|request| self.item_with_fix(request, &row.item, &plans))
+                    let approval = snapshot.get::<ApprovalRequest>(row.namespace(), row.object.name());
+                    approval.and_then(|approval| request.item_with_fix(approval, &row.item, &plans))
                 } else {
-                    self.translate_item(K::KIND, snapshot, &row.item)
+                    request.translate_item(K::KIND, snapshot, &row.item)
                 };
-                changed.unwrap_or_else(|| row.item.to_vec())
+                changed.map_or_else(|| row.item.clone(), Into::into)
             });
-            let items: Vec<u8> = items.collect::<Vec<_>>().join(&b',');
-            Ok(json_bytes(
-                [page_start(&rows, page, size), items, b"]}\n".to_vec()].concat(),
-            ))
+            Ok(items.into_list(self, snapshot, body))
         })
     }
 
@@ -184,21 +191,13 @@ pub(super) fn not_found(info: &KindInfo, namespace: &str, name: &str) -> Error {
     ))
 }
 
-/// Returns the body of a list response.
-pub(super) fn list_body<K: Indexed>(rows: &Page<K>, page: usize, page_size: usize) -> Vec<u8> {
-    let mut body = page_start(rows, page, page_size);
-    rows.join(&mut body);
-    body.extend(b"]}\n");
-    body
-}
-
-fn page_start<K: Indexed>(rows: &Page<K>, page: usize, page_size: usize) -> Vec<u8> {
+pub(super) fn page_start<K: Indexed>(rows: &Page<K>, page: usize, page_size: usize) -> Vec<u8> {
     let meta = ListMeta {
         total_count: rows.total as u64,
         page: page as u64,
         page_size: page_size as u64,
     };
-    list_start(K::info().api_kind, meta, rows.size())
+    list_start(K::info().api_kind, meta, 0)
 }
 
 /// Returns the body of a list response up to its first item, with room for `item_bytes`.

@@ -1,7 +1,7 @@
 //! The layers around the API routes. Each route checks its required role itself, and reads the
 //! request body after that (`route.rs`).
 
-use super::{Error, response::json, translation::translate_response};
+use super::{Error, request::InProcess, response::json, translation::translate_response};
 use crate::{
     auth::{
         authentication::{AuthResult, sends_alerts},
@@ -11,6 +11,7 @@ use crate::{
         client_ip::ClientIp,
         cors,
         headers::{CachePolicy, Compressible},
+        load_limits::{ResponsePermit, Streamed},
     },
     replies::pagerduty,
     state::AppState,
@@ -57,7 +58,7 @@ pub fn with_public_layers(routes: Router, app: &AppState) -> Router {
             .layer(from_fn_with_state((app.clone(), refusal_log), log_request))
             // Before the rate limit, because preflight requests have no API key.
             .layer(option_layer(cors_layer))
-            .layer(from_fn(translate_response))
+            .layer(from_fn_with_state(app.clone(), translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app)))
             .layer(from_fn_with_state(app.clone(), check_rate_limit)),
@@ -70,7 +71,8 @@ pub fn with_internal_layers(routes: Router, app: &AppState) -> Router {
     routes.layer(
         ServiceBuilder::new()
             .layer(SetRequestIdLayer::x_request_id(MakeRequestUuid))
-            .layer(from_fn(translate_response))
+            .layer(Extension(InProcess))
+            .layer(from_fn_with_state(app.clone(), translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app))),
     )
@@ -170,9 +172,16 @@ async fn check_rate_limit(
         app.access.check_rate_limit(auth.caller(), client)?;
     }
     let permit = app.load_limits.open_response(&auth).await.map_err(Error::too_many)?;
+    let is_read = request.method().is_safe();
     let mut response = next.run(request).await;
+    // A write has happened, so its client must get the response.
+    if is_read {
+        response = app.load_limits.hold(&auth, response).map_err(Error::too_many)?;
+    }
     // Exports and event streams have limits of their own.
-    if response.body().size_hint().exact().is_some() {
+    let extensions = response.extensions();
+    let is_list = extensions.get::<Streamed>().is_some() && extensions.get::<ResponsePermit>().is_none();
+    if is_list || response.body().size_hint().exact().is_some() {
         response.extensions_mut().insert(permit);
     }
     response.extensions_mut().insert(Compressible);

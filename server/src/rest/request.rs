@@ -1,6 +1,10 @@
 //! The common parts of an API request, as an extractor.
 
-use super::{Error, params::Params, route::RequiredRole};
+use super::{
+    Error,
+    params::Params,
+    route::{PREFIX, RequiredRole},
+};
 use crate::{
     auth::authentication::{AuthResult, Caller},
     state::AppState,
@@ -23,9 +27,35 @@ pub(super) struct ApiRequest {
     pub target: String,
     pub if_none_match: Option<HeaderValue>,
     pub wants_csv: bool,
+    /// A page or the tool of an agent sends the request.
+    pub is_in_process: bool,
 }
 
+/// Marks a request that does not come from the network.
+#[derive(Clone, Copy, Debug)]
+pub(super) struct InProcess;
+
 // === impl ApiRequest ===
+
+impl ApiRequest {
+    /// Returns a copy for a body that is rendered after the handler has returned.
+    pub(super) fn detached(&self) -> Self {
+        Self {
+            app: self.app.clone(),
+            caller: self.caller.clone(),
+            params: Params::parse(self.target.split_once('?').unwrap_or_default().1),
+            target: self.target.clone(),
+            if_none_match: None,
+            ..*self
+        }
+    }
+
+    /// Returns the segments of the path after `/api/v1`.
+    pub(super) fn path_segments(&self) -> Vec<&str> {
+        let path = self.target.split('?').next().unwrap_or_default();
+        path.strip_prefix(PREFIX).unwrap_or(path).split('/').skip(1).collect()
+    }
+}
 
 impl FromRequestParts<AppState> for ApiRequest {
     type Rejection = Error;
@@ -53,6 +83,7 @@ impl FromRequestParts<AppState> for ApiRequest {
             target: parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default(),
             if_none_match: parts.headers.get(header::IF_NONE_MATCH).cloned(),
             wants_csv: format.map_or(accepts_csv, |format| format == "csv"),
+            is_in_process: parts.extensions.get::<InProcess>().is_some(),
             params,
             app: app.clone(),
         })

@@ -10,9 +10,14 @@ pub(crate) use self::catalog::sentences;
 
 use self::catalog::look_up;
 use super::{request::ApiRequest, route::PREFIX};
+use crate::{
+    auth::authentication::AuthResult,
+    http::load_limits::{Team, is_costly_to_parse},
+    state::AppState,
+};
 use axum::{
     body::{HttpBody as _, to_bytes},
-    extract::Request,
+    extract::{Request, State},
     middleware::Next,
     response::Response,
 };
@@ -36,19 +41,30 @@ use serde_json::Value;
 const MAX_SUMMARY_CHARS: usize = 140;
 
 /// Translates a JSON response if the query has `lang=pt-BR`. It is masked and redacted already.
-pub(super) async fn translate_response(request: Request, next: Next) -> Response {
+pub(super) async fn translate_response(State(app): State<AppState>, request: Request, next: Next) -> Response {
+    let auth = request.extensions().get::<AuthResult>().cloned().unwrap_or_default();
     let uri = request.uri().clone();
     let response = next.run(request).await;
     let query = uri.query().filter(|query| query.contains("lang="));
     let language = query.and_then(|query| Language::parse(Query::parse(query).first("lang")?));
-    // Exports and event streams have no known size.
+    // Exports and event streams have no known size. A streamed list translates its own items.
     if language != Some(Language::Portuguese) || response.body().size_hint().exact().is_none() {
         return response;
     }
     let (mut parts, body) = response.into_parts();
     let english = to_bytes(body, usize::MAX).await.unwrap_or_default();
+    let mut thread = None;
+    if let Ok(caller) = auth.caller()
+        && is_costly_to_parse(&english)
+    {
+        thread = app.load_limits.threads.acquire(&Team::of(caller)).await;
+        if thread.is_none() {
+            return Response::from_parts(parts, english.into());
+        }
+    }
     let (bytes, is_success) = (english.clone(), parts.status.is_success());
     let translation = tokio::task::spawn_blocking(move || {
+        let _thread = thread;
         let mut body: Value = serde_json::from_slice(&bytes).ok()?;
         let path = Vec::from_iter(uri.path().strip_prefix(PREFIX)?.split('/').skip(1));
         match is_success {
@@ -160,7 +176,14 @@ impl ApiRequest {
         translation.or_else(|| Some(sentences(&cause)).filter(|text| *text != cause))
     }
 
-    fn wants_portuguese(&self) -> bool {
+    /// Translates an item of a streamed list, as the layer does for other responses.
+    pub(super) fn translate_listed(&self, item: &mut Value) {
+        if self.wants_portuguese() {
+            fields::translate_item(&self.path_segments(), item);
+        }
+    }
+
+    pub(super) fn wants_portuguese(&self) -> bool {
         self.params.get("lang").and_then(Language::parse) == Some(Language::Portuguese)
     }
 

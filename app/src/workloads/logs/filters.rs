@@ -25,8 +25,7 @@ pub(super) fn search(page: Page) -> AnyView {
             <input
                 type="search"
                 name="search"
-                value=value.get_untracked()
-                prop:value=move || value.get()
+                value=move || value.get()
                 aria-label=tr("Search these logs")
                 placeholder=tr("Search these logs")
                 maxlength="200"

@@ -9,7 +9,12 @@ pages:
       | Body of a request | {server/src/http/payload.rs::MAX_BODY_BYTES}, within {server/src/http/payload.rs::BODY_TIMEOUT} |
       | Time for a request that only reads | {server/src/http/load_limits.rs::READ_TIMEOUT}, then 503. Event streams and downloads can continue. |
       | Searches, reports and masking of one team | Half of the cores. Further requests wait for {server/src/http/load_limits.rs::WAIT_TIMEOUT}, and then get 503. Callers with the same namespaces are a team. |
-      | Event streams | {server/src/http/event_relay.rs::MAX_STREAMS}, and {server/src/http/event_relay.rs::MAX_STREAMS_PER_KEY} for one caller |
+      | Event streams | {server/src/http/event_relay.rs::MAX_STREAMS}, [shared by the teams](../how-to/operations.md#memory). Further ones get 503. |
+      | Changes that an event stream sends at once | {server/src/http/event_relay.rs::MAX_MERGED_CHANGES}, with {server/src/http/event_relay.rs::MAX_MERGED_BYTES}. Beyond that, it sends `reset`. |
+      | Responses over {server/src/http/load_limits.rs::LARGE_RESPONSE_BYTES} that clients have not read yet | {server/src/http/load_limits.rs::MAX_UNREAD_BYTES}, shared in the same way. Further ones get 429. A streamed list or an export counts as {server/src/http/load_limits.rs::STREAMED_BYTES}. |
+      | List that is sent in one piece | {server/src/rest/items.rs::MAX_BUFFERED_BYTES}. A larger one is streamed, and pages and agents get only the start of its items over {server/src/rest/abbreviation.rs::MAX_ITEM_BYTES}. |
+      | Response that a page or an agent reads | {server/src/http/load_limits.rs::MAX_PARSED_BYTES} |
+      | Pages with large objects that are rendered at once | {server/src/http/load_limits.rs::MAX_LARGE_PAGES}, and {server/src/http/load_limits.rs::MAX_LARGE_PAGES_PER_TEAM} for one team |
       | Exports in progress for one caller | {server/src/http/load_limits.rs::MAX_EXPORTS_PER_KEY} |
       | Incidents in a bulk action | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
       | Approvals in a bulk request | {crates/api/src/bulk.rs::MAX_BULK_ITEMS} |
@@ -118,8 +123,8 @@ pages:
     storage: |
       | What | Limit |
       |---|---|
-      | Stored size of all incidents and other objects | 1/{crates/store/src/catalog/room.rs::MEMORY_PER_BYTE} of the memory limit, because a loaded object takes several times its size |
-      | One stored object | {crates/store/src/catalog/room.rs::MAX_OBJECT_BYTES}. Opsdeck ignores a larger one. |
+      | Memory of all incidents and other objects | 1/{crates/store/src/catalog/room.rs::MEMORY_DIVISOR} of the memory limit |
+      | One stored object in a cluster | {crates/store/src/source/kubernetes/watch.rs::MAX_OBJECT_BYTES}, and {crates/cluster/src/object_limits.rs::MAX_VALUES} keys and values with its `managedFields`. Opsdeck ignores a larger one. |
       | Annotations of an incident | {crates/domain/src/storage/stored.rs::MAX_ANNOTATIONS_BYTES}. The oldest comments then remain only in the audit log. |
       | Workloads that a shared incident stores | {crates/domain/src/incidents/members.rs::MAX_BYTES}, which is about 400 workloads |
       | Import | {crates/store/src/source/import.rs::MAX_INPUT_BYTES}, and {crates/store/src/source/import.rs::MAX_OBJECT_BYTES} for one object. Split an export with `--namespace`. |

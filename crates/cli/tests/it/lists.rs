@@ -170,7 +170,9 @@ async fn export_is_sent_in_chunks() {
         let chunk = chunk.as_ref().expect("a whole body");
         chunk.split(|byte| *byte == b'\n').count() - 1
     });
-    assert_eq!(lines.collect::<Vec<_>>(), [1, 64, 64, 64, 8]);
+    let lines = Vec::from_iter(lines);
+    assert_eq!((lines[0], lines.iter().sum::<usize>()), (1, 201));
+    assert!(lines.iter().all(|count| *count < 200), "{lines:?}");
 }
 
 #[tokio::test]

@@ -45,6 +45,7 @@ mod investigations;
 mod journal;
 mod keys;
 mod kinds;
+mod large_lists;
 mod limits;
 mod links;
 mod listener;

@@ -47,14 +47,14 @@ macro_rules! described_by_api_resource {
 /// An object as text. With a type for each kind, kube's watcher would be compiled for each kind,
 /// and each parser twice.
 #[derive(Clone, Debug)]
-pub(super) struct Unparsed {
+pub struct Unparsed {
     json: Box<RawValue>,
     /// Has only the resource version. kube reads it from the events of a watch, but not in a list.
     metadata: OnceLock<Box<ObjectMeta>>,
 }
 
 impl Unparsed {
-    pub(super) fn text(&self) -> &str {
+    pub fn text(&self) -> &str {
         self.json.get()
     }
 

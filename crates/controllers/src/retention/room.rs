@@ -6,11 +6,11 @@ use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::maintenance::retention::{
     Periods,
     forecast::{Fill, Stock, change_room, object_room},
-    usage::{estimate, object_bytes},
 };
 use opsdeck_resources::{AIInsight, Anomaly, ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan, Typed};
-use opsdeck_store::catalog::{Indexed, MIN_OBJECT_BYTES, Snapshot};
-use serde::Serialize;
+use opsdeck_store::catalog::{Indexed, Snapshot};
+
+const SAMPLE_SIZE: usize = 32;
 
 /// Returns None without a memory limit. The result is about all namespaces.
 pub fn of_objects(snapshot: &Snapshot, periods: Periods, now: Timestamp) -> Option<Room> {
@@ -24,7 +24,7 @@ pub fn of_objects(snapshot: &Snapshot, periods: Periods, now: Timestamp) -> Opti
         stock::<AuditEvent>(snapshot, periods.audit_events),
         stock::<PostMortem>(snapshot, None),
     ];
-    // The objects of the embedded store and of Opsdeck's namespace claim no room, but need memory.
+    // Some objects claim no room, such as those of Opsdeck's namespace, but they need memory.
     let estimated: u64 = stocks.iter().flat_map(|it| &it.items).map(|(_, bytes)| bytes).sum();
     let fill = Fill {
         used_bytes: estimated.max(claimed as u64),
@@ -51,9 +51,11 @@ pub fn of_journal(journal: &Journal, now: Timestamp) -> Option<Room> {
     Some(change_room(&fill, now))
 }
 
-fn stock<K: Indexed + Serialize>(snapshot: &Snapshot, kept_for: Option<SignedDuration>) -> Stock {
-    let usage = estimate(snapshot.table::<K>().len(), snapshot.objects::<K>());
-    let bytes = object_bytes(usage).max(MIN_OBJECT_BYTES as u64);
+fn stock<K: Indexed>(snapshot: &Snapshot, kept_for: Option<SignedDuration>) -> Stock {
+    let table = snapshot.table::<K>();
+    let sample = table.iter().step_by(table.len().div_ceil(SAMPLE_SIZE).max(1));
+    let sizes = Vec::from_iter(sample.map(|row| snapshot.memory_of(&K::into_object(row.object.clone()))));
+    let bytes = (sizes.iter().sum::<usize>() / sizes.len().max(1)) as u64;
     let times = snapshot.objects::<K>().filter_map(Typed::created);
     Stock {
         items: times.map(|time| (time, bytes)).collect(),

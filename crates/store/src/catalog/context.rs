@@ -12,8 +12,10 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     access::visibility::Visibility,
     fixes::parts,
+    formats::text::shorten,
     incidents::impact,
     instances::active::{ActiveInstance, InstanceChoice},
+    masking,
     notifications::silences::Silences,
 };
 use opsdeck_resources::{Address, Instance, Issue, Kind, RemediationPlan, Typed as _};
@@ -21,6 +23,9 @@ use std::{
     cell::{Cell, RefCell},
     sync::{Arc, OnceLock},
 };
+
+/// Any number of small objects can name one incident, and each of their rows copies its title.
+const MAX_TITLE_CHARS: usize = 300;
 
 /// Access to other objects. Records each access, so that the row is computed again when one of them
 /// changes.
@@ -155,7 +160,8 @@ impl<'a> Context<'a> {
         let found = self.get::<Issue>(namespace, Some(issue).filter(|name| !name.is_empty())?)?;
         opsdeck_domain::incidents::origin::cause(found)?;
         let readers = self.visibility_of(K::KIND, namespace, object.name());
-        (readers == self.visibility_of(Kind::Issue, namespace, issue)).then(|| found.spec.description.clone())
+        let title = || shorten(&masking::text(&found.spec.description), MAX_TITLE_CHARS);
+        (readers == self.visibility_of(Kind::Issue, namespace, issue)).then(title)
     }
 
     /// Returns the visibility of an object, or None if it is missing. Records no dependency.

@@ -6,6 +6,9 @@ use opsdeck_domain::access::visibility::Visibility;
 use opsdeck_resources::Kind;
 use std::{collections::VecDeque, sync::Arc};
 
+/// Limits the items in a feed. Those of replaced and deleted objects take memory only there.
+const MAX_BYTES: usize = 16 << 20;
+
 /// A new, changed or deleted row.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct RowChange {
@@ -41,18 +44,39 @@ pub(super) struct Feed<C> {
     /// Changes with their revision.
     ring: VecDeque<(u64, C)>,
     capacity: usize,
+    /// The size of the items in the ring.
+    bytes: usize,
     /// Changes up to this revision are incomplete.
     floor: u64,
     revision: u64,
 }
 
+impl AsRef<Self> for RowChange {
+    fn as_ref(&self) -> &Self {
+        self
+    }
+}
+
+impl AsRef<RowChange> for RestrictedChange {
+    fn as_ref(&self) -> &RowChange {
+        &self.change
+    }
+}
+
+impl RowChange {
+    pub fn item_bytes(&self) -> usize {
+        self.item.as_ref().map_or(0, Bytes::len)
+    }
+}
+
 // === impl Feed ===
 
-impl<C> Feed<C> {
+impl<C: AsRef<RowChange>> Feed<C> {
     pub(super) fn new(capacity: usize) -> Self {
         Self {
             ring: VecDeque::new(),
             capacity,
+            bytes: 0,
             floor: 0,
             revision: 0,
         }
@@ -63,14 +87,19 @@ impl<C> Feed<C> {
         self.revision = revision;
         if count > self.capacity {
             self.ring.clear();
+            self.bytes = 0;
             self.floor = revision;
             return;
         }
-        self.ring.extend(changes().into_iter().map(|change| (revision, change)));
-        while self.ring.len() > self.capacity {
-            if let Some((lost, _)) = self.ring.pop_front() {
-                self.floor = lost;
-            }
+        for change in changes() {
+            self.bytes += change.as_ref().item_bytes();
+            self.ring.push_back((revision, change));
+        }
+        while (self.ring.len() > self.capacity || self.bytes > MAX_BYTES)
+            && let Some((lost, change)) = self.ring.pop_front()
+        {
+            self.bytes -= change.as_ref().item_bytes();
+            self.floor = lost;
         }
     }
 
@@ -107,7 +136,7 @@ impl Feed<RestrictedChange> {
 
 #[cfg(test)]
 mod tests {
-    use super::{Feed, RowChange, Since};
+    use super::{Feed, MAX_BYTES, RowChange, Since};
     use opsdeck_resources::Kind;
 
     fn change(revision: u64, name: &str) -> RowChange {
@@ -138,6 +167,23 @@ mod tests {
         );
         assert_eq!(feed.since(1), Since::Changes(vec![change(3, "c")]));
         assert_eq!(feed.since(3), Since::Changes(vec![]));
+    }
+
+    #[test]
+    fn large_items_displace_earlier_changes() {
+        let mut feed = Feed::<RowChange>::new(100);
+        let item = Some(bytes::Bytes::from(vec![b' '; MAX_BYTES / 2]));
+        for revision in 1..=20 {
+            let item = item.clone();
+            feed.push(revision, 1, || {
+                vec![RowChange {
+                    item,
+                    ..change(revision, "a")
+                }]
+            });
+        }
+        assert!(feed.since(17) == Since::Gap);
+        assert!(matches!(feed.since(18), Since::Changes(changes) if changes.len() == 2));
     }
 
     #[test]

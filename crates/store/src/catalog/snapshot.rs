@@ -9,7 +9,9 @@ use opsdeck_domain::{
     incidents::report::insight_name,
     instances::active::InstanceChoice,
 };
-use opsdeck_resources::{AIInsight, Address, Instance, Issue, Kind, ObjectMeta, Typed as _, instance_pipeline::Aiops};
+use opsdeck_resources::{
+    AIInsight, Address, Instance, Issue, Kind, Object, ObjectMeta, Typed as _, instance_pipeline::Aiops,
+};
 use std::sync::Arc;
 
 /// The state at one revision. Cheap to keep, because unchanged parts are shared between snapshots.
@@ -157,6 +159,13 @@ impl Snapshot {
             .iter()
             .filter_map(|&kind| tables.any(kind).next_change())
             .min()
+    }
+
+    /// Returns the catalog's copy of an object, if it has this version.
+    pub(crate) fn same_version(&self, object: &Object) -> Option<Object> {
+        let (at, meta) = (object.address(), object.meta());
+        let stored = self.tables.any(at.kind).object(&at.namespace, &at.name)?;
+        (meta.resource_version.is_some() && stored.meta() == meta).then_some(stored)
     }
 
     /// Returns a context for values that are computed per request.

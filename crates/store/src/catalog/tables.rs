@@ -175,6 +175,7 @@ pub(super) trait AnyTable: Any {
     fn len(&self) -> usize;
     fn ids(&self) -> Vec<ObjectId>;
     fn metadata(&self, namespace: &str, name: &str) -> Option<&ObjectMeta>;
+    fn object(&self, namespace: &str, name: &str) -> Option<Object>;
     fn newest(&self) -> Option<ObjectId>;
     fn due(&self, now: Timestamp) -> Vec<ObjectId>;
     fn next_change(&self) -> Option<Timestamp>;
@@ -228,6 +229,10 @@ impl<K: Project> AnyTable for Table<K> {
 
     fn metadata(&self, namespace: &str, name: &str) -> Option<&ObjectMeta> {
         self.get(namespace, name).map(|row| row.object.meta())
+    }
+
+    fn object(&self, namespace: &str, name: &str) -> Option<Object> {
+        self.get(namespace, name).map(|row| K::into_object(row.object.clone()))
     }
 
     fn newest(&self) -> Option<ObjectId> {

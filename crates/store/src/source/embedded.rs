@@ -270,8 +270,23 @@ impl SyncedStore {
         for event in update.0.values().flatten().filter_map(AuditEvent::of) {
             audit_log::write(event);
         }
-        update.publish(&self.catalog);
+        let mut admitted = CatalogUpdate::default();
+        for (address, object) in update.0 {
+            match object {
+                Some(object) => self.admit(object, &mut admitted),
+                None => admitted.release(&self.catalog, address, false),
+            }
+        }
+        admitted.publish(&self.catalog);
         self.poll();
+    }
+
+    fn admit(&self, object: Object, update: &mut CatalogUpdate) {
+        if self.catalog.has_memory_limit() {
+            update.admit(&self.catalog, object, 0);
+        } else {
+            update.apply(object);
+        }
     }
 
     /// Reloads the catalog if another process has written to the file.
@@ -285,7 +300,11 @@ impl SyncedStore {
         let data_version = Some(self.store.data_version()?);
         if data_version != self.data_version {
             for kind in Kind::ALL {
-                self.catalog.reset(kind, self.store.objects(kind)?, Timestamp::now());
+                let mut listed = CatalogUpdate::default();
+                self.catalog.release_room(kind, None);
+                self.store
+                    .for_each_object(kind, |object| self.admit(object, &mut listed))?;
+                self.catalog.reset(kind, listed.into_objects(), Timestamp::now());
             }
             self.data_version = data_version;
         }

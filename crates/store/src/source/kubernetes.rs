@@ -140,6 +140,13 @@ impl Kubernetes {
 }
 
 pub(crate) fn api(client: &Client, kind: Kind, namespace: Option<&str>) -> Api<DynamicObject> {
+    api_as(client, kind, namespace)
+}
+
+fn api_as<K>(client: &Client, kind: Kind, namespace: Option<&str>) -> Api<K>
+where
+    K: kube::Resource<DynamicType = ApiResource, Scope = kube::core::DynamicResourceScope>,
+{
     let (group, version) = kind.api_version().split_once('/').unwrap_or(("", kind.api_version()));
     let gvk = GroupVersionKind::gvk(group, version, kind.as_str());
     let resource = ApiResource::from_gvk_with_plural(&gvk, kind.plural());

@@ -1,13 +1,15 @@
 //! The objects that give way when the memory for them is used up.
 
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Kind};
-use opsdeck_store::catalog::Catalog;
+use opsdeck_resources::{Address, Kind, Runbook};
+use opsdeck_store::{catalog::Catalog, source::embedded::Embedded};
+use serde_json::{Value, json};
+use std::sync::Arc;
 
 /// Returns a catalog with room for 100 small objects.
 fn catalog() -> Catalog {
     let catalog = Catalog::new(1);
-    catalog.set_memory_limit((12 * 100) << 10);
+    catalog.set_memory_limit((2 * 100) << 10);
     catalog.set_own_namespace("opsdeck");
     catalog
 }
@@ -15,7 +17,7 @@ fn catalog() -> Catalog {
 /// Adds a small object that was created in this second, and returns the displaced ones.
 fn add(catalog: &Catalog, kind: Kind, namespace: &str, second: i64, is_open: bool) -> Vec<Address> {
     let address = Address::new(kind, namespace, second.to_string());
-    catalog.claim_room(&address, 300, (is_open, Timestamp::from_second(second).ok()))
+    catalog.claim_room(&address, 1 << 10, (is_open, Timestamp::from_second(second).ok()))
 }
 
 #[test]
@@ -52,4 +54,43 @@ fn workloads_and_own_namespace_are_read() {
         assert_eq!(add(&catalog, Kind::AuditEvent, "opsdeck", second, false), []);
         assert_eq!(add(&catalog, Kind::Deployment, "shop", second, false), []);
     }
+}
+
+/// Returns a runbook with 4 kB of JSON, which takes more than 64 kB in memory.
+fn runbook(namespace: &str, number: usize) -> Value {
+    json!({
+        "apiVersion": Kind::Runbook.api_version(), "kind": "Runbook",
+        "metadata": {"name": format!("steps-{number}"), "namespace": namespace},
+        "spec": {
+            "trigger": {"signalType": "latency", "severity": "low", "resourceKind": "Deployment"},
+            "steps": vec![json!({"name": "a", "action": "b", "params": {"c": "d"}}); 90],
+        },
+    })
+}
+
+#[tokio::test]
+async fn embedded_store_keeps_to_memory_limit() {
+    let directory = tempfile::tempdir().unwrap();
+    let open = |set_limit: fn(&Catalog, usize)| {
+        let catalog = Arc::new(Catalog::new(1));
+        set_limit(&catalog, 2 * 640_000);
+        let store = Embedded::open(&directory.path().join("opsdeck.db"), catalog.clone()).unwrap();
+        (catalog, store)
+    };
+    let assert_limited = |catalog: &Catalog| {
+        let snapshot = catalog.snapshot();
+        assert!((2..=10).contains(&snapshot.count(Kind::Runbook)));
+        assert_eq!(snapshot.count(Kind::Runbook) + snapshot.oversized().len(), 101);
+        assert!(snapshot.get::<Runbook>("bank", "steps-0").is_some());
+    };
+    let (catalog, store) = open(Catalog::set_memory_limit);
+    let runbooks = (0..100).map(|number| runbook("shop", number));
+    let runbooks = runbooks.chain([runbook("bank", 0)]).collect();
+    store.load(runbooks).await.unwrap();
+    assert_limited(&catalog);
+    assert_limited(&open(Catalog::set_memory_limit).0);
+    assert_eq!(
+        open(Catalog::assume_memory_limit).0.snapshot().count(Kind::Runbook),
+        101
+    );
 }

@@ -83,11 +83,25 @@ impl TestServer {
 
     /// Starts a server that reads this memory limit as its container's. Nothing enforces it.
     pub(crate) async fn start_with_memory(kubeconfig: &Path, mebibytes: u64, args: &[&str]) -> Self {
-        const SCRIPT: &str = "mount -t tmpfs none /sys/fs/cgroup && echo $0 > /sys/fs/cgroup/memory.max && exec \"$@\"";
-        let (server, mut command) = (Self::command(kubeconfig), Command::new("unshare"));
-        command.args(["--mount", "sh", "-c", SCRIPT, &(mebibytes << 20).to_string()]);
-        command.arg(server.get_program()).args(server.get_args()).args(args);
+        let mut command = Self::with_container_limit(&Self::command(kubeconfig), mebibytes);
+        command.args(args);
         Self::run(command, KEYS).await
+    }
+
+    /// Returns the command of a server that knows its memory limit, and aborts beyond it. The
+    /// allocator has the settings of the image.
+    pub(crate) fn command_with_enforced_memory(kubeconfig: &Path, mebibytes: u64) -> Command {
+        let mut command = Self::with_container_limit(&Self::capped_command(kubeconfig, mebibytes), mebibytes);
+        command.envs([("MALLOC_ARENA_MAX", "2"), ("MALLOC_MMAP_THRESHOLD_", "131072")]);
+        command
+    }
+
+    fn with_container_limit(server: &Command, mebibytes: u64) -> Command {
+        const SCRIPT: &str = "mount -t tmpfs none /sys/fs/cgroup && echo $0 > /sys/fs/cgroup/memory.max && exec \"$@\"";
+        let mut command = Command::new("unshare");
+        command.args(["--mount", "sh", "-c", SCRIPT, &(mebibytes << 20).to_string()]);
+        command.arg(server.get_program()).args(server.get_args());
+        command
     }
 
     /// Starts a server with a mounted service account, as in a pod.

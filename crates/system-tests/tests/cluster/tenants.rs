@@ -6,6 +6,7 @@ mod lab;
 mod large;
 mod reads;
 mod relocation;
+mod stored;
 
 use self::lab::{AGENT, Lab, NODE, OPERATOR};
 use crate::{

@@ -387,6 +387,7 @@ mod tests {
             target: format!("/api/v1/analytics?{query}"),
             if_none_match: etag.cloned(),
             wants_csv: false,
+            is_in_process: false,
         }
     }
 

@@ -1,13 +1,19 @@
 //! Audit events.
 
-use crate::rest::{Error, request::ApiRequest};
+use crate::{
+    http::load_limits::Streamed,
+    rest::{
+        Error,
+        items::{Items, join},
+        request::ApiRequest,
+    },
+};
 use axum::{
     Extension,
     body::Body,
     extract::Path,
     response::{IntoResponse as _, Response},
 };
-use futures_util::stream;
 use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use opsdeck_api::{List, Single, audit::AuditEventItem};
 use opsdeck_resources::{AuditEvent, Kind, moment};
@@ -15,10 +21,7 @@ use opsdeck_store::{
     catalog::{Row, project::audit_item},
     json,
 };
-use std::{convert::Infallible, sync::Arc};
-
-/// Number of events that are serialized at a time. Limits the memory of an export.
-const CHUNK_SIZE: usize = 256;
+use std::sync::Arc;
 
 /// List audit events
 #[utoipa::path(get, path = "/audit", responses((status = 200, body = List<AuditEventItem>)))]
@@ -49,29 +52,26 @@ fn export(request: &ApiRequest) -> Result<Response, Error> {
         let time = request.now.strftime("%Y%m%d-%H%M%S");
         let file = format!("attachment; filename=audit-events-{time}.json");
         let headers = [(CONTENT_TYPE, "application/json"), (CONTENT_DISPOSITION, &*file)];
-        Ok((headers, Extension(permit), document(rows, &moment::format(request.now))).into_response())
+        Ok((
+            headers,
+            Extension(permit),
+            Extension(Streamed),
+            document(request, &rows),
+        )
+            .into_response())
     })
 }
 
 /// Returns the export as a stream.
-fn document(rows: Vec<Arc<Row<AuditEvent>>>, exported_at: &str) -> Body {
-    let total = rows.len();
+fn document(request: &ApiRequest, rows: &[Arc<Row<AuditEvent>>]) -> Body {
+    let exported_at = moment::format(request.now);
     let head = format!("{{\n  \"apiVersion\": \"v1\",\n  \"exportedAt\": \"{exported_at}\",\n  \"items\": [");
-    let tail = format!(
-        "{}],\n  \"kind\": \"AuditEventExport\",\n  \"totalCount\": {total}\n}}\n",
-        if total == 0 { "" } else { "\n  " }
-    );
-    let events = (0..total.div_ceil(CHUNK_SIZE)).map(move |chunk| {
-        let rows = rows.iter().enumerate().skip(chunk * CHUNK_SIZE).take(CHUNK_SIZE);
-        let mut text = String::new();
-        for (index, row) in rows {
-            text.push_str(if index == 0 { "\n    " } else { ",\n    " });
-            text.push_str(&indented(row));
-        }
-        text
-    });
-    let pieces = [head].into_iter().chain(events).chain([tail]);
-    Body::from_stream(stream::iter(pieces.map(Ok::<_, Infallible>)))
+    let tail = |total: usize| {
+        let indent = if total == 0 { "" } else { "\n  " };
+        format!("{indent}],\n  \"kind\": \"AuditEventExport\",\n  \"totalCount\": {total}\n}}\n")
+    };
+    let events = Items::new(rows, |_, _, row| format!("\n    {}", indented(row)).into());
+    events.into_body(request, head.into(), |_, items, sent| Ok(join(&items, sent)), tail)
 }
 
 /// Serializes an event with the indentation of the file. Escapes HTML, like upstream.

@@ -1,6 +1,6 @@
 //! Drills, and the votes on their runs.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, items::Items, listing::list_start, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{List, drill::DrillItem};
 use opsdeck_domain::{
@@ -13,7 +13,7 @@ use opsdeck_domain::{
     storage::object::is_managed,
 };
 use opsdeck_resources::{Address, ApprovalRequest, ChaosExperiment, ChaosState, Kind, Typed as _};
-use opsdeck_store::writer::UpdateError;
+use opsdeck_store::{catalog::Row, json::to_masked_bytes, writer::UpdateError};
 use std::sync::Arc;
 
 /// List drills
@@ -26,26 +26,20 @@ pub(crate) async fn list_drills(request: ApiRequest) -> Result<Response, Error> 
     let store = &request.app.fixes;
     store.load_key().await;
     let (snapshot, matches) = (request.snapshot(), request.params.object_filter());
-    let all = snapshot.objects::<ChaosExperiment>();
-    let found = all.filter(|it| matches(&it.spec.target.kind, it.namespace(), it.name()));
+    let all = snapshot.table::<ChaosExperiment>().iter();
+    let found = all.filter(|row| matches(&row.object.spec.target.kind, row.namespace(), row.name()));
     let mut found = Vec::from_iter(found);
-    found.sort_by_key(|it| {
-        it.status
-            .as_ref()
-            .is_none_or(|status| status.state != ChaosState::Running)
-    });
+    found.sort_by_key(|row| (row.object.status.as_ref()).is_none_or(|status| status.state != ChaosState::Running));
     let (metadata, page) = request.params.page_of(found)?;
     let signer = store.control().map(|control| control.signer());
     let has_operator = request.app.controllers.report().operator_active;
-    let items = page.into_iter().map(|experiment| {
-        let record = signer.as_ref().and_then(|it| DrillRecord::verified(experiment, it));
-        let why_off = store.drills.why_off(experiment.namespace());
-        report::item(experiment, record.as_ref(), why_off.filter(|_| !has_operator))
+    let items = Items::new(page, move |request, _, row: &Row<ChaosExperiment>| {
+        let record = signer.as_ref().and_then(|it| DrillRecord::verified(&row.object, it));
+        let why_off = request.app.fixes.drills.why_off(row.namespace());
+        let why_off = if has_operator { None } else { why_off };
+        to_masked_bytes(&report::item(&row.object, record.as_ref(), why_off)).into()
     });
-    json(&List {
-        metadata,
-        ..List::whole("DrillList", items.collect())
-    })
+    Ok(items.into_list(&request, &snapshot, list_start("Drill", metadata, 0)))
 }
 
 /// Returns the experiment for which Opsdeck has created a request.

@@ -2,7 +2,10 @@
 
 use crate::{
     auth::authentication::Caller,
-    http::event_relay::{Event, EventBatch, Update, event_id, format_event, revision_of},
+    http::{
+        event_relay::{Event, EventBatch, Update, event_id, format_event, revision_of},
+        shares::Share,
+    },
     rest::{Error, freshness::data_as_of, request::ApiRequest},
     state::AppState,
 };
@@ -27,7 +30,7 @@ use std::{
     time::Duration,
 };
 use tokio::{
-    sync::{OwnedSemaphorePermit, broadcast::Receiver, watch},
+    sync::{broadcast::Receiver, watch},
     time::{Instant, Interval, MissedTickBehavior, interval_at, sleep_until},
 };
 
@@ -64,7 +67,7 @@ struct EventStream {
     diagnoses: Option<watch::Receiver<Latest>>,
     /// The fingerprint of the workloads at the last event `health`.
     health: Option<u64>,
-    _permit: OwnedSemaphorePermit,
+    _permit: Share,
 }
 
 struct JournalWatch {
@@ -90,7 +93,7 @@ struct JournalWatch {
 )]
 pub(crate) async fn watch_events(request: ApiRequest, headers: HeaderMap) -> Result<Response, Error> {
     let kinds = parse_kinds(request.params.get("kinds"))?;
-    let permit = request.app.events.acquire(&request.caller.id);
+    let permit = request.app.events.acquire(&request.caller);
     let permit =
         permit.ok_or_else(|| Error::unavailable("too many event streams are open; close some or try again later"))?;
     // The query parameter is for clients that cannot set the header.
@@ -136,7 +139,7 @@ async fn journal_changed(watch: Option<&mut JournalWatch>) -> Option<()> {
 
 impl EventStream {
     /// `last` is the id of the last event that the client received.
-    fn open(request: &ApiRequest, kinds: BTreeSet<Kind>, permit: OwnedSemaphorePermit, last: Option<&str>) -> Self {
+    fn open(request: &ApiRequest, kinds: BTreeSet<Kind>, permit: Share, last: Option<&str>) -> Self {
         let app = request.app.clone();
         // Subscribes before taking the snapshot, so that no change is missed in between.
         let (catalog, scope) = (request.unrestricted_catalog(), request.scope());
@@ -231,7 +234,7 @@ impl EventStream {
             })
         };
         let wanted = batch.events.iter().filter(is_wanted);
-        self.pending.extend(wanted.map(|event| event.text.clone()));
+        self.pending.extend(wanted.flat_map(|event| &event.parts).cloned());
         self.sent_revision = self.sent_revision.max(batch.up_to);
     }
 

@@ -1,12 +1,7 @@
 //! Status and incidents across clusters. Like upstream, these routes ignore `namespace`.
 
 use super::fleet::with_members;
-use crate::rest::{
-    Error, csv,
-    listing::list_body,
-    request::ApiRequest,
-    response::{json, json_bytes},
-};
+use crate::rest::{Error, csv, items::Items, listing::page_start, request::ApiRequest, response::json};
 use axum::response::Response;
 use opsdeck_api::{
     List, Single,
@@ -25,7 +20,6 @@ use opsdeck_store::{
     catalog::{Page, Row, Selection, Snapshot},
     json::to_bytes,
 };
-use std::sync::Arc;
 
 /// Get the number of clusters and active incidents
 ///
@@ -70,15 +64,21 @@ pub(crate) async fn list_federation_clusters(request: ApiRequest) -> Result<Resp
 fn clusters(request: &ApiRequest) -> Result<Response, Error> {
     with_members(request, &[Kind::ClusterRegistration], |snapshot, fleet| {
         let selection = request.selection::<ClusterRegistration>().without("namespace");
-        let mut rows = snapshot.table::<ClusterRegistration>().all(&selection)?;
-        for row in rows.iter_mut().filter(|row| is_stale(&row.object, snapshot, fleet)) {
-            show_disconnected(Arc::make_mut(row));
-        }
+        let rows = snapshot.table::<ClusterRegistration>().all(&selection)?;
+        let stale = rows.iter().filter(|row| is_stale(&row.object, snapshot, fleet));
+        let stale = Vec::from_iter(stale.map(|row| row.object.address()));
+        let items = Items::new(&rows, move |_, _, row: &Row<ClusterRegistration>| {
+            if stale.contains(&row.object.address()) {
+                disconnected(row).into()
+            } else {
+                row.item.clone()
+            }
+        });
         if request.wants_csv {
-            return csv::response(request, rows);
+            return csv::response(request, ClusterRegistration::info(), items);
         }
         let total = rows.len();
-        Ok(json_bytes(list_body(&Page { total, rows }, 1, total)))
+        Ok(items.into_list(request, snapshot, page_start(&Page { total, rows }, 1, total)))
     })
 }
 
@@ -87,10 +87,10 @@ fn is_stale(cluster: &ClusterRegistration, snapshot: &Snapshot, fleet: Option<&V
     cluster.namespace() == snapshot.own_namespace() && fleet.is_some_and(|fleet| fleet.is_member_stale(cluster.name()))
 }
 
-fn show_disconnected(row: &mut Row<ClusterRegistration>) {
+fn disconnected(row: &Row<ClusterRegistration>) -> Vec<u8> {
     let mut item: ClusterItem = serde_json::from_slice(&row.item).unwrap_or_default();
     (item.connected, item.degraded) = (false, false);
-    row.item = to_bytes(&item).into();
+    to_bytes(&item)
 }
 
 /// List signals that several clusters report

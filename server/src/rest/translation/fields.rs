@@ -51,7 +51,7 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
     }
 }
 
-fn translate_item(path: &[&str], item: &mut Value) {
+pub(super) fn translate_item(path: &[&str], item: &mut Value) {
     let members = own_members(path, item);
     replace(item, members, sentences);
     if !matches!(path, ["incidents", _, "fixes"]) {

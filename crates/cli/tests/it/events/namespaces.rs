@@ -2,6 +2,7 @@
 
 use super::Stream;
 use crate::{objects::issue, test_app::TestApp};
+use http::StatusCode;
 use jiff::Timestamp;
 use opsdeck_resources::{Kind, Object};
 use serde_json::Value;
@@ -70,4 +71,28 @@ async fn hidden_incident_counts_as_deleted() {
         (&change.data["deleted"], &change.data["item"]),
         (&true.into(), &Value::Null)
     );
+}
+
+#[tokio::test(start_paused = true)]
+async fn team_has_a_share_of_streams() {
+    let key =
+        |name: &str, namespace: &str| format!("- {{key: key-of-{name}, role: viewer, namespaces: [{namespace}]}}\n");
+    let shop = ["ana", "ben", "eva", "tom"];
+    let keys =
+        shop.map(|name| key(name, "shop")).concat() + &key("bank", "bank") + "- {key: key-of-admin, role: admin}";
+    let app = TestApp::with_keys(Vec::new(), &keys).await;
+    let request = |name: &str| {
+        app.get("/api/v1/events")
+            .key(&format!("key-of-{name}"))
+            .send_streaming()
+    };
+    let mut streams = Vec::new();
+    for name in shop.repeat(256) {
+        streams.push(request(name).await);
+    }
+    streams.retain(|response| response.status() == StatusCode::OK);
+    assert_eq!(streams.len(), 256);
+    for name in ["bank", "admin"] {
+        assert_eq!(request(name).await.status(), StatusCode::OK, "{name}");
+    }
 }

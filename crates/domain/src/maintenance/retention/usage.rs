@@ -24,12 +24,6 @@ pub fn estimate<'a, K: Serialize + 'a>(count: usize, objects: impl Iterator<Item
     }
 }
 
-/// Returns the average size of the JSON of an object.
-pub fn object_bytes(usage: Usage) -> u64 {
-    let average = usage.bytes.checked_div(usage.objects).unwrap_or(0);
-    average.saturating_sub(OVERHEAD_BYTES)
-}
-
 /// Returns whether it is time to delete objects.
 pub fn is_high(usage: Usage) -> bool {
     usage.objects >= MAX_OBJECTS || usage.bytes >= MAX_BYTES
@@ -45,7 +39,6 @@ mod tests {
         let usage = |count, size: usize| estimate(count, repeat_n(&"x".repeat(size - 2), count));
         assert_eq!(usage(0, 2), Usage::default());
         assert_eq!(usage(1000, 976).bytes, 2_000_000);
-        assert_eq!(object_bytes(usage(1000, 976)), 976);
         assert!(!is_high(usage(49_999, 2000)));
         assert!(is_high(usage(50_000, 2000)));
         assert!(is_high(usage(3000, 100_000)));

@@ -141,23 +141,22 @@ impl Store {
         Ok(())
     }
 
-    /// Returns all objects of a kind. Unreadable objects are skipped with a warning.
-    pub(super) fn objects(&self, kind: Kind) -> Result<Vec<Object>, StoreError> {
+    /// Visits all objects of a kind. Unreadable objects are skipped with a warning.
+    pub(super) fn for_each_object(&self, kind: Kind, mut visit: impl FnMut(Object)) -> Result<(), StoreError> {
         let sql = "SELECT kind, namespace, name, object FROM objects WHERE kind = ?1";
         let mut statement = self.connection.prepare_cached(sql)?;
         let mut rows = statement.query([kind.as_str()])?;
-        let mut objects = Vec::new();
         while let Some(row) = rows.next()? {
             let object = read(row).map_err(|error| error.to_string());
             match object.and_then(|object| Object::parse(kind, object).map_err(|error| error.to_string())) {
-                Ok(object) => objects.push(object),
+                Ok(object) => visit(object),
                 Err(error) => {
                     let (namespace, name): (String, String) = (row.get("namespace")?, row.get("name")?);
                     tracing::warn!(%kind, namespace, name, error, "skipping unreadable object");
                 }
             }
         }
-        Ok(objects)
+        Ok(())
     }
 
     /// Runs `work` in a transaction, which is rolled back if `work` fails.

@@ -1,18 +1,18 @@
 //! Watches one kind and keeps its objects in the catalog up to date.
 
 use super::{
-    Signing, address, api,
+    Signing, api_as,
     backup::is_custom,
     manifest,
     watch_status::{WatchId, WatchStatus},
 };
 use crate::{
     catalog::Catalog,
-    source::{CatalogUpdate, SyncState, UnavailableReason},
+    source::{BoxError, CatalogUpdate, SyncState, UnavailableReason},
 };
 use backon::ExponentialBuilder;
 use futures_util::{
-    StreamExt as _,
+    FutureExt as _, StreamExt as _,
     future::{self, select},
 };
 use http::Request;
@@ -27,18 +27,28 @@ use kube::{
         watcher::{self, Event, ExponentialBackoff, watcher},
     },
 };
-use opsdeck_cluster::client::{WATCH_TIMEOUT, with_small_pages};
-use opsdeck_domain::{incidents::status::is_open, maintenance::restore::is_unfinished, storage::object::is_managed};
-use opsdeck_resources::{ApprovalRequest, COST_LEDGER, Kind, Object};
-use std::{ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
+use opsdeck_cluster::{
+    Unparsed,
+    client::{WATCH_TIMEOUT, with_small_pages},
+    object_limits::MAX_VALUES,
+};
+use opsdeck_domain::{maintenance::restore::is_unfinished, storage::object::is_managed};
+use opsdeck_resources::{Address, ApprovalRequest, COST_LEDGER, Kind, Object, limits::JsonShape};
+use serde::Deserialize;
+use std::{mem, ops::ControlFlow, pin::pin, sync::Arc, time::Duration};
 use tokio::{
-    task::spawn_blocking,
+    task::{spawn_blocking, yield_now},
     time::{Instant, sleep},
 };
 use tower::service_fn;
 
 /// Events that are applied to the catalog in one step.
 const MAX_EVENTS_PER_UPDATE: usize = 256;
+/// Until that step, the catalog also has the earlier versions of the objects.
+const MAX_BYTES_PER_UPDATE: usize = 8 << 20;
+
+/// Half of the limit of etcd, so that Opsdeck can add its records to every object that it reads.
+const MAX_OBJECT_BYTES: usize = 768 << 10;
 
 /// A parsed workload needs about 50 kB, and the allocator keeps the memory of a page.
 const WORKLOAD_PAGE_SIZE: u32 = 50;
@@ -52,11 +62,19 @@ const REFUSAL_WINDOW: Duration = Duration::from_secs(30);
 
 pub(super) struct Watch {
     id: WatchId,
-    api: Api<DynamicObject>,
+    /// A parsed page can take a hundred times its text, so objects are parsed one at a time.
+    api: Api<Unparsed>,
     catalog: Arc<Catalog>,
     status: Arc<WatchStatus>,
     /// None for other kinds than Issue and AIInsight.
     signing: Option<Arc<Signing>>,
+}
+
+/// The reason why an object of the cluster is not in the catalog.
+enum Skipped {
+    TooLarge,
+    Unfinished,
+    Invalid(BoxError),
 }
 
 // === impl Watch ===
@@ -71,7 +89,7 @@ impl Watch {
     ) -> Self {
         let client = report_connection(client.clone(), id.clone(), status.clone());
         Self {
-            api: api(&with_small_pages(client), id.0, id.1.as_deref()),
+            api: api_as(&with_small_pages(client), id.0, id.1.as_deref()),
             id,
             catalog,
             status,
@@ -125,41 +143,42 @@ impl Watch {
             .with_jitter()
             .without_max_times();
         let events = watcher(self.api.clone(), config).backoff(ExponentialBackoff::from(backoff));
-        let mut events = pin!(events.ready_chunks(MAX_EVENTS_PER_UPDATE));
+        let mut events = pin!(events.fuse());
         let mut listed = CatalogUpdate::default();
         let mut last_refusal = None;
         let signing = self.signing.as_deref().filter(|_| self.id.0 == Kind::Issue);
         let namespace = self.id.1.as_deref();
-        while let Some(chunk) = events.next().await {
-            let mut update = CatalogUpdate::default();
-            for event in chunk {
+        let mut listed_bytes = 0;
+        while let Some(first) = events.next().await {
+            let (mut update, mut next) = (CatalogUpdate::default(), Some(first));
+            let (mut count, mut bytes) = (0, 0);
+            while let Some(event) = next.take() {
                 match event {
-                    Ok(Event::Apply(object)) => self.admit(object, &mut update),
+                    Ok(Event::Apply(object)) => bytes += self.admit(object.text(), &mut update),
                     Ok(Event::Delete(object)) => {
-                        let address = address(self.id.0, &object);
+                        let address = self.address_in(object.text());
                         signing.inspect(|signing| signing.forget(&address));
-                        self.catalog.set_hidden(&address, false);
-                        self.catalog.claim_room(&address, 0, (false, None));
-                        update.delete(address);
+                        update.release(&self.catalog, address, false);
                     }
                     Ok(Event::Init) => {
                         signing.inspect(|signing| signing.begin_list(namespace));
                         self.catalog.release_room(self.id.0, namespace);
                         listed.0.clear();
                     }
-                    Ok(Event::InitApply(object)) => self.admit(object, &mut listed),
+                    Ok(Event::InitApply(object)) => {
+                        listed_bytes += self.admit(object.text(), &mut listed);
+                        if listed_bytes > MAX_BYTES_PER_UPDATE {
+                            listed_bytes = 0;
+                            listed.drop_displaced(&self.catalog);
+                            yield_now().await;
+                        }
+                    }
                     Ok(Event::InitDone) => {
                         signing.inspect(|signing| signing.end_list(namespace));
                         // The list is newer than the previous events.
                         update = CatalogUpdate::default();
-                        // The watches of other kinds can have taken the room of listed objects.
-                        self.catalog
-                            .snapshot()
-                            .oversized()
-                            .into_iter()
-                            .for_each(|at| listed.delete(at));
-                        let objects = Vec::from_iter(std::mem::take(&mut listed.0).into_values().flatten());
-                        self.reset(objects).await;
+                        listed.drop_displaced(&self.catalog);
+                        self.reset(mem::take(&mut listed).into_objects()).await;
                         self.status.set_synced(&self.id);
                     }
                     Err(error) => {
@@ -168,35 +187,72 @@ impl Watch {
                         }
                     }
                 }
+                count += 1;
+                if count < MAX_EVENTS_PER_UPDATE && bytes < MAX_BYTES_PER_UPDATE {
+                    next = events.next().now_or_never().flatten();
+                }
             }
+            update.drop_displaced(&self.catalog);
             update.publish(&self.catalog);
         }
     }
 
     /// Adds an object, or its deletion if it is invalid, too large, or not completely imported.
-    fn admit(&self, mut object: DynamicObject, update: &mut CatalogUpdate) {
-        let (kind, address) = (self.id.0, address(self.id.0, &object));
-        if let Some(signing) = &self.signing {
-            signing.admit(&address, &mut object.metadata);
+    /// Returns the memory that the object takes.
+    fn admit(&self, json: &str, update: &mut CatalogUpdate) -> usize {
+        let (kind, address) = (self.id.0, self.address_in(json));
+        match self.parse(&address, json) {
+            Ok((object, json_bytes)) => return update.admit(&self.catalog, object, json_bytes),
+            Err(Skipped::TooLarge) => {
+                self.catalog.set_aside(&address);
+                update.delete(address);
+            }
+            Err(Skipped::Unfinished) => update.release(&self.catalog, address, true),
+            Err(Skipped::Invalid(error)) => {
+                tracing::warn!(%kind, address.namespace, address.name, %error, "skipping invalid object");
+                update.release(&self.catalog, address, true);
+            }
         }
-        let is_complete = !is_custom(kind) || !is_unfinished(&object.metadata);
-        let created = object.metadata.creation_timestamp.as_ref().map(|time| time.0);
+        0
+    }
+
+    /// Returns an object, and the length of its JSON without the bookkeeping of the cluster.
+    fn parse(&self, address: &Address, json: &str) -> Result<(Object, usize), Skipped> {
+        let kind = self.id.0;
+        if json.len() > MAX_VALUES && JsonShape::of(json).values > MAX_VALUES {
+            return Err(Skipped::TooLarge);
+        }
+        let mut object: DynamicObject = serde_json::from_str(json).map_err(|error| Skipped::Invalid(error.into()))?;
+        if let Some(signing) = &self.signing {
+            signing.admit(address, &mut object.metadata);
+        }
+        if is_custom(kind) && is_unfinished(&object.metadata) {
+            return Err(Skipped::Unfinished);
+        }
         let manifest = manifest(kind, object);
         let bytes = serde_json::to_vec(&manifest).map_or(0, |json| json.len());
-        let parsed = is_complete.then(|| Object::parse(kind, manifest));
-        let is_open = matches!(&parsed, Some(Ok(Object::Issue(issue))) if is_open(issue));
-        let excess = self.catalog.claim_room(&address, bytes, (is_open, created));
-        let parsed = parsed.filter(|_| !excess.contains(&address));
-        if !excess.is_empty() {
-            excess.iter().for_each(|at| update.delete(at.clone()));
-            self.catalog.delete(excess, Timestamp::now());
+        // The only ConfigMap of a namespace in the catalog is its cost ledger.
+        if bytes > MAX_OBJECT_BYTES && kind != Kind::ConfigMap {
+            return Err(Skipped::TooLarge);
         }
-        if let Some(Err(error)) = &parsed {
-            tracing::warn!(%kind, address.namespace, address.name, %error, "skipping invalid object");
+        let object = Object::parse(kind, manifest).map_err(|error| Skipped::Invalid(error.into()))?;
+        Ok((object, bytes))
+    }
+
+    /// Reads the address of an object, without allocating anything for its other fields.
+    fn address_in(&self, json: &str) -> Address {
+        #[derive(Default, Deserialize)]
+        struct Named {
+            metadata: Names,
         }
-        let parsed = parsed.and_then(Result::ok);
-        self.catalog.set_hidden(&address, parsed.is_none());
-        update.0.insert(address, parsed);
+        #[derive(Default, Deserialize)]
+        #[serde(default)]
+        struct Names {
+            namespace: String,
+            name: String,
+        }
+        let Named { metadata } = serde_json::from_str(json).unwrap_or_default();
+        Address::new(self.id.0, metadata.namespace, metadata.name)
     }
 
     /// Replaces all objects of the watch. Runs on a blocking thread, because indexing a long list
