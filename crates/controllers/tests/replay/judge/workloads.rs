@@ -40,9 +40,9 @@ pub(super) struct Workload {
 #[derive(Clone, Copy, Eq, Ord, PartialEq, PartialOrd)]
 enum Damage {
     /// The new pods of a rollout are not ready, while the old ones serve.
-    NewPods,
-    SomePods,
-    AllPods,
+    Rollout,
+    Partial,
+    Total,
 }
 
 // === impl Workloads ===
@@ -119,7 +119,7 @@ impl Workload {
             self.unsettled_at = now;
         }
         let damage = Damage::of(pods);
-        self.down_since = (damage == Some(Damage::AllPods)).then(|| self.down_since.unwrap_or(now));
+        self.down_since = (damage == Some(Damage::Total)).then(|| self.down_since.unwrap_or(now));
         let Some(damage) = damage else { return false };
         self.fail(now);
         self.unsettled_at = now;
@@ -130,7 +130,7 @@ impl Workload {
             self.returned_at = Some(now);
         }
         let is_first = self.worst.replace(damage).is_none();
-        !is_first || (self.injected.is_empty() && damage > Damage::NewPods)
+        !is_first || (self.injected.is_empty() && damage > Damage::Rollout)
     }
 
     /// Returns whether Opsdeck can still count the last failure as the present outage.
@@ -159,9 +159,9 @@ impl Workload {
 impl Damage {
     fn of(pods: &Pods) -> Option<Self> {
         if pods.ready >= pods.replicas {
-            return (pods.unready > 0).then_some(Self::NewPods);
+            return (pods.unready > 0).then_some(Self::Rollout);
         }
-        Some(if pods.ready == 0 { Self::AllPods } else { Self::SomePods })
+        Some(if pods.ready == 0 { Self::Total } else { Self::Partial })
     }
 }
 

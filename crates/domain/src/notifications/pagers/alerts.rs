@@ -100,7 +100,7 @@ impl Alerts<'_> {
                 repeats: is_pager(&route.kind) && !impact::is_old(inputs.incident.issue),
                 inheritance: match stored {
                     Some(_) => None,
-                    None => inheritance::find(&heir, &self.pagers.holders, inputs.now),
+                    None => inheritance::find(&heir, &self.pagers.holders, inputs.now).map(Box::new),
                 },
             },
             called_at: self.latest_call(|force| force == Force::RingsAgain).map(|it| it.at),

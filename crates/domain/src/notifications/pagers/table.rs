@@ -43,7 +43,7 @@ pub enum Role {
         /// installation.
         repeats: bool,
         /// The alert of another incident that has paged for this outage already.
-        inheritance: Option<PagerAlert>,
+        inheritance: Option<Box<PagerAlert>>,
     },
     /// The alert of the latest call.
     Further,
@@ -237,7 +237,7 @@ impl Facts {
 
     fn inheritance(&self) -> Option<&PagerAlert> {
         match &self.role {
-            Role::First { inheritance, .. } => inheritance.as_ref(),
+            Role::First { inheritance, .. } => inheritance.as_deref(),
             Role::Further => None,
         }
     }

@@ -51,8 +51,8 @@ fn facts() -> impl Strategy<Value = Facts> {
     let sent = alert().prop_filter("sent", |alert| {
         matches!(alert.state, AlertState::Open { .. } | AlertState::Acknowledged)
     });
-    let first =
-        (any::<bool>(), option::of(sent)).prop_map(|(repeats, inheritance)| Role::First { repeats, inheritance });
+    let first = (any::<bool>(), option::of(sent.prop_map(Box::new)))
+        .prop_map(|(repeats, inheritance)| Role::First { repeats, inheritance });
     let role = prop_oneof![first, Just(Role::Further)];
     let answers = vec![
         Answer::Pending,
