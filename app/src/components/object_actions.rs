@@ -116,7 +116,8 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
         button: tr("Snooze incident").into(),
     };
     vec![
-        Operation::one_click("acknowledge", "Acknowledge").filter(|_| acknowledged.is_none_or(|it| it.partial)),
+        Operation::one_click("acknowledge", "Acknowledge")
+            .filter(|_| acknowledged.is_none_or(|it| it.partial || it.outdated)),
         Operation::one_click("unacknowledge", "Unacknowledge").filter(|_| acknowledged.is_some()),
         Operation::with_form("snooze", if is_snoozed { "Snooze again" } else { "Snooze" }, "", snooze),
         Operation::one_click("unsnooze", "End snooze").filter(|_| is_snoozed),

@@ -320,6 +320,9 @@ pub struct Acknowledged {
     /// The outage affects namespaces in which this person is no operator. Their pagers still ring.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub partial: bool,
+    /// A failed fix or a breached SLA has paged since. Another acknowledgement silences that alert.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub outdated: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -13,6 +13,7 @@ use opsdeck_domain::{
     incidents::{
         alerts::{Alert, AlertIndex, Inventory, Outcome},
         from_alerts::intake::{self, Incidents, Plan, Step},
+        origin,
     },
     masking::Credentials,
 };
@@ -39,6 +40,8 @@ use tokio::{
 };
 
 const OBJECTS_PER_BATCH: usize = 64;
+/// A key that is limited to namespaces must not fill Opsdeck's. Further incidents stay in memory.
+const MAX_DISPLACED: usize = 50;
 const OBJECT_LOCKS: usize = 256;
 /// Gives the watch time to deliver an incident that another replica has created.
 const CONFLICT_DELAY: Duration = Duration::from_millis(20);
@@ -47,6 +50,7 @@ type CredentialsByNamespace = BTreeMap<String, Arc<Credentials>>;
 
 #[derive(Debug)]
 pub struct Intake {
+    catalog: Arc<Catalog>,
     writer: Writer,
     /// Gets the incidents that cannot be stored beside their object.
     own_namespace: String,
@@ -92,6 +96,7 @@ impl Intake {
     pub fn new(catalog: Arc<Catalog>, source: Arc<dyn Source>, latest: watch::Receiver<Latest>) -> Self {
         let own_namespace = catalog.snapshot().own_namespace().to_owned();
         Self {
+            catalog: catalog.clone(),
             own_namespace,
             cluster_names: Vec::new(),
             writer: Writer::new(source),
@@ -279,12 +284,15 @@ impl Intake {
             step.incident = self.writer.open_incident(change, &self.own_namespace).await?;
             return Ok(step);
         }
-        // A sender that is limited to namespaces must neither fill Opsdeck's namespace, nor get room
-        // in memory by inventing namespaces.
+        // A sender that is limited to namespaces must get no room by inventing namespaces.
         match self.writer.write(change.clone()).await {
             Ok(_) => {}
             Err(error @ (WriteError::ForbiddenByCluster(_) | WriteError::Rejected(_))) => {
-                self.writer.keep_in_memory(change, error)?;
+                if self.count_displaced(&step.incident.namespace) < MAX_DISPLACED {
+                    step.incident = self.writer.open_incident(change, &self.own_namespace).await?;
+                } else {
+                    self.writer.keep_in_memory(change, error)?;
+                }
             }
             Err(error) if error.is_refusal() => {
                 tracing::warn!(%error, namespace = step.incident.namespace, "alerts of a limited key not stored");
@@ -293,6 +301,15 @@ impl Intake {
             Err(error) => return Err(error),
         }
         Ok(step)
+    }
+
+    /// Returns the number of a namespace's incidents that are stored in Opsdeck's, with the closed ones.
+    fn count_displaced(&self, namespace: &str) -> usize {
+        let (snapshot, own) = (self.catalog.snapshot(), [&self.own_namespace]);
+        let selection = Selection::default().filter("namespace", own);
+        let rows = snapshot.table::<Issue>().matching(&selection);
+        rows.filter(|row| origin::displaced_from(&row.object) == Some(namespace))
+            .count()
     }
 }
 
@@ -305,7 +322,8 @@ async fn run_blocking<T: Send + 'static>(work: impl FnOnce() -> T + Send + 'stat
 
 impl StoredIncidents<'_> {
     fn is_visible(&self, issue: &Issue) -> bool {
-        let is_in_scope = self.scope.contains(issue.namespace()) && self.scope.contains(&issue.spec.resource.namespace);
+        let home = origin::displaced_from(issue).unwrap_or(issue.namespace());
+        let is_in_scope = self.scope.contains(home) && self.scope.contains(&issue.spec.resource.namespace);
         is_in_scope && self.snapshot.believes(issue)
     }
 }

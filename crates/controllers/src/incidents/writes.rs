@@ -57,7 +57,7 @@ pub async fn write_incidents(
     result
 }
 
-/// Writes the critical incidents to memory, while the cluster takes no writes.
+/// Writes the urgent incidents to memory, while the cluster takes no writes.
 pub(super) async fn write_urgent(
     mut next: impl FnMut(&Snapshot) -> Vec<IncidentWrite> + Send,
     observation: Observation<'_>,
@@ -66,7 +66,7 @@ pub(super) async fn write_urgent(
     let urgent = |snapshot: &Snapshot| {
         let stored = |write: &IncidentWrite| snapshot.object::<Issue>(&write.address()).map(|issue| &**issue);
         let mut writes = next(snapshot);
-        writes.retain(|write| write_outage::is_urgent(write, stored(write), observation.diagnosis));
+        writes.retain(|write| write_outage::is_urgent(write, stored(write), observation.diagnosis, store.outage));
         writes
     };
     let (writer, mut slow) = (Writer::new(store.source.clone()), SlowWrites::default());

@@ -42,7 +42,7 @@ struct Copies<'a> {
 /// Returns when the outage has ended, and its incidents are stored.
 pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: WriteOutage) -> Result<(), BoxError> {
     tracing::error!(%reason, "cannot write, so incidents are sent from memory");
-    let mut copies = Copies::new(context, &directory.cluster).await?;
+    let mut copies = Copies::new(context, &directory.cluster, reason).await?;
     let (originals, since) = (copies.originals.clone(), context.now().checked_sub(MIN_OUTAGE)?);
     let namespace = originals.own_namespace();
     let issues = originals.objects::<Issue>().filter(|it| it.namespace() == namespace);
@@ -61,7 +61,7 @@ pub(super) async fn run(context: &Context, directory: &Arc<Directory>, reason: W
 }
 
 impl<'a> Copies<'a> {
-    async fn new(context: &'a Context, cluster: &str) -> Result<Self, BoxError> {
+    async fn new(context: &'a Context, cluster: &str, outage: WriteOutage) -> Result<Self, BoxError> {
         let (originals, catalog) = (context.catalog.snapshot(), Arc::new(Catalog::new(0)));
         catalog.set_own_namespace(originals.own_namespace());
         let source = Arc::new(Embedded::in_memory(catalog.clone(), cluster)?);
@@ -75,7 +75,11 @@ impl<'a> Copies<'a> {
                 tracing::warn!(%error, "cannot copy an object into memory");
             }
         }
-        let store = Arc::new(MemoryStore { catalog, source });
+        let store = Arc::new(MemoryStore {
+            catalog,
+            source,
+            outage,
+        });
         store.copy_silences(context);
         context.fallback.set_store(&store);
         Ok(Self {
@@ -87,7 +91,7 @@ impl<'a> Copies<'a> {
     }
 
     async fn send_until_writable(&self, directory: &Arc<Directory>) {
-        let (context, MemoryStore { catalog, source }) = (self.context, &*self.store);
+        let (context, MemoryStore { catalog, source, .. }) = (self.context, &*self.store);
         let environment = Environment {
             catalog: catalog.clone(),
             source: source.clone(),

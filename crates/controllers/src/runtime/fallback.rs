@@ -49,6 +49,7 @@ pub struct Fallback {
 pub(crate) struct MemoryStore {
     pub catalog: Arc<Catalog>,
     pub source: Arc<Embedded>,
+    pub outage: WriteOutage,
 }
 
 impl MemoryStore {

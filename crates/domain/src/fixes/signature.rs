@@ -5,6 +5,7 @@
 //! an earlier record cannot be put back.
 
 use super::{FixRecord, FixState, sealed, storable::SHRINKING_STEPS};
+use crate::storage::object::MEMORY_UID_PREFIX;
 use crate::storage::{
     cipher::Cipher,
     object::{MANAGED_BY_LABEL, MANAGER},
@@ -60,7 +61,7 @@ impl Signer {
         let incident = &record.incident;
         let owner = json!({"apiVersion": API_VERSION, "kind": "Issue", "name": incident.name, "uid": incident.uid});
         // Kubernetes deletes an object whose owner does not exist in its namespace.
-        if super::parts::root_uid(incident).is_none() {
+        if super::parts::root_uid(incident).is_none() && !incident.uid.starts_with(MEMORY_UID_PREFIX) {
             manifest["metadata"]["ownerReferences"] = json!([owner]);
         }
         manifest["spec"]["attempt"] = attempt.into();

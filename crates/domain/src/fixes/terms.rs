@@ -80,6 +80,30 @@ impl Incident<'_> {
         terms
     }
 
+    /// Returns the rules from which [`Self::terms`] are computed.
+    pub(super) fn applying_rules(
+        &self,
+        record: &FixRecord,
+        fix: &PreparedFix,
+    ) -> Vec<(&ApprovalPolicy, &ApprovalRule)> {
+        let mut rules = Vec::new();
+        for (role, action, subject) in self.parts(record, fix) {
+            let (action, (kind, namespace, _)) = (&action, subject);
+            for severity in &self.severities(subject, record) {
+                rules.extend(self.rules(
+                    &Part {
+                        action,
+                        kind,
+                        namespace,
+                        severity,
+                    },
+                    role,
+                ));
+            }
+        }
+        rules
+    }
+
     /// Returns the rule of each policy that has a say about the part.
     fn rules(&self, part: &Part<'_>, role: Role) -> Vec<(&ApprovalPolicy, &ApprovalRule)> {
         let has_say = |policy: &&ApprovalPolicy| {

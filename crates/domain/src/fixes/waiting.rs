@@ -110,7 +110,7 @@ pub fn prepared(
         hash: fix.hash().chars().take(HASH_DIGITS).collect(),
         requested_at: now,
         terms: incident.terms(&record, &fix),
-        policies: Some(PolicySet::of(&incident.policies)),
+        policies: Some(PolicySet::of(incident, &record, &fix)),
         votes: Vec::new(),
         state: ApprovalState::Pending,
         decided_at: None,

@@ -366,7 +366,14 @@ pub fn beginnings<'a>(root: &Issue, joined: &[&'a Issue]) -> Vec<&'a Issue> {
     // The members of a shared change or error all have the same fault.
     let is_of_root =
         |issue: &&Issue| !origin::has_own_cause(issue) || origin::problem(root).has_parts() || has_named_root(issue);
-    joined.iter().copied().filter(is_of_root).collect()
+    // A person has closed the root while it failed, and another outage has begun meanwhile. The root
+    // was known before, so it is no cause that shows late.
+    let has_returned_after = |issue: &Issue| {
+        let (created, began) = (root.created_or_zero(), opened_at(issue));
+        created < began && began <= opened_at(root) && outage(root).relapsed_at().is_none()
+    };
+    let beginnings = joined.iter().copied().filter(is_of_root);
+    beginnings.filter(|issue| !has_returned_after(issue)).collect()
 }
 
 /// Returns the start of the latest failure of an incident. Unlike [`opened_at`], it outlasts the

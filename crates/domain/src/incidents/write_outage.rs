@@ -22,7 +22,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
 const FORBIDDEN: &str = "Opsdeck may not create Issues in its own namespace, so it keeps some incidents only in \
-                         memory. Check its permissions and the quotas of that namespace.";
+                         memory. Check its permissions, the quotas of that namespace, and admission policies.";
 const DISK_FULL: &str = "The disk of Opsdeck's database is full. It runs no fix, and stores incidents later. Make room \
                          in `--data-dir` without restarting the server, and set `--keep-incidents`.";
 const DATABASE_FAILS: &str = "Opsdeck's database refuses writes. It runs no fix, and stores incidents later. Check the \
@@ -38,6 +38,7 @@ pub enum WriteOutage {
     Unreachable,
     #[error("the API server responds with {0}")]
     Status(u16),
+    /// An admission webhook fails, or does not respond.
     #[error("new Issues are refused")]
     Refused,
     /// Opens no incident: an admin can mean this limit, and other namespaces may work.
@@ -59,6 +60,10 @@ impl WriteOutage {
             401 | 429 | 500.. => Some(Self::Status(code)),
             _ => None,
         }
+    }
+
+    fn stops_kubernetes(self) -> bool {
+        matches!(self, Self::EtcdFull | Self::Unreachable | Self::Status(_))
     }
 
     pub fn explanation(self) -> String {
@@ -119,15 +124,21 @@ pub fn needed<'a>(newest_first: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issu
     newest_first.filter(is_needed).collect()
 }
 
-/// Returns whether a write is about a critical finding. Kubernetes cannot update its objects
-/// either, so a stuck rollout or a missed schedule says nothing about its workload.
-pub fn is_urgent(write: &IncidentWrite, stored: Option<&Issue>, diagnosis: &Diagnosis) -> bool {
-    let mut critical = diagnosis.findings.iter().filter(|it| it.severity == Severity::Critical);
+/// Returns whether a write is about a finding that pages from memory.
+///
+/// If Kubernetes cannot update its objects either, a stuck rollout or a missed schedule says nothing
+/// about its workload. Then only critical findings count.
+pub fn is_urgent(write: &IncidentWrite, stored: Option<&Issue>, diagnosis: &Diagnosis, outage: WriteOutage) -> bool {
+    let counts = |severity: &str| !outage.stops_kubernetes() || severity == Severity::Critical.name();
+    let mut findings = diagnosis
+        .findings
+        .iter()
+        .filter(|finding| counts(finding.severity.name()));
     match (write, stored) {
         (IncidentWrite::Resolution(..), _) | (IncidentWrite::Transition(..), None) => false,
-        (_, Some(issue)) => critical.any(|finding| problem_of_finding(finding).0 == issue.spec.resource),
+        (_, Some(issue)) => findings.any(|finding| problem_of_finding(finding).0 == issue.spec.resource),
         (IncidentWrite::Update(change), None) => match (change.address.kind, &change.verb) {
-            (Kind::Issue, Verb::Create(manifest)) => manifest["spec"]["severity"] == Severity::Critical.name(),
+            (Kind::Issue, Verb::Create(manifest)) => manifest["spec"]["severity"].as_str().is_some_and(counts),
             _ => true,
         },
     }

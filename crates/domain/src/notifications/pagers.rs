@@ -41,6 +41,7 @@ use crate::{
             open_keys::OpenKeys,
             unsent::{Reason, Unsent},
         },
+        reminder::Audience,
         routing::{
             pages,
             route::{Route, covers},
@@ -138,7 +139,9 @@ impl Pagers {
             } else if is_selected && !selects_start(route, issue) {
                 pager.called_in = Some(situation.outage.opened_at);
             }
+            pager.is_owed_end |= calls.iter().any(|call| call.audience != Audience::Rules);
             let entries = Entries {
+                is_owed_end: pager.is_owed_end,
                 inputs,
                 route,
                 is_notice: pager.is_notice,

@@ -145,7 +145,7 @@ impl DeliveryRecord {
     }
 
     /// Returns whether an alert from after the last acknowledgement can still be ringing.
-    pub(crate) fn has_further_alert(&self) -> bool {
+    pub fn has_further_alert(&self) -> bool {
         let mut alerts = self.pagers.values().filter_map(|pager| pager.further.as_ref());
         alerts.any(|alert| alert.state != AlertState::Acknowledged)
     }

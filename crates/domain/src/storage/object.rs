@@ -10,6 +10,9 @@ use serde_json::{Value, json};
 pub const MANAGED_BY_LABEL: &str = "app.kubernetes.io/managed-by";
 pub const MANAGER: &str = "opsdeck";
 pub const READY: &str = "Ready";
+/// Starts the UID of an object that exists only in the leader's memory. Kubernetes assigns all other
+/// UIDs, so nobody can forge it.
+pub const MEMORY_UID_PREFIX: &str = "memory-";
 const MAX_MESSAGE_CHARS: usize = 1000;
 
 /// Sets the conditions of one object.

@@ -534,8 +534,23 @@ fn only_firing_alert_confirms_import() {
         store.wait(5);
         assert!(awaits_confirmation(&store.issues[0]));
         store.send(std::slice::from_ref(&news));
-        assert_eq!(awaits_confirmation(&store.issues[0]), !is_confirmed, "{news}");
+        assert_eq!(store.issues.iter().any(awaits_confirmation), !is_confirmed, "{news}");
     }
+}
+
+#[test]
+fn milder_alert_opens_incident_beside_import() {
+    let mut minor = firing("C", 0);
+    minor["labels"]["severity"] = "info".into();
+    let mut store = Store::new();
+    store.send(&[firing("A", 0)]);
+    let mark = json!({"metadata": {"annotations": {keys::IMPORTED_AT: noon()}}});
+    store.write(&store.issues[0].address(), Verb::Patch(mark));
+    assert_eq!(store.send(&[minor]), [Opened]);
+    assert_eq!(
+        store.issues.iter().filter(|issue| awaits_confirmation(issue)).count(),
+        1
+    );
 }
 
 #[test]

@@ -8,8 +8,6 @@ use jiff::Timestamp;
 use opsdeck_resources::{Address, Kind};
 use std::collections::{BTreeMap, BTreeSet};
 
-/// Workloads that take less memory are always read.
-const LARGE_WORKLOAD_BYTES: usize = 64 << 10;
 /// Objects in Opsdeck's namespace that take less memory are always read, like sign-outs.
 const LARGE_OWN_BYTES: usize = 384 << 10;
 /// The objects get half of the memory. The rest is for the cluster's state and for requests.
@@ -90,7 +88,6 @@ impl Catalog {
         let is_always_read = match at.kind {
             // The only ConfigMap of a namespace in the catalog is its cost ledger.
             Kind::ConfigMap => true,
-            Kind::Deployment | Kind::ReplicaSet => bytes < LARGE_WORKLOAD_BYTES,
             _ => bytes < LARGE_OWN_BYTES && at.namespace == snapshot.own_namespace(),
         };
         if bytes == 0 || is_always_read {

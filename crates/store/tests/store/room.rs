@@ -48,12 +48,26 @@ fn closed_incident_gives_way_first() {
 }
 
 #[test]
-fn workloads_and_own_namespace_are_read() {
+fn own_namespace_is_always_read() {
     let catalog = catalog();
     for second in 0..200 {
         assert_eq!(add(&catalog, Kind::AuditEvent, "opsdeck", second, false), []);
-        assert_eq!(add(&catalog, Kind::Deployment, "shop", second, false), []);
     }
+}
+
+#[test]
+fn small_workloads_take_room_too() {
+    let catalog = catalog();
+    add(&catalog, Kind::Deployment, "bank", 0, false);
+    add(&catalog, Kind::Issue, "shop", 0, true);
+    let displaced = (0..1000).flat_map(|second| add(&catalog, Kind::Deployment, "shop", second, false));
+    let displaced = Vec::from_iter(displaced);
+    assert_eq!(displaced.len(), 902);
+    assert!(
+        displaced
+            .iter()
+            .all(|at| at.kind == Kind::Deployment && at.namespace == "shop")
+    );
 }
 
 /// Returns a runbook with 4 kB of JSON, which takes more than 64 kB in memory.

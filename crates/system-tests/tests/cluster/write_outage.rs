@@ -242,3 +242,32 @@ async fn stalled_namespace_pages_without_outage() {
     wait_for(&hook, "cart opened", 1).await;
     assert_eq!(messages(&hook), ["cart opened"]);
 }
+
+#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
+#[ignore = "overload: needs kube-apiserver"]
+async fn denied_issues_page_without_outage() {
+    let (cluster, hook) = start().await;
+    let rule = json!({"apiGroups": [GROUP], "apiVersions": ["*"], "operations": ["CREATE"], "resources": ["issues"]});
+    let policy = json!({"matchConstraints": {"resourceRules": [rule]}, "validations": [{"expression": "false"}]});
+    let binding = json!({"policyName": "no-issues", "validationActions": ["Deny"]});
+    let succeeds = |command: String| cluster.shell(&command).output().unwrap().status.success();
+    for (kind, spec) in [
+        ("ValidatingAdmissionPolicy", policy),
+        ("ValidatingAdmissionPolicyBinding", binding),
+    ] {
+        let version = "admissionregistration.k8s.io/v1";
+        let manifest = json!({"apiVersion": version, "kind": kind, "metadata": {"name": "no-issues"}, "spec": spec});
+        assert!(succeeds(format!("echo '{manifest}' | kubectl apply -f -")));
+    }
+    let mut probe = issue();
+    Address::new(Kind::Issue, "shop", "probe").apply_to(&mut probe);
+    let is_active = async || !succeeds(format!("echo '{probe}' | kubectl create --dry-run=server -f -"));
+    wait_until("the policy is active", is_active).await;
+
+    let server = TestServer::start_with(&cluster.kubeconfig(ADMIN), KEYS, &FLAGS).await;
+    server.wait_until_ready().await;
+    wait_until("the leader keeps the alert", async || alert(&server, "cart") == 200).await;
+    wait_for(&hook, "cart opened", 1).await;
+    (server.wait_until("/api/v1/warnings", |it| it.text.contains("may not create Issues"))).await;
+    assert_eq!(messages(&hook), ["cart opened"]);
+}

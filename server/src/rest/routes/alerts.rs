@@ -11,7 +11,8 @@ use crate::{
 };
 use axum::{
     extract::{Request, State},
-    response::Response,
+    http::header,
+    response::{IntoResponse as _, Response},
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -69,7 +70,11 @@ pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request
     stored.outcomes.extend(vec![Outcome::Ignored; payload.ignored]);
     stored.outcomes.extend(vec![Outcome::Invalid; payload.invalid]);
     app.metrics.alerts.count(&stored.outcomes);
-    result.inspect_err(|_| keep()).map_err(not_stored)?;
+    if let Err(error) = result {
+        keep();
+        // Only the leader can keep a refused incident. A new connection can reach another replica.
+        return Ok(([(header::CONNECTION, "close")], not_stored(error)).into_response());
+    }
     let receipt = receipt(&app, stored, payload.warnings);
     json(&Single::<_, ()>::report("AlertReceipt", receipt))
 }

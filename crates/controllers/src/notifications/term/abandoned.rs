@@ -63,9 +63,9 @@ impl Term<'_> {
         for route in self.routes.clone() {
             let refused_at = self.abandoned.refused_at.get(&route.id);
             let is_paused = refused_at.is_some_and(|at| now.duration_since(*at) < REFUSAL_PAUSE);
-            // The end of an alert can wait in its lane.
+            // The end of an alert can wait in its lane, or behind the trigger that replaces it.
             let is_idle = self.lanes.get(&route.id).is_some_and(|lane| lane.is_idle());
-            if is_paused || !is_idle {
+            if is_paused || !is_idle || self.pagers.holders.has_unsent(&route.id) {
                 continue;
             }
             let keys: Vec<_> = self.pagers.open_keys.unresolved(&route.id).cloned().collect();

@@ -270,14 +270,17 @@ impl<'a, I: Incidents> Planner<'a, I> {
     /// Returns the incident for a new alert: an open one, one that has just ended, or a new one.
     fn target(&mut self, alert: &'a Alert) -> Address {
         let (incidents, resource) = (self.incidents, &alert.subject.resource);
+        // An imported incident that this alert does not confirm would page nobody.
+        let can_join =
+            |issue: &Issue| has_room(issue) && (!imported::awaits_confirmation(issue) || is_as_severe(alert.id, issue));
         let mut related = alert.subject.related.iter().flat_map(|object| incidents.about(object));
-        if let Some(open) = related.find(|issue| is_open(issue) && has_room(issue)) {
+        if let Some(open) = related.find(|issue| is_open(issue) && can_join(issue)) {
             return open.address();
         }
         let now = self.now;
         let target = self.targets.entry(resource).or_insert_with(|| {
             let stored = incidents.about(resource);
-            let usable = || stored.iter().filter(|issue| has_room(issue));
+            let usable = || stored.iter().filter(|issue| can_join(issue));
             let open = usable().find(|issue| is_open(issue));
             let found = open.or_else(|| usable().find(|issue| reopens(alert, issue, now)));
             found.map_or_else(|| new_address(resource, &stored, incidents), |issue| issue.address())

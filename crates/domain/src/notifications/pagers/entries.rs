@@ -27,6 +27,7 @@ pub(super) struct Entries<'a> {
     pub inputs: &'a Inputs<'a>,
     pub route: &'a Route,
     pub is_notice: bool,
+    pub is_owed_end: bool,
     pub record: &'a mut DeliveryRecord,
     pub unsent: &'a mut Vec<Unsent>,
 }
@@ -194,7 +195,7 @@ impl Entries<'_> {
         if self.is_notice {
             return affected::wants_end(self.inputs.incident.issue, self.route);
         }
-        takes_ends(self.route)
+        self.is_owed_end || takes_ends(self.route)
     }
 
     fn is_trigger_of(&self, entry: &Entry, key: &AlertKey) -> bool {

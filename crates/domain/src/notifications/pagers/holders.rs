@@ -77,6 +77,14 @@ impl Holders {
         })
     }
 
+    /// Returns whether a trigger waits for its summary, or for the pager's answer.
+    pub fn has_unsent(&self, channel: &str) -> bool {
+        let pagers = self.0.values().filter_map(|holder| holder.pagers.get(channel));
+        pagers
+            .flat_map(Pager::alerts)
+            .any(|alert| alert.state == AlertState::Unsent)
+    }
+
     pub fn of_key<'a>(&'a self, channel: &'a str, key: &'a AlertKey) -> impl Iterator<Item = Share<'a>> {
         let id = key.id();
         self.0.iter().filter_map(move |(incident, holder)| {

@@ -3,6 +3,7 @@
 //! An entry is stored with its batch before anything is sent. So a new leader repeats a summary
 //! under the same key, and can end its alert.
 
+use super::holders::{IncidentKey, key_of};
 use crate::{
     formats::duration::later,
     incidents::origin,
@@ -39,6 +40,7 @@ pub(super) struct PageLimit {
 #[derive(Debug)]
 struct Page {
     id: String,
+    incident: IncidentKey,
     at: Timestamp,
     severity: Severity,
     cause: String,
@@ -67,6 +69,7 @@ impl PageLimit {
         }
         let page = Page {
             id: id.to_owned(),
+            incident: key_of(issue),
             at: now,
             severity: severity.clone(),
             cause: origin::cause(issue).unwrap_or(&issue.spec.signal_type).to_owned(),
@@ -88,7 +91,9 @@ impl PageLimit {
     /// An incident that does not stand alone can be a part of the outage that has just paged.
     fn has_room(&self, page: &Page, stands_alone: bool) -> bool {
         let counted = || self.recent.iter().filter(|other| other.severity <= page.severity);
-        if !stands_alone {
+        // An escalation can follow the first page of its own incident within a minute.
+        let follows_own_pages = counted().next().is_some() && counted().all(|other| other.incident == page.incident);
+        if !stands_alone && !follows_own_pages {
             return counted().next().is_none() && self.summaries.iter().all(|(_, other)| *other > page.severity);
         }
         let mut times = counted().map(|other| other.at).chain(self.last_batched_at);

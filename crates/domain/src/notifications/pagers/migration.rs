@@ -53,7 +53,9 @@ pub fn migrate(record: &mut DeliveryRecord, incident: &Incident<'_>, routes: &[R
     record.former.groups.retain(|_, member| is_off(&member.group.channel));
     record.former.summaries.retain(|channel, _| is_off(channel));
     record.former.updated_alerts.clear();
-    record.followers.retain(|id| !record.pagers.contains_key(id));
+    for (id, pager) in &mut record.pagers {
+        pager.is_owed_end |= record.followers.remove(id);
+    }
     // Earlier releases have answered each call with a trigger of the same key.
     for alert in record.pagers.values_mut().filter_map(|pager| pager.alert.as_mut()) {
         alert.rang_at = alert.rang_at.or(alert.triggered_at).or(Some(whole_second(now)));

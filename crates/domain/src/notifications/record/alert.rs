@@ -32,6 +32,9 @@ pub struct Pager {
     /// The start of the outage in which a call has selected the pager, although its rules do not
     /// select the start of the incident. An escalation does that.
     pub(crate) called_in: Option<Timestamp>,
+    /// An escalation or an SLA has named the channel, so it gets the end whatever its rules select.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub(crate) is_owed_end: bool,
 }
 
 /// The share of one incident in an alert. The incidents of a summary hold the same key, and so can

@@ -82,12 +82,16 @@ impl Buttons {
         let plan = request.and_then(|(request, _)| plan_of(request, plans));
         let plan = plan.filter(|plan| plan.record.incident.name == issue.name());
         Self {
-            acknowledge: (!responses::is_fully_acknowledged(issue)).then(|| ButtonTarget::new(issue, "")),
+            acknowledge: needs_acknowledgement(issue).then(|| ButtonTarget::new(issue, "")),
             vote: plan
                 .map(|plan| ShownFix::of(plan, sends_model_words))
                 .filter(|fix| *fix != Err(NoVote::NotWaiting)),
         }
     }
+}
+
+fn needs_acknowledgement(issue: &Issue) -> bool {
+    !responses::is_fully_acknowledged(issue) || DeliveryRecord::of(issue).has_further_alert()
 }
 
 impl ButtonTarget {
@@ -186,7 +190,7 @@ pub fn why_not_acknowledged(
     let began_at = issue.created().max(status::outage(issue).relapsed_at());
     if !status::is_open(issue) {
         Some("The incident is closed.")
-    } else if responses::is_fully_acknowledged(issue) && !DeliveryRecord::of(issue).has_further_alert() {
+    } else if !needs_acknowledgement(issue) {
         Some("The incident is acknowledged already.")
     } else if Some(at) < began_at || Some(whole_second(at)) <= reset_at || now.duration_since(at).abs() > MAX_REPLY_AGE
     {

@@ -121,7 +121,7 @@ fn lowered_quorum_counts_earlier_approvals() {
 #[test]
 fn tenant_cannot_ease_the_floor() {
     let floor = enabled_policy("floor", 2).with(|policy| policy.metadata.namespace = Some("opsdeck".into()));
-    let (own, auto) = (enabled_policy("own", 3), with_mode(ApprovalMode::Auto));
+    let (own, auto) = (enabled_policy("changes", 3), with_mode(ApprovalMode::Auto));
     with_incident(&[&floor, &own], |incident| {
         let half = approve(&proposed(&incident), "ines").unwrap();
         for (policies, given) in [(vec![&*floor, &*auto], 1), (vec![&*floor], 0)] {
@@ -147,6 +147,9 @@ fn lowered_severity_eases_nothing() {
         assert_eq!(progress(&proposed(&after)).2, 1);
         let half = approve(&proposed(&before), "ines").unwrap();
         assert_eq!(progress(&next(&half, &after)), (FixState::WaitingForApproval, 1, 2));
+        let unrelated = enabled_policy("other", 1);
+        let edited = next(&half, &under(&[&critical, &unrelated], &after));
+        assert_eq!(progress(&edited), (FixState::WaitingForApproval, 1, 2));
     });
 }
 
@@ -198,6 +201,35 @@ fn new_policy_takes_back_automatic_approval() {
             held.hold_back("A freeze has begun.".into());
             let reopened = next(&held, &under(&[&manual], incident));
             assert_eq!(progress(&reopened), (FixState::WaitingForApproval, 0, 1));
+        },
+    );
+}
+
+#[test]
+fn replaced_policy_voids_earlier_approvals() {
+    let other = enabled_policy("other", 1);
+    with_incident(&[&enabled_policy("two", 2)], |incident| {
+        let half = approve(&proposed(&incident), "ines").unwrap();
+        let asked = next(&half, &under(&[&other], &incident));
+        assert_eq!(progress(&asked), (FixState::WaitingForApproval, 0, 1));
+    });
+}
+
+/// A deploy tool deletes two policies, and creates the lax one first.
+#[test]
+fn change_after_a_deletion_starts_nothing() {
+    let manual = with_mode(ApprovalMode::Manual);
+    let auto = with_mode(ApprovalMode::Auto).with(|policy| policy.metadata.name = Some("lax".into()));
+    let edited = auto.clone().with(|policy| policy.spec.rules[0].timeout_minutes += 1);
+    with_finding(
+        |_| {},
+        &[],
+        |incident| {
+            let mut record = of_rules(fix(Risk::Low), &under(&[&manual, &auto], incident));
+            for policies in [vec![], vec![&*auto], vec![&*edited]] {
+                record = next(&record, &under(&policies, incident));
+                assert_eq!(record.state(), FixState::WaitingForApproval);
+            }
         },
     );
 }

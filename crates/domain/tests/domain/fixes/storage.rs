@@ -226,3 +226,16 @@ fn reason_of_person_names_no_runbook() {
         );
     }
 }
+
+/// Kubernetes would delete the plan at once, perhaps while its fix runs.
+#[test]
+fn incident_in_memory_owns_no_plan() {
+    for (uid, is_owner) in [("a", true), ("memory-a", false)] {
+        let mut record = record(Origin::Person(mira()));
+        record.incident.uid = uid.into();
+        let Verb::Create(manifest) = signer().create(fixtures::plan().address(), 1, &record).unwrap().verb else {
+            panic!("not a creation");
+        };
+        assert_eq!(manifest["metadata"]["ownerReferences"].is_array(), is_owner);
+    }
+}

@@ -1,6 +1,9 @@
 //! Escalations and failed fixes, which ring with a key of their own.
 
-use super::{routing::escalate, *};
+use super::{
+    routing::{escalate, escalate_to},
+    *,
+};
 use EventKind::{Acknowledged, Escalated, FixFailed, Opened, Resolved};
 use opsdeck_domain::notifications::record::alert::AlertKey;
 use opsdeck_resources::{
@@ -54,7 +57,9 @@ fn failed_fix_needs_a_later_acknowledgement() {
     assert_eq!(case.at(5).fail_fix().requests(keys), [(FixFailed, 1)]);
     assert_eq!(case.at(6).set_state(IssueState::Escalated).requests(keys), []);
     assert_eq!(case.at(30).requests(keys), []);
+    assert!(case.record.has_further_alert());
     assert_eq!(case.acknowledge().requests(keys), [(Acknowledged, 1)]);
+    assert!(!case.record.has_further_alert());
 }
 
 #[test]
@@ -116,4 +121,17 @@ fn upgrade_repeats_no_escalation() {
     assert_eq!(case.set_state(IssueState::Resolved).send(), [Resolved]);
     let key = case.record.deliveries[0].alert.as_ref().unwrap();
     assert_eq!(key.id(), format!("-summary-{}", noon().as_second()));
+}
+
+#[test]
+fn named_webhook_gets_the_end() {
+    let (mut case, keys) = (Case::new(&[Webhook]), &mut Vec::new());
+    case.issue.spec.severity = opsdeck_resources::Severity::Critical;
+    case.routes[0].rules[0].severities = vec![case.issue.spec.severity.clone()];
+    case.routes[0].rules[0].states = vec![IssueState::Detected];
+    assert_eq!(case.requests(keys), [(Opened, 0)]);
+    escalate_to(case.at(5), 2, &["webhook"]);
+    assert_eq!(case.requests(keys), [(Escalated, 1)]);
+    case.at(6).set_state(IssueState::Resolved);
+    assert_eq!(case.requests(keys), [(Resolved, 0), (Resolved, 1)]);
 }

@@ -118,9 +118,13 @@ fn end_follows_start_despite_severity() {
 }
 
 pub(super) fn escalate(case: &mut Case, number: u32) {
+    escalate_to(case, number, &["slack", "pagerduty"]);
+}
+
+pub(super) fn escalate_to(case: &mut Case, number: u32, channels: &[&str]) {
     let reminder = json!({
         "number": number, "kind": "escalated", "topic": "escalation", "at": case.now, "text": "Level",
-        "audience": {"channels": ["slack", "pagerduty"]}, "isFirstLevel": number == 1,
+        "audience": {"channels": channels}, "isFirstLevel": number == 1,
     });
     let escalation = json!({
         "policy": {"namespace": "shop", "name": "ladder"}, "level": 0, "levels": 3, "name": "team", "state": "running",

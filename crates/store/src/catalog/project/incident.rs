@@ -105,6 +105,7 @@ fn acknowledged(issue: &Issue) -> Option<Acknowledged> {
         by: text(ACKNOWLEDGED_BY),
         at: text(ACKNOWLEDGED_AT),
         partial: status::is_open(issue) && !responses::is_fully_acknowledged(issue),
+        outdated: status::is_open(issue) && notifications::record::DeliveryRecord::of(issue).has_further_alert(),
     })
 }
 
@@ -298,7 +299,7 @@ mod tests {
         let ana = Acknowledged {
             by: "ana".into(),
             at: "2026-09-23T12:05:00Z".into(),
-            partial: false,
+            ..Acknowledged::default()
         };
         assert_eq!(incident_item(&marked(" True "), noon()).acknowledged, Some(ana));
         assert_eq!(incident_item(&marked("yes"), noon()).acknowledged, None);

@@ -59,8 +59,8 @@ impl Refusals {
             self.failed.notified().await;
             let error = within(WRITE_TIMEOUT, issues.create(&params, &issue)).await.err();
             let reason = error.as_ref().map(|error| match error {
-                // Webhooks and admission policies say that they have denied the request.
-                kube::Error::Api(it) if it.code == 403 && !it.message.contains("denied") => WriteOutage::Forbidden,
+                // The leader keeps an incident in memory as soon as it gets such an answer.
+                kube::Error::Api(it) if matches!(it.code, 400 | 403 | 422) => WriteOutage::Forbidden,
                 kube::Error::Api(it) if it.message.starts_with("namespaces ") => WriteOutage::Forbidden,
                 _ => WriteOutage::Refused,
             });
