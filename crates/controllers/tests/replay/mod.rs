@@ -350,6 +350,7 @@ replays! {
     release_with_harmless_variable_restores_image,
     release_with_ticket_keeps_rollback,
     reopened_root_takes_no_other_alert,
+    reopening_ends_fresh_acknowledgement,
     repair_of_database_does_not_page_again,
     replaced_alert_outlasts_its_summary,
     replaced_server_key_is_not_restored,

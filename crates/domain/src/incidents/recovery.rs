@@ -7,6 +7,7 @@ use super::{
     lifecycle::Observation,
     measure::Measure,
     report,
+    responses::Response,
     status::{closed_at, is_open},
     triage,
 };
@@ -48,6 +49,10 @@ pub(crate) fn recovered_at(issue: &Issue) -> Option<Timestamp> {
 /// problem, which for a crash loop can lie before the recovery.
 pub(crate) fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Value {
     let mut annotations = triage::without_resolution();
+    // An edit with kubectl names no outage until the next diagnosis, and would count for the new one.
+    if !is_open(issue) {
+        Response::remove_all(&mut annotations, issue);
+    }
     let until = |from| since.filter(|since| (from..now).contains(since)).unwrap_or(now);
     // Opsdeck does not watch the incidents of others, so their outage has ended with their closing.
     let closed_at = closed_at(issue).filter(|_| !object::is_managed(issue));

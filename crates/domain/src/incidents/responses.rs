@@ -154,6 +154,15 @@ impl Response {
         }
     }
 
+    /// Adds the removal of the responses that an incident has to the annotations of a merge patch.
+    pub(super) fn remove_all(annotations: &mut Value, issue: &Issue) {
+        for response in Self::ALL {
+            if response.values(issue).is_some() {
+                response.remove(annotations);
+            }
+        }
+    }
+
     /// Adds the removal of the response to the annotations of a merge patch.
     pub(super) fn remove(self, annotations: &mut Value) {
         for key in self.annotations() {
