@@ -6,6 +6,9 @@ use opsdeck_domain::incidents::status::is_open;
 use opsdeck_resources::{Address, Object};
 use std::collections::BTreeMap;
 
+/// Controllers copy the objects that they work on, which a measurement of the catalog does not see.
+const MIN_BYTES_PER_JSON_BYTE: usize = 6;
+
 /// Changes to the catalog: the latest state of each object, or `None` if it was deleted.
 #[derive(Default)]
 pub(super) struct CatalogUpdate(pub(super) BTreeMap<Address, Option<Object>>);
@@ -25,7 +28,11 @@ impl CatalogUpdate {
         let (snapshot, address) = (catalog.snapshot(), object.address());
         // Otherwise a kind that is listed again would be in memory twice.
         let object = snapshot.same_version(&object).unwrap_or(object);
-        let bytes = snapshot.memory_of(&object).max(json_bytes);
+        let least = match object {
+            Object::Deployment(_) | Object::ReplicaSet(_) => json_bytes,
+            _ => json_bytes * MIN_BYTES_PER_JSON_BYTE,
+        };
+        let bytes = snapshot.memory_of(&object).max(least);
         let is_open = matches!(&object, Object::Issue(issue) if is_open(issue));
         let created = object.meta().creation_timestamp.as_ref().map(|time| time.0);
         let excess = catalog.claim_room(&address, bytes, (is_open, created));

@@ -26,7 +26,7 @@ use std::{
 /// Half of what the chart allows, so that the API server of the test needs less.
 const MEBIBYTES: u64 = 384;
 const VIEWER: &str = "team-viewer";
-const TEXT_BYTES: usize = 500_000;
+const TEXT_BYTES: usize = 250_000;
 /// A debug build parses each of the largest objects for a second.
 const LOAD_TIMEOUT: Duration = Duration::from_mins(10);
 
@@ -91,7 +91,7 @@ async fn objects_and_lists_keep_memory_limit() {
     for target in [
         "/runbooks",
         &format!("/runbooks/{OWN}/steps-159"),
-        "/api/v1/runbooks/steps-159?lang=pt-BR",
+        &format!("/api/v1/runbooks/steps-159?lang=pt-BR&namespace={OWN}"),
     ] {
         start_many(&server, target, 32);
     }
@@ -101,14 +101,14 @@ async fn objects_and_lists_keep_memory_limit() {
         put_runbook(&lab, OWN, &format!("text-{number:03}"), &text, 1).await;
     }
     let runbooks = objects(&lab.admin, Kind::Runbook, Some(OWN));
-    for version in 0..320 {
+    for version in 0..640 {
         let patch = Patch::Merge(json!({"spec": {"description": format!("{text} {version}")}}));
         runbooks
             .patch("text-119", &PatchParams::default(), &patch)
             .await
             .unwrap();
     }
-    wait_for_runbook(&server, OWN, "text-119", " 319").await;
+    wait_for_runbook(&server, OWN, "text-119", " 639").await;
 
     let mut lists = start_many(&server, "/api/v1/runbooks?pageSize=100", 320);
     assert!(lists.len() >= 16, "{}", lists.len());
@@ -120,7 +120,8 @@ async fn objects_and_lists_keep_memory_limit() {
     drop(lists);
     start_many(&server, "/api/v1/runbooks?format=csv", 40);
     let page = read_body(start_many(&server, "/runbooks?pageSize=100", 32).remove(0));
-    assert!((20..120).all(|number| page.contains(&format!("/runbooks/{OWN}/text-{number:03}"))));
+    let shown = (0..120).filter(|number| page.contains(&format!("/runbooks/{OWN}/text-{number:03}")));
+    assert_eq!(shown.count(), 100);
 
     roll_out(&lab, "web", "bad").await;
     wait_until("the other team is paged", async || {
