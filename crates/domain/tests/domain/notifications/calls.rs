@@ -135,3 +135,15 @@ fn named_webhook_gets_the_end() {
     case.at(6).set_state(IssueState::Resolved);
     assert_eq!(case.requests(keys), [(Resolved, 0), (Resolved, 1)]);
 }
+
+#[test]
+fn stored_keys_keep_their_form() {
+    for stored in [
+        serde_json::json!({"summary": {"storm": noon()}}),
+        serde_json::json!({"summary": {"installation": noon()}}),
+        serde_json::json!({"affected": "msg_ff82_1790164830"}),
+    ] {
+        let key: AlertKey = serde_json::from_value(stored.clone()).unwrap();
+        assert_eq!(serde_json::json!(key), stored);
+    }
+}

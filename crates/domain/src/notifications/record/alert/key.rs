@@ -29,7 +29,8 @@ pub enum Batch {
     Installation(Timestamp),
 }
 
-/// Only earlier releases have written the last two forms.
+/// A key is written in the form in which it was read. A write keeps the members that seem unknown,
+/// so another form would stand beside the first, and the record could not be read any more.
 #[derive(Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
 enum StoredKey {
@@ -118,7 +119,18 @@ impl From<StoredKey> for AlertKey {
 }
 
 impl From<AlertKey> for StoredKey {
-    fn from(AlertKey { name, batch }: AlertKey) -> Self {
+    fn from(key: AlertKey) -> Self {
+        if let Some(batch) = key.batch
+            && key == AlertKey::of_summary(batch)
+        {
+            return Self::Summary(batch);
+        }
+        if let Some(hash) = key.name.name.strip_prefix("affected-")
+            && key == AlertKey::of_notice(hash)
+        {
+            return Self::Affected(hash.to_owned());
+        }
+        let AlertKey { name, batch } = key;
         Self::Incident { name, batch }
     }
 }
