@@ -41,7 +41,8 @@ def apply(kind, namespace, name, spec):
 
 def open_incident(name):
     resource = {"kind": "Deployment", "namespace": "bank", "name": name}
-    apply("Issue", "bank", name, {"severity": "critical", "source": "webhook", "resource": resource, "description": "Down"})
+    spec = {"severity": "critical", "source": "webhook", "resource": resource, "description": "Down"}
+    apply("Issue", "bank", name, spec)
 
 
 @pytest.fixture(scope="module")

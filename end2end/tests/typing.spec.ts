@@ -4,7 +4,7 @@ import { expect, hydrated, open, rows, test } from "../fixtures.ts";
 
 /** Holds the matching requests. The returned function lets them pass, once one has arrived. */
 async function hold(page: Page, url: string) {
-  let release = () => {};
+  let release!: () => void;
   const released = new Promise<void>((resolve) => (release = resolve));
   const arrived = page.waitForRequest(url);
   await page.route(url, (route) => released.then(() => route.continue()));
@@ -14,12 +14,15 @@ async function hold(page: Page, url: string) {
 /** Delays the `toggle` events until the returned function is called, as a busy browser does. */
 async function holdToggles(page: Page) {
   await page.addInitScript(() => {
-    const delay = (event: Event) => {
-      if (!event.isTrusted) return;
-      event.stopImmediatePropagation();
-      addEventListener("idle", () => event.target!.dispatchEvent(new Event("toggle")), { once: true });
-    };
-    addEventListener("toggle", delay, { capture: true });
+    addEventListener(
+      "toggle",
+      (event) => {
+        if (!event.isTrusted) return;
+        event.stopImmediatePropagation();
+        addEventListener("idle", () => event.target!.dispatchEvent(new Event("toggle")), { once: true });
+      },
+      { capture: true },
+    );
   });
   return () => page.evaluate(() => dispatchEvent(new Event("idle")));
 }
