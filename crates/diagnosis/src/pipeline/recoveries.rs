@@ -211,7 +211,8 @@ impl Recoveries {
                 .map(|(node, _)| node)
                 .filter(|node| !failing.contains(*node) && !finding.affected.contains(node))
                 .collect();
-            finding.affected.extend(nodes.into_iter().cloned());
+            finding.former_nodes = nodes.into_iter().cloned().collect();
+            finding.affected.extend_from_slice(&finding.former_nodes);
         }
     }
 

@@ -105,6 +105,9 @@ pub struct Finding {
     /// True after a change of the object, or for an error that is no failure to reach something.
     #[serde(skip)]
     pub has_own_cause: bool,
+    /// The nodes among `affected` that no longer fail, and whose outage this problem continues.
+    #[serde(skip)]
+    pub former_nodes: Vec<ResourceRef>,
     /// The name of the current revision, if its rollout is the first suspect.
     #[serde(skip)]
     pub(crate) failed_revision: Option<String>,
@@ -205,6 +208,7 @@ impl Finding {
         Self {
             measured_at,
             has_own_cause: has_own_cause(index, &symptom, &suspects.changes),
+            former_nodes: Vec::new(),
             start_periods: symptom
                 .concerns()
                 .filter_map(|it| index.workload(it))
@@ -272,6 +276,7 @@ impl Finding {
             part_of: None,
             measured_at: None,
             has_own_cause: false,
+            former_nodes: Vec::new(),
             start_periods: BTreeMap::new(),
             failures: Vec::new(),
             effects: Vec::new(),

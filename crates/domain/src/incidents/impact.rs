@@ -95,6 +95,9 @@ pub(crate) struct Merge {
     pub root: String,
     /// The root is outside the namespace of the merged incident.
     pub is_foreign: bool,
+    /// The root is the next cause of the same outage, as after the deletion of a cordoned node.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_same_outage: bool,
     pub ended_at: Option<Timestamp>,
 }
 

@@ -365,16 +365,10 @@ pub fn joined<'a>(root: &Issue, merged: &[&'a Issue]) -> Vec<&'a Issue> {
 /// `cart` crashes from its own bug, and joins its database when that fails later. Whoever has
 /// answered the page of `cart` has not seen the outage of the database.
 pub fn beginnings<'a>(root: &Issue, joined: &[&'a Issue]) -> Vec<&'a Issue> {
-    let object = &root.spec.resource;
-    // The cause can move on to a victim, as when the cordoned node that it needs is deleted.
-    let has_named_root = |issue: &Issue| {
-        let spread = Impact::of(issue).spread.unwrap_or_default();
-        let victims = spread.namespaces.get(&object.namespace);
-        victims.is_some_and(|victims| victims.contains(&(object.kind.clone(), object.name.clone())))
-    };
+    let is_same_outage = |issue: &Issue| Impact::of(issue).merge.is_some_and(|merge| merge.is_same_outage);
     // The members of a shared change or error all have the same fault.
     let is_of_root =
-        |issue: &&Issue| !origin::has_own_cause(issue) || origin::problem(root).has_parts() || has_named_root(issue);
+        |issue: &&Issue| !origin::has_own_cause(issue) || origin::problem(root).has_parts() || is_same_outage(issue);
     // A person has closed the root while it failed, and another outage has begun meanwhile. The root
     // was known before, so it is no cause that shows late.
     let has_returned_after = |issue: &Issue| {

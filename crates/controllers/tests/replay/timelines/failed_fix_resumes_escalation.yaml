@@ -20,7 +20,9 @@ at 1m51s:
 end: 8m
 expect:
   incidents: [{resolved: never}]
-  pages: [{text: Incident more severe, repeats: "1"}]
+  pages:
+    - {text: Incident more severe, repeats: "0", resolved: never}
+    - {text: Fix failed, at: 6m50s..7m5s, resolved: never}
   proposals: [{state: Failed}]
   messages:
     - {count: 3, at: 1m..2m}

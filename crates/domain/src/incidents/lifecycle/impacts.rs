@@ -194,9 +194,11 @@ impl<'a> Roots<'a> {
         if !is_watched && stored.as_ref().is_some_and(is_merging) {
             return stored;
         }
-        if let Some((root, _)) = self.causes.get(&id(&origin::problem(issue))) {
+        let problem = id(&origin::problem(issue));
+        if let Some((root, _)) = self.causes.get(&problem) {
             return Some(Merge {
                 root: id(&root.resource),
+                is_same_outage: root.former_nodes.iter().any(|node| id(node) == problem),
                 is_foreign: root.resource.namespace != issue.spec.resource.namespace,
                 ended_at: None,
             });
