@@ -24,10 +24,7 @@ use opsdeck_domain::{
 };
 use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
 use opsdeck_store::catalog::Snapshot;
-use std::{
-    collections::{BTreeMap, BTreeSet},
-    mem,
-};
+use std::{collections::BTreeMap, mem};
 
 /// The time in which Opsdeck reacts to a hold or a note.
 const REACTION: SignedDuration = SignedDuration::from_secs(20);
@@ -44,8 +41,8 @@ pub(super) struct FixJudge {
     permits: Vec<Permit>,
     /// The object, the change and the time of each rejection.
     rejections: Vec<(String, Diff, Timestamp)>,
-    /// The names of the incidents with a note.
-    notes: BTreeSet<String>,
+    /// By the name of each incident with a note, its object.
+    notes: BTreeMap<String, String>,
     /// By the name of a fix and a fault, the time since which the fix has waited with it.
     faulty_since: BTreeMap<(String, &'static str), Timestamp>,
     states: BTreeMap<String, FixState>,
@@ -86,7 +83,13 @@ impl FixJudge {
         let open = snapshot
             .objects::<Issue>()
             .filter(|it| is_open(it) && object_of(it) == object);
-        self.notes.extend(open.map(|issue| issue.name().to_owned()));
+        self.notes
+            .extend(open.map(|issue| (issue.name().to_owned(), object.to_owned())));
+    }
+
+    /// The notes are deleted with their incident, and the next one can get the same name.
+    pub(super) fn delete_notes(&mut self, object: &str) {
+        self.notes.retain(|_, noted| noted != object);
     }
 
     pub(super) fn check(
@@ -173,7 +176,8 @@ impl FixJudge {
             return Some("includes a rejected change");
         }
         let remarks = plan.record.remarks.shown(&Scope::Cluster, &QuoteRights::ALL);
-        let lacks_note = self.notes.contains(&plan.record.incident.name) && remarks.iter().all(|it| it.quote != NOTE);
+        let lacks_note =
+            self.notes.contains_key(&plan.record.incident.name) && remarks.iter().all(|it| it.quote != NOTE);
         lacks_note.then_some("lacks the note of its incident")
     }
 }

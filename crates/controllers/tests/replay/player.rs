@@ -345,7 +345,12 @@ impl Player {
                         Some(deed) if *does == Does::Comment => {
                             self.fix_judge.add_note(&deed.object, &self.harness.catalog.snapshot())
                         }
-                        Some(deed) => self.judge.add_deed(deed, second),
+                        Some(deed) => {
+                            if *does == Does::Delete {
+                                self.fix_judge.delete_notes(&deed.object);
+                            }
+                            self.judge.add_deed(deed, second);
+                        }
                         None => self.outcome.note(now, STEP, format!("{does:?} has no effect")),
                     }
                 }
