@@ -322,6 +322,7 @@ replays! {
     last_team_of_change_holds_back_no_page,
     lasting_relapse_rings_after_five_minutes,
     late_callers_and_repair_open_nothing_new,
+    later_loss_of_pool_rings_anew,
     late_policies_ring_for_lasting_outage,
     late_rollback_under_shared_change_pages_nobody,
     late_root_merges_without_page,

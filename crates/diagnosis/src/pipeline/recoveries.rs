@@ -213,6 +213,8 @@ impl Recoveries {
                 .collect();
             finding.former_nodes = nodes.into_iter().cloned().collect();
             finding.affected.extend_from_slice(&finding.former_nodes);
+            // The loss of these nodes explains the wait, so a later root is another outage.
+            finding.has_own_cause |= !finding.former_nodes.is_empty();
         }
     }
 

@@ -102,7 +102,8 @@ pub struct Finding {
     /// True if the finding only says that pods are not ready yet.
     #[serde(skip)]
     pub names_no_error: bool,
-    /// True after a change of the object, or for an error that is no failure to reach something.
+    /// True after a change of the object or the loss of its node, or for an error that is no failure
+    /// to reach something.
     #[serde(skip)]
     pub has_own_cause: bool,
     /// The nodes among `affected` that no longer fail, and whose outage this problem continues.
