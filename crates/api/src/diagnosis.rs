@@ -335,8 +335,7 @@ pub struct Mentions {
     /// The time of the report whose texts were searched.
     pub checked_at: Option<String>,
     pub objects: Vec<ResourceRef>,
-    /// The namespace of the command of the fix. Empty for a cluster-wide command. Earlier releases
-    /// read it instead of [`CommandFacts::namespaces`].
+    /// The namespace of the command, in reports of an earlier form. It is read only to be masked.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub command_namespace: Option<String>,
 }

@@ -1,7 +1,6 @@
 //! Decides what a model is asked about an incident, and when, and copies its answer.
 
-use super::{changes, lifecycle::create_insight, status::is_open};
-use crate::{incidents::origin, storage::stored::keys::CRASH_EXPLAINED};
+use super::{changes, lifecycle::create_insight, manifest::is_unexplained_crash, origin, status::is_open};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     explanation::{COPY_SUFFIX, ModelAnswer},
@@ -14,8 +13,6 @@ use sha2::{Digest as _, Sha256};
 
 /// Older incidents are a backlog, which is explained only on request.
 const MAX_AUTOMATIC_AGE: SignedDuration = SignedDuration::from_hours(24);
-/// The causes that stand for crashes both with and without an explanation.
-pub(super) const CRASHES: [Cause; 2] = [Cause::ApplicationCrash, Cause::InitContainerFailed];
 
 /// Identifies the question about an incident with its changes, after the fixes with these names.
 /// The UID is no part of it, because a restore changes the UID.
@@ -30,13 +27,7 @@ pub fn id<'a>(issue: &Issue, tried_fixes: impl IntoIterator<Item = &'a str>) -> 
 
 /// Returns whether the rules have found the problem of a recent incident, but not its cause.
 pub fn lacks_cause(issue: &Issue, now: Timestamp) -> bool {
-    let is = |cause: &Cause| origin::cause(issue) == Some(cause.name());
-    let is_plain = |crash: Cause| match issue.annotation(CRASH_EXPLAINED) {
-        Some(is_explained) => is_explained == "false",
-        // In an incident of an earlier release, only the title tells.
-        None => issue.spec.description.ends_with(crash.title()),
-    };
-    (is(&Cause::UnknownCause) || CRASHES.into_iter().find(is).is_some_and(is_plain)) && is_recent(issue, now)
+    (origin::cause(issue) == Some(Cause::UnknownCause.name()) || is_unexplained_crash(issue)) && is_recent(issue, now)
 }
 
 /// Returns whether an incident is open, and new enough for a question without a request.

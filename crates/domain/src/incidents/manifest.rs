@@ -1,22 +1,23 @@
 //! The Issue of a new incident: its name, namespace and fields.
 
 use super::{
-    explanation::CRASHES,
     lifecycle::{StoredIncidents, problem_of_finding},
-    measure, recovery,
+    measure, origin, recovery,
     signals::risk_score,
 };
 use crate::storage::{
     object::{MANAGED_BY_LABEL, MANAGER},
     stored::keys::{CRASH_EXPLAINED, MEASURE},
 };
-use opsdeck_diagnosis::{Cluster, Finding};
+use opsdeck_diagnosis::{Cause, Cluster, Finding};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
 /// Limit of Kubernetes for names that are also used as labels.
 const MAX_NAME_LENGTH: usize = 63;
+/// The causes that stand for crashes both with and without an explanation.
+const CRASHES: [Cause; 2] = [Cause::ApplicationCrash, Cause::InitContainerFailed];
 
 /// Returns the namespace of a finding's object, if it has one in which an Issue can be created.
 fn namespace_of<'a>(finding: &'a Finding, cluster: &Cluster) -> Option<&'a str> {
@@ -73,6 +74,19 @@ pub(super) fn cause_fields(finding: &Finding) -> Value {
         fields["metadata"]["annotations"][CRASH_EXPLAINED] = is_explained.to_string().into();
     }
     fields
+}
+
+/// Returns whether an incident is about a crash that no rule explains.
+pub(super) fn is_unexplained_crash(issue: &Issue) -> bool {
+    let cause = origin::cause(issue);
+    let Some(crash) = CRASHES.into_iter().find(|crash| cause == Some(crash.name())) else {
+        return false;
+    };
+    match issue.annotation(CRASH_EXPLAINED) {
+        Some(is_explained) => is_explained == "false",
+        // The earlier stored form has only the title.
+        None => issue.spec.description.ends_with(crash.title()),
+    }
 }
 
 /// Returns the title of an incident. That of a shared change or error is complete without a name.

@@ -47,7 +47,7 @@ fn mask_objects<'a>(text: &'a str, known: Option<&[ResourceRef]>, scope: &Scope)
 /// Masks the problem that has superseded an incident.
 pub fn issue(issue: &Issue) -> Option<Issue> {
     let may_be_superseded = match ending::of_note(issue) {
-        // After a rollback, an earlier release resolves incidents without storing their ending.
+        // Others can reopen and resolve a superseded incident, and leave its note.
         Ending::External => crate::incidents::origin::cause(issue).is_some(),
         ending => ending == Ending::Superseded,
     };

@@ -154,21 +154,17 @@ pub fn of_finding(finding: &Finding, cluster: &Cluster, now: Timestamp) -> Incid
 
 /// Returns the report of an insight. It lacks the changes, which are part of the Issue.
 pub fn stored(insight: &AIInsight) -> IncidentDiagnosis {
-    let mut report = read(insight).unwrap_or_else(|| legacy::report(insight));
-    commands::complete(&mut report);
-    report
+    legacy::convert(insight, read(insight))
 }
 
-/// The mark becomes a part of the report, so that the signature of a new graph does not remove it.
-/// Returns whether the stored facts are those of another fix than the stored one.
-pub(crate) fn has_stale_facts(insight: &AIInsight) -> bool {
-    read(insight).is_some_and(|report| {
-        report
-            .command_facts
-            .is_some_and(|facts| facts.checked_at != report.checked_at)
-    })
+/// Returns whether the annotation has members that [`stored`] drops. They can name other
+/// namespaces.
+pub(crate) fn has_stale_members(insight: &AIInsight) -> bool {
+    read(insight).is_some_and(|mut report| legacy::drop_stale_members(&mut report))
 }
 
+/// The mark of an unverified report becomes a part of it, so that the signature of a new graph
+/// does not remove the mark.
 fn read(insight: &AIInsight) -> Option<IncidentDiagnosis> {
     let mut report = RECORD.read(insight).ok().flatten()?;
     if insight.annotation(DIGEST) == Some(UNVERIFIED) {
@@ -361,10 +357,9 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
     if !is_explained {
         report.unread.clone_from(&finding.situation.unread);
     }
-    let command = finding.fix.as_ref().and_then(|fix| fix.command.as_ref());
-    report.mentions = mentions::find(&report, command, cluster);
+    report.mentions = mentions::find(&report, cluster);
     if let Some(fix) = &finding.fix {
-        report.command_facts = commands::facts(&report, command, &fix.quoted_creations);
+        report.command_facts = commands::facts(&report, fix.command.as_ref(), &fix.quoted_creations);
     }
     report
 }

@@ -2,7 +2,7 @@
 
 use super::{includes, mask_objects, scope_of};
 use crate::{
-    incidents::report::{self as stored, MAX_AFFECTED, mentions},
+    incidents::report::{self as stored, MAX_AFFECTED},
     storage::stored::keys::REPORT,
 };
 use opsdeck_api::{
@@ -43,8 +43,7 @@ pub fn insight(insight: &AIInsight) -> Option<AIInsight> {
     if let Some(status) = &mut status {
         limit_status(status, &full, &limited, &affected(&full, Some(insight)), &scope);
     }
-    // The annotation can still have the facts of a fix that an earlier release has replaced.
-    (limited != full || stored::has_stale_facts(insight) || status != insight.status).then(|| {
+    (limited != full || stored::has_stale_members(insight) || status != insight.status).then(|| {
         let mut copy = AIInsight {
             status,
             ..insight.clone()
@@ -114,7 +113,7 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
         graph.series.retain(|series| includes(scope, &series.resource));
     }
     report.graph.take_if(|graph| graph.series.is_empty());
-    let known = mentions::stored(&report).map(<[_]>::to_vec);
+    let known = report.mentions.as_ref().map(|mentions| mentions.objects.clone());
     let facts = report.evidence.iter_mut().map(|fact| &mut fact.text);
     let advice = report.fix.iter_mut().map(|fix| &mut fix.text);
     let clues = (report.clues.iter_mut()).flat_map(|clue| [&mut clue.source, &mut clue.text]);
@@ -164,7 +163,7 @@ fn limit_commands(report: &mut IncidentDiagnosis, scope: &Scope) {
 fn limit_facts(report: &mut IncidentDiagnosis, foreign: Option<&[ResourceRef]>, scope: &Scope) {
     report.evidence.retain(|fact| match &fact.object {
         Some(object) => is_own_fact(object, fact.origin, &fact.text, foreign, scope),
-        // Earlier releases quoted affected objects without telling which.
+        // A fact without an object can quote any of the affected ones.
         None => foreign.is_some_and(<[_]>::is_empty),
     });
     (report.clues).retain(|clue| is_own_fact(&clue.object, Some(clue.origin), &clue.text, foreign, scope));
@@ -204,7 +203,7 @@ fn limit_status(
     affected: &[ResourceRef],
     scope: &Scope,
 ) {
-    let known = mentions::stored(full);
+    let known = full.mentions.as_ref().map(|mentions| mentions.objects.as_slice());
     let mask = |text: &str| {
         let is_in_report = text == full.cause || full.fix.as_ref().is_some_and(|fix| fix.text == text);
         mask_objects(text, known.filter(|_| is_in_report), scope).into_owned()

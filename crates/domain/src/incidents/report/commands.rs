@@ -1,6 +1,5 @@
 //! The facts about the commands of a fix, which a report stores beside their text.
 
-use super::legacy;
 use opsdeck_api::diagnosis::{CommandFacts, IncidentDiagnosis};
 use opsdeck_diagnosis::Command;
 
@@ -21,21 +20,4 @@ pub(crate) fn facts(
         pipe: String::new(),
         quoted_creations,
     })
-}
-
-/// Gives facts to a stored report whose fix an earlier release has written.
-pub(super) fn complete(report: &mut IncidentDiagnosis) {
-    let stored = report.command_facts.as_ref();
-    if stored.is_some_and(|facts| facts.checked_at == report.checked_at) {
-        return;
-    }
-    let Some(fix) = &mut report.fix else {
-        report.command_facts = None;
-        return;
-    };
-    fix.opens_editor = fix.command.as_deref().is_some_and(legacy::opens_editor);
-    report.command_facts = Some(CommandFacts {
-        checked_at: report.checked_at.clone(),
-        ..legacy::command_facts(fix)
-    });
 }

@@ -1,5 +1,7 @@
-//! Reads the report, and the facts about its commands, from the texts that an older release has
-//! written.
+//! Converts the earlier stored forms of a report, so that no other code has to know them.
+//!
+//! The first form has only the texts in the status of the insight. The second has a record, but
+//! lacks the facts about its command, or has the facts and mentions of texts that were replaced.
 
 use opsdeck_api::{
     ResourceRef,
@@ -10,7 +12,31 @@ use opsdeck_resources::{AIInsight, moment};
 
 const READING_VERBS: [&str; 4] = ["describe", "get", "logs", "top"];
 
-pub(super) fn report(insight: &AIInsight) -> IncidentDiagnosis {
+/// Returns the report in its present form. `record` is None if the insight has none.
+pub(super) fn convert(insight: &AIInsight, record: Option<IncidentDiagnosis>) -> IncidentDiagnosis {
+    let mut report = record.unwrap_or_else(|| of_status(insight));
+    drop_stale_members(&mut report);
+    if report.command_facts.is_none()
+        && let Some(fix) = &mut report.fix
+    {
+        fix.opens_editor = fix.command.as_deref().is_some_and(opens_editor);
+        report.command_facts = Some(CommandFacts {
+            checked_at: report.checked_at.clone(),
+            ..command_facts(fix)
+        });
+    }
+    report
+}
+
+/// Removes the facts and mentions of replaced texts. Returns whether there were any.
+pub(super) fn drop_stale_members(report: &mut IncidentDiagnosis) -> bool {
+    let checked_at = &report.checked_at;
+    let facts = report.command_facts.take_if(|facts| facts.checked_at != *checked_at);
+    let mentions = report.mentions.take_if(|mentions| mentions.checked_at != *checked_at);
+    facts.is_some() || mentions.is_some()
+}
+
+fn of_status(insight: &AIInsight) -> IncidentDiagnosis {
     let status = insight.status.as_ref();
     let Some(status) = status.filter(|_| insight.spec.provider == RULES_PROVIDER) else {
         return IncidentDiagnosis::default();
@@ -51,11 +77,11 @@ fn fix(recommendation: &str) -> SuggestedFix {
     }
 }
 
-pub(super) fn opens_editor(command: &str) -> bool {
+fn opens_editor(command: &str) -> bool {
     command.contains(" edit ")
 }
 
-pub(super) fn command_facts(fix: &SuggestedFix) -> CommandFacts {
+fn command_facts(fix: &SuggestedFix) -> CommandFacts {
     let command = fix.command.as_deref().unwrap_or_default();
     let mut facts = CommandFacts {
         namespaces: command_namespaces(command),

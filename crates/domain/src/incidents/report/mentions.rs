@@ -4,11 +4,11 @@ use opsdeck_api::{
     ResourceRef,
     diagnosis::{EvidenceOrigin, IncidentDiagnosis, Mentions},
 };
-use opsdeck_diagnosis::{Cluster, Command};
+use opsdeck_diagnosis::Cluster;
 use regex::Regex;
 use std::{collections::BTreeSet, ops::Range, sync::LazyLock};
 
-/// Limits the size of the record. A report with more is treated like one of an earlier release.
+/// Limits the size of the record. In a report with more, all [`candidates`] are masked.
 const MAX_MENTIONS: usize = 50;
 /// The kinds that rules name, and of which a cluster has no typed list.
 const OTHER_KINDS: [&str; 4] = ["claim", "ConfigMap", "Endpoints", "Secret"];
@@ -32,7 +32,7 @@ pub(crate) fn candidates(text: &str) -> impl Iterator<Item = (ResourceRef, Range
 }
 
 /// Returns the objects in the texts of a new report. The cluster tells them from other words.
-pub(super) fn find(report: &IncidentDiagnosis, command: Option<&Command>, cluster: &Cluster) -> Option<Mentions> {
+pub(super) fn find(report: &IncidentDiagnosis, cluster: &Cluster) -> Option<Mentions> {
     let is_kind = |kind: &str| {
         OTHER_KINDS.contains(&kind)
             || cluster.metadata().any(|list| list.kind == kind)
@@ -67,14 +67,7 @@ pub(super) fn find(report: &IncidentDiagnosis, command: Option<&Command>, cluste
     }
     (objects.len() <= MAX_MENTIONS).then(|| Mentions {
         checked_at: report.checked_at.clone(),
-        command_namespace: command.map(|command| command.namespace.clone()),
+        command_namespace: None,
         objects: objects.into_iter().collect(),
     })
-}
-
-/// Returns the objects that a stored report names, or None if they are unknown. An earlier release
-/// can have replaced the texts, and kept the list.
-pub(crate) fn stored(report: &IncidentDiagnosis) -> Option<&[ResourceRef]> {
-    let mentions = report.mentions.as_ref()?;
-    (mentions.checked_at == report.checked_at).then_some(&mentions.objects)
 }
