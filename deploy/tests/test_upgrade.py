@@ -134,14 +134,12 @@ def test_upgrade_keeps_keys_of_open_alerts(release, pager, open_alerts):
     assert requests_to(pager)[-1] == ("trigger", f"chatcli-bank-fourth.{installation}")
 
 
-def test_rollback_and_upgrade_lose_no_requests(release):
+def test_rollouts_lose_no_requests(release):
     # Each load uses the same names.
     run("kubectl delete runbooks,auditevents --all --wait=false")
-    release.replace_pods(f"{UPGRADE},clusterName=upgraded")
 
     with load(release) as created:
-        release.replace_pods("helm rollback opsdeck 1")
-        release.replace_pods(UPGRADE)
+        release.replace_pods(f"{UPGRADE},clusterName=upgraded")
         release.replace_pods("kubectl rollout restart deployment/opsdeck")
 
     assert {runbook["metadata"]["name"] for runbook in objects("runbooks")} == created

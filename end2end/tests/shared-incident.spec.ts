@@ -102,9 +102,6 @@ test("tabs are in the URL, anchors work", async ({ page }) => {
   await expect(page.getByRole("region", { name: "Logs" }).getByRole("link")).toHaveCount(4);
   await open(page, `${incident}#fix`);
   await expect(page.locator(".members:target")).toBeInViewport();
-  await page.goto(`${incident}#evidence`);
-  await page.locator("#evidence:target").click();
-  await expect(page).toHaveURL(`${incident}?tab=evidence`);
 });
 
 test.describe("on a phone, in the dark theme", () => {

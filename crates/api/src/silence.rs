@@ -107,26 +107,12 @@ pub struct ExtendSilenceBody {
 
 /// A misspelled `timezone` would move the window to UTC.
 fn strict_window<'de, D: Deserializer<'de>>(deserializer: D) -> Result<Option<SilenceWindow>, D::Error> {
-    let mut window = Value::deserialize(deserializer)?;
-    if let Some(name) = remove_unknown_window_members(&mut window).first() {
+    let window = Value::deserialize(deserializer)?;
+    let mut names = window.as_object().into_iter().flat_map(|members| members.keys());
+    if let Some(name) = names.find(|name| !WINDOW_MEMBERS.contains(&name.as_str())) {
         return Err(D::Error::unknown_field(name, WINDOW_MEMBERS));
     }
     serde_json::from_value(window).map_err(D::Error::custom)
-}
-
-/// Removes the unknown members from the JSON of a window, and returns their names.
-pub fn remove_unknown_window_members(window: &mut Value) -> Vec<String> {
-    let mut unknown = Vec::new();
-    if let Some(members) = window.as_object_mut() {
-        members.retain(|name, _| {
-            let is_known = WINDOW_MEMBERS.contains(&name.as_str());
-            if !is_known {
-                unknown.push(name.clone());
-            }
-            is_known
-        });
-    }
-    unknown
 }
 
 /// The objects that the selectors of a silence match at present.

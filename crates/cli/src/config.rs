@@ -269,7 +269,7 @@ impl TryFrom<ServeArgs> for Config {
         if args.detect == DetectMode::Off {
             controllers.remove(&Name::Incidents);
         }
-        if args.no_approval_controller || args.no_settler {
+        if args.no_approval_controller {
             controllers.remove(&Name::Approvals);
         }
         let rules = args.rules.open()?;

@@ -223,14 +223,16 @@ fn drill_warning(replica: &Replica<'_>) -> Option<Warning> {
     Some(warning(WarningKind::Namespace, message))
 }
 
-/// Earlier releases took the policies for a node from the namespace of its incident.
 fn node_policy_warning(replica: &Replica<'_>) -> Option<Warning> {
     let (settings, snapshot) = (replica.fixes, replica.snapshot);
     let policies = snapshot.objects::<ApprovalPolicy>();
-    let (former, own) = (fixes::former_node_policy(policies, settings)?, &settings.own_namespace);
+    let (misplaced, own) = (
+        fixes::misplaced_node_policy(policies, settings)?,
+        &settings.own_namespace,
+    );
     let message = format!(
         "{} does not apply to fixes of nodes, so one vote approves them. Create an ApprovalPolicy for nodes in {own}.",
-        former.address()
+        misplaced.address()
     );
     Some(warning(WarningKind::Namespace, message))
 }

@@ -58,7 +58,7 @@ pub use record::{
 };
 pub use reverted::Overwrite;
 pub use settings::{Mode, Settings, freeze_of};
-pub use terms::former_node_policy;
+pub use terms::misplaced_node_policy;
 
 use crate::{incidents::history::is_only_proposed, storage::object::is_managed};
 use opsdeck_resources::{PlanState, RemediationPlan};

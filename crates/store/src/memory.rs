@@ -222,11 +222,10 @@ impl MemoryStore {
     async fn read(&self, number: usize) -> Result<Option<Vec<u8>>, BoxError> {
         let name = &self.names[number];
         match &self.place {
-            Place::Secrets(api, _) => match api.get_opt(name).await {
-                // The permissions of an earlier release cover only the shards.
-                Err(kube::Error::Api(status)) if status.code == 403 && number >= SHARDS => Ok(None),
-                secret => Ok(secret?.and_then(|it| Some(it.data?.remove(SHARD_KEY)?.0))),
-            },
+            Place::Secrets(api, _) => {
+                let secret = api.get_opt(name).await?;
+                Ok(secret.and_then(|secret| Some(secret.data?.remove(SHARD_KEY)?.0)))
+            }
             Place::Beside(store) => match tokio::fs::read(store.with_file_name(name)).await {
                 Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(None),
                 read => Ok(Some(read?)),

@@ -63,9 +63,7 @@ impl Tab {
 
 pub(super) fn links(details: &IncidentDetails) -> AnyView {
     let links = TABS.map(|(tab, _, label)| {
-        // Links of earlier releases end in `#evidence`.
-        let id = (tab == Tab::Evidence).then_some("evidence");
-        view! { <a id=id href=details.href(tab) aria-current=(tab == details.tab).then_some("page")>{tr(label)}</a> }
+        view! { <a href=details.href(tab) aria-current=(tab == details.tab).then_some("page")>{tr(label)}</a> }
     });
     view! { <nav class="page-tabs" aria-label=tr("Incident")>{links.collect_view()}</nav> }
 }

@@ -8,7 +8,7 @@ use clap::{
 };
 use http::{Method, Uri};
 use jiff::tz::TimeZone;
-use opsdeck_api::silence::{Silence, SilenceBody, remove_unknown_window_members};
+use opsdeck_api::silence::{Silence, SilenceBody};
 use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_controllers::{heartbeat::Heartbeat, on_call::Calendars};
 use opsdeck_domain::notifications::{
@@ -141,16 +141,7 @@ fn parse_secret(text: &str) -> Result<String, &'static str> {
 
 fn parse_silences(text: &str) -> Result<Vec<Silence>, ConfigError> {
     let invalid = |error: serde_json::Error| ConfigError(format!("--silences: {error}"));
-    let entries: Vec<serde_json::Value> = serde_json::from_str(text).map_err(invalid)?;
-    let mut bodies: Vec<SilenceBody> = Vec::new();
-    for (mut entry, number) in entries.into_iter().zip(1_usize..) {
-        // Earlier releases start with such a member, so it must not stop an upgrade.
-        let unknown = entry.get_mut("window").map(remove_unknown_window_members);
-        for name in unknown.unwrap_or_default() {
-            tracing::warn!("--silences: entry {number}: the unknown member {name:?} of the window has no effect");
-        }
-        bodies.push(serde_json::from_value(entry).map_err(invalid)?);
-    }
+    let bodies: Vec<SilenceBody> = serde_json::from_str(text).map_err(invalid)?;
     let check = |(body, number): (&SilenceBody, usize)| {
         configured(body).map_err(|error| ConfigError(format!("--silences: entry {number}: {}", error.message)))
     };

@@ -63,10 +63,6 @@ pub struct ServeArgs {
     /// Do not decide approval requests, even if --controllers selects `approvals`.
     #[arg(long, env = "OPSDECK_NO_APPROVAL_CONTROLLER", value_parser = BoolishValueParser::new())]
     pub no_approval_controller: bool,
-    /// Former name of --no-approval-controller.
-    // A flag of its own, because an alias cannot have an environment variable.
-    #[arg(long, env = "OPSDECK_NO_SETTLER", hide = true, value_parser = BoolishValueParser::new())]
-    pub no_settler: bool,
     /// Lease that elects the replica that runs the controllers, in the namespace of the server.
     #[arg(
         long,
@@ -257,7 +253,7 @@ pub struct PreviewArgs {
     #[arg(long, value_enum, default_value = "all", overrides_with = "samples")]
     pub samples: Samples,
     /// Do not simulate new incidents and the execution of remediation plans.
-    #[arg(long, alias = "calm")]
+    #[arg(long)]
     pub no_simulation: bool,
     /// Number of additional resolved incidents, for load tests.
     #[arg(long, default_value_t = 0)]

@@ -8,19 +8,6 @@ use std::{
 };
 
 const SOURCE_FOLDERS: [&str; 7] = ["app", "crates", "deploy", "end2end", "samples", "scripts", "server"];
-/// Released binaries, charts and manifests name these pages, so they must stay.
-const RELEASED_PAGES: [&str; 8] = [
-    "README.md",
-    "actions.md",
-    "how-to/k9s.md",
-    "how-to/silences.md",
-    "how-to/slack-and-pagerduty.md",
-    "how-to/slack.md",
-    "operations.md",
-    "reference/actions.md",
-];
-/// The title of a page that only leads from a released path to the present one.
-const MOVED: &str = "# Moved\n";
 
 pub(crate) fn files_below(folder: &Path) -> Vec<PathBuf> {
     let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
@@ -92,17 +79,6 @@ fn index_lists_every_page() {
     let is_page = |file: &PathBuf| file.parent() != Some(&docs) && !file.starts_with(docs.join("images"));
     for file in files_below(&docs).into_iter().filter(is_page) {
         let page = file.strip_prefix(&docs).unwrap().display();
-        let has_moved = fs::read_to_string(&file).unwrap().starts_with(MOVED);
-        assert!(
-            has_moved || index.contains(&format!("]({page})")),
-            "The index lacks {page}"
-        );
-    }
-}
-
-#[test]
-fn released_paths_still_lead_to_pages() {
-    for page in RELEASED_PAGES {
-        assert!(repository_path("docs").join(page).is_file(), "A release names {page}");
+        assert!(index.contains(&format!("]({page})")), "The index lacks {page}");
     }
 }

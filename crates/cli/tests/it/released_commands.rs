@@ -130,19 +130,18 @@ fn decides_approvals(args: &[&str], variables: &[(&str, &str)]) -> bool {
 }
 
 #[test]
-fn no_settler_stops_approval_controller() {
+fn flag_stops_approval_controller() {
+    const VARIABLE: &str = "OPSDECK_NO_APPROVAL_CONTROLLER";
     assert!(decides_approvals(&[], &[]));
-    assert!(decides_approvals(&[], &[("OPSDECK_NO_SETTLER", "false")]));
-    assert!(!decides_approvals(&["--no-settler"], &[]));
-    let both = [("OPSDECK_NO_SETTLER", "1"), ("OPSDECK_NO_APPROVAL_CONTROLLER", "false")];
-    assert!(!decides_approvals(&[], &both));
+    assert!(decides_approvals(&[], &[(VARIABLE, "false")]));
+    assert!(!decides_approvals(&["--no-approval-controller"], &[]));
+    assert!(!decides_approvals(&[], &[(VARIABLE, "1")]));
 }
 
 #[test]
 fn config_check_accepts_released_values() {
     for args in [
-        &["--no-settler"][..],
-        &["--no-settler", "--no-approval-controller"],
+        &["--no-approval-controller"][..],
         &["--drain-delay", "0"],
         &["--trusted-proxies", "10.0.0.0/8, ,192.0.2.1,"],
         &["--port", " 9000 "],
@@ -151,7 +150,7 @@ fn config_check_accepts_released_values() {
         assert_eq!(code, 0, "{args:?}: {error}");
     }
     assert_eq!(
-        run(&["config", "check"], &[("OPSDECK_NO_SETTLER", "maybe")]).0,
+        run(&["config", "check"], &[("OPSDECK_NO_APPROVAL_CONTROLLER", "maybe")]).0,
         EXIT_USAGE
     );
 }
@@ -293,7 +292,7 @@ fn help_and_completions_omit_hidden_flags() {
         let (code, output, error) = run(&args, &[]);
         assert_eq!(code, 0, "{error}");
         assert!(
-            output.contains("no-approval-controller") && !output.contains("no-settler"),
+            output.contains("no-approval-controller") && !output.contains("cors-origin"),
             "{args:?}"
         );
     }

@@ -303,7 +303,7 @@ async fn made_up_namespaces_leave_room_for_others() {
 }
 
 #[test]
-fn only_requests_refuse_unknown_members_of_window() {
+fn only_stored_window_may_have_unknown_members() {
     let window = json!({"days": ["Sunday"], "startHour": 2, "endHour": 4, "timeZone": "Asia/Tokyo"});
     serde_json::from_value::<opsdeck_api::silence::SilenceWindow>(window.clone()).unwrap();
     let silences = json!([{"namespace": "shop", "reason": "Patches", "window": window}]).to_string();
@@ -312,7 +312,11 @@ fn only_requests_refuse_unknown_members_of_window() {
         .args(["config", "check", "--silences", &silences])
         .output()
         .unwrap();
-    assert!(output.status.success(), "{output:?}");
+    let error = String::from_utf8_lossy(&output.stderr);
+    assert!(
+        !output.status.success() && error.contains("unknown field `timeZone`"),
+        "{error}"
+    );
 }
 
 #[tokio::test]

@@ -5,8 +5,7 @@ use jiff::Timestamp;
 use opsdeck_diagnosis::ResourceRef;
 use serde::{Deserialize, Serialize};
 
-/// The kind of the record with the gap of a namespace. No object has it, so an earlier release
-/// drops the record after a day.
+/// The kind of the record with the gap of a namespace. No object has this kind.
 const KIND: &str = "journal gap";
 
 #[derive(Clone, Copy, Default, Deserialize, PartialEq, Serialize)]

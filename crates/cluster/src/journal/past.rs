@@ -7,8 +7,7 @@ use std::{collections::BTreeMap, mem, sync::Arc};
 
 /// Each diagnosis blames a failing revision anew. The stored time may lag by this much.
 const MAX_BLAME_LAG: SignedDuration = SignedDuration::from_mins(10);
-/// The kind of the record with the deploys of a namespace. No object has it, so an earlier release
-/// drops the record after a day.
+/// The kind of the record with the deploys of a namespace. No object has this kind.
 const DEPLOYS: &str = "deploy history";
 
 impl Journal {

@@ -67,7 +67,6 @@ impl Shard {
     /// Returns at most [`MAX_SHARD_BYTES`], and notes a gap for what does not fit.
     pub fn encode(mut self) -> io::Result<Vec<u8>> {
         loop {
-            // Earlier releases ignore the comment, so they can open the shards after a rollback.
             let header = GzBuilder::new().comment(serde_json::to_vec(&(self.number, self.serial))?);
             let mut encoder = header.write(vec![FORMAT], Compression::default());
             let records = self.records.iter().map(|(object, record)| (object, Some(record)));

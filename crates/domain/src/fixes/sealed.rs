@@ -37,7 +37,7 @@ struct Values {
 }
 
 /// Returns whether a record has a text that could be a credential, recognized or not. Other records
-/// stay in clear, so that a replica of the previous release can continue them.
+/// stay in clear.
 pub(super) fn has_values(record: &FixRecord) -> bool {
     let mut alternatives = record.alternatives.iter().flat_map(|proposal| &proposal.actions);
     writes_values(record)

@@ -45,7 +45,7 @@ impl Signer {
         let Some(json) = self.signed_json(plan) else {
             return Ok(None);
         };
-        let stored = KIND.decode(json)?;
+        let stored = in_present_form(KIND.decode(json)?);
         let is_sealed = stored.sealed.is_some();
         let opened = sealed::open(stored, &self.cipher()).ok_or(Unreadable::Damaged { key: keys::FIX })?;
         let mut record = opened.clone().storable();
@@ -208,5 +208,16 @@ impl fmt::Debug for Signer {
 /// Returns the record without checking its signature, and without its encrypted values. Nothing may
 /// run because of it.
 pub fn unverified(plan: &RemediationPlan) -> Option<FixRecord> {
-    KIND.read(plan).ok().flatten()
+    KIND.read(plan).ok().flatten().map(in_present_form)
+}
+
+/// Converts a record of the earlier form, which has the name of its runbook only in the reason.
+fn in_present_form(mut record: FixRecord) -> FixRecord {
+    let proposal = &mut record.proposal;
+    if proposal.steps_of.is_none()
+        && let Some(rest) = proposal.reason.strip_prefix("Steps of the runbook ")
+    {
+        proposal.steps_of = rest.strip_suffix('.').map(str::to_owned);
+    }
+    record
 }

@@ -181,9 +181,9 @@ impl Incident<'_> {
     }
 }
 
-/// Returns a policy outside Opsdeck's namespace that looks meant for nodes, unless Opsdeck's
-/// namespace has a rule for them. Earlier releases stored the incidents of nodes in `default`.
-pub fn former_node_policy<'a>(
+/// Returns a policy outside Opsdeck's namespace with a rule that names nodes, unless Opsdeck's
+/// namespace has a rule for them.
+pub fn misplaced_node_policy<'a>(
     policies: impl Iterator<Item = &'a ApprovalPolicy>,
     settings: &Settings,
 ) -> Option<&'a ApprovalPolicy> {
@@ -201,15 +201,14 @@ pub fn former_node_policy<'a>(
             })
         })
     };
-    let is_meant_for_nodes = |policy: &&'a ApprovalPolicy| {
-        rules_for_nodes(policy).any(|rule| policy.namespace() == "default" || names_nodes(rule))
-    };
     let (own, others): (Vec<_>, Vec<_>) = policies.partition(|policy| policy.namespace() == settings.own_namespace);
     let is_covered = own.into_iter().flat_map(rules_for_nodes).next().is_some();
+    if is_covered || !settings.covers("") {
+        return None;
+    }
     others
         .into_iter()
-        .find(is_meant_for_nodes)
-        .filter(|_| settings.covers("") && !is_covered)
+        .find(|policy| rules_for_nodes(policy).any(names_nodes))
 }
 
 fn names_nodes(rule: &ApprovalRule) -> bool {

@@ -1,13 +1,14 @@
 //! The result of the diagnosis of a recording. It is stored as an audit event, so that a server can
 //! tell where the incidents of its store come from, even if the recording had no problem.
 
+use super::{origin, status::is_open};
 use crate::{
     access::audit::{self, Author},
     storage::stored::RecordKind,
 };
 use jiff::Timestamp;
 use opsdeck_api::diagnosis::{Basis, DiagnosisStatus, ErrorHint, NamespaceCounts, Origin};
-use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Verb, audit_event::AuditedResource};
+use opsdeck_resources::{AuditEvent, AuditEventSpec, Change, Issue, Typed as _, Verb, audit_event::AuditedResource};
 use serde_json::json;
 use std::collections::BTreeMap;
 
@@ -41,9 +42,13 @@ pub fn record(status: &DiagnosisStatus, namespace: &str, now: Timestamp) -> Chan
 }
 
 /// Reads the result that [`record`] has stored. Returns None if the event is damaged.
-pub fn status(event: &AuditEvent) -> Option<DiagnosisStatus> {
+pub fn status<'a>(event: &AuditEvent, issues: impl Iterator<Item = &'a Issue>) -> Option<DiagnosisStatus> {
     let detail = |key: &str| event.spec.details.get(key);
-    let namespaces = COUNTS.read_or_default(event);
+    let namespaces = COUNTS
+        .read(event)
+        .ok()
+        .flatten()
+        .unwrap_or_else(|| count_problems(issues));
     let bases = namespaces.values().filter_map(|counts| counts.basis.clone());
     let basis = bases.reduce(|sum: Basis, basis| sum.plus(&basis));
     let hints = namespaces.values().flat_map(|counts| &counts.hints);
@@ -60,4 +65,13 @@ pub fn status(event: &AuditEvent) -> Option<DiagnosisStatus> {
         namespaces,
         ..DiagnosisStatus::default()
     })
+}
+
+/// Returns the numbers for an event of the earlier form, which has only their sums.
+fn count_problems<'a>(issues: impl Iterator<Item = &'a Issue>) -> BTreeMap<String, NamespaceCounts> {
+    let mut namespaces = BTreeMap::<_, NamespaceCounts>::new();
+    for issue in issues.filter(|issue| origin::is_diagnosed(issue) && is_open(issue)) {
+        namespaces.entry(issue.namespace().to_owned()).or_default().problems += 1;
+    }
+    namespaces
 }

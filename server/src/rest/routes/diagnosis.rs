@@ -17,7 +17,7 @@ use opsdeck_controllers::investigations::{cipher, runs};
 use opsdeck_domain::{
     fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
-    incidents::{correction, earlier, ending, imports, origin, redaction, related, report, status::is_open},
+    incidents::{correction, earlier, ending, imports, redaction, related, report},
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::{
@@ -42,17 +42,7 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
         Some(name) => Scope::Namespaces(vec![name.to_owned()]),
         None => request.scope(),
     };
-    let mut status = redaction::diagnosis_status(current_status(&request), &scope);
-    // A recording that an older release has imported has no numbers by namespace.
-    if status.origin == Origin::Recording && scope != Scope::Cluster {
-        let snapshot = request.snapshot();
-        let issues = snapshot.table::<Issue>().iter();
-        let is_problem =
-            |issue: &Issue| origin::is_diagnosed(issue) && is_open(issue) && scope.contains(issue.namespace());
-        status.problems = status
-            .problems
-            .max(issues.filter(|row| is_problem(&row.object)).count());
-    }
+    let status = redaction::diagnosis_status(current_status(&request), &scope);
     json(&Single::<_, ()>::report("DiagnosisStatus", status))
 }
 
@@ -147,5 +137,5 @@ fn last_import(request: &ApiRequest) -> Option<DiagnosisStatus> {
     let snapshot = request.unrestricted_catalog().snapshot();
     let selection = Selection::default().filter("type", [imports::EVENT_TYPE]);
     let newest = snapshot.table::<AuditEvent>().matching(&selection).next()?;
-    imports::status(&newest.object)
+    imports::status(&newest.object, snapshot.objects())
 }

@@ -170,7 +170,7 @@ async fn reasons(client: &Client, workload: &WorkloadItem) -> String {
     let query = Query::default()
         .with("namespace", &workload.namespace)
         .with("kind", &workload.kind);
-    // An older server lacks this route.
+    // The answers only add to an error, which their own failure must not replace.
     let target = query.on(&format!("/workloads/{}/why", workload.name));
     let why: Why = client.get(&target).await.unwrap_or_default();
     let line = |answer: &WhyAnswer| format!("\n{}: {} {}", answer.question.label(), answer.text, answer.setting);

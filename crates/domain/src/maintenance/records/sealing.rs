@@ -1,5 +1,5 @@
 //! Encrypts the parts of records that name other namespaces, because a tenant can read the
-//! annotations of its Issue with kubectl. The rest stays readable for earlier releases.
+//! annotations of its Issue with kubectl.
 
 use crate::storage::{cipher::Cipher, stored::keys};
 use opsdeck_resources::StringMap;
@@ -66,11 +66,8 @@ fn open_impact(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Value = serde_json::from_str(record).ok()?;
     let spread = record.get_mut("spread")?.as_object_mut()?;
     let sealed = spread.remove(SEALED)?;
-    // An earlier release keeps the sealed names, and writes newer ones beside them.
-    if !spread.contains_key(NAMES[0]) {
-        let names: Option<Map<String, Value>> = cipher.decrypt(SEALED, sealed.as_str()?);
-        spread.extend(names.unwrap_or_default());
-    }
+    let names: Option<Map<String, Value>> = cipher.decrypt(SEALED, sealed.as_str()?);
+    spread.extend(names.unwrap_or_default());
     Some(record.to_string())
 }
 
@@ -131,18 +128,13 @@ fn open_notices(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
     let sealed = record.remove(SEALED)?;
     let notices: Notices = cipher.decrypt(keys::DELIVERIES, sealed.as_str()?).unwrap_or_default();
-    // An earlier release keeps the sealed notices, and writes newer ones beside them.
     let entries = record.get_mut("deliveries")?.as_array_mut()?;
     for (position, entry) in notices.entries {
-        if entries.iter().all(|other| other["id"] != entry["id"]) {
-            entries.insert(position.min(entries.len()), entry);
-        }
+        entries.insert(position.min(entries.len()), entry);
     }
     for (name, members) in notices.maps {
         let map = record.entry(name).or_insert_with(|| json!({})).as_object_mut()?;
-        for (key, value) in members {
-            map.entry(key).or_insert(value);
-        }
+        map.extend(members);
     }
     Some(Value::Object(record).to_string())
 }

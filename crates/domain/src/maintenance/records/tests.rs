@@ -178,7 +178,7 @@ fn stored_deliveries_name_no_other_tenant() {
     for name in ["bank/", "blog-team", "former/", "hash-of-bank", "C2/"] {
         assert!(!text.contains(name), "{text}");
     }
-    // An earlier release still finds the messages about the incident itself.
+    // The messages about the incident itself stay readable with kubectl.
     let plain: Value = serde_json::from_str(text).unwrap();
     assert_eq!(
         plain["deliveries"],
@@ -193,14 +193,6 @@ fn unsealed_notices_open_whole() {
     let record = deliveries_with_notice();
     assert_eq!(
         admitted_deliveries(&json!({DELIVERIES: record.to_string()}), false),
-        record
-    );
-    // After a rollback, an earlier release has written the notice again.
-    let sealed: Value = serde_json::from_str(signed(&record.to_string(), 0)[DELIVERIES].as_str().unwrap()).unwrap();
-    let mut both = record.clone();
-    both["sealed"] = sealed["sealed"].clone();
-    assert_eq!(
-        admitted_deliveries(&json!({DELIVERIES: both.to_string()}), false),
         record
     );
 }

@@ -50,13 +50,10 @@ fn results<'a>(
 
 /// Returns the name of the runbook that a plan follows.
 fn runbook(plan: &RemediationPlan) -> Option<String> {
-    let Some(record) = signature::unverified(plan) else {
-        return named_in_strategy(&plan.spec.strategy).map(str::to_owned);
-    };
-    let proposal = record.proposal;
-    // Earlier releases have stored the name only in their reason.
-    let earlier = || proposal.reason.strip_prefix("Steps of the runbook ")?.strip_suffix('.');
-    proposal.steps_of.or_else(|| earlier().map(str::to_owned))
+    match signature::unverified(plan) {
+        Some(record) => record.proposal.steps_of,
+        None => named_in_strategy(&plan.spec.strategy).map(str::to_owned),
+    }
 }
 
 /// Reads a strategy of the operator: `Attempt 1 via runbook 'restart'. AI analysis: …`, or

@@ -6,7 +6,7 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     approvals::{evaluate::Outcome, terms::Terms},
     fixes::{
-        FixRecord, FixState, IncidentRef, Mode, Origin, former_node_policy, incident::Incident,
+        FixRecord, FixState, IncidentRef, Mode, Origin, incident::Incident, misplaced_node_policy,
         requests::ApprovalContext, view, waiting,
     },
 };
@@ -348,17 +348,16 @@ fn misplaced_node_policy_is_found() {
         json!([quorum(json!({"actionTypes": ["DrainNode"]}))]),
     );
     for (policies, rights, expected) in [
-        (vec![policy("default", all.clone())], Rights::All, true),
         (vec![policy("shop", drains.clone())], Rights::All, true),
-        (vec![policy("shop", all.clone())], Rights::All, false),
-        (vec![policy("default", all.clone())], Rights::Workloads, false),
+        (vec![policy("default", all)], Rights::All, false),
+        (vec![policy("shop", drains.clone())], Rights::Workloads, false),
         (
-            vec![policy("default", all), policy("opsdeck", drains)],
+            vec![policy("shop", drains.clone()), policy("opsdeck", drains)],
             Rights::All,
             false,
         ),
     ] {
-        let found = former_node_policy(policies.iter(), &settings(rights, Mode::Approve));
+        let found = misplaced_node_policy(policies.iter(), &settings(rights, Mode::Approve));
         assert_eq!(found.is_some(), expected, "{policies:?}");
     }
 }
