@@ -275,7 +275,7 @@ fn incident_entry(incident: &IncidentItem, path: Option<AnyView>, now: i64) -> A
         Some(acknowledged) => tr_format!("acknowledged by {}", person_name(&acknowledged.by)),
         None => tr("not acknowledged").to_owned(),
     };
-    let stage = StateLabel::incident(incident.status.stage, &incident.state);
+    let stage = StateLabel::incident_status(&incident.status, &incident.state);
     let resource = &incident.resource;
     let severity = signal_label(&incident.severity);
     let place = match resource.namespace.is_empty() && !incident.cause.is_empty() {

@@ -256,10 +256,9 @@ fn status(stage: Stage, began_at: &str, end: Option<(&str, i64)>) -> IncidentSta
     IncidentStatus {
         stage,
         began_at: began_at.into(),
-        relapsed_at: None,
-        recoveries: Vec::new(),
         ended_at: end.map(|(at, _)| at.into()),
         duration_seconds: end.map(|(_, seconds)| seconds),
+        ..IncidentStatus::default()
     }
 }
 

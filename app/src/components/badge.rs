@@ -3,7 +3,12 @@
 use crate::components::{format::signal_label, icon::Icon};
 use crate::{tr, view};
 use leptos::prelude::*;
-use opsdeck_api::{approval::ApprovalItem, fix::FixState, incident::Stage, remediation::RemediationItem};
+use opsdeck_api::{
+    approval::ApprovalItem,
+    fix::FixState,
+    incident::{IncidentStatus, Stage, WaitsFor},
+    remediation::RemediationItem,
+};
 use std::borrow::Cow;
 
 /// Policy name of the requests that the chaos controller creates.
@@ -66,6 +71,14 @@ impl StateLabel {
 
     pub(crate) fn class(&self) -> &'static str {
         self.tone.class()
+    }
+
+    pub(crate) fn incident_status(status: &IncidentStatus, state: &str) -> Self {
+        match status.waits_for {
+            Some(WaitsFor::FixStart) => Self::new(Tone::Busy, Icon::Clock, status.label()),
+            Some(WaitsFor::Resolution) => Self::new(Tone::Good, Icon::Person, status.label()),
+            None => Self::incident(status.stage, state),
+        }
     }
 
     /// Labels the stage of an incident. The state of a broken one can tell more.

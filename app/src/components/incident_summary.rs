@@ -61,9 +61,13 @@ pub(crate) fn status(incident: &IncidentItem) -> String {
                 Some(seconds @ 1..) => tr_format!(" after {}", format_duration(seconds)),
                 _ => String::new(),
             };
-            // A person can resolve an incident although the service is still down.
-            match annotation(incident, "manual-resolution").and_then(|_| annotation(incident, "resolved-by")) {
-                Some(by) => tr_format!("Resolved by {}{}.", by, duration),
+            match &incident.resolved_by {
+                Some(by) => tr_format!(
+                    "Resolved by {}{}.",
+                    if incident.is_share() { tr(by) } else { by },
+                    duration
+                ),
+                None if incident.status.problem_persists => tr_format!("Resolved{}.", duration),
                 // An alert also ends if its rule is deleted, or if its sender falls silent.
                 None if incident.is_symptom() => tr_format!("Resolved{}.", duration),
                 None if incident.ending == Some(IncidentEnding::Superseded) => {
@@ -153,10 +157,4 @@ fn next_step(incident: &IncidentItem, plan: Option<&RemediationItem>, pending: O
             _ => wait(tr("Wait for the next fix.")),
         },
     }
-}
-
-/// Returns an annotation that records what a person did.
-pub(crate) fn annotation<'a>(incident: &'a IncidentItem, name: &str) -> Option<&'a str> {
-    let value = incident.annotations.get(&format!("aiops.chatcli.io/{name}"))?;
-    Some(value.as_str())
 }

@@ -7,7 +7,6 @@ use crate::{
         badge::{StateLabel, has_contained},
         channels::add_notifications,
         format::{action_label, format_percent, person_name, signal_label},
-        incident_summary::annotation,
         link::object_path,
         plan,
         timeline::{
@@ -118,9 +117,15 @@ fn add_changes(timeline: &mut TimelineBuilder, incident: &IncidentItem, audit: &
     if let Some(Assigned { to, by, at }) = &incident.assigned {
         unaudited("issue_assigned", Some(at), Some(by), to);
     }
-    let [at, by, reason] = ["reopened-at", "reopened-by", "reopen-reason"].map(|name| annotation(incident, name));
-    unaudited("issue_reopened", at, by, reason.unwrap_or_default());
-    let (at, by) = (incident.resolved_at.as_deref(), annotation(incident, "resolved-by"));
+    if let Some(reopened) = &incident.reopened {
+        unaudited(
+            "issue_reopened",
+            Some(&reopened.at),
+            Some(&reopened.by),
+            &reopened.reason,
+        );
+    }
+    let (at, by) = (incident.resolved_at.as_deref(), incident.resolved_by.as_deref());
     match incident.status.stage {
         _ if incident.ending == Some(opsdeck_api::incident::IncidentEnding::Dismissed) => {
             unaudited("issue_dismissed", at, by, &incident.resolution)

@@ -91,7 +91,7 @@ fn incident_panel(incidents: &List<IncidentItem>) -> AnyView {
             <li>
                 <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{headline(incident)}</a>
                 <p class="dim">
-                    <State label=StateLabel::incident(incident.status.stage, &incident.state) /> " "
+                    <State label=StateLabel::incident_status(&incident.status, &incident.state) /> " "
                     <Ago at=incident.status.ended_at.clone().unwrap_or(incident.status.began_at.clone()) />
                 </p>
             </li>

@@ -130,7 +130,7 @@ fn why(item: &WorkloadItem) -> Option<AnyView> {
         reason(item).unwrap_or(tr("Open the incident").into()),
     );
     let stage =
-        (status.stage != Stage::Broken).then(|| view! { " " <State label=StateLabel::incident(status.stage, "") /> });
+        (status.stage != Stage::Broken).then(|| view! { " " <State label=StateLabel::incident_status(&status, "") /> });
     Some(view! {
         <a class="go" href=object_href("/incidents", &incident.namespace, &incident.name)>{text}</a>
         <small>{signal_label(&incident.severity)} ", " <Age at=status.relapsed_at.unwrap_or(status.began_at) /> {stage}</small>

@@ -102,17 +102,14 @@ fn resolved_status() -> IncidentStatus {
 
 #[tokio::test]
 async fn resolved_incident_shows_who_resolved_it() {
-    let mut resolved = IncidentItem {
+    let resolved = IncidentItem {
+        resolved_by: Some("sre-tomasz".into()),
         state: "Resolved".into(),
         status: resolved_status(),
         resolution: "Rolled back".into(),
         resolved_at: Some("2026-09-23T11:58:00Z".into()),
         ..incident()
     };
-    for (name, value) in [("manual-resolution", "true"), ("resolved-by", "sre-tomasz")] {
-        let name = format!("aiops.chatcli.io/{name}");
-        resolved.annotations.insert(name, value.into());
-    }
     let single = Single::new("Incident", resolved, Default::default());
     let api = MockApi::signed_in().with("/incidents/web-oom-kill-1", &single);
     let page = api.render("/incidents/shop/web-oom-kill-1").await;

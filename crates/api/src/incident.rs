@@ -198,6 +198,12 @@ pub struct IncidentItem {
     /// Absent unless the incident is resolved.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ending: Option<IncidentEnding>,
+    /// Absent unless a person has resolved the incident.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub resolved_by: Option<String>,
+    /// Present from a person's reopening until a person resolves the incident.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub reopened: Option<Reopened>,
     pub remediation_attempts: i32,
     pub max_remediation_attempts: i32,
     #[schema(format = DateTime)]
@@ -255,6 +261,11 @@ pub struct Paged {
 #[serde(rename_all = "camelCase")]
 pub struct IncidentStatus {
     pub stage: Stage,
+    /// Tells more about the stage.
+    pub waits_for: Option<WaitsFor>,
+    /// The incident is closed, but Opsdeck has not seen its problem end.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub problem_persists: bool,
     #[schema(format = DateTime)]
     pub began_at: String,
     /// The start of the latest relapse. Absent if there was none.
@@ -285,6 +296,15 @@ pub enum Stage {
     Resolved,
     /// The ChatCLI operator has given up, and has set the state `Failed`.
     Closed,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub enum WaitsFor {
+    /// In `FixReady`: the fix is approved, and waits for a change window, the end of a freeze, or
+    /// another fix.
+    FixStart,
+    /// In `Recovering`: a person has reopened the incident, so only a person resolves it.
+    Resolution,
 }
 
 /// The way in which an incident was resolved. The text of the resolution has no effect on it.
@@ -330,6 +350,14 @@ pub struct Snoozed {
     pub by: String,
     #[schema(format = DateTime)]
     pub until: String,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Reopened {
+    pub by: String,
+    #[schema(format = DateTime)]
+    pub at: String,
+    pub reason: String,
 }
 
 /// The severity and the cause of an incident according to a person.
@@ -414,6 +442,26 @@ impl Stage {
 
     pub fn label(self) -> &'static str {
         STAGES[self as usize].1
+    }
+}
+
+// === impl WaitsFor ===
+
+impl WaitsFor {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::FixStart => "Fix approved",
+            Self::Resolution => "Healthy",
+        }
+    }
+}
+
+// === impl IncidentStatus ===
+
+impl IncidentStatus {
+    /// Returns the words that pages, terminals and chats show for the status.
+    pub fn label(&self) -> &'static str {
+        self.waits_for.map_or(self.stage.label(), WaitsFor::label)
     }
 }
 

@@ -174,6 +174,7 @@ fn facts(incident: &IncidentFacts) -> [Field; 8] {
         &incident.number
     };
     let state = match incident.state.as_str() {
+        "Detected" | "Remediating" if let Some(waits_for) = incident.waits_for => waits_for.label(),
         "Detected" | "Remediating" if incident.is_over => Stage::Recovering.label(),
         "Detected" | "Remediating" if incident.approval_link.is_some() => Stage::FixReady.label(),
         "Detected" => Stage::Broken.label(),

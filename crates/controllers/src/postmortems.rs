@@ -7,6 +7,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::access::Scope;
+use opsdeck_domain::incidents::annotations;
 use opsdeck_domain::{
     access::audit::Author,
     formats::duration::later,
@@ -17,7 +18,7 @@ use opsdeck_domain::{
     },
     storage::object::{is_managed, whole_second},
 };
-use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _, issue::annotation::COMMENTS};
+use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Catalog, Snapshot},
     fixes::of_incident,
@@ -85,7 +86,7 @@ impl Reconciler for PostMortems {
 
 /// A comment reaches a post-mortem of any age.
 fn is_due(issue: &Issue, since: Timestamp) -> bool {
-    writing::resolved_at(issue) >= Some(since) || issue.annotation(COMMENTS).is_some()
+    writing::resolved_at(issue) >= Some(since) || annotations::has_comments(issue)
 }
 
 /// Returns the time from which ended incidents get a post-mortem. It goes back to the incident of

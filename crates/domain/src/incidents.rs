@@ -2,6 +2,7 @@
 
 pub(crate) mod adoption;
 pub mod alerts;
+pub mod annotations;
 pub mod basis;
 pub mod changes;
 pub mod commits;
@@ -20,6 +21,7 @@ pub mod ignored;
 pub mod impact;
 pub mod imported;
 pub mod imports;
+pub mod incident;
 mod insight;
 pub mod judgement;
 pub mod lifecycle;
@@ -40,6 +42,7 @@ pub mod report;
 pub mod responses;
 pub(crate) mod share_name;
 pub mod signals;
+pub mod state;
 pub mod status;
 pub mod triage;
 pub mod write_outage;

@@ -1,7 +1,6 @@
 //! Issue: an incident on a resource.
 
 use crate::{
-    Typed as _, moment,
     shared::{Condition, ResourceRef, is_default, number},
     vocabulary::{IssueState, Severity, SignalSource},
 };
@@ -13,7 +12,8 @@ use serde::{Deserialize, Serialize};
 /// Label with the cause of an incident.
 pub const CAUSE_LABEL: &str = "platform.chatcli.io/cause";
 
-/// Annotations that record what people did with an incident.
+/// The keys of the plain annotations of an Issue. Only `incidents::annotations` of the domain uses
+/// them, apart from tests.
 pub mod annotation {
     pub const ACKNOWLEDGED: &str = "aiops.chatcli.io/acknowledged";
     pub const ACKNOWLEDGED_AT: &str = "aiops.chatcli.io/acknowledged-at";
@@ -41,6 +41,38 @@ pub mod annotation {
     pub const COMMENTS: &str = "aiops.chatcli.io/comments";
     /// Set by the operator when a contained incident is resolved.
     pub const ENDED_BY: &str = "platform.chatcli.io/resolved-by";
+    /// The first cause, for the messages that are sent before its report exists.
+    pub const FIRST_CAUSE: &str = "opsdeck.io/first-cause";
+    /// `true` once the diagnosis has found a cause of its own, or else `false`.
+    pub const OWN_CAUSE: &str = "opsdeck.io/own-cause";
+    /// The name of the last incident that had its error or its suspect.
+    pub const SAME_FAULT: &str = "opsdeck.io/same-fault";
+    /// The signal that must show its recovery.
+    pub const MEASURE: &str = "opsdeck.io/measure";
+    /// For a crash: `true` if a rule has explained it, or else `false`.
+    pub const CRASH_EXPLAINED: &str = "opsdeck.io/crash-explained";
+    /// The time of the import, once the problem of an imported Issue has been found again.
+    pub const IMPORT_CONFIRMED: &str = "opsdeck.io/import-confirmed";
+    /// The time of a closing after which the problem has become worse.
+    pub const OUTGROWN_CLOSING: &str = "opsdeck.io/outgrown-closing";
+    /// The problem is found although the kind of its object cannot be read, for example by the pods
+    /// of a custom resource.
+    pub const FOUND_INDIRECTLY: &str = "opsdeck.io/found-indirectly";
+    pub const CAUSE_CHANGED_AT: &str = "opsdeck.io/cause-changed-at";
+    /// The revision of the Deployment that had the problem.
+    pub const BROKEN_REVISION: &str = "opsdeck.io/revision";
+    /// The first signal of an Issue that others have created and Opsdeck continues.
+    pub const ADOPTED_SIGNAL: &str = "opsdeck.io/adopted-signal";
+
+    /// The keys that responses leave out.
+    pub const INTERNAL: [&str; 6] = [
+        FIRST_CAUSE,
+        OWN_CAUSE,
+        MEASURE,
+        CRASH_EXPLAINED,
+        IMPORT_CONFIRMED,
+        OUTGROWN_CLOSING,
+    ];
 }
 
 /// An incident on a resource.
@@ -108,19 +140,4 @@ pub struct IssueStatus {
     /// Conditions of the incident.
     #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,
-}
-
-impl Issue {
-    /// Returns the periods between the outages, oldest first. Leaves out those that are out of
-    /// order, because anybody who may edit the Issue can write them.
-    pub fn served_periods(&self) -> Vec<(Timestamp, Timestamp)> {
-        let mut earliest = self.status.as_ref().and_then(|status| status.detected_at);
-        let periods = self.annotation(annotation::SERVED).unwrap_or_default().split(',');
-        let periods = periods.filter_map(|period| {
-            let (from, to) = period.split_once('/')?;
-            let (from, to) = (moment::parse(from)?, moment::parse(to)?);
-            (earliest <= Some(from) && from < to).then(|| (from, *earliest.insert(to)))
-        });
-        periods.collect()
-    }
 }

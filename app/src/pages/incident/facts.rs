@@ -5,7 +5,6 @@ use crate::{
     components::{
         field::fact_list,
         format::{person_name, signal_label},
-        incident_summary::annotation,
         link::{object_href, resource_link},
         panel::titled_panel,
         time::{Ago, DateTime, Until, format_duration},
@@ -50,13 +49,14 @@ pub(super) fn facts(incident: &IncidentItem) -> AnyView {
         .duration_seconds
         .filter(|seconds| *seconds > 0 && status.stage != Stage::Closed);
     let ended = incident.resolved_at.clone().map(|at| {
-        let by = annotation(incident, "resolved-by").map(|by| view! { <p>{tr_format!("by {}", by)}</p> });
+        let by = incident
+            .resolved_by
+            .as_ref()
+            .map(|by| view! { <p>{tr_format!("by {}", by)}</p> });
         view! { <DateTime at=at /> {by} }
     });
-    let reopened = annotation(incident, "reopened-by").map(|by| {
-        let reason = annotation(incident, "reopen-reason").unwrap_or_default();
-        let at = annotation(incident, "reopened-at").unwrap_or_default();
-        view! { {tr_format!("by {}, ", by)} <Ago at=at /> <p class="pre">{reason.to_owned()}</p> }
+    let reopened = incident.reopened.clone().map(|reopened| {
+        view! { {tr_format!("by {}, ", reopened.by)} <Ago at=reopened.at /> <p class="pre">{reopened.reason}</p> }
     });
     let acknowledged = match incident.acknowledged.clone() {
         Some(acknowledged) => {

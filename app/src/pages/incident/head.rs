@@ -43,7 +43,7 @@ pub(super) fn head(details: &IncidentDetails) -> AnyView {
             <div class="title">
                 <h1>{headline(incident)}</h1>
                 <Severity severity=incident.severity.clone() />
-                <State label=StateLabel::incident(incident.status.stage, &incident.state) />
+                <State label=StateLabel::incident_status(&incident.status, &incident.state) />
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
             {people(details)}

@@ -14,12 +14,12 @@ use leptos::prelude::*;
 use opsdeck_api::{
     dependency::PathRole,
     diagnosis::IncidentDiagnosis,
-    incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentItem, SLO_CAUSE, Stage},
+    incident::{ALERT_CAUSE, DECLARED_CAUSE, IncidentEnding, IncidentItem, SLO_CAUSE, Stage, WaitsFor},
 };
 
 pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, is_fix_applied: bool) -> AnyView {
     if !incident.is_open() {
-        return incident_summary::status(incident).into_any();
+        return closed(incident);
     }
     let (alerts, status) = (&diagnosis.alerts, &incident.status);
     let is_firing = alerts.iter().any(|alert| alert.ends_at.is_none());
@@ -29,9 +29,13 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
     }
     if let Some(at) = status.ended_at.clone() {
         let alerts = is_firing.then(|| tr(" Alerts are still firing."));
-        return view! { {tr("The problem went away ")} <Ago at=at /> "." {alerts} };
+        let awaits_person = status.waits_for == Some(WaitsFor::Resolution);
+        let next =
+            awaits_person.then(|| tr(" The incident was reopened, so it stays open until a person resolves it."));
+        return view! { {tr("The problem went away ")} <Ago at=at /> "." {alerts} {next} };
     }
     let fix = match status.stage {
+        _ if status.waits_for == Some(WaitsFor::FixStart) => Some(tr("The fix is approved, and waits to start. ")),
         Stage::Applying if is_fix_applied => Some(tr("Fix applied. ")),
         Stage::Applying => Some(tr("Fix in progress. ")),
         _ => None,
@@ -44,6 +48,17 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
     let others = join_names(&Vec::from_iter(affected.iter().chain(&routes).map(String::as_str)));
     let others = (!others.is_empty()).then(|| view! { {tr(", and it affects ")} <b>{others}</b> });
     view! { {fix} {effect(incident, diagnosis)} {others} "." }
+}
+
+/// Tells who has closed the incident and in which words, and then what is known of the problem.
+fn closed(incident: &IncidentItem) -> AnyView {
+    let is_manual = incident.ending == Some(IncidentEnding::Manual);
+    let note =
+        (is_manual && !incident.resolution.is_empty()).then(|| view! { " " <q>{incident.resolution.clone()}</q> });
+    let is_watched = incident.ending != Some(IncidentEnding::Unwatched);
+    let problem = (incident.status.problem_persists && is_watched)
+        .then(|| tr(" The problem was still present at the last check."));
+    view! { {incident_summary::status(incident)} {note} {problem} }
 }
 
 /// Returns "0 of 1 replicas ready for 6 min".

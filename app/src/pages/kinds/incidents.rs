@@ -70,7 +70,7 @@ fn row(item: IncidentItem) -> Vec<Cell> {
         resource(&item),
         Cell::new("Paged", "", "c-fact c-wide", paged(&item)).only_if(item.paged.is_some()),
         Cell::new("Owner", "", "c-owner c-wide", item.owner.as_deref().and_then(plain)).only_if(item.owner.is_some()),
-        Cell::state("state", StateLabel::incident(item.status.stage, &item.state)).detail(acknowledgement(&item)),
+        Cell::state("state", StateLabel::incident_status(&item.status, &item.state)).detail(acknowledgement(&item)),
         risk.class("c-risk num").only_if(is_rated),
         Cell::new("Attempts", "remediationAttempts", "c-tries num", Some(attempts)).only_if(is_rated),
         Cell::since("Age", "detectedAt", &item.status.began_at),

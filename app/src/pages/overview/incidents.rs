@@ -65,7 +65,7 @@ fn card(incident: &IncidentItem, (path, has_finding): &(Stops, bool)) -> AnyView
         has_finding.then(|| tr("A model's finding")),
     ];
     // `external`, because the router would scroll before the fix is loaded.
-    let review = (status.stage == Stage::FixReady)
+    let review = (status.stage == Stage::FixReady && status.waits_for.is_none())
         .then(|| view! { <a class="btn" href=format!("{page}#fix") rel="external">{tr("Review fix")}</a> });
     view! {
         <li class=format!("panel {}", severity_class(&incident.severity))>
@@ -73,7 +73,7 @@ fn card(incident: &IncidentItem, (path, has_finding): &(Stops, bool)) -> AnyView
             <span class="dim age"><Age at=status.relapsed_at.clone().unwrap_or(status.began_at.clone()) /></span>
             <div class="why">{path}</div>
             <p>
-                <State label=StateLabel::incident(status.stage, &incident.state) /> " "
+                <State label=StateLabel::incident_status(status, &incident.state) /> " "
                 <span class="dim">{Vec::from_iter(facts.into_iter().flatten()).join(" · ")}</span>
             </p>
             {review}

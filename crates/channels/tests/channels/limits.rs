@@ -30,6 +30,7 @@ pub(super) fn messages(text: &str, link_length: usize, count: usize) -> [Message
     let link = Some(format!("{LINK}{}", "&".repeat(link_length)));
     let text = || text.to_owned();
     let facts = IncidentFacts {
+        waits_for: None,
         page_key: PageKey::Plain,
         buttons: Default::default(),
         briefing: Briefing {

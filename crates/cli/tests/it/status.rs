@@ -85,11 +85,10 @@ impl Test {
     fn check_stage(&self, incident: &IncidentItem, fixes: Vec<FixState>) {
         use FixState::{Applying, Approved, Undoing, Verifying, WaitingForApproval};
         let has = |states: &[FixState]| fixes.iter().any(|state| states.contains(state));
-        let is_reopened = incident.annotations.contains_key("aiops.chatcli.io/reopened-by");
         let expected = match incident.state.as_str() {
             "Resolved" => Stage::Resolved,
             "Failed" => Stage::Closed,
-            _ if self.world.broken_since.is_none() && !is_reopened => Stage::Recovering,
+            _ if self.world.broken_since.is_none() => Stage::Recovering,
             _ if has(&[Applying, Verifying, Undoing]) => Stage::Applying,
             _ if has(&[WaitingForApproval, Approved]) => Stage::FixReady,
             _ => Stage::Broken,
@@ -244,7 +243,7 @@ impl Test {
 fn label(incident: &IncidentItem) -> &str {
     match (incident.status.stage, incident.state.as_str()) {
         (Stage::Broken, "Escalated") => "Escalated",
-        (stage, _) => stage.label(),
+        _ => incident.status.label(),
     }
 }
 

@@ -7,12 +7,15 @@ use crate::{
     testing::{Harness, issue, object},
 };
 use opsdeck_api::controller::ControllerState;
-use opsdeck_domain::storage::{
-    object::{MANAGED_BY_LABEL, MANAGER},
-    stored::keys::{FIRST_CAUSE, OWN_CAUSE},
-};
+use opsdeck_domain::storage::object::{MANAGED_BY_LABEL, MANAGER};
 use opsdeck_outgoing::Client;
-use opsdeck_resources::{Kind, issue::CAUSE_LABEL};
+use opsdeck_resources::{
+    Kind,
+    issue::{
+        CAUSE_LABEL,
+        annotation::{FIRST_CAUSE, OWN_CAUSE},
+    },
+};
 use opsdeck_store::{document::Location, notifications::ChannelStore};
 use opsdeck_testkit::{
     fixtures::noon,

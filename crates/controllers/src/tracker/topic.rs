@@ -5,8 +5,9 @@ use super::{
     text::{self, Facts},
 };
 use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL};
+use opsdeck_domain::incidents::annotations;
 use opsdeck_domain::{
-    incidents::{redaction, report::insight_name, triage},
+    incidents::{redaction, report::insight_name},
     masking::Credentials,
     postmortem::tracker::Subject,
 };
@@ -74,7 +75,7 @@ impl<K: Subject> Topic<K> {
         summary.extend(self.incident.iter().flat_map(describe));
         let page = format!("{}/{}/{}", K::info().page, self.object.namespace(), self.object.name());
         let link = dashboard_url.map(|url| format!("{url}{page}"));
-        let comments = self.incident.iter().flat_map(triage::comments);
+        let comments = self.incident.iter().flat_map(annotations::comments);
         let notes: Vec<_> = comments.rev().map(|it| format!("{}: {}", it.by, it.text)).collect();
         let facts = Facts {
             notes: &notes,

@@ -9,6 +9,7 @@ use super::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::access::Scope;
 use opsdeck_cluster::journal::Journal;
+use opsdeck_domain::incidents::state::State;
 use opsdeck_domain::{
     fixes::{
         Plan,
@@ -193,7 +194,7 @@ impl Outcome {
         let own = plans
             .iter()
             .filter(|plan| Some(&plan.record.incident.uid) == issue.metadata.uid.as_ref());
-        let stage = status::of(issue, own.map(|plan| plan.record.state())).stage;
+        let (stage, _) = State::of(issue).stage(own.map(|plan| plan.record.state()));
         let report = snapshot.insight_of(issue).and_then(|insight| insight.status.as_ref());
         let report = report.map(|it| format!("{} {} {}", it.analysis, it.log_analysis, it.recommendations.join(" ")));
         let fact = snapshot

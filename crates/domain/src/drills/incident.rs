@@ -4,6 +4,7 @@ use super::{
     EXPERIMENT_LABEL, Run, Situation,
     attribution::{self, Attribution},
 };
+use crate::incidents::annotations;
 use crate::{
     formats::duration::later,
     incidents::{
@@ -16,7 +17,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::DeliveryState;
-use opsdeck_resources::{Change, Issue, Signal, Typed as _, Verb, issue::annotation, moment};
+use opsdeck_resources::{Change, Issue, Signal, Typed as _, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -68,7 +69,7 @@ impl Run {
         let sent = record.deliveries.iter();
         let sent = sent.filter(|entry| matches!(entry.state, DeliveryState::Sent | DeliveryState::Summarized));
         let first_message_at = sent.filter_map(|entry| entry.attempted_at).filter(is_new).min();
-        let acknowledged_at = issue.annotation(annotation::ACKNOWLEDGED_AT).and_then(moment::parse);
+        let acknowledged_at = annotations::acknowledgement(issue).and_then(|act| act.at);
         response.first_message_at = response.first_message_at.or(first_message_at);
         response.acknowledged_at = response.acknowledged_at.or(acknowledged_at.filter(is_new));
     }

@@ -10,8 +10,8 @@ use crate::{
     access::{tenancy, visibility::changes_node},
     formats::text::printable,
     incidents::{
-        alerts::stored::is_firing, containment::is_contained, from_alerts::evidence::AlertedWorkload, origin,
-        recovery::recovered_at, status::is_open,
+        alerts::stored::is_firing, annotations::recovered_at, containment::is_contained,
+        from_alerts::evidence::AlertedWorkload, origin, status::is_open,
     },
     storage::object::uid,
 };

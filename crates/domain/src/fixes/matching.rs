@@ -2,7 +2,7 @@
 
 use super::{FixRecord, Origin, Proposed, incident::Incident, proposal::check_actions};
 use crate::{
-    incidents::{adoption::awaits_diagnosis, origin, recovery::recovered_at, signals},
+    incidents::{adoption::awaits_diagnosis, annotations::recovered_at, origin, signals},
     storage::imported::imported_at,
 };
 use opsdeck_api::{Phrase, phrase};

@@ -7,6 +7,7 @@ use super::{
     sealed, view,
     waiting::{CHANGED_BY_OTHERS, why_not_automatic},
 };
+use crate::incidents::origin;
 use crate::{
     access::{
         audit::{self, Author},
@@ -29,8 +30,7 @@ use opsdeck_api::{fix::Freeze, policy::REQUIRE_SIGN_IN};
 use opsdeck_resources::{
     API_VERSION, Action, ActionType, ApprovalRequest, ApprovalRequestSpec, ApprovalRequestStatus, ApprovalState,
     AuditEventSpec, Change, Issue, IssueRef, IssueState, Kind, PlanState, RemediationPlan, RemediationPlanStatus,
-    StringMap, Typed as _, Verb, audit_event::AuditedResource, issue::annotation, moment,
-    remediation_plan::PlanEvidence,
+    StringMap, Typed as _, Verb, audit_event::AuditedResource, moment, remediation_plan::PlanEvidence,
 };
 use serde_json::{Value, json};
 
@@ -178,7 +178,7 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     };
     let (old, attempts) = (issue.status.clone().unwrap_or_default(), incident.attempts());
     let own = || incident.plans().filter(|plan| incident.is_open(&plan.record));
-    let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
+    let is_reopened = origin::is_reopened_by_person(issue);
     let proven = own().find(|plan| plan.record.state() == FixState::Fixed && is_unsettled(plan) && !is_reopened);
     // The controller `incidents` resolves the incident when its alerts have ended, too.
     let proven = proven.filter(|_| !is_firing(issue));

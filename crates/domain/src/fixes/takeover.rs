@@ -1,6 +1,7 @@
 //! Ends what waits for the ChatCLI operator after it has gone: finalizers, plans and the states of
 //! Issues. [`crate::incidents::lifecycle`] decides how its incidents continue.
 
+use crate::incidents::annotations::Edit;
 use crate::{
     access::{
         audit::{AuditAction, Author},
@@ -14,10 +15,7 @@ use crate::{
         origin,
         status::{self, is_open},
     },
-    storage::{
-        object::{conditional, is_managed, uid},
-        planned_write::annotations_patch,
-    },
+    storage::object::{conditional, is_managed, uid},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
@@ -61,8 +59,8 @@ pub fn next(issue: &Issue, plans: &[&RemediationPlan], own_namespace: &str, now:
     if issue.label(NUMBER_LABEL).is_none() {
         return Some(Next::Number);
     }
-    let mark = annotations_patch(json!({origin::ADOPTED_SIGNAL: first_signal(issue)}));
-    (!origin::is_adopted(issue)).then_some(Next::Update(Verb::Patch(mark)))
+    let mark = Edit::new().adopted_signal(first_signal(issue));
+    (!origin::is_adopted(issue)).then_some(Next::Update(mark.patch()))
 }
 
 fn next_status(issue: &Issue, plans: &[&RemediationPlan]) -> Option<Verb> {

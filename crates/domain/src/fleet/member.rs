@@ -4,7 +4,7 @@ use super::{
     registration,
     summary::{Digest, Summary, digest, line},
 };
-use crate::{fixes, incidents::status::stage_of_fix};
+use crate::{fixes, incidents::state::stage_of_fix};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{fleet::FleetCluster, incident::Stage};
 use opsdeck_diagnosis::shares;

@@ -1,6 +1,7 @@
 //! The incident that a hub opens for a member that it cannot read.
 
 use super::{Member, registration::disconnected_at};
+use crate::incidents::origin;
 use crate::{
     incidents::{
         ending::Ending,
@@ -18,10 +19,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::incident::SILENT_CLUSTER_CAUSE;
 use opsdeck_resources::{
-    Address, Change, ClusterRegistration, Issue, Kind, Typed as _, Verb,
-    issue::{CAUSE_LABEL, annotation},
-    moment,
-    vocabulary::Tier,
+    Address, Change, ClusterRegistration, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL, moment, vocabulary::Tier,
 };
 use serde_json::json;
 
@@ -58,7 +56,7 @@ pub fn resolve(issue: &Issue, member: Option<&Member>, now: Timestamp) -> Option
         Some(true) => (Ending::Recovered, "the cluster responds again"),
         Some(false) => return None,
     };
-    let may_end = is_open(issue) && issue.annotation(annotation::REOPENED_BY).is_none();
+    let may_end = is_open(issue) && !origin::is_reopened_by_person(issue);
     may_end.then(|| resolved(issue, ending, text, now))
 }
 

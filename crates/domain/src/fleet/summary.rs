@@ -1,5 +1,6 @@
 //! The masked and bounded part of an incident that a hub keeps.
 
+use crate::incidents::state::State;
 use crate::{
     formats::text::{clean, shorten},
     incidents::{changes, origin::ALERT_CAUSE, status},
@@ -39,12 +40,12 @@ pub struct Summary {
 
 impl Summary {
     pub fn of(issue: &Issue) -> Self {
-        let (spec, status) = (&issue.spec, status::of(issue, []));
+        let (spec, outage) = (&issue.spec, status::outage(issue));
         let item = FleetIncident {
             namespace: line(issue.namespace()),
             name: line(issue.name()),
             severity: line(spec.severity.as_str()),
-            stage: status.stage,
+            stage: State::of(issue).stage([]).0,
             cause: line(issue.label(CAUSE_LABEL).unwrap_or_default()),
             signal_type: line(&spec.signal_type),
             description: line(&spec.description),
@@ -53,7 +54,7 @@ impl Summary {
                 name: line(&spec.resource.name),
                 namespace: line(&spec.resource.namespace),
             },
-            began_at: moment::format(status.outage.began_at),
+            began_at: moment::format(outage.began_at),
             ..FleetIncident::default()
         };
         let rank = Severity::KNOWN.iter().position(|known| *known == item.severity);
@@ -63,7 +64,7 @@ impl Summary {
             uid: line(uid(issue)),
             is_open: status::is_open(issue),
             rank: rank.unwrap_or(usize::MAX),
-            began_at: status.outage.began_at,
+            began_at: outage.began_at,
             cause: cause_digest(&item),
             changes: suspects.filter_map(described).collect(),
             item,

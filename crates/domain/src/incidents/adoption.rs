@@ -2,6 +2,7 @@
 //! outage is one incident.
 
 use super::{
+    annotations::{self, Edit},
     ending::Ending,
     lifecycle::{IncidentWrite, problem_of_finding},
     recovery::is_deleted,
@@ -15,7 +16,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, Finding};
-use opsdeck_resources::{Issue, IssueState, Typed as _, issue::annotation};
+use opsdeck_resources::{Issue, IssueState, Typed as _};
 use serde_json::{Value, json};
 use std::cmp::Reverse;
 
@@ -96,18 +97,18 @@ pub(super) fn complete(patch: &mut Value, issue: &Issue, finding: &Finding) {
         return;
     }
     patch["metadata"]["labels"][MANAGED_BY_LABEL] = MANAGER.into();
-    patch["metadata"]["annotations"][origin::ADOPTED_SIGNAL] = first_signal(issue).into();
+    Edit::new().adopted_signal(first_signal(issue)).add_to(patch);
     patch["spec"]["resource"] = json!(problem_of_finding(finding).0);
     if !origin::is_from_operator(issue) {
         patch["spec"]["description"] = issue.spec.description.as_str().into();
     }
 }
 
-/// Returns the value of [`origin::ADOPTED_SIGNAL`].
+/// Returns the signal that an Issue had before Opsdeck adopted it.
 pub(crate) fn first_signal(issue: &Issue) -> &str {
     const MAX_BYTES: usize = 63;
     let own = Some(issue.spec.signal_type.as_str()).filter(|signal| (1..=MAX_BYTES).contains(&signal.len()));
-    issue.annotation(origin::ADOPTED_SIGNAL).or(own).unwrap_or("none")
+    annotations::adopted_signal(issue).or(own).unwrap_or("none")
 }
 
 fn is_explained(issue: &Issue, finding: &Finding) -> bool {
@@ -116,7 +117,7 @@ fn is_explained(issue: &Issue, finding: &Finding) -> bool {
 
 /// Returns whether an Issue waits for a person, and so must not end as a duplicate.
 fn is_held(issue: &Issue) -> bool {
-    status::state(issue) == IssueState::Contained || issue.annotation(annotation::REOPENED_BY).is_some()
+    status::state(issue) == IssueState::Contained || origin::is_reopened_by_person(issue)
 }
 
 fn is_about(issue: &Issue, finding: &Finding, cluster: &Cluster) -> bool {

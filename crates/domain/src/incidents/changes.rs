@@ -1,5 +1,6 @@
 //! Stores with an incident the changes that preceded its problem.
 
+use crate::incidents::annotations;
 use crate::storage::stored::RecordKind;
 use crate::storage::stored::keys;
 use opsdeck_diagnosis::Change;
@@ -40,7 +41,7 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
         return None;
     }
     // The changes that led to an earlier outage do not explain the current one.
-    let recovered_at = issue.served_periods().pop().map(|(from, _)| from);
+    let recovered_at = annotations::served_periods(issue).pop().map(|(from, _)| from);
     all.sort_by_key(|change| change.time < recovered_at);
     let keep_a_new_one = |all: &mut Vec<Change>| all.pop().is_some() && all.len() > stored.len();
     RECORD.write_shrinking(issue, &mut all, keep_a_new_one).ok()

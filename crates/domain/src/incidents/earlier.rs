@@ -1,6 +1,7 @@
 //! The earlier incidents of a problem, and the change by hand that came before a recovery.
 
 use super::{changes, ending, findings::mask_changes, status::closed_at};
+use crate::incidents::annotations;
 use crate::{formats::text, incidents::origin, masking};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::EarlierIncident;
@@ -41,7 +42,7 @@ pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> 
 /// Describes the last related change during an outage, unless Opsdeck has made it. The order of
 /// the events is all that is known, so the text claims no effect.
 pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> Option<String> {
-    let relapse = issue.served_periods().pop().map(|(_, end)| end);
+    let relapse = annotations::served_periods(issue).pop().map(|(_, end)| end);
     let began = relapse.or(issue.status.as_ref()?.detected_at)?;
     let is_timely =
         |time| began < time && time <= recovered_at && recovered_at.duration_since(time) <= MAX_RECOVERY_DELAY;

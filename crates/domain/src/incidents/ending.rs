@@ -6,12 +6,12 @@
 
 use super::status::{is_open, state};
 use crate::{
-    incidents::origin,
+    incidents::{annotations, origin},
     storage::object::{self, Conditions},
 };
 use jiff::{SignedDuration, Timestamp};
 pub use opsdeck_api::incident::IncidentEnding as Ending;
-use opsdeck_resources::{Condition, ConditionStatus, Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
+use opsdeck_resources::{Condition, ConditionStatus, Issue, IssueState, Verb};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
@@ -45,13 +45,14 @@ pub(crate) fn of_note(issue: &Issue) -> Ending {
     };
     let is_current =
         |it: &Condition| it.status == ConditionStatus::True && it.last_transition_time == status.resolved_at;
-    let named_at = issue.annotation(annotation::RESOLVED_AT).and_then(moment::parse);
-    let age = (status.resolved_at.zip(named_at)).map(|(resolved_at, named_at)| resolved_at.duration_since(named_at));
-    let has_resolver = issue.annotation(annotation::RESOLVED_BY).is_some() && age <= Some(MAX_RESOLVER_AGE);
+    let resolver = annotations::resolver(issue).filter(|resolver| {
+        let times = status.resolved_at.zip(resolver.at);
+        times.is_none_or(|(resolved_at, named_at)| resolved_at.duration_since(named_at) <= MAX_RESOLVER_AGE)
+    });
     match object::find(&status.conditions, ENDED) {
         Some(ended) if is_current(ended) => Ending::deserialize(json!(ended.reason)).unwrap_or(Ending::External),
-        _ if has_resolver && issue.annotation(annotation::MANUAL_RESOLUTION).is_some() => Ending::Manual,
-        None if !has_resolver => of_earlier_release(&status.resolution),
+        _ if resolver.as_ref().is_some_and(|resolver| resolver.is_manual) => Ending::Manual,
+        None if resolver.is_none() => of_earlier_release(&status.resolution),
         _ => Ending::External,
     }
 }

@@ -13,7 +13,7 @@ mod view;
 pub use self::view::blocks;
 pub(super) use self::view::with_views;
 use super::{measure::MAX_RECOVERY_LAG, report::resource, status};
-use crate::storage::stored::keys;
+use crate::incidents::annotations;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     Number,
@@ -91,9 +91,7 @@ pub(super) fn is_due(issue: &Issue, stored: Option<&IncidentGraph>, now: Timesta
     // The graph must not contradict a headline that tells of a recovery or a relapse.
     let outage = status::outage(issue);
     // A measured recovery is noticed later than it is dated.
-    let lag = issue
-        .annotation(keys::MEASURE)
-        .map_or(SignedDuration::ZERO, |_| MAX_RECOVERY_LAG);
+    let lag = annotations::measure(issue).map_or(SignedDuration::ZERO, |_| MAX_RECOVERY_LAG);
     let noticed_at = outage
         .ended_at
         .and_then(|at| Some(at.checked_add(lag).ok()?.min(now.max(at))));

@@ -3,7 +3,7 @@
 
 use super::{
     ending::{self, Ending},
-    responses::Responses,
+    responses::ResponseRecord,
     status,
 };
 use crate::{
@@ -39,8 +39,8 @@ pub(crate) struct Impact {
     pub closing: Option<Closing>,
     /// A change or a deletion came before the latest recovery.
     pub is_repaired: bool,
-    #[serde(skip_serializing_if = "Responses::is_empty")]
-    pub responses: Responses,
+    #[serde(skip_serializing_if = "ResponseRecord::is_empty")]
+    pub responses: ResponseRecord,
 }
 
 /// The extent of a problem that is older than the installation.

@@ -23,32 +23,28 @@ use self::{
 };
 use super::{
     adoption::{self, Foreign},
+    annotations::{self, Edit, cause_changed_at, recovered_at},
     changes,
     containment::is_contained,
     ending::{self, Ending},
     graph, impact, imported, manifest,
     measure::{self, Measure},
     members,
-    recovery::{self, State, recovered_at},
+    recovery::{self, Health},
     signals::risk_score,
+    state::State,
     status::{self, is_open},
 };
 use crate::{
     access::{audit::AuditAction, tenancy},
     formats::text::shorten,
-    incidents::{alerts::stored::is_firing, correction, origin, owners, responses},
-    storage::{
-        object::{annotate, conditional},
-        planned_write::PlannedWrite,
-        stored::keys,
-    },
+    incidents::{alerts::stored::is_firing, correction, origin, owners},
+    storage::{object::conditional, planned_write::PlannedWrite},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cause, Cluster, Diagnosis, Finding, IGNORE_ANNOTATION};
 use opsdeck_resources::{
-    AIInsight, Address, Change, Issue, IssueState, ResourceRef, Severity, Typed as _, Verb,
-    issue::{CAUSE_LABEL, annotation},
-    moment,
+    AIInsight, Address, Change, Issue, IssueState, ResourceRef, Severity, Typed as _, Verb, issue::CAUSE_LABEL,
 };
 use serde_json::{Value, json};
 use std::{
@@ -56,12 +52,6 @@ use std::{
     mem,
     sync::Arc,
 };
-
-/// Annotation of an Issue whose problem is found although the kind of its object cannot be read,
-/// for example by the pods of a custom resource.
-const FOUND_INDIRECTLY: &str = "opsdeck.io/found-indirectly";
-/// Annotation of an Issue with the time at which its cause last changed.
-const CAUSE_CHANGED_AT: &str = "opsdeck.io/cause-changed-at";
 
 /// Limits the writes and audit events of a problem that alternates between two causes.
 const MIN_CAUSE_TIME: SignedDuration = SignedDuration::from_mins(1);
@@ -286,23 +276,29 @@ impl IncidentTracker {
         observation: Observation<'_>,
     ) -> Option<IncidentWrite> {
         let now = observation.time;
-        let mark = |at| IncidentWrite::Update(annotate(issue, json!({annotation::RECOVERED_AT: moment::format(at)})));
+        let mark = |at| IncidentWrite::Update(Edit::new().recovered(at).write(issue));
         if !is_open(issue) {
-            let has_ended = problem_ended_at(issue).is_none() && recovery::state(issue, observation) != State::Failing;
+            let has_ended = State::of(issue).problem_ended_at().is_none()
+                && recovery::health(issue, observation) != Health::Failing;
             return has_ended.then(|| mark(now));
         }
-        // If a person has reopened the incident, only a person tells that it is over.
-        let awaits_alert = issue.annotation(annotation::REOPENED_BY_ALERT).is_some() && is_firing(issue);
-        if issue.annotation(annotation::REOPENED_BY).is_some() || awaits_alert {
+        if annotations::is_reopened_by_alert(issue) && is_firing(issue) {
             return None;
         }
-        let (state, stored) = (recovery::state(issue, observation), recovered_at(issue));
-        let is_serving = state == State::Serving;
+        // If a person has reopened the incident, only a person tells that it is over.
+        if origin::is_reopened_by_person(issue) {
+            return match recovery::health(issue, observation) {
+                Health::Serving => recovered_at(issue).is_none().then(|| mark(now)),
+                _ => relapse(issue, None, now).map(IncidentWrite::Update),
+            };
+        }
+        let (state, stored) = (recovery::health(issue, observation), recovered_at(issue));
+        let is_serving = state == Health::Serving;
         if is_serving && stored.is_none() && recovery::is_excluded(issue, observation.cluster) {
             let text = format!("excluded by the annotation {IGNORE_ANNOTATION}");
             return (!is_firing(issue)).then(|| IncidentWrite::resolve(issue, Ending::Unwatched, &text, now));
         }
-        if state == State::Failing || (!is_serving && stored.is_some()) {
+        if state == Health::Failing || (!is_serving && stored.is_some()) {
             return relapse(issue, None, now).map(IncidentWrite::Update);
         }
         let measured = || {
@@ -333,7 +329,7 @@ impl IncidentTracker {
             return (is_serving && stored.is_none()).then(|| mark(serving_since));
         }
         let (ending, text) = match state {
-            State::Superseded(text) => (Ending::Superseded, text),
+            Health::Superseded(text) => (Ending::Superseded, text),
             _ => (
                 recovery::ending(issue, observation.cluster),
                 recovery::describe(issue, observation.cluster, serving_since),
@@ -351,8 +347,7 @@ fn end_before(
     Observation { cluster, time, .. }: Observation<'_>,
 ) -> Option<IncidentWrite> {
     let recovery = recovered_at(issue)?;
-    let may_end =
-        origin::is_diagnosed(issue) && issue.annotation(annotation::REOPENED_BY).is_none() && !is_firing(issue);
+    let may_end = origin::is_diagnosed(issue) && !origin::is_reopened_by_person(issue) && !is_firing(issue);
     (may_end && faults::compare(issue, finding, stored) == Fault::Other).then(|| {
         IncidentWrite::resolve(
             issue,
@@ -372,11 +367,13 @@ fn is_relapse(issue: &Issue, ended_at: Timestamp, now: Timestamp) -> bool {
 /// `earlier` is the last incident of the same fault.
 fn with_cause(mut change: Change, finding: &Finding, owner: Option<&str>, earlier: Option<&Issue>) -> Change {
     if let Verb::Create(manifest) = &mut change.verb {
-        manifest["metadata"]["annotations"][keys::FIRST_CAUSE] = shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS).into();
-        manifest["metadata"]["annotations"][keys::OWN_CAUSE] = finding.has_own_cause.to_string().into();
+        let mut edit = Edit::new()
+            .first_cause(&shorten(&finding.detail, MAX_FIRST_CAUSE_CHARS))
+            .own_cause(finding.has_own_cause);
         if let Some(earlier) = earlier {
-            manifest["metadata"]["annotations"][keys::SAME_FAULT] = earlier.name().into();
+            edit = edit.same_fault_as(earlier.name());
         }
+        edit.add_to(manifest);
         if let Some(owner) = owner {
             manifest["metadata"]["labels"][owners::ISSUE_LABEL] = owner.into();
         }
@@ -386,9 +383,7 @@ fn with_cause(mut change: Change, finding: &Finding, owner: Option<&str>, earlie
 
 /// Returns the write that removes the end of an earlier outage, if the incident has one.
 fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<Change> {
-    let leftovers = [annotation::RESOLVED_BY, annotation::RECOVERED_AT];
-    let has_ended = leftovers.iter().any(|key| issue.annotation(key).is_some());
-    has_ended.then(|| annotate(issue, recovery::relapse(issue, since, now)))
+    annotations::has_end(issue).then(|| recovery::relapse(issue, since, now).write(issue))
 }
 
 /// Returns whether a finding only says that the object of a contained incident has no replicas.
@@ -471,16 +466,16 @@ fn update(
         return Some(conditional(issue, Verb::Patch(json!({"spec": {"description": title}}))));
     }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
-        return Some(annotate(issue, json!({ keys::CHANGES: changes })));
+        return Some(Edit::new().record(&changes::RECORD, Some(changes)).write(issue));
     }
     if is_unverifiable(issue, observation) {
-        return Some(annotate(issue, json!({ FOUND_INDIRECTLY: "true" })));
+        return Some(Edit::new().found_indirectly().write(issue));
     }
     update_insight(issue, finding, stored, observation).or_else(|| {
-        // An incident of an earlier release has no measure.
-        let lacks_measure = finding.cause.is_measured() && issue.annotation(keys::MEASURE).is_none();
+        // The series of a finding can be unknown when its incident opens.
+        let lacks_measure = finding.cause.is_measured() && annotations::measure(issue).is_none();
         let measure = lacks_measure.then(|| measure::annotation(finding, observation.cluster))??;
-        Some(annotate(issue, json!({ keys::MEASURE: measure })))
+        Some(Edit::new().measure(Some(measure)).write(issue))
     })
 }
 
@@ -497,14 +492,12 @@ fn new_title(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> 
     }
     let failing: BTreeSet<_> = finding.foreign_objects().map(|it| &it.namespace).collect();
     let reached = impact::Impact::of(issue).spread.unwrap_or_default().namespaces;
-    // Earlier releases have begun the title with the identifier.
-    let has_identifier = issue.spec.description.starts_with(&finding.resource.name);
-    (has_identifier || failing.len() >= reached.len()).then_some(title)
+    (failing.len() >= reached.len()).then_some(title)
 }
 
 /// Returns whether the diagnosis can no longer see the problem of an incident.
 fn is_unverifiable(issue: &Issue, observation: Observation<'_>) -> bool {
-    observation.unread_kinds.contains(&issue.spec.resource.kind) && issue.annotation(FOUND_INDIRECTLY).is_none()
+    observation.unread_kinds.contains(&issue.spec.resource.kind) && !annotations::is_found_indirectly(issue)
 }
 
 fn is_more_severe(finding: &Finding, issue: &Issue) -> bool {
@@ -516,10 +509,6 @@ fn severity_fields(finding: &Finding) -> Value {
     json!({"severity": severity, "riskScore": risk_score(&severity)})
 }
 
-fn cause_changed_at(issue: &Issue) -> Option<Timestamp> {
-    issue.annotation(CAUSE_CHANGED_AT).and_then(moment::parse)
-}
-
 /// Lets an incident continue with another cause, so that one outage is counted once.
 fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) -> Option<IncidentWrite> {
     let now = observation.time;
@@ -528,14 +517,15 @@ fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) 
     }
     let mut patch = manifest::cause_fields(finding);
     adoption::complete(&mut patch, issue, finding);
-    let annotations = &mut patch["metadata"]["annotations"];
+    let mut edit = Edit::new()
+        .cause_changed(now)
+        .measure(measure::annotation(finding, observation.cluster))
+        .record(&changes::RECORD, None);
     // A snooze or acknowledgement must not hide a later problem than the person has seen.
     if adoption::is_reported_before(issue, finding) {
-        responses::withdraw(annotations);
+        edit = edit.without_acknowledgement().without_snooze();
     }
-    annotations[CAUSE_CHANGED_AT] = moment::format(now).into();
-    annotations[keys::MEASURE] = measure::annotation(finding, observation.cluster).into();
-    annotations[keys::CHANGES] = Value::Null;
+    edit.add_to(&mut patch);
     let plan = PlannedWrite::new(Verb::Patch(patch))
         .with_audit_detail("from", issue.label(CAUSE_LABEL).unwrap_or_default())
         .with_audit_detail("to", finding.cause.name());
@@ -544,26 +534,14 @@ fn change_cause(issue: &Issue, finding: &Finding, observation: Observation<'_>) 
 }
 
 fn reopen(issue: &Issue, finding: &Finding, now: Timestamp) -> IncidentWrite {
-    let mut annotations = recovery::relapse(issue, finding.since, now);
+    let mut edit = recovery::relapse(issue, finding.since, now);
     let reason = if closing::is_outgrown(issue) {
-        annotations[keys::OUTGROWN_CLOSING] = Value::Null;
+        edit = edit.outgrown_closing(None);
         "the problem has become worse"
     } else {
         "the problem has returned"
     };
     let plan = status::reopened(issue, &IssueState::Detected, reason, now);
-    let plan = plan.with_annotations(annotations);
+    let plan = plan.followed_by(edit.patch());
     IncidentWrite::Transition(Arc::new(issue.clone()), AuditAction::IssueReopened, plan)
-}
-
-/// Returns when the problem of a closed incident ended, or None if it may remain.
-///
-/// Other people and controllers can close an incident although its problem remains. The incident
-/// stays closed until the problem becomes worse, or has ended and returns.
-pub(crate) fn problem_ended_at(issue: &Issue) -> Option<Timestamp> {
-    let status = issue.status.as_ref()?;
-    if ending::of(issue).is_some_and(Ending::is_verified) {
-        return status.resolved_at;
-    }
-    recovered_at(issue)
 }

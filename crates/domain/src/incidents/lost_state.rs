@@ -6,13 +6,11 @@ use super::{
     origin::LOST_STATE_CAUSE,
     status::{detected, is_open, resolved},
 };
-use crate::storage::{
-    object::{self, MANAGED_BY_LABEL, MANAGER},
-    stored::keys::FIRST_CAUSE,
-};
+use crate::incidents::annotations::{self, Edit};
+use crate::storage::object::{self, MANAGED_BY_LABEL, MANAGER};
 use jiff::Timestamp;
 use opsdeck_resources::{Address, Change, Issue, IssueSpec, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
-use serde_json::json;
+use serde_json::{Value, json};
 use std::fmt;
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -65,7 +63,7 @@ pub fn describe_unwritable(secret: &str) -> String {
 /// Returns the writes that open, update or resolve the incident. `newest` is the last such Issue.
 pub fn changes(news: &News, newest: Option<&Issue>, cluster: &str, namespace: &str, now: Timestamp) -> Vec<Change> {
     let open = newest.filter(|issue| is_open(issue));
-    let before = open.and_then(|issue| issue.annotation(FIRST_CAUSE)).unwrap_or_default();
+    let before = open.and_then(annotations::first_cause).unwrap_or_default();
     let mut text = before.to_owned();
     for part in &news.removed {
         text = text.replace(part.as_str(), "").replace("  ", " ");
@@ -88,8 +86,7 @@ pub fn changes(news: &News, newest: Option<&Issue>, cluster: &str, namespace: &s
     }
     let mut changes = Vec::new();
     if text != before {
-        let patch = json!({"metadata": {"annotations": {FIRST_CAUSE: text}}});
-        changes.push(object::conditional(issue, Verb::Patch(patch)));
+        changes.push(Edit::new().first_cause(text).write(issue));
     }
     if issue.status.is_none() {
         changes.push(Change::unconditional(issue.address(), detected(issue, now)));
@@ -101,7 +98,7 @@ fn opening(text: &str, previous: Option<&Issue>, cluster: &str, namespace: &str,
     let manifest = json!({
         "metadata": {
             "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: LOST_STATE_CAUSE},
-            "annotations": {FIRST_CAUSE: text},
+            "annotations": Value::from(Edit::new().first_cause(text)),
         },
         "spec": {
             "severity": "critical", "source": "watcher", "signalType": "state_lost",

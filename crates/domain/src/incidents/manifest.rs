@@ -1,14 +1,12 @@
 //! The Issue of a new incident: its name, namespace and fields.
 
 use super::{
+    annotations::{self, Edit},
     lifecycle::{StoredIncidents, problem_of_finding},
     measure, origin, recovery,
     signals::risk_score,
 };
-use crate::storage::{
-    object::{MANAGED_BY_LABEL, MANAGER},
-    stored::keys::{CRASH_EXPLAINED, MEASURE},
-};
+use crate::storage::object::{MANAGED_BY_LABEL, MANAGER};
 use opsdeck_diagnosis::{Cause, Cluster, Finding};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
@@ -43,10 +41,10 @@ pub(super) fn create(
     let mut manifest = cause_fields(finding);
     manifest["metadata"]["labels"][MANAGED_BY_LABEL] = MANAGER.into();
     if let Some(revision) = recovery::revision(cluster, &resource) {
-        manifest["metadata"]["annotations"][recovery::BROKEN_REVISION] = revision.into();
+        Edit::new().broken_revision(revision).add_to(&mut manifest);
     }
     if let Some(measure) = measure::annotation(finding, cluster) {
-        manifest["metadata"]["annotations"][MEASURE] = measure.into();
+        Edit::new().measure(Some(measure)).add_to(&mut manifest);
     }
     manifest["spec"]["severity"] = finding.severity.name().into();
     manifest["spec"]["riskScore"] = risk_score(&finding.severity.name().into()).into();
@@ -71,7 +69,7 @@ pub(super) fn cause_fields(finding: &Finding) -> Value {
     });
     if CRASHES.contains(&finding.cause) {
         let is_explained = finding.title() != finding.cause.title();
-        fields["metadata"]["annotations"][CRASH_EXPLAINED] = is_explained.to_string().into();
+        Edit::new().crash_explained(is_explained).add_to(&mut fields);
     }
     fields
 }
@@ -82,11 +80,7 @@ pub(super) fn is_unexplained_crash(issue: &Issue) -> bool {
     let Some(crash) = CRASHES.into_iter().find(|crash| cause == Some(crash.name())) else {
         return false;
     };
-    match issue.annotation(CRASH_EXPLAINED) {
-        Some(is_explained) => is_explained == "false",
-        // The earlier stored form has only the title.
-        None => issue.spec.description.ends_with(crash.title()),
-    }
+    !annotations::is_crash_explained(issue, crash.title())
 }
 
 /// Returns the title of an incident. That of a shared change or error is complete without a name.

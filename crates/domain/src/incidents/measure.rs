@@ -1,10 +1,10 @@
 //! The signal that has opened an incident. Only fresh and better values of it show a recovery.
 
-use super::{lifecycle::Observation, recovery::is_deleted, status::is_open};
-use crate::storage::{object, stored::keys::MEASURE};
+use super::{annotations, lifecycle::Observation, recovery::is_deleted, status::is_open};
+use crate::storage::object;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Finding, MetricsSource, ResourceRef, Series, Signal, Unit};
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_resources::Issue;
 use serde::{Deserialize, Serialize};
 
 const MAX_AGE: SignedDuration = SignedDuration::from_mins(3);
@@ -75,7 +75,10 @@ pub(crate) fn may_last(issue: &Issue, observation: Observation<'_>) -> bool {
 impl Measure {
     /// Returns None unless the incident is open, and its object and the measured one run.
     pub(super) fn of(issue: &Issue, cluster: &Cluster) -> Option<Self> {
-        let measure: Self = serde_json::from_str(issue.annotation(MEASURE).filter(|_| is_open(issue))?).ok()?;
+        if !is_open(issue) {
+            return None;
+        }
+        let measure: Self = serde_json::from_str(annotations::measure(issue)?).ok()?;
         let (own, measured) = (&issue.spec.resource, &measure.resource);
         let measured = object::resource(&measured.kind, &measured.namespace, &measured.name);
         let deployment = cluster

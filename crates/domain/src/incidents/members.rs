@@ -1,8 +1,9 @@
 //! The workloads of an incident that is shared: by a group, or with other namespaces. The report
 //! stores them, so that they outlast their recovery and a restart.
 
-use super::{lifecycle::Observation, owners::Owners, recovery, report};
+use super::{lifecycle::Observation, owners::Owners, report};
 use crate::formats::text::{clean, shorten};
+use crate::incidents::annotations;
 use jiff::Timestamp;
 use opsdeck_api::{
     WorkloadKind,
@@ -22,7 +23,7 @@ const MAX_TEXT_CHARS: usize = 300;
 
 /// Returns the members by namespace and name. When the outage ends, all have recovered.
 pub fn of(issue: &Issue, stored: Vec<IncidentMember>) -> Vec<IncidentMember> {
-    let (mut members, ended_at) = (stored, recovery::recovered_at(issue).map(moment::format));
+    let (mut members, ended_at) = (stored, annotations::recovered_at(issue).map(moment::format));
     for member in members.iter_mut().filter(|it| it.recovered_at.is_none()) {
         member.recovered_at.clone_from(&ended_at);
     }

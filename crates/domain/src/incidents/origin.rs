@@ -1,14 +1,8 @@
 //! Tells from the labels of an incident which controller is responsible for its end.
 
-use crate::{
-    access::tenancy,
-    storage::{object::is_managed, stored::keys},
-};
+use crate::{access::tenancy, incidents::annotations, storage::object::is_managed};
 use opsdeck_diagnosis::{Cause, ResourceRef};
-use opsdeck_resources::{
-    Issue, Typed,
-    issue::{CAUSE_LABEL, annotation},
-};
+use opsdeck_resources::{Issue, Typed, issue::CAUSE_LABEL};
 
 pub use opsdeck_api::incident::{
     ALERT_CAUSE, DECLARED_CAUSE, LOST_STATE_CAUSE, SILENT_CLUSTER_CAUSE, SLO_CAUSE, WRITE_OUTAGE_CAUSE,
@@ -23,8 +17,6 @@ const OTHER_CAUSES: [&str; 5] = [
 ];
 /// Annotation of a moved Issue with its former namespace.
 pub const MOVED_FROM: &str = "opsdeck.io/moved-from";
-/// Annotation of an Issue that others have created and Opsdeck continues, with its first signal.
-pub(crate) const ADOPTED_SIGNAL: &str = "opsdeck.io/adopted-signal";
 
 /// Returns the cause of an incident that Opsdeck has opened.
 pub fn cause(issue: &Issue) -> Option<&str> {
@@ -39,7 +31,7 @@ pub fn is_diagnosed(issue: &Issue) -> bool {
 /// Returns whether another outage is unlikely to explain the incident. A tenant can edit the
 /// answer, which only chooses between a page at once and one in a summary.
 pub(crate) fn has_own_cause(issue: &Issue) -> bool {
-    issue.annotation(keys::OWN_CAUSE) == Some("true")
+    annotations::has_own_cause(issue) == Some(true)
         || matches!(cause(issue), Some(WRITE_OUTAGE_CAUSE | LOST_STATE_CAUSE))
 }
 
@@ -59,7 +51,7 @@ pub fn is_declared(issue: &Issue) -> bool {
 }
 
 pub(crate) fn is_reopened_by_person(issue: &Issue) -> bool {
-    issue.annotation(annotation::REOPENED_BY).is_some()
+    annotations::reopening(issue).is_some()
 }
 
 /// Returns whether a person has declared or reopened the incident.
@@ -79,7 +71,7 @@ pub(crate) fn is_from_operator(issue: &Issue) -> bool {
 
 /// Returns whether Opsdeck continues an Issue that others have created.
 pub(crate) fn is_adopted(issue: &Issue) -> bool {
-    issue.annotation(ADOPTED_SIGNAL).is_some()
+    annotations::adopted_signal(issue).is_some()
 }
 
 /// Returns whether an adopted incident rests on the word of its author alone.

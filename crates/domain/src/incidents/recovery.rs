@@ -1,37 +1,29 @@
 //! Tells whether, when and how the outage of an incident has ended.
 
 use super::{
+    annotations::{self, Edit, recovered_at},
     containment::is_contained,
     earlier,
-    ending::Ending,
+    ending::{self, Ending},
     lifecycle::Observation,
     measure::Measure,
     report,
     responses::Response,
     status::{closed_at, is_open},
-    triage,
 };
 use crate::{incidents::origin, storage::object};
 use jiff::{SignedDuration, Timestamp};
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
-use opsdeck_resources::{
-    AIInsight, Issue, ResourceRef, Typed as _,
-    issue::{CAUSE_LABEL, annotation},
-    moment,
-};
-use serde_json::Value;
-
-/// Annotation of an Issue with the revision of the Deployment that had the problem.
-pub(super) const BROKEN_REVISION: &str = "opsdeck.io/revision";
+use opsdeck_resources::{AIInsight, Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 
 /// A pod in a crash loop can be ready for moments. A shorter recovery is part of the outage.
 const MIN_SERVED_TIME: SignedDuration = SignedDuration::from_mins(1);
 const MAX_SERVED_PERIODS: usize = 20;
 
 #[derive(Debug, Eq, PartialEq)]
-pub(super) enum State {
+pub(super) enum Health {
     /// The object or a workload that it has affected is stopped, is starting, or has a new problem.
     /// Or its signal does not show a recovery.
     Failing,
@@ -40,30 +32,39 @@ pub(super) enum State {
     Serving,
 }
 
-/// Returns the stored end of the latest outage.
-pub(crate) fn recovered_at(issue: &Issue) -> Option<Timestamp> {
-    issue.annotation(annotation::RECOVERED_AT).and_then(moment::parse)
-}
-
-/// Returns the annotations that start another outage of an incident. `since` is the start of the
+/// Returns the edit that starts another outage of an incident. `since` is the start of the
 /// problem, which for a crash loop can lie before the recovery.
-pub(crate) fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Value {
-    let mut annotations = triage::without_resolution();
+pub(crate) fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Edit {
+    let mut edit = Edit::new().without_end();
     // An edit with kubectl names no outage until the next diagnosis, and would count for the new one.
     if !is_open(issue) {
-        Response::remove_all(&mut annotations, issue);
+        edit = Response::remove_all(edit, issue);
     }
-    let until = |from| since.filter(|since| (from..now).contains(since)).unwrap_or(now);
-    // Opsdeck does not watch the incidents of others, so their outage has ended with their closing.
-    let closed_at = closed_at(issue).filter(|_| !object::is_managed(issue));
-    let period = recovered_at(issue).or(closed_at).map(|from| (from, until(from)));
-    if let Some(period) = period.filter(|(from, to)| to.duration_since(*from) >= MIN_SERVED_TIME) {
-        let periods = [issue.served_periods(), vec![period]].concat();
-        let latest = periods.iter().skip(periods.len().saturating_sub(MAX_SERVED_PERIODS));
-        let texts = latest.map(|(from, to)| format!("{}/{}", moment::format(*from), moment::format(*to)));
-        annotations[annotation::SERVED] = texts.collect::<Vec<_>>().join(",").into();
-    }
-    annotations
+    let Some(period) = served_period(issue, since, now) else {
+        return edit;
+    };
+    let mut periods = annotations::served_periods(issue);
+    periods.push(period);
+    edit.served(&periods[periods.len().saturating_sub(MAX_SERVED_PERIODS)..])
+}
+
+fn served_period(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<(Timestamp, Timestamp)> {
+    let is_proven = ending::of(issue) == Some(Ending::Fixed);
+    let from = match recovered_at(issue) {
+        Some(at) => at,
+        // Opsdeck does not watch the incidents of others, so their outage has ended with their
+        // closing.
+        None if is_proven || !object::is_managed(issue) => closed_at(issue)?,
+        None => return None,
+    };
+    let to = since.filter(|since| (from..now).contains(since)).unwrap_or(now);
+    // The proof of a fix has shown that the workload served, however soon it was undone.
+    let min_time = if is_proven {
+        SignedDuration::from_secs(1)
+    } else {
+        MIN_SERVED_TIME
+    };
+    (to.duration_since(from) >= min_time).then_some((from, to))
 }
 
 /// Returns the affected workloads of the incidents whose outage lasts.
@@ -96,8 +97,8 @@ pub fn lasting<'a>(
     open.filter_map(problem).collect()
 }
 
-/// Returns the state of the object of an incident whose own problem is not found.
-pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
+/// Returns the health of the object of an incident whose own problem is not found.
+pub(super) fn health(issue: &Issue, observation: Observation<'_>) -> Health {
     let Observation {
         cluster,
         diagnosis,
@@ -115,7 +116,7 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
         || is_contained(issue)
         || unsettled.any(|finding| finding.is_relevant() && is_object(&finding.resource))
     {
-        return State::Failing;
+        return Health::Failing;
     }
     let mut findings = diagnosis
         .findings
@@ -128,12 +129,12 @@ pub(super) fn state(issue: &Issue, observation: Observation<'_>) -> State {
     };
     match other.filter(|_| !is_excluded(issue, cluster)) {
         Some(other) if is_object(&other.resource) => {
-            State::Superseded(format!("another problem remains ({})", other.title()))
+            Health::Superseded(format!("another problem remains ({})", other.title()))
         }
-        Some(other) => State::Superseded(format!("caused by another problem ({})", other.summary)),
+        Some(other) => Health::Superseded(format!("caused by another problem ({})", other.summary)),
         // After the recovery, a rollout or a further replica is no relapse.
-        None if recovered_at(issue).is_none() && (starting.any(is_object) || is_unproven()) => State::Failing,
-        None => State::Serving,
+        None if recovered_at(issue).is_none() && (starting.any(is_object) || is_unproven()) => Health::Failing,
+        None => Health::Serving,
     }
 }
 
@@ -152,7 +153,7 @@ pub(super) fn ending(issue: &Issue, cluster: &Cluster) -> Ending {
 /// Returns a text such as "new revision 49 at 14:20 UTC".
 pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> String {
     let resource = &issue.spec.resource;
-    let how = match (issue.annotation(BROKEN_REVISION), revision(cluster, resource)) {
+    let how = match (annotations::broken_revision(issue), revision(cluster, resource)) {
         _ if is_deleted(cluster, resource) => "deleted".to_owned(),
         (Some(broken), Some(revision)) if broken != revision => format!("new revision {revision}"),
         _ => "healthy again".to_owned(),

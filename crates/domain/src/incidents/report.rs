@@ -21,7 +21,8 @@ pub(crate) use self::{
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
 };
-use super::{changes, commits, graph, measure::NO_DATA, members, recovery};
+use super::{changes, commits, graph, measure::NO_DATA, members};
+use crate::incidents::annotations;
 use crate::{
     formats::text::{clean, shorten},
     incidents::{alerts::stored, origin},
@@ -93,7 +94,9 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
         members: Vec::new(),
         alerts: stored::alerts(issue),
         alert_count: stored::count(issue),
-        gone_since: recovery::recovered_at(issue).map(moment::format).or(report.gone_since),
+        gone_since: annotations::recovered_at(issue)
+            .map(moment::format)
+            .or(report.gone_since),
         graph: (report.graph).and_then(|it| graph::with_views(it, &wire::resource(&issue.spec.resource))),
         ..report
     }
@@ -241,14 +244,15 @@ pub(super) fn with_replicas(
 }
 
 /// Returns whether a finding says more than the stored report, and may be written already.
+/// `changed_at` is the last change of the cause, or the last relapse.
 pub(super) fn is_outdated(
     insight: &AIInsight,
     finding: &Finding,
-    cause_changed_at: Option<Timestamp>,
+    changed_at: Option<Timestamp>,
     now: Timestamp,
 ) -> bool {
-    let has_old_cause = cause_changed_at.is_some() && written_at(insight) <= cause_changed_at;
-    (has_old_cause || may_update(insight, now))
+    let is_from_before = changed_at.is_some() && written_at(insight) <= changed_at;
+    (is_from_before || may_update(insight, now))
         && (insight.annotation(DIGEST) != Some(digest(finding).as_str()) || has_new_clues(insight, finding, now))
 }
 

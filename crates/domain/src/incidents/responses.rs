@@ -5,17 +5,16 @@
 //! tenant can write any annotation, so these values are part of the signed [`Impact`].
 
 use super::{
+    annotations::{self, Edit},
     impact::{self, Impact},
     origin,
     status::{closed_at, is_open, opened_at, outage},
-    triage,
 };
 use crate::storage::planned_write::PlannedWrite;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::access::Scope;
-use opsdeck_resources::{Issue, Severity, Typed as _, Verb, issue::annotation, moment};
+use opsdeck_resources::{Issue, Severity, Typed as _, Verb, moment};
 use serde::{Deserialize, Serialize};
-use serde_json::Value;
 
 /// An older incident was about something else, even if a root explains it now.
 const MAX_JOINED_AGE: SignedDuration = SignedDuration::from_mins(15);
@@ -34,7 +33,7 @@ pub enum Response {
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
 #[serde(default)]
-pub(crate) struct Responses {
+pub(crate) struct ResponseRecord {
     acknowledgement: Option<Values>,
     snooze: Option<Values>,
 }
@@ -76,28 +75,29 @@ pub struct Concern<'a> {
 impl Response {
     const ALL: [Self; 2] = [Self::Acknowledgement, Self::Snooze];
 
-    /// Returns whether the incident has this response for its present outage and severity.
-    pub(super) fn is_current(self, issue: &Issue) -> bool {
-        self.current(issue).is_some()
-    }
-
-    /// Stores the values of a response through the API in the same write.
-    pub(super) fn add_values(self, mut write: PlannedWrite, issue: &Issue, scope: &Scope) -> PlannedWrite {
-        let Verb::Patch(patch) = &mut write.verb else {
-            return write;
+    /// Stores the values of a response through the API in the same write. `time` is the one that
+    /// the write stores, or None if it removes the response.
+    pub(crate) fn add_values(
+        self,
+        mut write: PlannedWrite,
+        time: Option<Timestamp>,
+        issue: &Issue,
+        scope: &Scope,
+    ) -> PlannedWrite {
+        let mut impact = Impact::of(issue);
+        let earlier = match self {
+            // A team must not narrow the acknowledgement of an admin by repeating it.
+            Self::Acknowledgement => self.current(issue),
+            Self::Snooze => None,
         };
-        let (annotations, mut impact) = (&mut patch["metadata"]["annotations"], Impact::of(issue));
-        // A team must not narrow the acknowledgement of an admin by repeating it.
-        let earlier = self.current(issue).filter(|_| self == Self::Acknowledgement);
         let rights = Rights::of(scope, earlier.map(|values| values.rights));
-        let time = annotations[self.time_key()].as_str();
-        let values = time.map(|time| Values::new(issue, time, rights));
+        let values = time.map(|time| Values::new(issue, &moment::format(time), rights));
         if std::mem::replace(impact.responses.get_mut(self), values) == *impact.responses.get_mut(self) {
             return write;
         }
         // Without its values, the response has the rights of kubectl.
-        if let Ok(text) = impact::RECORD.write(issue, &impact) {
-            annotations[impact::RECORD.key] = text.into();
+        if let (Ok(text), Verb::Patch(patch)) = (impact::RECORD.write(issue, &impact), &mut write.verb) {
+            Edit::new().record(&impact::RECORD, Some(text)).add_to(patch);
         }
         write
     }
@@ -108,79 +108,51 @@ impl Response {
 
     /// Returns None without the annotation. An edit with kubectl has no stored values at first.
     fn values(self, issue: &Issue) -> Option<Values> {
-        let is_set = match self {
-            Self::Acknowledgement => issue
-                .annotation(annotation::ACKNOWLEDGED)?
-                .trim()
-                .eq_ignore_ascii_case("true"),
-            Self::Snooze => issue.annotation(annotation::SNOOZED_UNTIL).is_some(),
+        let given = match self {
+            Self::Acknowledgement => annotations::given_acknowledgement(issue)?,
+            Self::Snooze => annotations::given_snooze(issue)?,
         };
-        if !is_set {
-            return None;
+        let stored = Impact::of(issue).responses.get_mut(self).take();
+        if let Some(values) = stored.filter(|values| values.time == given.id) {
+            return Some(values);
         }
-        let time = issue.annotation(self.time_key()).unwrap_or_default();
-        let mut impact = Impact::of(issue);
-        let stored = impact.responses.get_mut(self).take();
-        let unstored = || {
-            let mut values = Values::new(issue, time, Rights::Namespaces(Vec::new()));
-            // Earlier releases have let the acknowledgement of a root count for all that it
-            // affects.
-            if self == Self::Acknowledgement && impact.spread.is_some_and(|spread| !spread.checks_rights) {
-                values.rights = Rights::Cluster;
-            }
-            // They have also left the acknowledgement on a reopened incident.
-            let given_at = moment::parse(time).filter(|at| *at >= issue.created_or_zero());
-            values.opened_at = given_at.map_or(values.opened_at, |at| at.min(values.opened_at));
-            values
-        };
-        Some(stored.filter(|values| values.time == time).unwrap_or_else(unstored))
+        let mut values = Values::new(issue, given.id, Rights::Namespaces(Vec::new()));
+        if given.covers_cluster {
+            values.rights = Rights::Cluster;
+        }
+        if let Some(at) = given.given_at.filter(|at| *at >= issue.created_or_zero()) {
+            values.opened_at = values.opened_at.min(at);
+        }
+        Some(values)
     }
 
-    fn time_key(self) -> &'static str {
+    /// Adds the removal of the responses that an incident has to an edit.
+    pub(super) fn remove_all(edit: Edit, issue: &Issue) -> Edit {
+        let given = Self::ALL
+            .into_iter()
+            .filter(|response| response.values(issue).is_some());
+        given.fold(edit, |edit, response| response.remove(edit))
+    }
+
+    fn remove(self, edit: Edit) -> Edit {
         match self {
-            Self::Acknowledgement => annotation::ACKNOWLEDGED_AT,
-            Self::Snooze => annotation::SNOOZED_UNTIL,
-        }
-    }
-
-    fn annotations(self) -> &'static [&'static str] {
-        match self {
-            Self::Acknowledgement => &[
-                annotation::ACKNOWLEDGED,
-                annotation::ACKNOWLEDGED_AT,
-                annotation::ACKNOWLEDGED_BY,
-            ],
-            Self::Snooze => &[annotation::SNOOZED_UNTIL, annotation::SNOOZED_BY],
-        }
-    }
-
-    /// Adds the removal of the responses that an incident has to the annotations of a merge patch.
-    pub(super) fn remove_all(annotations: &mut Value, issue: &Issue) {
-        for response in Self::ALL {
-            if response.values(issue).is_some() {
-                response.remove(annotations);
-            }
-        }
-    }
-
-    /// Adds the removal of the response to the annotations of a merge patch.
-    pub(super) fn remove(self, annotations: &mut Value) {
-        for key in self.annotations() {
-            annotations[key] = Value::Null;
+            Self::Acknowledgement => edit.without_acknowledgement(),
+            Self::Snooze => edit.without_snooze(),
         }
     }
 }
 
-// === impl Responses ===
+// === impl ResponseRecord ===
 
-impl Responses {
+impl ResponseRecord {
     pub(super) fn is_empty(&self) -> bool {
         *self == Self::default()
     }
 
-    /// Stores the values of edits with kubectl, and adds the removal of each response that no
-    /// longer counts to `annotations`, so that kubectl shows the same as the dashboard.
-    pub(super) fn update(&mut self, issue: &Issue, annotations: &mut Value) {
+    /// Stores the values of edits with kubectl, and returns the removal of each response that no
+    /// longer counts, so that kubectl shows the same as the dashboard.
+    pub(super) fn update(&mut self, issue: &Issue) -> Edit {
+        let mut edit = Edit::new();
         for response in Response::ALL {
             let (stored, values) = (self.get_mut(response).take(), response.values(issue));
             match values {
@@ -189,9 +161,10 @@ impl Responses {
                     *self.get_mut(response) = Some(values);
                 }
                 None if stored.is_none() => {}
-                _ => response.remove(annotations),
+                _ => edit = response.remove(edit),
             }
         }
+        edit
     }
 
     fn get_mut(&mut self, response: Response) -> &mut Option<Values> {
@@ -286,14 +259,14 @@ impl<'a> Concern<'a> {
     /// Returns the time of the latest acknowledgement that counts. One with kubectl can lack its
     /// time, and is then older than everything.
     pub(crate) fn acknowledged_at(&self) -> Option<Timestamp> {
-        let time = |issue: &Issue| issue.annotation(annotation::ACKNOWLEDGED_AT).and_then(moment::parse);
+        let time = |issue: &Issue| annotations::acknowledgement(issue)?.at;
         let acknowledged = self.responded(Response::Acknowledgement);
         acknowledged.map(|issue| time(issue).unwrap_or_default()).max()
     }
 
     pub fn snoozed_until(&self, now: Timestamp) -> Option<Timestamp> {
         let ends = self.responded(Response::Snooze);
-        ends.filter_map(|issue| triage::snoozed_until(issue, now)).max()
+        ends.filter_map(|issue| snooze_end(issue, now)).max()
     }
 
     /// Returns the incidents whose response counts.
@@ -309,22 +282,27 @@ impl<'a> Concern<'a> {
     }
 }
 
+/// Returns whether somebody has acknowledged the present outage at its severity.
+pub fn is_acknowledged(issue: &Issue) -> bool {
+    Response::Acknowledgement.current(issue).is_some()
+}
+
+/// Returns the end of the snooze. None if it has expired, or was for an earlier outage or a lower
+/// severity.
+pub fn snooze_end(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    let until = annotations::snooze(issue)?.until;
+    (until > now && Response::Snooze.current(issue).is_some()).then_some(until)
+}
+
 /// Returns whether the acknowledgement of an incident counts for all namespaces that it affects.
 pub fn is_fully_acknowledged(issue: &Issue) -> bool {
-    triage::is_acknowledged(issue) && Concern::whole(issue, &[]).is_acknowledged()
+    is_acknowledged(issue) && Concern::whole(issue, &[]).is_acknowledged()
 }
 
 /// Returns the end of a snooze that counts for all namespaces that the incident affects.
 pub(crate) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
-    triage::snoozed_until(issue, now)?;
+    snooze_end(issue, now)?;
     Concern::whole(issue, &[]).snoozed_until(now)
-}
-
-/// Removes both responses from an incident that stands for another problem from now on.
-pub(super) fn withdraw(annotations: &mut Value) {
-    for response in Response::ALL {
-        response.remove(annotations);
-    }
 }
 
 /// Returns the incidents that have merged into `root`, in any of its outages.

@@ -1,5 +1,6 @@
 //! The signals of an incident, as runbooks and policies for the ChatCLI operator name them.
 
+use crate::incidents::annotations;
 use crate::incidents::{
     alerts::{
         alert::{ANOMALY_LABEL, INSTANCE_LABEL},
@@ -8,7 +9,7 @@ use crate::incidents::{
     origin,
 };
 use opsdeck_api::alert::IncidentAlert;
-use opsdeck_resources::{Issue, Severity, Typed as _};
+use opsdeck_resources::{Issue, Severity};
 
 /// The alerts of an Instance's watcher, and the signals that the operator gives them.
 const WATCHER_SIGNALS: [(&str, &str); 13] = [
@@ -45,7 +46,7 @@ const STATE_SIGNALS: [&str; 10] = [
 pub fn matches(issue: &Issue, signal: &str) -> bool {
     let own = issue.spec.signal_type.as_str();
     own == signal
-        || issue.annotation(origin::ADOPTED_SIGNAL) == Some(signal)
+        || annotations::adopted_signal(issue) == Some(signal)
         || (origin::is_diagnosed(issue) && symptoms(own).contains(&signal))
         || stored::alerts(issue)
             .iter()

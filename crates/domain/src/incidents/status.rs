@@ -1,27 +1,17 @@
-//! The status of an incident: its stage, and when its outage began and ended. Every page, message
-//! and figure reads it from here.
+//! When the outage of an incident began and ended, and the writes of the status of its Issue.
 
 use super::{
+    annotations,
     ending::{self, Ending},
     impact::Impact,
 };
 use crate::storage::planned_write::PlannedWrite;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{
-    fix::FixState,
-    incident::{IncidentStatus, Stage},
-};
-use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
+use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 use serde_json::{Value, json};
 
 /// The states of closed incidents.
 pub static CLOSED_STATES: [IssueState; 2] = [IssueState::Resolved, IssueState::Failed];
-
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct Status {
-    pub stage: Stage,
-    pub outage: Outage,
-}
 
 /// The outage of an incident. Its times are in order, whatever the Issue says.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -31,27 +21,6 @@ pub struct Outage {
     pub ended_at: Option<Timestamp>,
     /// The periods between a recovery and a relapse.
     pub(crate) served: Vec<(Timestamp, Timestamp)>,
-}
-
-/// Returns the status of an incident whose fixes have these states.
-pub fn of(issue: &Issue, fixes: impl IntoIterator<Item = FixState>) -> Status {
-    let outage = outage(issue);
-    let stage = match issue.status.as_ref().map(|status| &status.state) {
-        Some(IssueState::Resolved) => Stage::Resolved,
-        _ if !is_open(issue) => Stage::Closed,
-        _ if outage.ended_at.is_some() => Stage::Recovering,
-        _ => fixes.into_iter().map(stage_of_fix).max().unwrap_or_default(),
-    };
-    Status { stage, outage }
-}
-
-pub(crate) fn stage_of_fix(fix: FixState) -> Stage {
-    use FixState as F;
-    match fix {
-        F::Applying | F::Verifying | F::Undoing => Stage::Applying,
-        F::Suggested | F::WaitingForApproval | F::Approved | F::WaitingForMerge => Stage::FixReady,
-        _ => Stage::Broken,
-    }
 }
 
 /// Returns the state of an incident. One without a status is `Detected`.
@@ -76,10 +45,10 @@ pub fn closed_at(issue: &Issue) -> Option<Timestamp> {
 /// Returns the outage, which ends when the workload serves again or the incident is closed.
 pub fn outage(issue: &Issue) -> Outage {
     let began_at = began_at(issue);
-    let recovered_at = issue.annotation(annotation::RECOVERED_AT).and_then(moment::parse);
+    let recovered_at = annotations::recovered_at(issue);
     let ended_at = recovered_at.into_iter().chain(closed_at(issue)).min();
     let ended_at = ended_at.map(|at| at.max(began_at));
-    let mut served = issue.served_periods();
+    let mut served = annotations::served_periods(issue);
     served.retain(|(_, relapsed_at)| ended_at.is_none_or(|ended_at| *relapsed_at <= ended_at));
     Outage {
         began_at,
@@ -122,21 +91,6 @@ impl Outage {
     pub fn duration(&self) -> Option<SignedDuration> {
         let periods = self.periods(self.ended_at?);
         Some(periods.map(|(from, to)| to.duration_since(from)).sum())
-    }
-}
-
-impl From<Status> for IncidentStatus {
-    fn from(Status { stage, outage }: Status) -> Self {
-        Self {
-            stage,
-            began_at: moment::format(outage.began_at),
-            relapsed_at: outage.relapsed_at().map(moment::format),
-            ended_at: outage.ended_at.map(moment::format),
-            duration_seconds: outage.duration().map(|duration| duration.as_secs()),
-            recoveries: (outage.served.iter())
-                .map(|(from, to)| (moment::format(*from), moment::format(*to)))
-                .collect(),
-        }
     }
 }
 

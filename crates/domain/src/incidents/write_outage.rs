@@ -8,12 +8,10 @@ use super::{
     manifest::issue_name,
     status::{detected, is_open, resolved},
 };
+use crate::incidents::annotations::Edit;
 use crate::{
     incidents::origin::{self, WRITE_OUTAGE_CAUSE},
-    storage::{
-        object::{self, MANAGED_BY_LABEL, MANAGER},
-        stored::keys::FIRST_CAUSE,
-    },
+    storage::object::{self, MANAGED_BY_LABEL, MANAGER},
 };
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Diagnosis, Severity};
@@ -85,7 +83,7 @@ impl WriteOutage {
         json!({
             "metadata": {
                 "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: WRITE_OUTAGE_CAUSE},
-                "annotations": {FIRST_CAUSE: self.explanation()},
+                "annotations": Value::from(Edit::new().first_cause(&self.explanation())),
             },
             "spec": {
                 "severity": "critical", "source": "watcher", "signalType": "cluster_not_writable",

@@ -5,11 +5,12 @@ pub mod signature;
 #[cfg(test)]
 mod tests;
 
+use crate::incidents::annotations;
 use crate::{
     incidents::{
         alerts, changes, drilled,
         explanations::{self, spending},
-        impact, report, triage,
+        impact, report,
     },
     notifications::{self, reminder},
     storage::stored::{Unreadable, keys::SHARED_BYTES},
@@ -20,7 +21,7 @@ use opsdeck_resources::{AIInsight, Issue};
 const PLAIN_BYTES: usize = 6 * 1024;
 
 const _: () = assert!(
-    triage::COMMENTS.max_bytes + drilled::RECORD.max_bytes + explanations::MIN_BYTES + PLAIN_BYTES <= SHARED_BYTES
+    annotations::COMMENTS.max_bytes + drilled::RECORD.max_bytes + explanations::MIN_BYTES + PLAIN_BYTES <= SHARED_BYTES
 );
 
 /// Returns the first record of an incident that this release cannot read.
@@ -29,7 +30,7 @@ pub fn unreadable(issue: &Issue, insight: Option<&AIInsight>) -> Option<Unreadab
         notifications::record::RECORD.read(issue).err(),
         reminder::RECORD.read(issue).err(),
         alerts::stored::RECORD.read(issue).err(),
-        triage::COMMENTS.read(issue).err(),
+        annotations::COMMENTS.read(issue).err(),
         changes::RECORD.read(issue).err(),
         impact::RECORD.read(issue).err(),
         spending::RECORD.read(issue).err(),

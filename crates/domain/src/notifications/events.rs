@@ -6,6 +6,8 @@ pub mod findings;
 mod restart_tests;
 
 use self::findings::Announcement;
+use crate::incidents::annotations;
+use crate::incidents::state::State;
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, requests::ApprovalContext, signature},
@@ -13,8 +15,7 @@ use crate::{
         impact::{self, Impact},
         imported::is_unconfirmed,
         responses,
-        status::{is_open, outage, state},
-        triage,
+        status::{is_open, state},
     },
     notifications::{
         record::{
@@ -36,7 +37,6 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::notification::EventKind;
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, EscalationPolicy, Issue, IssueState, PlanState, RemediationPlan, Typed as _,
-    issue::annotation, moment,
 };
 use sha2::{Digest as _, Sha256};
 use std::sync::Arc;
@@ -162,7 +162,7 @@ pub(crate) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
         None
     };
     let (effect, was_silenced) = (incident.silences.on_issue(issue, now), seen.is_silenced);
-    let stays_quiet = was_silenced && (outage(issue).ended_at.is_some() || snoozed_until.is_some());
+    let stays_quiet = was_silenced && (!State::of(issue).needs_person() || snoozed_until.is_some());
     // A new process learns only after a while whom a problem affects.
     let was_beyond = seen.is_beyond_silence && is_open(issue);
     let awaits_diagnosis = was_beyond && incident.silences.facts.is_none();
@@ -289,7 +289,7 @@ impl Comparison<'_> {
             return;
         }
         let was_closed = was_closed || self.seen.phase == Phase::Closed;
-        let reopened_at = (was_closed.then_some(self.now)).or_else(|| self.time(annotation::REOPENED_AT));
+        let reopened_at = (was_closed.then_some(self.now)).or_else(|| annotations::reopening(issue)?.at);
         let (kind, at) = match reopened_at.filter(|_| is_open(issue)) {
             Some(at) => (EventKind::Reopened, at),
             None => (EventKind::Opened, opened_at(issue)),
@@ -320,9 +320,13 @@ impl Comparison<'_> {
     }
 
     fn add_acknowledgement(&mut self) {
-        let is_acknowledged = triage::is_acknowledged(self.issue);
+        let is_acknowledged = responses::is_acknowledged(self.issue);
         if is_acknowledged && !self.seen.is_acknowledged && self.seen.phase == Phase::Open {
-            self.add(EventKind::Acknowledged, "", self.time(annotation::ACKNOWLEDGED_AT));
+            self.add(
+                EventKind::Acknowledged,
+                "",
+                annotations::acknowledgement(self.issue).and_then(|act| act.at),
+            );
         }
         let is_beyond = is_acknowledged && is_open(self.issue) && !responses::is_fully_acknowledged(self.issue);
         if is_beyond && self.seen.is_acknowledged && !self.seen.is_beyond_acknowledgement && !self.is_snoozed {
@@ -499,10 +503,6 @@ impl Comparison<'_> {
         let future = at.filter(|at| *at > self.now);
         self.next_at = self.next_at.into_iter().chain(future).min();
         at.is_some() && future.is_none()
-    }
-
-    fn time(&self, annotation: &str) -> Option<Timestamp> {
-        self.issue.annotation(annotation).and_then(moment::parse)
     }
 
     fn finish(mut self) -> (Vec<Event>, Option<Timestamp>) {

@@ -7,12 +7,14 @@ mod pairs;
 mod selection;
 
 use self::filters::Candidate;
+use crate::incidents::annotations;
+use crate::incidents::state::State;
 use crate::{
     formats::duration::later,
     incidents::{
         impact::{self, Impact, Merge},
         origin, owners, responses,
-        status::{is_open, outage},
+        status::is_open,
     },
     notifications::{
         events::{self, Event, Incident},
@@ -178,7 +180,7 @@ pub fn report_timeout(issue: &Issue, has_insight: bool) -> Option<SignedDuration
         Some(origin::SLO_CAUSE | origin::WRITE_OUTAGE_CAUSE | origin::LOST_STATE_CAUSE)
     );
     let is_described = issue.status.is_some() && (has_insight || gets_no_insight);
-    let timeout = match (issue.annotation(keys::FIRST_CAUSE), &issue.status) {
+    let timeout = match (annotations::first_cause(issue), &issue.status) {
         (None, _) => REPORT_TIMEOUT,
         (Some(_), None) => STATUS_TIMEOUT,
         (Some(_), Some(_)) => DIAGNOSIS_TIMEOUT,
@@ -286,7 +288,7 @@ fn tell_new_owner(
     now: Timestamp,
     unsent: &mut Vec<Unsent>,
 ) {
-    let lasts = outage(incident.issue).ended_at.is_none() && !record.seen.is_old && !record.seen.is_silenced;
+    let lasts = State::of(incident.issue).needs_person() && !record.seen.is_old && !record.seen.is_silenced;
     for route in routes.iter().filter(|route| lasts && !route.owners.is_empty()) {
         if !record.followers.contains(&route.id) && !record.has_start(&route.id) {
             record.events = record.events.wrapping_add(1);

@@ -4,6 +4,7 @@ use super::{
     editing::FIELDS,
     own_change::{OwnChange, label},
 };
+use crate::incidents::annotations;
 use crate::{
     fixes::{self, FixRecord, FixState, StepKind, approval::counted_approvals},
     formats::{
@@ -16,7 +17,6 @@ use crate::{
         history::is_only_proposed,
         origin, report,
         status::{self, Outage},
-        triage,
     },
     masking,
     storage::object::whole_second,
@@ -28,9 +28,7 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::{Cause, Signal};
 use opsdeck_resources::{
-    AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _,
-    issue::annotation,
-    moment,
+    AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _, moment,
     post_mortem::{ExecutedAction, TimelineEntry},
     remediation_plan::RemediationPlanStatus,
 };
@@ -134,7 +132,7 @@ pub fn title(issue: &Issue) -> String {
 /// Returns a timeline in order, with the present comments on the incident.
 pub(super) fn with_comments(mut timeline: Vec<TimelineEntry>, issue: &Issue) -> Vec<TimelineEntry> {
     timeline.retain(|entry| entry.kind != COMMENT_ENTRY);
-    let comments = triage::comments(issue).into_iter().filter_map(|comment| {
+    let comments = annotations::comments(issue).into_iter().filter_map(|comment| {
         Some(TimelineEntry {
             timestamp: Some(moment::parse(&comment.at)?),
             kind: COMMENT_ENTRY.into(),
@@ -264,30 +262,19 @@ fn timeline(
             detail: masking::text(&detail).into_owned(),
         }));
     };
-    let time = |name| issue.annotation(name).and_then(moment::parse);
-    let by = |name| {
-        issue
-            .annotation(name)
-            .map(|by| format!("By {by}. "))
-            .unwrap_or_default()
-    };
+    let by = |name: Option<String>| name.map(|name| format!("By {name}. ")).unwrap_or_default();
     for change in OwnChange::all(issue, report) {
         add(change.time(), CHANGE_ENTRY, change.to_string());
     }
     let problem_started_at = Some(outage.began_at).filter(|at| Some(*at) < issue.created());
     add(problem_started_at, "problem_started", String::new());
     add(issue.created(), "detected", issue.spec.description.clone());
-    add(
-        time(annotation::ACKNOWLEDGED_AT),
-        "acknowledged",
-        by(annotation::ACKNOWLEDGED_BY),
-    );
-    let reason = issue.annotation(annotation::REOPEN_REASON).unwrap_or_default();
-    add(
-        time(annotation::REOPENED_AT),
-        "reopened",
-        by(annotation::REOPENED_BY) + reason,
-    );
+    if let Some(act) = annotations::acknowledgement(issue) {
+        add(act.at, "acknowledged", by(act.by));
+    }
+    if let Some(reopening) = annotations::reopening(issue) {
+        add(reopening.at, "reopened", by(Some(reopening.by)) + &reopening.reason);
+    }
     for record in facts.applied_records() {
         for vote in counted_approvals(&record) {
             let at = vote.timestamp.as_ref().and_then(|at| moment::parse(at.as_str()));
@@ -329,7 +316,7 @@ fn timeline(
     add(
         Some(resolved_at),
         "resolved",
-        by(annotation::RESOLVED_BY) + facts.resolution(),
+        by(annotations::resolver(issue).map(|resolver| resolver.by)) + facts.resolution(),
     );
     entries
 }

@@ -1,9 +1,10 @@
 //! The path and the graph that a post-mortem keeps, because it outlasts its incident.
 
 use super::content::Facts;
+use crate::incidents::incident::Incident;
 use crate::{
     fixes::earlier::certainty_after,
-    incidents::{origin, redaction, status},
+    incidents::{origin, redaction},
     storage::{
         stored::{RecordKind, keys},
         wire,
@@ -28,7 +29,7 @@ pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
             cause: origin::cause(issue)?.into(),
             resource: wire::resource(&issue.spec.resource),
             description: issue.spec.description.clone(),
-            status: status::of(issue, []).into(),
+            status: Incident::of(issue, issue.created_or_zero()).status([]),
             ..IncidentItem::default()
         },
         diagnosis: IncidentDiagnosis {

@@ -9,8 +9,8 @@ use crate::{
     fixes::{self, FixState},
     incidents::{
         correction,
-        ending::is_discarded,
-        status::{self, closed_at},
+        ending::{self, is_discarded},
+        status::closed_at,
     },
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, annotate, is_managed},
@@ -18,7 +18,6 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::incident::Stage;
 use opsdeck_resources::{
     ActionType, Address, Change, Issue, Kind, PostMortem, Severity, Typed as _, Verb, moment,
     post_mortem::TimelineEntry,
@@ -48,7 +47,7 @@ pub fn name(issue: &Issue) -> String {
 
 /// Returns the time at which a resolved incident has ended.
 pub fn resolved_at(issue: &Issue) -> Option<Timestamp> {
-    closed_at(issue).filter(|_| status::of(issue, []).stage == Stage::Resolved)
+    ending::of(issue).and(closed_at(issue))
 }
 
 /// Returns the next write for an incident, or None if its post-mortem is current or not needed.

@@ -38,7 +38,7 @@ pub fn prepare(manifest: &mut Value, stored: Option<&Value>, now: Timestamp) {
     if let Some(stored) = stored.filter(|stored| !is_newer_copy(stored)) {
         for key in [
             keys::IMPORTED_AT,
-            keys::IMPORT_CONFIRMED,
+            opsdeck_resources::issue::annotation::IMPORT_CONFIRMED,
             keys::DELIVERIES,
             keys::IMPACT,
             keys::REMINDERS,

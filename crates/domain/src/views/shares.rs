@@ -9,6 +9,7 @@ pub use crate::incidents::share_name::of as name;
 use crate::{
     access::tenancy,
     incidents::{
+        annotations::{self, Edit},
         changes,
         ending::{self, Ending},
         impact,
@@ -40,8 +41,7 @@ use opsdeck_api::{
 use opsdeck_diagnosis::{Cause, Change};
 use opsdeck_resources::{
     AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, ObjectMeta, Severity, StringMap, Typed as _,
-    issue::{CAUSE_LABEL, annotation},
-    moment,
+    issue::CAUSE_LABEL, moment,
 };
 use serde_json::json;
 use std::collections::BTreeSet;
@@ -156,14 +156,6 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
     let is_acknowledged = Concern::whole(root, &[])
         .limited_to(|it| it == namespace)
         .is_acknowledged();
-    let acknowledgement = [
-        (annotation::ACKNOWLEDGED, Some("true")),
-        (annotation::ACKNOWLEDGED_BY, Some(OUTSIDER)),
-        (
-            annotation::ACKNOWLEDGED_AT,
-            root.annotation(annotation::ACKNOWLEDGED_AT),
-        ),
-    ];
     let (changes, pages) = (
         changes::updated(&issue, &changes),
         pages(root, namespace, own_namespace),
@@ -172,14 +164,18 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
         (keys::CHANGES, changes.as_deref()),
         (keys::DELIVERIES, pages.as_deref()),
     ];
-    let annotations = acknowledgement.into_iter().filter(|_| is_acknowledged).chain(records);
+    let mut annotations = string_map(records);
+    if is_acknowledged {
+        let at = annotations::acknowledgement(root).and_then(|act| act.at);
+        Edit::new().acknowledged(OUTSIDER, at).apply(&mut annotations);
+    }
     issue.metadata = ObjectMeta {
         namespace: Some(namespace.clone()),
         // The fixes of the members refer to the incident by its UID.
         uid: root.metadata.uid.clone(),
         creation_timestamp: root.metadata.creation_timestamp.clone(),
         labels: Some(string_map(labels)),
-        annotations: Some(string_map(annotations)),
+        annotations: Some(annotations),
         ..issue.metadata
     };
     Some(issue)
@@ -195,8 +191,13 @@ fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_
     let settled_at = recovered_at.and_then(|at| at.checked_add(RECOVERY_TIME).ok());
     let settled_at = settled_at.filter(|at| Some(*at) <= known_until);
     let resolved_at = settled_at.into_iter().chain(status::closed_at(root)).min();
-    let ending = resolved_at.map(|_| match ending::of(root) {
-        _ if recovered_at.is_some() => Ending::Recovered,
+    // A recovery after the closing changes nothing about who has closed the incident.
+    let ending = resolved_at.map(|resolved_at| match ending::of(root) {
+        _ if settled_at == Some(resolved_at) => Ending::Recovered,
+        // The reason of a dismissal can name other namespaces.
+        Some(Ending::Manual | Ending::Dismissed) => Ending::Manual,
+        _ if recovered_at.is_some_and(|at| at <= resolved_at) => Ending::Recovered,
+        Some(Ending::Recovered | Ending::Fixed) => Ending::Recovered,
         Some(Ending::Superseded) => Ending::Superseded,
         _ => Ending::External,
     });
@@ -210,8 +211,14 @@ fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_
     });
     ending::store(&mut fields, share, ending, resolved_at.or(began_at).unwrap_or_default());
     share.status = serde_json::from_value(fields).ok();
-    let annotations = share.metadata.annotations.get_or_insert_default();
-    annotations.extend(recovered_at.map(|at| (annotation::RECOVERED_AT.to_owned(), moment::format(at))));
+    let mut edit = Edit::new();
+    if let Some(at) = recovered_at {
+        edit = edit.recovered(at);
+    }
+    if let (Some(Ending::Manual), Some(at)) = (ending, resolved_at) {
+        edit = edit.resolved(OUTSIDER, at, None);
+    }
+    edit.apply(share.metadata.annotations.get_or_insert_default());
 }
 
 fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>) -> AIInsight {

@@ -12,6 +12,7 @@ use Outcome::{Ignored, Joined, Opened, Repeated, Resolved, Untracked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_diagnosis::Cluster;
+use opsdeck_domain::incidents::responses;
 use opsdeck_domain::{
     incidents::{
         alerts::{
@@ -448,14 +449,14 @@ fn worse_alert_ends_the_acknowledgement() {
     let acknowledge = triage::acknowledge(&store.issues[0], "mira", store.now);
     store.write(&store.issues[0].address(), acknowledge.verb);
     store.send(&[firing("B", -9)]);
-    assert!(triage::is_acknowledged(&store.issues[0]));
+    assert!(responses::is_acknowledged(&store.issues[0]));
     store.send(&[labelled("deployment=checkout severity=critical")]);
     let issue = &store.issues[0];
     assert_eq!(
         (&issue.spec.severity, &*issue.spec.description),
         (&Severity::Critical, "checkout: Slow")
     );
-    assert!(!triage::is_acknowledged(issue));
+    assert!(!responses::is_acknowledged(issue));
 }
 
 #[test]

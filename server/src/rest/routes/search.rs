@@ -4,7 +4,7 @@ use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::response::Response;
 use bytes::Bytes;
 use opsdeck_api::{
-    List, Query, fix::FixState, incident::INCIDENTS, incident::Stage, kinds::KindInfo, search::SearchResult,
+    List, Query, fix::FixState, incident::INCIDENTS, incident::IncidentStatus, kinds::KindInfo, search::SearchResult,
 };
 use opsdeck_domain::views::{
     search::{Rank, SearchQuery, TopResults, headline},
@@ -220,7 +220,7 @@ impl Match {
             ..
         } = info;
         let texts: Vec<_> = search.texts.iter().map(|pointer| text(pointer)).collect();
-        let stage = Stage::deserialize(&item["status"]["stage"]).map(Stage::label);
+        let stage = IncidentStatus::deserialize(&item["status"]).map(|status| status.label());
         let label = stage.or_else(|_| FixState::deserialize(&item["fixState"]).map(FixState::label));
         SearchResult {
             state_label: label.ok().map(str::to_owned).or_else(|| non_empty("/state")),

@@ -5,7 +5,6 @@ use super::catalog::{look_up, sentences};
 use opsdeck_api::{
     incident::IncidentEnding, insight::QuotedEvidence, investigation::RUN_PROVIDER, postmortem::COMMENT_ENTRY,
 };
-use opsdeck_resources::issue::annotation::RESOLVED_BY;
 use serde_json::Value;
 
 pub(super) fn translate_error(body: &mut Value) {
@@ -72,7 +71,7 @@ pub(super) fn translate_item(path: &[&str], item: &mut Value) {
         ["incidents"] | ["incidents", _] if item["labels"]["app.kubernetes.io/managed-by"] == "opsdeck" => {
             replace(item, "description", title);
             replace(item, "requiredAction", sentences);
-            if item["annotations"][RESOLVED_BY].is_null() {
+            if item["resolvedBy"].is_null() {
                 replace(item, "resolution", sentences);
             }
         }

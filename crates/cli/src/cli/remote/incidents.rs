@@ -12,6 +12,7 @@ use crate::cli::{
 use axum::BoxError;
 use clap::Args;
 use jiff::Timestamp;
+use opsdeck_api::incident::WaitsFor;
 use opsdeck_api::{
     List, Query, ResourceRef, Role,
     access::Scope,
@@ -212,7 +213,14 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
         _ => format!("namespace {}", incident.namespace),
     };
     let facts = [
-        Some(incident.status.stage.label().to_owned()),
+        Some(incident.status.label().to_owned()),
+        incident.resolved_by.as_ref().map(|name| format!("resolved by {name}")),
+        incident
+            .status
+            .problem_persists
+            .then(|| "the problem was still present at the last check".to_owned()),
+        (incident.status.waits_for == Some(WaitsFor::Resolution))
+            .then(|| "waiting for a person to resolve it".to_owned()),
         Some(place),
         incident.is_share().then(|| "shared with other namespaces".to_owned()),
         incident.owner.as_ref().map(|owner| format!("owner {owner}")),

@@ -3,10 +3,7 @@
 use super::{MINUTE, Test, missing_image};
 use opsdeck_domain::{
     fixes::takeover,
-    incidents::{
-        signals,
-        triage::{Triage, is_acknowledged},
-    },
+    incidents::{responses::is_acknowledged, signals, triage::Triage},
 };
 use opsdeck_resources::{Address, Change, Issue, IssueState, Kind, Typed as _, Verb};
 use opsdeck_store::source::Source as _;

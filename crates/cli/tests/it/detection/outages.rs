@@ -4,6 +4,7 @@ use super::{MINUTE, START, Test, missing_image};
 use jiff::Timestamp;
 use opsdeck_controllers::incidents::stored_recoveries;
 use opsdeck_diagnosis::{Cluster, Recoveries, diagnose};
+use opsdeck_domain::incidents::annotations;
 use opsdeck_domain::incidents::{changes, lifecycle::IncidentTracker, report};
 use opsdeck_resources::{AIInsight, Issue, IssueState, Typed as _, issue::annotation};
 use serde_json::{Value, json};
@@ -211,7 +212,7 @@ async fn relapse_starts_another_outage() {
             ["sessions: Detected"]
         );
         let issue = shop.test.incidents().remove(0);
-        assert_eq!(issue.served_periods(), [(minute(2), minute(relapse))]);
+        assert_eq!(annotations::served_periods(&issue), [(minute(2), minute(relapse))]);
         assert_eq!(issue.status.unwrap().detected_at, Some(minute(0)));
     }
 }

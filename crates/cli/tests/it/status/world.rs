@@ -19,6 +19,7 @@ use opsdeck_domain::{
         approval, incident::Incident, mirror, names::request_name, proposal, requests::ApprovalContext, waiting,
     },
     incidents::{
+        ending::{self, Ending},
         lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
         report::insight_name,
         status::is_open,
@@ -159,9 +160,11 @@ impl World {
             Event::Wait(_) => {}
             Event::Break => {
                 self.broken_since = Some(self.broken_since.is_none().then_some(now)?);
-                // A recovery of less than a minute is part of the outage.
+                // A recovery of less than a minute is part of the outage, unless a proof has shown it.
                 let served = self.served_since.map(|since| now.duration_since(since));
-                self.downtime += served.filter(|served| served.as_mins() < 1).unwrap_or_default();
+                if self.diagnosed_issue().and_then(|issue| ending::of(&issue)) != Some(Ending::Fixed) {
+                    self.downtime += served.filter(|served| served.as_mins() < 1).unwrap_or_default();
+                }
             }
             Event::Serve => self.served_since = self.broken_since.take().map(|_| Some(now))?,
             Event::Acknowledge => self.triage(Triage::Acknowledge)?,

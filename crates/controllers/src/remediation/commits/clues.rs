@@ -3,6 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::IncidentDiagnosis;
 use opsdeck_diagnosis::Cause;
+use opsdeck_domain::incidents::annotations;
 use opsdeck_domain::incidents::{changes, origin, report::deciding_line};
 use opsdeck_gitops::commits::suspects::{Clues, is_by_owner, only_starts_pods};
 use opsdeck_remediation::{Query, Selector};
@@ -20,7 +21,7 @@ pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timest
     let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
     Clues {
         onset,
-        recovered_at: issue.served_periods().pop().map(|(from, _)| from),
+        recovered_at: annotations::served_periods(issue).pop().map(|(from, _)| from),
         changes,
         depends_on_config: is_scheduled && !is_limit && issue.spec.signal_type != Cause::ImageNotFound.signal(),
         evidence: deciding_line(report).to_owned(),

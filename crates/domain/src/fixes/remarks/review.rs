@@ -1,10 +1,11 @@
 //! Collects the remarks on a fix until it starts, and takes back the approvals that they outdate.
 
 use super::{INCIDENT_KIND, Opinion, digest, is_note_in};
+use crate::incidents::annotations;
 use crate::{
     fixes::{FixRecord, FixState, StepKind, incident::Incident, parts},
     formats::text::clean,
-    incidents::{status::outage, triage},
+    incidents::status::outage,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -64,7 +65,7 @@ impl Incident<'_> {
         } else {
             ""
         };
-        let latest = triage::comments(issue).into_iter().rev().take(MAX_COMMENTS);
+        let latest = annotations::comments(issue).into_iter().rev().take(MAX_COMMENTS);
         latest
             .map(|comment| {
                 let id = format!("comment {} {} {}", comment.at, comment.by, comment.text);

@@ -137,12 +137,13 @@ fn only_unexplained_recent_problems_lack_cause() {
     let crash = || found("ApplicationCrash", "application crashes");
     assert!(lacks_cause(&crash(), noon()));
     assert!(lacks_cause(&found("UnknownCause", "not ready"), noon()));
-    let renamed = found("ApplicationCrash", "broken").annotated(keys::CRASH_EXPLAINED, "false");
+    let renamed =
+        found("ApplicationCrash", "broken").annotated(opsdeck_resources::issue::annotation::CRASH_EXPLAINED, "false");
     assert!(lacks_cause(&renamed, noon()));
     assert!(!lacks_cause(&crash(), noon() + 24.hours()));
     for known in [
         crash().resolved(),
-        crash().annotated(keys::CRASH_EXPLAINED, "true"),
+        crash().annotated(opsdeck_resources::issue::annotation::CRASH_EXPLAINED, "true"),
         found("ApplicationCrash", "postStart hook fails"),
         found("OutOfMemory", "out of memory"),
         incident(),

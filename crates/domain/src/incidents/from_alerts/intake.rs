@@ -13,11 +13,11 @@ use crate::{
             stored::{AlertRecord, has_room, is_as_severe, may_have},
             subject::NO_OBJECT,
         },
+        annotations::Edit,
         correction, imported,
         lifecycle::REOPEN_TIME,
         manifest::issue_name,
         origin::{self, ALERT_CAUSE},
-        responses,
         signals::risk_score,
         status::is_open,
     },
@@ -372,11 +372,12 @@ impl<'a> Draft<'a> {
                 (self.outcomes.iter_mut()).for_each(|(_, outcome)| *outcome = Outcome::Untracked);
                 None
             }
-            (Some(Some(mut annotations)), Some(issue)) => {
+            (Some(Some(annotations)), Some(issue)) => {
+                let mut patch = patch(issue, annotations, self.worst);
                 if self.confirms_import {
-                    imported::add_confirmation(&mut annotations, issue);
+                    imported::with_confirmation(Edit::new(), issue).add_to(&mut patch);
                 }
-                Some(Verb::Patch(patch(issue, annotations, self.worst)))
+                Some(Verb::Patch(patch))
             }
             (Some(Some(annotations)), None) => (self.worst).map(|worst| Verb::Create(manifest(&annotations, worst))),
         };
@@ -420,7 +421,10 @@ fn patch(issue: &Issue, annotations: Value, worst: Option<&Alert>) -> Value {
             patch["spec"]["description"] = description(&issue.spec.resource, worst).into();
         }
         // Alerts also work without the controller that stores the values of an edit with kubectl.
-        responses::withdraw(&mut patch["metadata"]["annotations"]);
+        Edit::new()
+            .without_acknowledgement()
+            .without_snooze()
+            .add_to(&mut patch);
     }
     patch
 }

@@ -4,22 +4,22 @@ use crate::{
     access::audit::AuditAction,
     incidents::{
         alerts::stored::{AlertRecord, EXPIRY, has_room},
+        annotations::{Edit, recovered_at},
         containment::{self, is_contained},
         ending::{self, Ending},
         lifecycle::REOPEN_TIME,
-        origin,
-        recovery::{self, recovered_at},
+        origin, recovery,
         status::{self, is_open},
     },
     storage::{
         imported,
+        object::whole_second,
         planned_write::{PlannedWrite, annotations_patch},
     },
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
-use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, issue::annotation, moment};
-use serde_json::json;
+use opsdeck_resources::{Issue, IssueState, Typed as _, Verb};
 
 /// After the end of its most severe alerts, an incident waits this long for the end of the others.
 const MAX_WAIT_FOR_MINOR_ALERTS: SignedDuration = SignedDuration::from_mins(30);
@@ -115,15 +115,15 @@ fn next_status(issue: &Issue, mut record: AlertRecord, now: Timestamp) -> Option
     let ended_at = ended_at.filter(|_| !is_contained(issue));
     let ended_at = ended_at.and(ended_at.max(containment::ended_at(issue)));
     // After a person has reopened the incident, only a person tells that it is over.
-    let is_reopened = issue.annotation(annotation::REOPENED_BY).is_some();
-    let end = ended_at.filter(|_| !record.expired && !is_reopened).map(moment::format);
+    let is_reopened = origin::is_reopened_by_person(issue);
+    let end = ended_at.filter(|_| !record.expired && !is_reopened).map(whole_second);
     // A full Issue refuses the annotation, and must still be resolved.
-    if is_own && (end.is_none() || has_room(issue)) && end.as_deref() != issue.annotation(annotation::RECOVERED_AT) {
-        let annotations = match end {
-            Some(end) => json!({annotation::RECOVERED_AT: end}),
+    if is_own && (end.is_none() || has_room(issue)) && end != recovered_at(issue) {
+        let edit = match end {
+            Some(end) => Edit::new().recovered(end),
             None => recovery::relapse(issue, record.firing_since(), now),
         };
-        return Some(Next::Update(Verb::Patch(annotations_patch(annotations))));
+        return Some(Next::Update(edit.patch()));
     }
     // The proof of a running fix resolves the incident.
     let is_held = is_reopened || stored.is_some_and(|status| status.state == IssueState::Remediating);
@@ -161,9 +161,7 @@ pub(super) fn repaired_at(issue: &Issue) -> Option<Timestamp> {
 fn reopen(issue: &Issue, now: Timestamp) -> Next {
     let mut write = status::reopened(issue, &IssueState::Detected, "an alert fires again", now);
     if origin::is_diagnosed(issue) {
-        let mut annotations = recovery::relapse(issue, None, now);
-        annotations[annotation::REOPENED_BY_ALERT] = "true".into();
-        write = write.with_annotations(annotations);
+        write = write.followed_by(recovery::relapse(issue, None, now).reopened_by_alert().patch());
     }
     Next::Transition(AuditAction::IssueReopened, write)
 }

@@ -3,19 +3,21 @@
 //! One of two pods crashes, and Ana resolves the `high` incident. That counts only for the severity
 //! and the namespaces that she has seen, so the incident reopens when the second pod crashes.
 
-use super::{impacts::is_full, is_more_severe, problem_ended_at, severity_fields};
+use super::{impacts::is_full, is_more_severe, severity_fields};
 use crate::{
     incidents::{
         alerts::stored::has_room,
+        annotations::{self, Edit},
         impact::{Closing, Impact},
         origin,
+        state::State,
         status::closed_at,
     },
-    storage::{object::conditional, planned_write::annotations_patch, stored::keys},
+    storage::object::{conditional, whole_second},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::Finding;
-use opsdeck_resources::{Change, Issue, Typed as _, Verb, moment};
+use opsdeck_resources::{Change, Issue, Typed as _, Verb};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 use std::collections::BTreeSet;
@@ -33,7 +35,7 @@ pub(super) fn outage_ended_at(
     own_namespace: &str,
     now: Timestamp,
 ) -> Option<Timestamp> {
-    let ended_at = problem_ended_at(issue);
+    let ended_at = State::of(issue).problem_ended_at();
     // A tenant cannot end the outage of others by closing its incident.
     let is_of_tenant = issue.namespace() != own_namespace || origin::displaced_from(issue).is_some();
     if is_of_tenant && finding.serving_since.is_none() && finding.foreign_objects().next().is_some() {
@@ -48,7 +50,7 @@ pub(super) fn outage_ended_at(
 
 /// Returns whether a problem is worse than at the closing, and the incident does not say so yet.
 pub(super) fn outgrows(finding: &Finding, issue: &Issue, own_namespace: &str) -> bool {
-    let has_remained = closed_at(issue).is_some() && problem_ended_at(issue).is_none();
+    let has_remained = closed_at(issue).is_some() && State::of(issue).problem_ended_at().is_none();
     if !has_remained || finding.serving_since.is_some() || is_outgrown(issue) {
         return false;
     }
@@ -62,7 +64,8 @@ pub(super) fn mark_outgrown(finding: &Finding, issue: &Issue, own_namespace: &st
     if !outgrows(finding, issue, own_namespace) || !has_room(issue) {
         return None;
     }
-    let mut patch = annotations_patch(json!({keys::OUTGROWN_CLOSING: moment::format(closed_at(issue)?)}));
+    let mut patch = json!({});
+    Edit::new().outgrown_closing(Some(closed_at(issue)?)).add_to(&mut patch);
     if is_more_severe(finding, issue) {
         patch["spec"] = severity_fields(finding);
     }
@@ -71,15 +74,15 @@ pub(super) fn mark_outgrown(finding: &Finding, issue: &Issue, own_namespace: &st
 
 /// Returns whether the present closing has the mark of [`mark_outgrown`].
 pub(super) fn is_outgrown(issue: &Issue) -> bool {
-    let marked = issue.annotation(keys::OUTGROWN_CLOSING);
-    marked.is_some() && marked == closed_at(issue).map(moment::format).as_deref()
+    let marked = annotations::outgrown_closing(issue);
+    marked.is_some() && marked == closed_at(issue).map(whole_second)
 }
 
 /// Returns the record of a closing that has just happened, and is not stored yet.
 pub(super) fn new_record(finding: &Finding, issue: &Issue, now: Timestamp) -> Option<Closing> {
     let at = closed_at(issue)?;
     let is_stored = Impact::of(issue).closing.is_some_and(|closing| closing.at == at);
-    if is_stored || problem_ended_at(issue).is_some() || now.duration_since(at) > MAX_RECORD_DELAY {
+    if is_stored || State::of(issue).problem_ended_at().is_some() || now.duration_since(at) > MAX_RECORD_DELAY {
         return None;
     }
     let namespaces: BTreeSet<_> = failing_namespaces(finding).map(short_hash).collect();

@@ -7,25 +7,26 @@ use super::{
 use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
+        annotations::{self, Edit},
         correction, earlier,
         ending::Ending,
         impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at, id},
         origin,
         owners::{self, Owners},
-        recovery::{self, State},
+        recovery::{self, Health},
+        responses,
         status::{is_open, opened_at},
-        triage,
     },
     storage::{
         imported,
-        object::{annotate, conditional, resource, whole_second},
-        stored::{MAX_ANNOTATIONS_BYTES, keys},
+        object::{conditional, resource, whole_second},
+        stored::MAX_ANNOTATIONS_BYTES,
     },
 };
 use jiff::Timestamp;
 use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{Change, Issue, Severity, Typed as _, Verb};
-use serde_json::{Value, json};
+use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
 
 const MAX_NAMES_PER_NAMESPACE: usize = 3;
@@ -86,7 +87,7 @@ impl<'a> Roots<'a> {
         let (finding, root) = self.causes.get(&id(&origin::problem(issue)))?;
         let is_trusted = ["", self.own_namespace, issue.namespace()].contains(&finding.resource.namespace.as_str());
         let is_attended = root.is_some_and(|root| {
-            let is_silenced = triage::is_acknowledged(root) || triage::snoozed_until(root, self.now()).is_some();
+            let is_silenced = responses::is_acknowledged(root) || responses::snooze_end(root, self.now()).is_some();
             is_open(root) && !is_silenced && Severity::from(finding.severity.name()) <= issue.spec.severity
         });
         Some(is_trusted || is_attended)
@@ -121,9 +122,9 @@ impl<'a> Roots<'a> {
         for &issue in issues {
             let finding = self.findings.get(&(issue.namespace(), issue.name()));
             let is_news =
-                finding.is_some_and(|it| it.has_own_cause) && issue.annotation(keys::OWN_CAUSE) == Some("false");
+                finding.is_some_and(|it| it.has_own_cause) && annotations::has_own_cause(issue) == Some(false);
             if is_news && is_open(issue) && writes.iter().all(|write| write.address() != issue.address()) {
-                writes.push(IncidentWrite::Update(annotate(issue, json!({keys::OWN_CAUSE: "true"}))));
+                writes.push(IncidentWrite::Update(Edit::new().own_cause(true).write(issue)));
             }
         }
     }
@@ -144,7 +145,7 @@ impl<'a> Roots<'a> {
             let is_watched = is_open(issue) && origin::is_diagnosed(issue);
             let is_watched = is_watched && tenancy::is_believed(issue, self.own_namespace);
             let is_own = (adopts || origin::cause(issue).is_some()) && !imported::is_copy(*issue);
-            let has_record = issue.annotation(keys::IMPACT).is_some();
+            let has_record = issue.annotation(RECORD.key).is_some();
             if !(is_watched || has_record || finding.is_some() || (is_own && is_open(issue))) {
                 continue;
             }
@@ -153,10 +154,10 @@ impl<'a> Roots<'a> {
                 continue;
             }
             let former = Impact::of(issue);
-            let (mut impact, mut annotations) = (former.clone(), json!({}));
+            let (mut impact, mut edit) = (former.clone(), Edit::new());
             // An upgrade must not write to all incidents of the past.
             if is_own && (is_open(issue) || finding.is_some() || !impact.responses.is_empty()) {
-                impact.responses.update(issue, &mut annotations);
+                edit = impact.responses.update(issue);
             }
             if let Some(finding) = finding {
                 (impact.old, impact.merge) = (old.extent(issue, finding, self.now()), None);
@@ -178,7 +179,7 @@ impl<'a> Roots<'a> {
                 }
                 _ => {}
             }
-            changes.extend(write(issue, &former, &impact, annotations));
+            changes.extend(write(issue, &former, &impact, edit));
         }
         let replaced: BTreeSet<_> = changes.iter().map(|change| &change.address).collect();
         writes.retain(|write| !replaced.contains(&write.address()));
@@ -204,7 +205,7 @@ impl<'a> Roots<'a> {
             });
         }
         let mut merge = stored.filter(|_| !is_watched)?;
-        if !self.lasting.contains_key(&merge.root) && recovery::state(issue, self.observation) != State::Failing {
+        if !self.lasting.contains_key(&merge.root) && recovery::health(issue, self.observation) != Health::Failing {
             merge.ended_at.get_or_insert(self.now());
         }
         Some(merge)
@@ -291,17 +292,17 @@ impl<'a> Roots<'a> {
             return false;
         }
         // A first spread can be slow while its alert still rings.
-        let is_quiet = triage::is_acknowledged(issue) || triage::snoozed_until(issue, self.now()).is_some();
+        let is_quiet = responses::is_acknowledged(issue) || responses::snooze_end(issue, self.now()).is_some();
         !self.is_recent(spread.narrow_since) && (spread.namespaces.len() > 1 || is_quiet)
     }
 
     fn is_repaired(&self, issue: &Issue) -> bool {
         let (cluster, resource) = (self.observation.cluster, &issue.spec.resource);
         // The stored revision is that of the first outage.
-        let broken = (issue.annotation(recovery::BROKEN_REVISION)).filter(|_| issue.served_periods().is_empty());
+        let broken = annotations::broken_revision(issue).filter(|_| annotations::served_periods(issue).is_empty());
         recovery::is_deleted(cluster, resource)
             || (broken.zip(recovery::revision(cluster, resource))).is_some_and(|(broken, present)| broken != present)
-            || earlier::last_change(issue, cluster, recovery::recovered_at(issue).unwrap_or(self.now())).is_some()
+            || earlier::last_change(issue, cluster, annotations::recovered_at(issue).unwrap_or(self.now())).is_some()
     }
 
     fn is_recent(&self, ended_at: Option<Timestamp>) -> bool {
@@ -319,19 +320,19 @@ pub(super) fn is_full(spread: &Spread) -> bool {
 }
 
 /// Returns None without a change, and for a full Issue, whose other writes must go on.
-fn write(issue: &Issue, former: &Impact, impact: &Impact, mut annotations: Value) -> Option<Change> {
-    if impact == former && annotations == json!({}) {
+fn write(issue: &Issue, former: &Impact, impact: &Impact, mut edit: Edit) -> Option<Change> {
+    if impact == former && edit.is_empty() {
         return None;
     }
     let text = RECORD.write(issue, impact).ok()?;
     let others = (issue.metadata.annotations.iter().flatten()).filter(|(key, _)| *key != RECORD.key);
     let bytes = others.map(|(key, value)| key.len() + value.len()).sum::<usize>() + text.len();
-    annotations[RECORD.key] = text.into();
+    edit = edit.record(&RECORD, Some(text));
     // A tenant has judged its own problem, and not the outage of others.
     let reaches_others =
         impact.affects_other_tenants() && former.spread.as_ref().is_none_or(|it| it.namespaces.is_empty());
     if reaches_others || impact.renewed_at() > former.renewed_at() {
-        annotations[keys::CORRECTION] = correction::without_severity(issue).into();
+        edit = edit.record(&correction::RECORD, correction::without_severity(issue));
     }
-    (bytes + RESERVED_BYTES <= MAX_ANNOTATIONS_BYTES).then(|| annotate(issue, annotations))
+    (bytes + RESERVED_BYTES <= MAX_ANNOTATIONS_BYTES).then(|| edit.write(issue))
 }

@@ -1,8 +1,8 @@
 //! The writes that create the AIInsight of an incident, and keep it up to date.
 
-use super::{Incidents, Observation, StoredIncidents, cause_changed_at};
+use super::{Incidents, Observation, StoredIncidents};
 use crate::{
-    incidents::{graph, insight, measure::Measure, members, origin, report, status},
+    incidents::{annotations::cause_changed_at, graph, insight, measure::Measure, members, origin, report, status},
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, is_managed},
         planned_write::annotations_patch,
@@ -63,7 +63,9 @@ pub(super) fn update_insight(
         let patch = json!({"status": insight::status(finding, now)});
         return Some(Change::unconditional(insight_address(issue), Verb::PatchStatus(patch)));
     }
-    if report::is_outdated(current, finding, cause_changed_at(issue), now)
+    // The last report before a relapse has the replicas of the recovery.
+    let changed_at = cause_changed_at(issue).max(status::outage(issue).relapsed_at());
+    if report::is_outdated(current, finding, changed_at, now)
         || (has_new_members && report::may_update_members(current, now))
     {
         return Some(annotate_insight(issue, annotations(Some(current))?));

@@ -2,9 +2,10 @@
 
 use super::*;
 use json_patch::merge;
-use opsdeck_resources::{Kind, Object};
+use opsdeck_resources::{Kind, Object, issue::annotation};
 use opsdeck_testkit::fixtures::{Fixture, at, incident, noon, texts};
 use proptest::prelude::*;
+use serde_json::{Value, json};
 
 /// Applies a planned write to an incident.
 fn after(issue: &Issue, write: PlannedWrite) -> Issue {
@@ -331,5 +332,5 @@ fn time_before_reopening_is_no_outage() {
     );
     let over = (incident().state(IssueState::Resolved)).annotated(annotation::RECOVERED_AT, &recovery.to_string());
     let reopened = after(&over, reopen(&over, "again", "ben", later).unwrap());
-    assert_eq!(reopened.served_periods(), [(recovery, later)]);
+    assert_eq!(annotations::served_periods(&reopened), [(recovery, later)]);
 }

@@ -2,6 +2,7 @@ use super::{
     signature::{RecordKey, TrustedRecords},
     *,
 };
+use crate::incidents::annotations;
 use crate::{
     fixes::requests::operator::approved_diff,
     incidents::imports,
@@ -27,7 +28,7 @@ fn released_records_are_read_whole() {
     check(&alerts::stored::RECORD, include_str!("released/alerts.json"));
     check(&approved_diff::RECORD, include_str!("released/approved-diff.json"));
     check(&changes::RECORD, include_str!("released/changes.json"));
-    check(&triage::COMMENTS, include_str!("released/comments.json"));
+    check(&annotations::COMMENTS, include_str!("released/comments.json"));
     check(&explanations::record::RECORD, include_str!("released/explanation.json"));
     check(&spending::RECORD, include_str!("released/model-usage.json"));
     check(
@@ -56,7 +57,7 @@ fn unreadable_records_are_reported_and_kept() {
     for key in FIXED_SHARES.map(|(key, _)| key) {
         assert_eq!(unreadable(&damaged(key), None), Some(Unreadable::Damaged { key }));
     }
-    assert!(triage::comment(&damaged(triage::COMMENTS.key), "text", "mira", noon()).is_err());
+    assert!(crate::incidents::triage::comment(&damaged(annotations::COMMENTS.key), "text", "mira", noon()).is_err());
     let found: Vec<Change> = changes::RECORD.decode(include_str!("released/changes.json")).unwrap();
     assert_eq!(changes::updated(&damaged(keys::CHANGES), &found), None);
     let question = explanations::ExplanationRecord::new("a", "small", None, noon());

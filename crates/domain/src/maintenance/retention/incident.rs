@@ -1,6 +1,7 @@
 //! An incident with the objects that are deleted together with it.
 
 use super::{ClosedIncident, Objects, deletion};
+use crate::incidents::annotations;
 use crate::{
     fixes::requests::operator::side_effects,
     incidents::status::{closed_at, is_open},
@@ -9,7 +10,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalRequest, ApprovalState, Change, Issue, Kind, PlanState, PostMortem, RemediationPlan,
-    Typed, Verb, issue::annotation, moment,
+    Typed, Verb,
 };
 use serde_json::json;
 use std::collections::BTreeMap;
@@ -155,7 +156,7 @@ impl Incident<'_> {
 
 /// The problem of an incident that a person has closed can end later.
 fn end_of_issue(issue: &Issue) -> Option<Timestamp> {
-    closed_at(issue).max(issue.annotation(annotation::RECOVERED_AT).and_then(moment::parse))
+    closed_at(issue).max(annotations::recovered_at(issue))
 }
 
 fn end_of_plan(plan: &RemediationPlan) -> Option<Timestamp> {

@@ -2,7 +2,7 @@
 
 use super::{Objects, incident::Incident};
 use crate::{
-    incidents::{alerts::stored::is_firing, lifecycle::problem_ended_at, origin, status::closed_at},
+    incidents::{alerts::stored::is_firing, origin, state::State, status::closed_at},
     monitoring::slo::{self, plan::Plan},
     notifications::{
         self,
@@ -94,7 +94,7 @@ impl<'a> Needs<'a> {
             let mut alerts = objective.status.iter().flat_map(|status| &status.active_alerts);
             slo::incidents::belongs_to(issue, objective) && alerts.any(|alert| alert.fired_at <= closed_at(issue))
         };
-        (origin::is_diagnosed(issue) && problem_ended_at(issue).is_none())
+        (origin::is_diagnosed(issue) && State::of(issue).problem_ended_at().is_none())
             || is_firing(issue)
             || self.objectives.iter().any(is_alerting)
     }

@@ -9,6 +9,7 @@ use super::{
     report::{self, description},
     status::{BUDGET_EXHAUSTED, UNMEASURED},
 };
+use crate::incidents::origin;
 use crate::{
     access::audit::{self, Author},
     incidents::{
@@ -28,10 +29,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_resources::{
     Address, AuditEventSpec, Change, Issue, IssueState, Kind, ResourceRef, ServiceLevelObjective, Typed as _, Verb,
-    audit_event::AuditedResource,
-    issue::{CAUSE_LABEL, annotation},
-    moment,
-    service_level_objective::BurnRateAlert,
+    audit_event::AuditedResource, issue::CAUSE_LABEL, moment, service_level_objective::BurnRateAlert,
 };
 use serde_json::json;
 
@@ -143,7 +141,7 @@ pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Ti
     // The proof of a fix, the diagnosis or the person who has reopened it decides its end.
     let belongs_to_others = (issue.status.iter()).any(|status| status.state == IssueState::Remediating)
         || issue.label(CAUSE_LABEL).is_some_and(|cause| cause != SLO_CAUSE)
-        || issue.annotation(annotation::REOPENED_BY).is_some();
+        || origin::is_reopened_by_person(issue);
     if is_active || is_firing(issue) || belongs_to_others || !is_open(issue) {
         return None;
     }

@@ -1,5 +1,6 @@
 //! Decides whether an incident needs a person from a pager now.
 
+use crate::incidents::state::State;
 use crate::{
     formats::duration::later,
     incidents::{
@@ -108,7 +109,8 @@ impl Situation {
         }
         let wait = if is_open(issue) {
             // A reopening removes the time of the earlier recovery with its second write.
-            let is_recovering = status::outage(issue).ended_at >= Some(opened_at) && !impact.affects_other_tenants();
+            let has_recovered = status::outage(issue).ended_at >= Some(opened_at) && !State::of(issue).needs_person();
+            let is_recovering = has_recovered && !impact.affects_other_tenants();
             let silence = record.seen.is_silenced.then_some(Reason::Silenced);
             is_recovering.then_some(Reason::Recovering).or(silence)
         } else if let Some(root) = incident.root {

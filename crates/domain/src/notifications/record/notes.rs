@@ -3,7 +3,8 @@
 //! Everybody who may edit an Issue can write them, under any name. So they are limited in number,
 //! reach only the channels that know the incident, and never a pager.
 
-use crate::incidents::{correction, triage};
+use crate::incidents::annotations;
+use crate::incidents::correction;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{incident::Comment, notification::EventKind};
 use opsdeck_resources::{Issue, moment};
@@ -65,7 +66,7 @@ impl SeenNotes {
 
 /// Returns the text of the note with a key, behind its author. None if the note is gone.
 pub(crate) fn text(issue: &Issue, key: &str) -> Option<String> {
-    let comment = triage::comments(issue).into_iter().rfind(|it| key_of(it) == key)?;
+    let comment = annotations::comments(issue).into_iter().rfind(|it| key_of(it) == key)?;
     Some(format!("From {}\n{}", comment.by.replace('\n', " "), comment.text))
 }
 
@@ -90,7 +91,7 @@ fn recent(issue: &Issue, now: Timestamp) -> Vec<Note> {
         let at = at.min(now);
         Some(Note { kind, keys, at })
     };
-    let comments = triage::comments(issue);
+    let comments = annotations::comments(issue);
     let last = &comments[comments.len().saturating_sub(MAX_NEW_NOTES)..];
     let comments = (last.iter()).filter_map(|it| note(EventKind::Commented, vec![key_of(it)], &it.at));
     let correction = correction::of(issue).and_then(|correction| {

@@ -12,15 +12,12 @@ use super::{
     counts::{Count, Counted},
     reference,
 };
+use crate::incidents::state::State;
 use crate::{
     access::audit::AuditAction,
     fixes::{self, FixState},
     formats::duration,
-    incidents::{
-        drilled, impact,
-        responses::Concern,
-        status::{is_open, outage},
-    },
+    incidents::{drilled, impact, responses::Concern, status::is_open},
     masking,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -179,7 +176,7 @@ fn pause(escalation: &mut Escalation, issue: &Issue, inputs: &Inputs<'_>) -> Opt
     let approved = fixes.iter().filter(|fix| fix.state() == FixState::Approved);
     let due = approved.filter_map(|fix| Some(duration::later(fix.steps.last()?.at, MAX_WAIT_FOR_START)));
     let due = due.max().filter(|due| now < *due);
-    if due.is_some() || has_fix(FixState::Applying) || has_fix(FixState::Verifying) || outage(issue).ended_at.is_some()
+    if due.is_some() || has_fix(FixState::Applying) || has_fix(FixState::Verifying) || !State::of(issue).needs_person()
     {
         escalation.paused_at.get_or_insert(now);
         escalation.next_at = None;

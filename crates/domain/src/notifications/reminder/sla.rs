@@ -17,9 +17,8 @@ use crate::{
     formats::duration,
     incidents::{
         drilled,
-        ending::is_discarded,
+        ending::{self, is_discarded},
         status::{closed_at, outage},
-        triage,
     },
     storage::object::{self, whole_second},
 };
@@ -322,7 +321,7 @@ pub(crate) fn judge(record: &mut ReminderRecord, issue: &Issue, inputs: &Inputs<
 fn applicable<'a>(record: &ReminderRecord, issue: &Issue, inputs: &Inputs<'a>) -> Option<&'a IncidentSLA> {
     match (&record.sla, closed_at(issue)) {
         // Nobody has resolved a failed incident, so it has neither met nor missed its times.
-        (_, Some(_)) if triage::resolved(issue).is_none() => None,
+        (_, Some(_)) if ending::of(issue).is_none() => None,
         (_, None) => inputs.policies.sla_for(issue),
         (Some(stored), Some(_)) => inputs.policies.sla_named(&stored.policy).filter(|_| stored.is_active),
         (None, Some(closed_at)) => inputs.policies.sla_for(issue).filter(|sla| {

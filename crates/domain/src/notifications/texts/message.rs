@@ -64,6 +64,7 @@ pub struct IncidentFacts {
     pub acknowledged_by: String,
     /// The workload serves again, or the incident is closed. `cause` describes the past then.
     pub is_over: bool,
+    pub waits_for: Option<opsdeck_api::incident::WaitsFor>,
     pub impact: String,
     pub cause: String,
     /// The cause and the severity according to a person, with their name.

@@ -9,6 +9,12 @@ use super::{
     template,
     topic::{self, Topic},
 };
+use crate::incidents::impact::Impact;
+use crate::incidents::responses;
+use crate::incidents::{
+    annotations,
+    incident::{self, Root},
+};
 use crate::{
     fixes,
     formats::{
@@ -18,10 +24,9 @@ use crate::{
     incidents::{
         alerts, correction,
         ending::{self, Ending},
-        impact::Impact,
         origin, owners, redaction,
         report::{self, Additions, deciding_line},
-        share_name, triage,
+        share_name,
     },
     notifications::{
         events::{
@@ -31,7 +36,6 @@ use crate::{
         reminder::reminders,
         routing::route::Route,
     },
-    storage::stored::keys,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -42,7 +46,7 @@ use opsdeck_api::{
     notification::EventKind,
 };
 use opsdeck_resources::{
-    AIInsight, ApprovalState, Issue, IssueState, RemediationPlan, ResourceRef, Severity, Typed as _, issue::annotation,
+    AIInsight, ApprovalState, Issue, IssueState, RemediationPlan, ResourceRef, Severity, Typed as _,
 };
 
 const MAX_TITLE_CHARS: usize = 200;
@@ -155,12 +159,14 @@ impl Sender<'_> {
             request.and_then(|(request, _)| self.link(&["approvals", issue.namespace(), request.name()]));
         let template = template::fill(&route.templates, entry, &facts).filter(|_| !entry.is_merge());
         let explanation = template.unwrap_or_else(|| {
-            let explanation = explanation(entry, incident).map(|text| redaction::text(&text, &scope).into_owned());
+            let typed = &topic.incident;
+            let explanation =
+                explanation(entry, incident, typed).map(|text| redaction::text(&text, &scope).into_owned());
             let mut lines = Vec::from_iter(explanation.into_iter().chain(request.map(votes)));
             if entry.is_start() && entry.subject == BEYOND_SILENCE {
                 lines.push(victims_line(incident, &scope, now));
             }
-            if let Some(earlier) = issue.annotation(keys::SAME_FAULT)
+            if let Some(earlier) = &typed.relations.same_fault_as
                 && entry.event == EventKind::Opened
             {
                 lines.push(format!("The same fault was in the earlier incident {earlier}."));
@@ -250,7 +256,7 @@ fn facts(
     let analysis = insight.and_then(|insight| insight.status.as_ref());
     let cause = Some(&report.cause).filter(|cause| !cause.is_empty());
     let cause = cause.or(analysis.map(|status| &status.analysis));
-    let first_cause = redaction::text(issue.annotation(keys::FIRST_CAUSE).unwrap_or_default(), scope);
+    let first_cause = redaction::text(annotations::first_cause(issue).unwrap_or_default(), scope);
     let suggestion = report.fix.as_ref().map(SuggestedFix::marked_text);
     let suggestion =
         suggestion.or_else(|| Some(SuggestedFix::UNVERIFIED.to_owned() + analysis?.recommendations.first()?));
@@ -262,11 +268,11 @@ fn facts(
     let fix = Vec::from_iter(fix.into_iter().chain(link).map(|part| text(&part))).join("\n");
     let applied = topic.plan.filter(|plan| !topic::is_proposal(plan));
     // The outage of a merged incident has outlasted it.
-    let outage = topic.outage.duration().filter(|_| {
-        entry.event == EventKind::Resolved && Impact::of(issue).merge.is_none() && !ending::is_discarded(issue)
+    let outage = topic.incident.outage.duration().filter(|_| {
+        entry.event == EventKind::Resolved && topic.incident.relations.root.is_none() && !ending::is_discarded(issue)
     });
-    let acknowledged_by = issue.annotation(annotation::ACKNOWLEDGED_BY);
-    let acknowledged_by = acknowledged_by.filter(|_| triage::is_acknowledged(issue));
+    let acknowledgement = topic.incident.responses.acknowledgement.as_ref();
+    let acknowledged_by = acknowledgement.and_then(|acknowledgement| acknowledgement.act.by.as_deref());
     let additions = if topic.is_over {
         Additions::default()
     } else {
@@ -297,6 +303,7 @@ fn facts(
         },
         acknowledged_by: text(acknowledged_by.unwrap_or_default()),
         is_over: topic.is_over,
+        waits_for: topic.waits_for,
         impact: if is_current {
             figures::impact(&report, now)
         } else {
@@ -371,10 +378,10 @@ fn plan_title(plan: &RemediationPlan) -> String {
 }
 
 /// Returns what the title does not say about an event. None if its object is gone.
-fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
+fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Incident) -> Option<String> {
     use EventKind as E;
     let issue = incident.issue;
-    let by = |verb: &str, key: &str| Some(format!("{verb} by {}.", issue.annotation(key)?));
+    let by = |verb: &str, name: Option<&String>| Some(format!("{verb} by {}.", name?));
     let sentences = |parts: [Option<String>; 2]| Some(parts.into_iter().flatten().collect::<Vec<_>>().join(" "));
     match entry.event {
         E::Opened | E::ApprovalExpiring => None,
@@ -383,9 +390,9 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             let record = context.fix_record(request)?;
             (record.repeated_requests() > 0).then_some(record.message)
         }
-        E::Reopened => match by("Reopened", annotation::REOPENED_BY) {
+        E::Reopened => match &typed.responses.reopening {
             None => Some("The problem has returned.".into()),
-            by => sentences([by, issue.annotation(annotation::REOPEN_REASON).map(str::to_owned)]),
+            Some(reopening) => sentences([by("Reopened", Some(&reopening.by)), Some(reopening.reason.clone())]),
         },
         E::CauseFound => Some("An incident of this alert has merged into the incident of its cause.".into()),
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
@@ -397,8 +404,8 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             findings::text(&incident.findings, &entry.subject).or_else(|| notes::text(issue, &entry.subject))
         }
         E::Corrected => notes::correction_line(issue).or_else(|| Some("The correction was withdrawn.".into())),
-        E::Acknowledged => by("Acknowledged", annotation::ACKNOWLEDGED_BY),
-        E::Resolved if Impact::of(issue).merge.is_some_and(|it| it.is_foreign) => {
+        E::Acknowledged => by("Acknowledged", annotations::acknowledgement(issue)?.by.as_ref()),
+        E::Resolved if typed.relations.root == Some(Root::Elsewhere) => {
             Some("The cause is outside this namespace, and has an incident there.".into())
         }
         E::Resolved => {
@@ -408,14 +415,15 @@ fn explanation(entry: &Entry, incident: &Incident<'_>) -> Option<String> {
             } else {
                 "Resolved"
             };
-            sentences([by(verb, annotation::RESOLVED_BY), resolution])
+            let resolver = typed.state.closure().and_then(|closure| closure.by.as_ref());
+            sentences([by(verb, resolver), resolution])
         }
         E::ApprovalEnded | E::FixSucceeded | E::FixFailed | E::FixUndone => {
             let plan = incident.plans.iter().find(|plan| plan.name() == entry.subject)?;
             let message = fixes::outline(plan).map(|record| record.message);
             message.or_else(|| Some(plan.status.as_ref()?.result.clone()))
         }
-        E::Escalated if entry.subject == BEYOND_ACKNOWLEDGEMENT => Some(if triage::is_acknowledged(issue) {
+        E::Escalated if entry.subject == BEYOND_ACKNOWLEDGEMENT => Some(if responses::is_acknowledged(issue) {
             "The outage affects namespaces in which the person who acknowledged it is no operator.".into()
         } else {
             "Nobody has acknowledged the outage as it is now.".into()

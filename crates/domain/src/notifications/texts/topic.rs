@@ -2,18 +2,19 @@
 
 use crate::{
     fixes::{self, FixState},
-    incidents::status::{self, Outage},
+    incidents::incident,
     notifications::{
         events::{Incident, Request},
         record::Entry,
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::{diagnosis::IncidentDiagnosis, notification::EventKind};
+use opsdeck_api::{diagnosis::IncidentDiagnosis, incident::WaitsFor, notification::EventKind};
 use opsdeck_resources::{ApprovalState, RemediationPlan, Typed as _, moment};
 
 pub(super) struct Topic<'a> {
-    pub outage: Outage,
+    pub incident: incident::Incident,
+    pub waits_for: Option<WaitsFor>,
     /// The message must not describe the problem as present.
     pub is_over: bool,
     /// The fix of the event, or else the one that waits, runs or has ended the outage.
@@ -27,7 +28,8 @@ pub(super) struct Topic<'a> {
 impl<'a> Topic<'a> {
     pub(super) fn of(entry: &Entry, incident: &'a Incident<'a>) -> Self {
         use EventKind as E;
-        let outage = status::outage(incident.issue);
+        let typed = incident::Incident::of(incident.issue, entry.at);
+        let outage = &typed.outage;
         let is_over = match entry.event {
             E::Resolved | E::FixSucceeded => true,
             _ => !entry.is_start() && outage.ended_at.is_some(),
@@ -59,7 +61,8 @@ impl<'a> Topic<'a> {
         Self {
             plan: plan.or_else(|| plans().filter(is_current).max_by_key(|plan| plan.created())),
             changed_at: plans().filter_map(started_at).chain(outage.relapsed_at()).max(),
-            outage,
+            waits_for: typed.state.stage(plans().map(fixes::state)).1,
+            incident: typed,
             is_over,
             request,
         }

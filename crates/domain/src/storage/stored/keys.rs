@@ -1,6 +1,7 @@
 //! The keys of the annotations with records, and their shares of an Issue.
 
 use super::MAX_ANNOTATIONS_BYTES;
+use opsdeck_resources::issue::annotation;
 
 /// Annotation of an Issue with its changes as JSON.
 pub const CHANGES: &str = "opsdeck.io/changes";
@@ -18,20 +19,10 @@ pub const ALERTS: &str = "opsdeck.io/alerts";
 pub const REMINDERS: &str = "opsdeck.io/reminders";
 /// Annotation of an Issue with the facts of the diagnosis that decide who is paged.
 pub const IMPACT: &str = "opsdeck.io/impact";
-/// Annotation of an Issue with its cause, for the messages that are sent before its report exists.
-pub const FIRST_CAUSE: &str = "opsdeck.io/first-cause";
-/// Annotation of an Issue: `true` once the diagnosis has found a cause of its own, or else `false`.
-pub const OWN_CAUSE: &str = "opsdeck.io/own-cause";
-/// Annotation of an Issue with the name of the last incident that had its error or its suspect.
-pub const SAME_FAULT: &str = "opsdeck.io/same-fault";
 /// Annotation of an Issue with the correction by a person.
 pub const CORRECTION: &str = "opsdeck.io/correction";
-/// Annotation of an Issue with the signal that must show its recovery.
-pub const MEASURE: &str = "opsdeck.io/measure";
 /// Annotation of an Issue with the periods that drills have caused.
 pub const DRILLED: &str = "opsdeck.io/drilled";
-/// Annotation of an Issue about a crash: `true` if a rule has explained it, or else `false`.
-pub const CRASH_EXPLAINED: &str = "opsdeck.io/crash-explained";
 /// Annotation of an Issue with its issue in GitHub, GitLab or Gitea.
 pub const TRACKER_ISSUE: &str = "opsdeck.io/tracker-issue";
 /// Annotation of a PostMortem with the owners and dates of its follow-ups.
@@ -44,10 +35,6 @@ pub const FIX: &str = "opsdeck.io/fix";
 pub const RUN: &str = "opsdeck.io/run";
 /// Annotation with the time of the import. Exports and responses leave it out.
 pub const IMPORTED_AT: &str = "opsdeck.io/imported-at";
-/// Annotation of an imported Issue whose problem was found again, with the time of the import.
-pub const IMPORT_CONFIRMED: &str = "opsdeck.io/import-confirmed";
-/// Annotation of an Issue whose problem has become worse after a closing, with that closing's time.
-pub const OUTGROWN_CLOSING: &str = "opsdeck.io/outgrown-closing";
 /// Annotation with the serial, the signature and the keys of the records, separated by spaces.
 pub const SIGNATURE: &str = "opsdeck.io/records-signature";
 pub const APPROVED_DIFF: &str = "opsdeck.io/approved-diff";
@@ -84,16 +71,17 @@ pub(crate) fn is_internal(key: &str) -> bool {
     [REPORT, REPORT_SLOTS, COMMITS, APPROVED_DIFF, IMPORTED_AT, SIGNATURE].contains(&key)
         || FIXED_SHARES.iter().any(|(other, _)| key == *other)
         || is_of_explanations(key)
-        || [RUN, CORRECTION, DRILLED, CRASH_EXPLAINED, FIRST_CAUSE, IMPACT, MEASURE].contains(&key)
         || [
+            RUN,
+            CORRECTION,
+            DRILLED,
+            IMPACT,
             FOLLOW_UPS,
             TRACKER_ISSUE,
             PICTURE,
-            OWN_CAUSE,
-            IMPORT_CONFIRMED,
-            OUTGROWN_CLOSING,
             APPROVED_HASH,
         ]
         .contains(&key)
+        || annotation::INTERNAL.contains(&key)
         || key.starts_with(FIX)
 }

@@ -46,7 +46,10 @@ fn outage_ends_with_its_alerts() {
     store.wait(3);
     store.send(&[firing("Slow", 5)]);
     assert_eq!(store.issues[0].annotation(RECOVERED_AT), None);
-    assert_eq!(store.issues[0].served_periods(), [(minute(1), minute(5))]);
+    assert_eq!(
+        opsdeck_domain::incidents::annotations::served_periods(&store.issues[0]),
+        [(minute(1), minute(5))]
+    );
 }
 
 #[test]

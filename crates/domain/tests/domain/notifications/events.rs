@@ -265,7 +265,10 @@ fn imported_copy_sends_only_new_events() {
 fn imported_incident_pages_when_found_again() {
     let (mut case, imported_at) = (Case::new(&[Pagerduty]), moment::format(minutes(1)));
     assert_eq!(case.annotate(keys::IMPORTED_AT, &imported_at).at(2).send(), []);
-    assert_eq!(case.annotate(keys::IMPORT_CONFIRMED, &imported_at).send(), [Opened]);
+    assert_eq!(
+        case.annotate(annotation::IMPORT_CONFIRMED, &imported_at).send(),
+        [Opened]
+    );
     super::routing::escalate(case.at(7), 2);
     assert_eq!(case.send(), [Escalated]);
 }

@@ -6,7 +6,8 @@ use super::{
     minutes,
 };
 use opsdeck_api::{incident::Comment, notification::EventKind::*};
-use opsdeck_domain::{incidents::triage, notifications::outbox::can_have_news, storage::stored::keys};
+use opsdeck_domain::incidents::annotations;
+use opsdeck_domain::{notifications::outbox::can_have_news, storage::stored::keys};
 use opsdeck_resources::{
     ChannelType::{Email, Pagerduty, Slack, Webhook},
     IssueState, Severity,
@@ -17,7 +18,7 @@ use serde_json::json;
 
 impl Case {
     fn comment(&mut self, text: &str) -> &mut Self {
-        let mut comments = triage::comments(&self.issue);
+        let mut comments = annotations::comments(&self.issue);
         comments.push(Comment {
             by: "mira".into(),
             at: moment::format(self.now),

@@ -1,13 +1,11 @@
 //! Old problems, and alerts that stand for several incidents.
 
 use super::*;
-use opsdeck_domain::{
-    notifications::record::alert::AlertState,
-    storage::stored::keys::{IMPACT, OWN_CAUSE},
-};
+use opsdeck_domain::{notifications::record::alert::AlertState, storage::stored::keys::IMPACT};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack},
     Severity,
+    issue::annotation::OWN_CAUSE,
 };
 use serde_json::json;
 

@@ -5,28 +5,18 @@ use jiff::Timestamp;
 use opsdeck_api::{
     diagnosis::IncidentDiagnosis,
     fix::FixState,
-    incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Snoozed},
+    incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Reopened, Snoozed},
     member::{IncidentMember, SharedExtent},
     silence::Silenced,
 };
 use opsdeck_domain::{
     fixes,
     formats::text,
-    incidents::{
-        correction, ending, members, owners, redaction, report, responses, status,
-        triage::{comments, is_acknowledged, snoozed_until},
-    },
-    notifications,
+    incidents::{incident::Incident, members, redaction, report},
+    masking, notifications,
     storage::wire,
 };
-use opsdeck_resources::{
-    AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed,
-    issue::{
-        CAUSE_LABEL,
-        annotation::{ACKNOWLEDGED_AT, ACKNOWLEDGED_BY, ASSIGNED_AT, ASSIGNED_BY, ASSIGNED_TO, SNOOZED_BY},
-    },
-    moment,
-};
+use opsdeck_resources::{AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed, issue::CAUSE_LABEL, moment};
 
 const REQUIRES_HUMAN_ACTION: &str = "RequiresHumanAction";
 const MAX_SUMMARY_CHARS: usize = 140;
@@ -34,31 +24,39 @@ const MAX_NAMED_MEMBERS: usize = 3;
 /// Limits the memory of a row.
 const MAX_SEARCHED_CHARS: usize = 300;
 
-/// Returns the list item at the time `now`. An expired snooze is left out.
-fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: Timestamp) -> IncidentItem {
+/// Returns the list item. `issue` has the fields that the ChatCLI operator's API passes through.
+fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Item = FixState>) -> IncidentItem {
+    let time = |at: Option<Timestamp>| at.map(moment::format).unwrap_or_default();
+    let closure = incident.state.closure();
     let (meta, spec) = (&issue.metadata, &issue.spec);
     let status = issue.status.clone().unwrap_or_default();
     let (requires_human_action, required_action) = human_action(issue);
     let chaos_experiment = chaos_experiment(issue);
     IncidentItem {
-        name: wire::name(meta),
+        status: incident.status(fixes),
+        name: incident.name,
         number: None,
-        namespace: wire::namespace(meta),
-        severity: spec.severity.to_string(),
+        namespace: incident.namespace,
+        severity: incident.severity.to_string(),
         source: spec.source.to_string(),
         signal_type: spec.signal_type.clone(),
-        resource: wire::resource(&spec.resource),
-        owner: owners::of_incident(issue).map(str::to_owned),
-        cause: issue.label(CAUSE_LABEL).unwrap_or_default().to_owned(),
+        resource: incident.subject,
+        owner: incident.owner,
+        cause: incident.cause.unwrap_or_default(),
         cause_summary: String::new(),
         description: spec.description.clone(),
         risk_score: spec.risk_score,
         state: status.state.to_string(),
-        status: status::of(issue, fixes).into(),
         detected_at: status.detected_at.map(moment::format),
         resolved_at: status.resolved_at.map(moment::format),
         resolution: status.resolution,
-        ending: ending::of(issue),
+        ending: closure.and_then(|closure| closure.ending),
+        resolved_by: closure.and_then(|closure| closure.by.clone()),
+        reopened: incident.responses.reopening.map(|reopening| Reopened {
+            by: reopening.by,
+            at: time(reopening.at),
+            reason: masking::text(&reopening.reason).into_owned(),
+        }),
         remediation_attempts: status.remediation_attempts,
         max_remediation_attempts: status.max_remediation_attempts,
         creation_timestamp: wire::created_or_zero(meta),
@@ -68,17 +66,26 @@ fn incident_item(issue: &Issue, fixes: impl IntoIterator<Item = FixState>, now: 
         chaos_experiment: chaos_experiment.unwrap_or_default().to_owned(),
         requires_human_action,
         required_action,
-        acknowledged: acknowledged(issue),
-        snoozed: snoozed_until(issue, now).map(|until| Snoozed {
-            by: issue.annotation(SNOOZED_BY).unwrap_or_default().to_owned(),
-            until: moment::format(until),
+        acknowledged: incident.responses.acknowledgement.map(|acknowledgement| Acknowledged {
+            by: acknowledgement.act.by.unwrap_or_default(),
+            at: time(acknowledgement.act.at),
+            partial: acknowledgement.is_partial,
+            outdated: closure.is_none() && notifications::record::DeliveryRecord::of(issue).has_further_alert(),
+        }),
+        snoozed: incident.responses.snooze.map(|snooze| Snoozed {
+            by: snooze.by.unwrap_or_default(),
+            until: moment::format(snooze.until),
         }),
         silenced: None,
         uncapped_severity: None,
-        correction: correction::of(issue),
+        correction: incident.responses.correction,
         tracker_issue: opsdeck_domain::postmortem::tracker::of_incident(issue),
-        assigned: assigned(issue),
-        comments: comments(issue),
+        assigned: incident.responses.assignment.map(|assignment| Assigned {
+            to: assignment.to,
+            by: assignment.act.by.unwrap_or_default(),
+            at: time(assignment.act.at),
+        }),
+        comments: incident.responses.comments,
         shared: None,
         paged: notifications::view::paged(issue),
     }
@@ -97,26 +104,6 @@ pub(super) fn urgency(closed: bool, severity: &Severity) -> u8 {
         .position(|known| *known == severity.as_str())
         .unwrap_or(Severity::KNOWN.len());
     rank as u8 + if closed { Severity::KNOWN.len() as u8 + 1 } else { 0 }
-}
-
-fn acknowledged(issue: &Issue) -> Option<Acknowledged> {
-    let text = |key| issue.annotation(key).unwrap_or_default().to_owned();
-    is_acknowledged(issue).then(|| Acknowledged {
-        by: text(ACKNOWLEDGED_BY),
-        at: text(ACKNOWLEDGED_AT),
-        partial: status::is_open(issue) && !responses::is_fully_acknowledged(issue),
-        outdated: status::is_open(issue) && notifications::record::DeliveryRecord::of(issue).has_further_alert(),
-    })
-}
-
-fn assigned(issue: &Issue) -> Option<Assigned> {
-    let text = |key| issue.annotation(key).unwrap_or_default().to_owned();
-    let to = text(ASSIGNED_TO);
-    (!to.is_empty()).then(|| Assigned {
-        to,
-        by: text(ASSIGNED_BY),
-        at: text(ASSIGNED_AT),
-    })
 }
 
 /// Returns whether a person has to act, and the required action. Older operators set only a
@@ -176,8 +163,11 @@ impl Project for Issue {
         } else {
             &[]
         };
+        let incident = Incident::of(self, context.now);
+        let is_open = incident.state.is_open();
+        let snoozed_until = incident.responses.snooze.as_ref().map(|snooze| snooze.until);
         let mut plans = context.plans_of(self);
-        if status::is_open(self) {
+        if is_open {
             plans.extend(context.plans_of_members(self, members));
         }
         let fixes = plans.into_iter().map(fixes::state);
@@ -187,13 +177,13 @@ impl Project for Issue {
         let mut item = IncidentItem {
             severity: severity.to_string(),
             uncapped_severity: lowered.is_some().then(|| self.spec.severity.to_string()),
-            silenced: (effect.silenced.filter(|_| status::is_open(self))).map(|(until, id)| Silenced {
+            silenced: (effect.silenced.filter(|_| is_open)).map(|(until, id)| Silenced {
                 id,
                 until: (until < Timestamp::MAX).then(|| moment::format(until)),
             }),
             cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
             shared: extent(members),
-            ..incident_item(self, fixes, context.now)
+            ..incident_item(incident, self, fixes)
         };
         item.number = item.number();
         let state = Some(&*item.state).filter(|state| !state.is_empty());
@@ -205,13 +195,13 @@ impl Project for Issue {
                 // The title on pages, such as "Memory high on payout-worker".
                 &format!("{} on {}", item.signal_type.replace('_', " "), item.resource.name),
                 &item.number().unwrap_or_default(),
-                self.annotation(ASSIGNED_TO).unwrap_or_default(),
+                item.assigned.as_ref().map_or("", |assigned| &assigned.to),
             ])
             .text(searched_texts(&diagnosis).iter().map(String::as_str))
             .urgency(urgency(!item.is_open(), severity))
             .until(effect.changes_at)
             .flag("silenced", item.silenced.is_some())
-            .until(snoozed_until(self, context.now))
+            .until(snoozed_until)
             .flag("chaos", item.chaos_induced)
             .flag("acknowledged", item.acknowledged.is_some())
             .flag("snoozed", item.snoozed.is_some())
@@ -236,7 +226,7 @@ mod tests {
     use opsdeck_testkit::fixtures::{at, incident, noon};
 
     fn incident_item(issue: &Issue, now: Timestamp) -> IncidentItem {
-        super::incident_item(issue, [], now)
+        super::incident_item(super::Incident::of(issue, now), issue, [])
     }
 
     #[test]

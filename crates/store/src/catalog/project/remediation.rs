@@ -3,6 +3,7 @@
 use super::{Context, Project, Projection};
 use opsdeck_api::{
     Action,
+    fix::FixState,
     remediation::{AgenticStep, EvidenceItem, RemediationDetail, RemediationItem},
 };
 use opsdeck_domain::{fixes, incidents::redaction, masking, storage::wire};
@@ -113,7 +114,7 @@ impl Project for RemediationPlan {
                 item.title.as_deref().unwrap_or_default(),
             ])
             .urgency(urgency)
-            .flag("waiting", urgency == 0)
+            .flag("waiting", urgency == 0 && item.fix_state != Some(FixState::Approved))
             .filter_value("state", item.state)
             .filter_value("issue", item.issue_ref)
     }

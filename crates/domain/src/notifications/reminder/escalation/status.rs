@@ -1,6 +1,7 @@
 //! The status of an EscalationPolicy.
 
 use super::{EscalationState, channels};
+use crate::incidents::annotations;
 use crate::{
     notifications::{
         reminder::{
@@ -13,10 +14,7 @@ use crate::{
     storage::object::{Conditions, READY, whole_second},
 };
 use jiff::Timestamp;
-use opsdeck_resources::{
-    EscalationPolicy, EscalationPolicyStatus, Typed as _, escalation_policy::ActiveEscalation, issue::annotation,
-    moment,
-};
+use opsdeck_resources::{EscalationPolicy, EscalationPolicyStatus, Typed as _, escalation_policy::ActiveEscalation};
 use std::cmp::Reverse;
 
 const MAX_ACTIVE_ESCALATIONS: usize = 50;
@@ -56,13 +54,13 @@ fn active(policy: &EscalationPolicy, incidents: &[&Tracked]) -> Vec<ActiveEscala
     });
     active.truncate(MAX_ACTIVE_ESCALATIONS);
     let items = active.into_iter().map(|(issue, escalation)| {
-        let acknowledged_at = issue.annotation(annotation::ACKNOWLEDGED_AT).and_then(moment::parse);
+        let acknowledgement = annotations::acknowledgement(issue).unwrap_or_default();
         ActiveEscalation {
             issue_name: issue.name().to_owned(),
             current_level: i32::try_from(escalation.level).unwrap_or(i32::MAX),
             escalated_at: Some(whole_second(escalation.reached_at)),
-            acknowledged_at: acknowledged_at.map(whole_second),
-            acknowledged_by: issue.annotation(annotation::ACKNOWLEDGED_BY).unwrap_or_default().into(),
+            acknowledged_at: acknowledgement.at.map(whole_second),
+            acknowledged_by: acknowledgement.by.unwrap_or_default(),
         }
     });
     items.collect()

@@ -1,21 +1,16 @@
 //! Finds the first reaction of a person to an incident.
 
-use crate::{approvals::evaluate::AUTO_APPROVER, fixes::signature, incidents::triage, notifications::reminder::Inputs};
+use crate::incidents::annotations;
+use crate::incidents::responses;
+use crate::{approvals::evaluate::AUTO_APPROVER, fixes::signature, notifications::reminder::Inputs};
 use jiff::Timestamp;
-use opsdeck_resources::{Issue, Typed as _, issue::annotation, moment};
-
-const TIMES: [&str; 4] = [
-    annotation::ACKNOWLEDGED_AT,
-    annotation::ASSIGNED_AT,
-    annotation::RESOLVED_AT,
-    annotation::REOPENED_AT,
-];
+use opsdeck_resources::{Issue, moment};
 
 pub(super) fn first(issue: &Issue, inputs: &Inputs<'_>) -> Option<Timestamp> {
-    let annotated = TIMES.iter().filter_map(|key| moment::parse(issue.annotation(key)?));
+    let annotated = annotations::reaction_times(issue);
     // An acknowledgement by kubectl can lack its time.
-    let acknowledged = triage::is_acknowledged(issue).then_some(inputs.now);
-    let comments = triage::comments(issue).into_iter();
+    let acknowledged = responses::is_acknowledged(issue).then_some(inputs.now);
+    let comments = annotations::comments(issue).into_iter();
     let commented = comments.filter_map(|comment| moment::parse(&comment.at));
     let statuses = inputs.requests.iter().filter_map(|request| request.status.as_ref());
     let votes = statuses.flat_map(|status| &status.decisions);
