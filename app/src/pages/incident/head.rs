@@ -102,7 +102,13 @@ fn people(details: &IncidentDetails) -> AnyView {
     let on_call = Vec::from_iter(shifts.map(|shift| &*shift.person)).join(", ");
     let entry = |label: &'static str, name: &str| view! { <p>{label} " " <b>{name.to_owned()}</b></p> };
     let outages = status.recoveries.len() + 1;
+    // A snooze or a silence takes the place of the assignee in `acknowledgement`.
+    let is_muted = incident.snoozed.is_some() || incident.silenced.is_some();
     let notes = [
+        incident
+            .assigned
+            .as_ref()
+            .and_then(|assigned| is_muted.then(|| tr_format!("Assigned to {}", assigned.to))),
         (outages > 1).then(|| match status.duration_seconds {
             Some(seconds) => tr_format!("{} outages, {} down in total", outages, format_age(seconds)),
             None => tr_format!("{} outages", outages),

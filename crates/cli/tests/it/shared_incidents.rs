@@ -1,5 +1,7 @@
 //! The shared incident of the preview: its members, their fixes, and the share of one team.
 
+mod states;
+
 use crate::preview::{VIEWER_KEY, binary};
 use opsdeck_testkit::{
     client::{self, TestResponse},

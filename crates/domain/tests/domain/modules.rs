@@ -3,7 +3,7 @@
 use std::{
     collections::{BTreeMap, BTreeSet},
     fs,
-    path::Path,
+    path::{Path, PathBuf},
 };
 
 /// Returns the code of a file or folder without its tests.
@@ -71,4 +71,51 @@ fn modules_have_no_import_cycle() {
         }
     }
     assert!(graph.is_empty(), "these modules import each other: {graph:#?}");
+}
+
+/// Returns the Rust files below a folder, without its tests.
+fn sources(path: &Path) -> Vec<PathBuf> {
+    if path.ends_with("tests") || path.ends_with("tests.rs") {
+        return Vec::new();
+    }
+    if path.is_dir() {
+        let entries = fs::read_dir(path).unwrap();
+        return entries.flat_map(|entry| sources(&entry.unwrap().path())).collect();
+    }
+    Vec::from_iter(
+        path.extension()
+            .is_some_and(|extension| extension == "rs")
+            .then(|| path.to_owned()),
+    )
+}
+
+#[test]
+fn only_one_module_names_incident_annotations() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).ancestors().nth(2).unwrap();
+    let declarations = code(&root.join("crates/resources/src/issue.rs"));
+    let (_, declarations) = declarations.split_once("pub mod annotation {").unwrap();
+    let (declarations, _) = declarations.split_once("\n}").unwrap();
+    let keys = Vec::from_iter(
+        declarations
+            .split('"')
+            .skip(1)
+            .step_by(2)
+            .map(|key| format!("\"{key}\"")),
+    );
+    assert!(keys.len() > 20, "{keys:?}");
+    let files = ["crates", "server/src", "app/src"].map(|folder| sources(&root.join(folder)));
+    let mut naming = Vec::new();
+    for file in files.concat() {
+        let code = code(&file);
+        let imports_keys = code.split("issue::").skip(1).any(|rest| {
+            let list = rest.strip_prefix('{').and_then(|list| list.split('}').next());
+            rest.starts_with("annotation") || list.is_some_and(|list| list.contains("annotation"))
+        });
+        if imports_keys || keys.iter().any(|key| code.contains(key)) {
+            naming.push(file.file_name().unwrap().to_str().unwrap().to_owned());
+        }
+    }
+    naming.sort();
+    // The storage removes internal keys from responses and exports, and never reads their values.
+    assert_eq!(naming, ["annotations.rs", "imported.rs", "issue.rs", "keys.rs"]);
 }
