@@ -69,7 +69,7 @@ impl Run {
         let sent = record.deliveries.iter();
         let sent = sent.filter(|entry| matches!(entry.state, DeliveryState::Sent | DeliveryState::Summarized));
         let first_message_at = sent.filter_map(|entry| entry.attempted_at).filter(is_new).min();
-        let acknowledged_at = annotations::acknowledgement(issue).and_then(|act| act.at);
+        let acknowledged_at = annotations::acknowledged_at(issue);
         response.first_message_at = response.first_message_at.or(first_message_at);
         response.acknowledged_at = response.acknowledged_at.or(acknowledged_at.filter(is_new));
     }

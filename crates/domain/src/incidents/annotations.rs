@@ -74,6 +74,10 @@ pub fn acknowledgement(issue: &Issue) -> Option<Act> {
     is_set.then(|| act(issue, key::ACKNOWLEDGED_BY, key::ACKNOWLEDGED_AT))
 }
 
+pub(crate) fn acknowledged_at(issue: &Issue) -> Option<Timestamp> {
+    time(issue, key::ACKNOWLEDGED_AT)
+}
+
 /// Returns the stored snooze, which can have expired.
 pub fn snooze(issue: &Issue) -> Option<Snooze> {
     Some(Snooze {

@@ -322,11 +322,7 @@ impl Comparison<'_> {
     fn add_acknowledgement(&mut self) {
         let is_acknowledged = responses::is_acknowledged(self.issue);
         if is_acknowledged && !self.seen.is_acknowledged && self.seen.phase == Phase::Open {
-            self.add(
-                EventKind::Acknowledged,
-                "",
-                annotations::acknowledgement(self.issue).and_then(|act| act.at),
-            );
+            self.add(EventKind::Acknowledged, "", annotations::acknowledged_at(self.issue));
         }
         let is_beyond = is_acknowledged && is_open(self.issue) && !responses::is_fully_acknowledged(self.issue);
         if is_beyond && self.seen.is_acknowledged && !self.seen.is_beyond_acknowledgement && !self.is_snoozed {

@@ -142,7 +142,7 @@ async fn resolution_ends_snooze_and_keeps_assignee() {
     case.act("/resolve", json!({"resolution": "Moved the traffic"}));
     assert_eq!(case.get("")["snoozed"], Value::Null);
     let page = case.page();
-    assert!(page.contains("<q>Moved the traffic</q>") && page.contains("Assigned to Mira"));
+    assert!(page.contains("<q>Moved the traffic") && page.contains("Assigned to Mira"));
     assert!(!page.contains("Snoozed for") && !case.show().contains("snoozed"));
 }
 

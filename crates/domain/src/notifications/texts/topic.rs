@@ -2,7 +2,7 @@
 
 use crate::{
     fixes::{self, FixState},
-    incidents::incident,
+    incidents::{incident, state::State},
     notifications::{
         events::{Incident, Request},
         record::Entry,
@@ -32,6 +32,7 @@ impl<'a> Topic<'a> {
         let outage = &typed.outage;
         let is_over = match entry.event {
             E::Resolved | E::FixSucceeded => true,
+            _ if matches!(typed.state, State::HealthyAwaitingPerson { .. }) => true,
             _ => !entry.is_start() && outage.ended_at.is_some(),
         };
         let plans = || incident.plans.iter().copied();
