@@ -120,10 +120,10 @@ fn lines_of(diagnosis: &Diagnosis) -> impl Iterator<Item = Line> {
 // === impl IncidentLogs ===
 
 impl IncidentLogs {
-    pub(crate) fn no_fix(&mut self, incident: &Address, issue: &Issue, reason: &NoFix) {
+    pub(crate) fn no_fix(&mut self, incident: &Address, problem: &ResourceRef, reason: &NoFix) {
         let line = || Line {
             message: "no fix",
-            resource: Some(origin::problem(issue).to_string()),
+            resource: Some(problem.to_string()),
             reason: reason.to_string(),
             ..Line::default()
         };

@@ -41,8 +41,8 @@ pub mod runbook_edits;
 mod sealed;
 mod settings;
 pub mod signature;
-pub mod standalone;
 mod storable;
+mod subject;
 pub mod takeover;
 mod terms;
 pub mod view;
@@ -58,6 +58,7 @@ pub use record::{
 };
 pub use reverted::Overwrite;
 pub use settings::{Mode, Settings, freeze_of};
+pub use subject::FixSubject;
 pub use terms::misplaced_node_policy;
 
 use crate::{incidents::history::is_only_proposed, storage::object::is_managed};

@@ -16,14 +16,16 @@ use opsdeck_api::diagnosis::IncidentCommit;
 use opsdeck_cluster::{blocking, executor::FixCluster};
 use opsdeck_domain::{
     fixes::{
+        FixSubject,
         incident::Incident,
         pull_request::PullRequest,
         revert::{self, RevertOffer},
     },
     incidents::{
+        changes,
         commits::{self, CommitRecord},
         origin, report,
-        status::{is_open, outage},
+        status::is_open,
     },
     storage::object::is_managed,
 };
@@ -70,11 +72,11 @@ struct Search {
 /// Returns whether the first search for a new incident is still to end.
 pub(crate) fn awaits_commits(issue: &Issue, secrets: &[String], snapshot: &Snapshot) -> bool {
     let insight = searchable_insight(issue, secrets, snapshot);
-    insight.is_some_and(|insight| commits::stored(insight).is_none())
+    is_open(issue) && insight.is_some_and(|insight| commits::stored(insight).is_none())
 }
 
 fn searchable_insight<'a>(issue: &Issue, secrets: &[String], snapshot: &'a Snapshot) -> Option<&'a AIInsight> {
-    if !is_own(issue) || !is_open(issue) || !has_credentials(secrets, snapshot) {
+    if !is_own(issue) || !has_credentials(secrets, snapshot) {
         return None;
     }
     snapshot.insight_of(issue)
@@ -114,26 +116,25 @@ impl Worker<'_> {
         incident: &Incident<'_>,
         snapshot: &Arc<Snapshot>,
     ) -> Result<(), Interruption> {
-        if let Some((issue, finding)) = incident.issue.zip(incident.finding())
+        if let Some((subject, finding)) = incident.open_subject().zip(incident.finding())
             && finding.part_of.is_some()
-            && is_open(issue)
-            && is_own(issue)
+            && (matches!(subject, FixSubject::Part(_)) || subject.issue().is_some_and(is_own))
             && has_credentials(&incident.settings.git_secrets, snapshot)
         {
-            return self.name_commits_of_part(issue, finding, incident, snapshot).await;
+            return self
+                .name_commits_of_part(key, subject, finding, incident, snapshot)
+                .await;
         }
-        let unexplained = incident.issue.and_then(|issue| {
-            let (insight, outage) = (
-                searchable_insight(issue, &incident.settings.git_secrets, snapshot)?,
-                outage(issue),
-            );
-            let onset = outage.relapsed_at().unwrap_or(outage.began_at);
+        let unexplained = incident.open_subject().and_then(|subject| {
+            let (issue, onset) = (subject.issue()?, subject.onset());
+            let insight = searchable_insight(issue, &incident.settings.git_secrets, snapshot)?;
             let stored = commits::stored(insight).unwrap_or_default();
-            let changes = clues::suspected_changes(issue);
+            let changes = clues::suspected_changes(&changes::stored(issue));
             let is_handled = is_merged(incident) || (pull_request(incident).is_some() && !stored.commits.is_empty());
-            (!is_handled && !stored.explains(onset, changes)).then_some((issue, insight, onset, changes, stored))
+            (!is_handled && !stored.explains(onset, changes))
+                .then_some((subject, issue, insight, onset, changes, stored))
         });
-        let Some((issue, insight, onset, changes, stored)) = unexplained else {
+        let Some((subject, issue, insight, onset, changes, stored)) = unexplained else {
             lock(&self.searches.by_incident).remove(key);
             return Ok(());
         };
@@ -143,14 +144,9 @@ impl Worker<'_> {
             Vec::new()
         };
         let question = || {
-            Question::new(
-                issue,
-                report::of(issue, Some(insight)),
-                incident,
-                onset,
-                known,
-                snapshot.clone(),
-            )
+            let report = report::of(issue, Some(insight));
+            let clues = clues::of_report(subject, changes::stored(issue), &issue.spec.signal_type, &report, onset);
+            Question::new(subject, report, clues, incident, known, snapshot.clone())
         };
         let Some(outcome) = self.searches.poll(key, (onset, changes), incident.now, question) else {
             return Ok(());

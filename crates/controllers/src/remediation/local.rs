@@ -47,7 +47,7 @@ impl<'a> LocalFix<'a> {
             times,
             ..Settings::default()
         };
-        let incident = &Incident::without_issue(&settings, Some(before), clock.now());
+        let incident = &Incident::without_subject(&settings, Some(before), clock.now());
         let restricted = Incident {
             namespace: &record.incident.problem.namespace,
             all_plans: &restrictions.rejected,
@@ -84,7 +84,7 @@ impl<'a> LocalFix<'a> {
         let machine = Machine {
             cluster: self.cluster,
             clock: &self.clock,
-            incident: &Incident::without_issue(&self.settings, observed, self.clock.now()),
+            incident: &Incident::without_subject(&self.settings, observed, self.clock.now()),
             installed_in: "",
         };
         let (before, mut record) = (&self.record, self.record.clone());

@@ -37,9 +37,10 @@ impl Worker<'_> {
         };
         // A change of the incident can follow from the sync, or end the wait.
         let state = incident
-            .issue
+            .issue()
             .and_then(|issue| Some(issue.status.as_ref()?.state.as_str()));
-        let state = (state, incident.finding().is_some(), incident.plans().count());
+        let is_open = incident.open_subject().is_some();
+        let state = (state, is_open, incident.finding().is_some(), incident.plans().count());
         let check = format!("merge {} {state:?}", uid(&*plan.object));
         if !self.is_check_due(check, pull_request.poll_interval(incident.now)) {
             return Ok(());

@@ -6,13 +6,13 @@ use opsdeck_api::{diagnosis::IncidentCommit, phrase};
 use opsdeck_cluster::executor::ExecutorError;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, IncidentRef, NoFix, Plan, Proposed,
+        FixRecord, NoFix, Plan, Proposed,
         incident::{self, Incident, OUT_OF_SCOPE},
         mirror,
         names::new_request_name,
         revert, waiting,
     },
-    incidents::{commits, status::is_open},
+    incidents::commits,
     storage::object::uid,
 };
 use opsdeck_remediation::{PreparedFix, Refusal};
@@ -23,11 +23,12 @@ const DRY_RUN_INTERVAL: SignedDuration = SignedDuration::from_secs(1);
 
 /// Returns whether the message of a suspected commit says that its change must stay.
 pub(super) fn is_held_by_commit(
-    issue: &Issue,
+    issue: Option<&Issue>,
     snapshot: &Snapshot,
     unstored: impl IntoIterator<Item = IncidentCommit>,
 ) -> bool {
-    let mut named = (snapshot.insight_of(issue).and_then(commits::stored)).map_or_else(Vec::new, |it| it.commits);
+    let insight = issue.and_then(|issue| snapshot.insight_of(issue));
+    let mut named = insight.and_then(commits::stored).unwrap_or_default().commits;
     named.extend(unstored);
     named.retain(|commit| !commit.by_time_alone);
     revert::meant_to_stay(&named).is_some()
@@ -66,9 +67,9 @@ impl Worker<'_> {
         let record = match self.next_record(key, incident, snapshot).await {
             Ok(record) => record,
             Err(reason) => {
-                match incident.issue {
-                    Some(issue) if is_open(issue) => lock(&self.logs).no_fix(key, issue, &reason),
-                    _ => lock(&self.logs).forget(key),
+                match incident.open_subject() {
+                    Some(subject) => lock(&self.logs).no_fix(key, &subject.reference().problem, &reason),
+                    None => lock(&self.logs).forget(key),
                 }
                 return Ok(());
             }
@@ -88,19 +89,19 @@ impl Worker<'_> {
         snapshot: &Snapshot,
     ) -> Result<FixRecord, NoFix> {
         let mut proposals = incident.next_proposals()?.into_iter();
-        let issue = incident.issue.ok_or(NoFix::NotOpen)?;
+        let reference = incident.reference().ok_or(NoFix::NotOpen)?;
         if let Some(advice) = self
             .store
             .why_incident_waits(snapshot, incident.namespace, incident.name)
         {
             return Err(NoFix::Unreadable(advice));
         }
-        if is_held_by_commit(issue, snapshot, self.searches.named(key)) {
+        if is_held_by_commit(incident.issue(), snapshot, self.searches.named(key)) {
             return Err(NoFix::Hold);
         }
         while let Some(proposal) = proposals.next() {
             if !self.repeats_ruled_out_change(&proposal, incident).await {
-                let record = FixRecord::new(IncidentRef::of(issue), proposal, incident.now);
+                let record = FixRecord::new(reference, proposal, incident.now);
                 return Ok(record.with_alternatives(proposals));
             }
         }

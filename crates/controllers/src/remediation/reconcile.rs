@@ -11,17 +11,18 @@ use opsdeck_api::incident::PART_PREFIX;
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, IncidentRef, Plan,
+        FixRecord, FixState, FixSubject, IncidentRef, Plan,
         incident::{self, Incident},
         mirror,
         parts::{self, Parts},
         remarks::Opinion,
-        revert, standalone, waiting,
+        revert, waiting,
     },
     incidents::{
         impact,
         status::{closed_at, is_open},
     },
+    storage::object::resource,
 };
 use opsdeck_resources::{Address, ApprovalPolicy, ApprovalRequest, Change, Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{
@@ -66,8 +67,6 @@ struct Inputs {
     plans: Arc<[Plan]>,
     control: Control,
     latest: Latest,
-    /// Replaces the stored Issue, for a part of a shared change or a workload without an incident.
-    part: Option<Issue>,
     now: Timestamp,
 }
 
@@ -102,20 +101,20 @@ impl<'a> Worker<'a> {
 
     /// Returns the time until the next round, or None if only a change calls for one.
     pub(super) async fn reconcile(&self, key: &Address) -> Result<Option<Duration>, WriteError> {
-        let advanced = self.advance(&self.read(key), key).await;
+        let advanced = self.advance(&self.read(), key).await;
         // A fix that cannot advance still gets its audit events and its status.
-        let mut result = advanced.and(self.mirror(&self.read(key), key).await);
-        let inputs = self.read(key);
+        let mut result = advanced.and(self.mirror(&self.read(), key).await);
+        let inputs = self.read();
         let named = self
             .name_commits(key, &inputs.incident(key, self.store), &inputs.snapshot)
             .await;
         if result.is_ok() && !self.searches.holds_back(key, inputs.now) {
-            let inputs = self.read(key);
+            let inputs = self.read();
             result = self
                 .propose(key, inputs.incident(key, self.store), &inputs.snapshot)
                 .await;
         }
-        let inputs = self.read(key);
+        let inputs = self.read();
         let is_open = (inputs.incident(key, self.store).plans()).any(|plan| !plan.record.has_ended());
         let is_open = is_open || self.store.lost_plan(&key.namespace, &key.name).is_some();
         let delays = [is_open.then_some(OPEN_INTERVAL), self.searches.delay(key, inputs.now)];
@@ -180,20 +179,11 @@ impl<'a> Worker<'a> {
         }
     }
 
-    fn read(&self, key: &Address) -> Inputs {
+    fn read(&self) -> Inputs {
         let (snapshot, latest) = (self.context.catalog.snapshot(), self.latest.borrow().clone());
         let plans = self.store.plans(&snapshot);
-        let stored = snapshot.get::<Issue>(&key.namespace, &key.name);
-        let part = if parts::may_be_part(key, stored) {
-            Parts::new(snapshot.believed_issues(), latest.as_deref()).issue(key, &plans)
-        } else if stored.is_none() {
-            standalone::issue_named(&key.namespace, &key.name)
-        } else {
-            None
-        };
         Inputs {
             plans,
-            part,
             snapshot,
             control: self.store.control().unwrap_or_default(),
             latest,
@@ -264,9 +254,7 @@ impl<'a> Worker<'a> {
             }
             last.extend(status);
         }
-        if inputs.part.is_none() {
-            self.write_all(mirror::issue_writes(incident)).await?;
-        }
+        self.write_all(mirror::issue_writes(incident)).await?;
         self.write_all(last).await
     }
 
@@ -284,7 +272,10 @@ impl Inputs {
         let Some(open) = incident.plans().find(|plan| !plan.record.has_ended()) else {
             return Vec::new();
         };
-        let issues = incident.issue.into_iter().chain(incident.joined(&open.record.incident));
+        let issues = incident
+            .issue()
+            .into_iter()
+            .chain(incident.joined(&open.record.incident));
         let own = issues.filter(|it| it.namespace() == incident.namespace);
         let cipher = self.control.signer().run_cipher();
         own.flat_map(|issue| runs(issue, &self.snapshot, &cipher))
@@ -292,9 +283,37 @@ impl Inputs {
             .collect()
     }
 
-    fn incident<'a>(&'a self, Address { namespace, name, .. }: &'a Address, store: &'a FixStore) -> Incident<'a> {
+    fn subject(&self, key: &Address) -> Option<FixSubject<'_>> {
+        let stored = self.snapshot.get::<Issue>(&key.namespace, &key.name);
+        let other = if parts::may_be_part(key, stored) {
+            Parts::new(self.snapshot.believed_issues(), self.latest.as_deref()).subject(key, &self.plans)
+        } else if stored.is_none() {
+            FixSubject::standalone_named(&key.namespace, &key.name)
+        } else {
+            None
+        };
+        other.or(stored.map(FixSubject::Incident))
+    }
+
+    fn is_silenced(&self, subject: &FixSubject<'_>) -> bool {
+        let silences = self.snapshot.silences();
+        match subject {
+            FixSubject::Incident(issue) | FixSubject::Merged(issue) => silences.until(issue, self.now).is_some(),
+            FixSubject::Part(_) => {
+                let IncidentRef { problem, cause, .. } = subject.reference();
+                let workload = resource(&problem.kind, &problem.namespace, &problem.name);
+                silences
+                    .on_problem(&workload, cause.as_deref(), self.now)
+                    .silenced
+                    .is_some()
+            }
+            FixSubject::Standalone(_) => false,
+        }
+    }
+
+    fn incident<'a>(&'a self, key: &'a Address, store: &'a FixStore) -> Incident<'a> {
         let (snapshot, now) = (&*self.snapshot, self.now);
-        let issue = self.part.as_ref().or(snapshot.get::<Issue>(namespace, name));
+        let (Address { namespace, name, .. }, subject) = (key, self.subject(key));
         let namespaces = [namespace.as_str(), &store.settings.own_namespace];
         let policies = snapshot.objects::<ApprovalPolicy>();
         let observed = self.latest.as_deref().filter(|observed| {
@@ -302,7 +321,9 @@ impl Inputs {
             let is_running = |plan: &Plan| {
                 plan.record.is_running() && plan.record.incident.name == *name && plan.object.namespace() == namespace
             };
-            let is_seen = issue.is_none_or(|issue| observed.sees(&IncidentRef::of(issue)));
+            let is_seen = subject
+                .as_ref()
+                .is_none_or(|subject| observed.sees(&subject.reference()));
             now.duration_since(observed.time) < MAX_DIAGNOSIS_AGE && (is_seen || self.plans.iter().any(is_running))
         });
         // The cluster of the preview lacks the objects of the other sample incidents.
@@ -311,16 +332,16 @@ impl Inputs {
         Incident {
             namespace,
             name,
-            issue,
             all_plans: &self.plans,
             policies: policies
                 .filter(|policy| namespaces.contains(&policy.namespace()))
                 .collect(),
             freezes: self.control.freezes.clone(),
             aiops: snapshot.aiops(),
-            is_silenced: issue.is_some_and(|issue| snapshot.silences().until(issue, now).is_some()),
+            is_silenced: subject.as_ref().is_some_and(|subject| self.is_silenced(subject)),
+            subject,
             automatic: &self.control.automatic,
-            ..Incident::without_issue(&store.settings, observed, now)
+            ..Incident::without_subject(&store.settings, observed, now)
         }
     }
 }
@@ -357,7 +378,7 @@ fn neighbors<'a>(incident: &Incident<'_>, snapshot: &'a Snapshot) -> (Vec<&'a Is
     }
     let namespaces = Selection::default().filter("namespace", [incident.namespace, &incident.settings.own_namespace]);
     let issues = snapshot.table::<Issue>().matching(&namespaces).map(|row| &*row.object);
-    let since = incident.issue.and_then(|it| it.created());
+    let since = incident.subject.as_ref().and_then(FixSubject::opened_at);
     let is_joined = |issue: &Issue| closed_at(issue) >= since && impact::is_merged(issue);
     issues
         .filter(|issue| (is_open(issue) || is_joined(issue)) && snapshot.believes(issue))

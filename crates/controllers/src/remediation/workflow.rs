@@ -23,11 +23,13 @@ use opsdeck_domain::{
     access::principal::Principal,
     approvals::vote::{NewVote, VoteError},
     fixes::{
-        FixRecord, FixState, IncidentRef, Plan, Proposed, approval,
+        FixRecord, FixState, FixSubject, Plan, Proposed, approval,
         incident::Incident,
-        mirror, parts, proposal,
+        mirror,
+        parts::{self, Part},
+        proposal,
         remarks::{Opinion, QuoteRights},
-        reported, standalone, view,
+        reported, view,
     },
     incidents::{explanations, members, redaction, responses},
 };
@@ -94,7 +96,8 @@ impl Workflow<'_> {
         self.store.try_refresh().await;
         let snapshot = self.snapshot();
         let plans = self.store.plans(&snapshot);
-        let incident = self.incident(issue, &plans);
+        let subject = FixSubject::Incident(issue);
+        let incident = self.incident(&subject, &plans);
         let obstacle = self.obstacle(&incident);
         // A matching runbook of Opsdeck's namespace is also for callers who cannot read it.
         let unrestricted = self.catalog.snapshot();
@@ -184,12 +187,12 @@ impl Workflow<'_> {
     /// Stores a proposal that `authorize` accepts, and returns its plan after the dry run.
     pub async fn propose<E: From<FixError>>(
         &self,
-        issue: &Issue,
+        subject: &FixSubject<'_>,
         mut body: ProposalBody,
         is_agent: bool,
         authorize: impl Fn(&Proposed) -> Result<(), E>,
     ) -> Result<Plan, E> {
-        self.add_explained_actions(&mut body, issue)?;
+        self.add_explained_actions(&mut body, subject)?;
         self.store.try_refresh().await;
         let propose = |incident: &Incident<'_>| -> Result<Proposed, E> {
             refuse(
@@ -203,24 +206,26 @@ impl Workflow<'_> {
             proposal.suggested_by = is_agent.then_some(Suggester::Agent).or(proposal.suggested_by);
             Ok(proposal)
         };
-        self.create_plan(issue, None, propose).await
+        self.create_plan(subject, None, propose).await
     }
 
     /// Proposes the undo of a fix, and returns the new plan after its dry run.
     pub async fn undo(&self, plan: &Plan) -> Result<Plan, FixError> {
         let snapshot = self.snapshot();
         let (namespace, incident) = (plan.object.namespace(), &plan.record.incident);
-        let part = if incident.is_standalone() {
-            Some(standalone::issue_of(&incident.problem))
+        let subject = if incident.is_standalone() {
+            FixSubject::standalone(&incident.problem)
+        } else if let Some(part) = Part::of_fix(incident) {
+            FixSubject::Part(part)
+        } else if let Some(issue) = snapshot.get::<Issue>(namespace, &incident.name) {
+            FixSubject::Incident(issue)
         } else {
-            parts::root_uid(incident).map(|_| parts::derived(namespace, incident))
+            return Err(FixError::NotFound("the incident of this fix is deleted".into()));
         };
-        let issue = part.as_ref().or(snapshot.get::<Issue>(namespace, &incident.name));
-        let issue = issue.ok_or_else(|| FixError::NotFound("the incident of this fix is deleted".into()))?;
         refuse(self.why_off())?;
         let propose =
             |incident: &Incident<'_>| proposal::undo(plan, self.caller, incident).map_err(FixError::NothingToUndo);
-        self.create_plan(issue, None, propose).await
+        self.create_plan(&subject, None, propose).await
     }
 
     /// Stores a vote in the record of the fix, and returns the request with it. `shown` is the
@@ -263,15 +268,16 @@ impl Workflow<'_> {
 
     /// Fills a proposal that names an explanation with the actions of its answer. They are checked
     /// like a new answer, because an import can bring any answer.
-    fn add_explained_actions(&self, body: &mut ProposalBody, issue: &Issue) -> Result<(), FixError> {
+    fn add_explained_actions(&self, body: &mut ProposalBody, subject: &FixSubject<'_>) -> Result<(), FixError> {
         let Some(id) = &body.explanation else { return Ok(()) };
         let invalid = |message: String| Invalid::new("explanation", message);
         let has_runbook = body.runbook.as_ref().is_some_and(|name| !name.is_empty());
         if !body.actions.is_empty() || has_runbook || body.target.is_some() {
             return Err(invalid("give an explanation without actions, runbook and target".into()).into());
         }
-        let record = explanations::find(issue, id);
-        let record = record.ok_or_else(|| invalid(format!("{} has no explanation {id:.64}", issue.name())))?;
+        let missing = || invalid(format!("{} has no explanation {id:.64}", subject.name()));
+        let issue = subject.issue().ok_or_else(missing)?;
+        let record = explanations::find(issue, id).ok_or_else(missing)?;
         let suggested = record.answer.unwrap_or_default().actions;
         if suggested.is_empty() {
             return Err(invalid("the explanation suggests no action".into()).into());
@@ -291,7 +297,7 @@ impl Workflow<'_> {
 
     async fn create_plan<E: From<FixError>>(
         &self,
-        issue: &Issue,
+        subject: &FixSubject<'_>,
         opinion: Option<&Opinion>,
         propose: impl Fn(&Incident<'_>) -> Result<Proposed, E>,
     ) -> Result<Plan, E> {
@@ -303,9 +309,9 @@ impl Workflow<'_> {
             let runbooks = &Vec::from_iter(snapshot.objects::<Runbook>());
             let incident = Incident {
                 runbooks,
-                ..self.incident(issue, &plans)
+                ..self.incident(subject, &plans)
             };
-            let mut record = FixRecord::new(IncidentRef::of(issue), propose(&incident)?, incident.now);
+            let mut record = FixRecord::new(subject.reference(), propose(&incident)?, incident.now);
             if let Some(opinion) = opinion {
                 record.remarks.add_opinion(opinion);
             }
@@ -320,7 +326,7 @@ impl Workflow<'_> {
         };
         // The status is the last thing that the controller writes, after the request.
         let prepared = |snapshot: &Snapshot| {
-            let plan = self.store.plan(snapshot, issue.namespace(), created.object.name())?;
+            let plan = self.store.plan(snapshot, subject.namespace(), created.object.name())?;
             let is_ready = plan.record.state() != FixState::Preparing && mirror::plan_write(&plan).is_none();
             is_ready.then_some(plan)
         };
@@ -350,14 +356,14 @@ impl Workflow<'_> {
         self.catalog.wait_for(self.scope.clone(), limit, find).await
     }
 
-    fn incident<'a>(&'a self, issue: &'a Issue, all_plans: &'a [Plan]) -> Incident<'a> {
+    fn incident<'a>(&'a self, subject: &'a FixSubject<'a>, all_plans: &'a [Plan]) -> Incident<'a> {
         Incident {
-            namespace: issue.namespace(),
-            name: issue.name(),
-            issue: Some(issue),
+            namespace: subject.namespace(),
+            name: subject.name(),
+            subject: Some(subject.clone()),
             all_plans,
             freezes: self.store.control().unwrap_or_default().freezes,
-            ..Incident::without_issue(&self.store.settings, None, Timestamp::now())
+            ..Incident::without_subject(&self.store.settings, None, Timestamp::now())
         }
     }
 

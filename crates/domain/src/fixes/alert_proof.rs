@@ -1,8 +1,8 @@
 //! The proof of a fix whose problem only alerts show: the workload is healthy, and the alerts end
 //! or its signals recover.
 
-use super::incident::Incident;
-use crate::incidents::{alerts::stored, origin, status::is_open};
+use super::{FixSubject, incident::Incident};
+use crate::incidents::{alerts::stored, origin};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 use opsdeck_diagnosis::Signal;
@@ -39,20 +39,21 @@ const ENDED_BEFORE: &str = "The alert had resolved before the change, so the eff
 const NOT_FOLLOWED: &str = "The incident was closed before its alert resolved, so the effect of the change is unknown.";
 
 impl Incident<'_> {
-    /// Combines the verdict about the workload with the state of the alerts. `issue` is None if the
-    /// incident is deleted.
+    /// Combines the verdict about the workload with the state of the alerts. `subject` is None if
+    /// the incident is deleted.
     ///
     /// The soak time runs while the alerts still fire, because their end comes late anyway.
     pub(super) fn check_alert_proof(
         &self,
         proof: &mut Proof,
         observed: Option<(&Progress, Diagnosed<'_>)>,
-        issue: Option<&Issue>,
+        subject: Option<&FixSubject<'_>>,
     ) -> Verdict {
         let mut times = self.settings.times;
         times.timeout = times.timeout.saturating_mul(TIMEOUT_FACTOR);
         let of_workload = proof.check(observed, times, self.now);
-        let (until, is_incident_open) = (proof.deadline(times), issue.is_some_and(is_open));
+        let (until, is_incident_open) = (proof.deadline(times), subject.is_some_and(FixSubject::is_open));
+        let issue = subject.and_then(FixSubject::issue);
         let alerts = issue.and_then(stored::state);
         let ended_at = alerts.and_then(|alerts| alerts.ended_at);
         // Alertmanager sends nothing for a silenced alert, so a missing end is no evidence. Neither

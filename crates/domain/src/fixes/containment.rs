@@ -38,24 +38,28 @@ impl FixRecord {
 impl Incident<'_> {
     /// Returns the workload that is stopped for this incident.
     pub fn containment(&self) -> Option<ResourceRef> {
-        let issue = self.issue.filter(|_| self.has_say())?;
+        let subject = self.subject.as_ref()?;
+        if !self.has_say() {
+            return None;
+        }
+        let is_marked = subject.issue().is_some_and(is_contained);
         let mut records = self.plans().map(|plan| &*plan.record).filter(|it| self.is_open(it));
         let is_applied = |it: &FixRecord| it.is_attempt() || it.has_contained || it.state() == FixState::Verifying;
         let last = records.rfind(|it| it.is_containment() && is_applied(it));
         let workload = match last {
             // The diagnosis need not have seen the change yet.
             Some(record) if record.state() == FixState::Verifying => return Some(record.proposal.target.clone()),
-            Some(record) if record.is_contained() || is_contained(issue) => record.proposal.target.clone(),
+            Some(record) if record.is_contained() || is_marked => record.proposal.target.clone(),
             // The ChatCLI operator has stopped the workload, or the plan is deleted.
-            None if is_contained(issue) => origin::problem(issue),
+            None if is_marked => subject.reference().problem,
             _ => return None,
         };
         // The alerts have ended, so they would resolve their incident before the pods are ready.
         let is_starting = (self.observed).is_some_and(|observed| observed.diagnosis.starting.contains(&workload));
         let lasts = match self.is_stopped(&workload) {
             Some(true) => true,
-            Some(false) => is_contained(issue) && origin::is_from_alert(issue) && is_starting,
-            None => is_contained(issue),
+            Some(false) => is_marked && subject.issue().is_some_and(origin::is_from_alert) && is_starting,
+            None => is_marked,
         };
         lasts.then_some(workload)
     }

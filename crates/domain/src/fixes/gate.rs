@@ -111,7 +111,7 @@ impl<'a> Incident<'a> {
 
     /// Like [`Self::stop`]. A caller without the Issue gets the holds of the record's problem.
     fn stop_of_record(&self, record: &FixRecord) -> Option<Phrase> {
-        let finding = match self.issue {
+        let finding = match self.subject {
             Some(_) => self.finding(),
             None => (self.observed.and_then(|it| it.finding_of(record.incident.clone()))).map(|(finding, _)| finding),
         };

@@ -3,7 +3,7 @@
 mod history;
 
 use super::{
-    AutomaticFixes, FixRecord, FixState, IncidentRef, NoFix, Observed, Origin, Plan, Proposed, Settings,
+    AutomaticFixes, FixRecord, FixState, FixSubject, IncidentRef, NoFix, Observed, Origin, Plan, Proposed, Settings,
     names::plan_name, remarks::Opinion,
 };
 use crate::{
@@ -11,7 +11,7 @@ use crate::{
     formats::text::printable,
     incidents::{
         alerts::stored::is_firing, annotations::recovered_at, containment::is_contained,
-        from_alerts::evidence::AlertedWorkload, origin, status::is_open,
+        from_alerts::evidence::AlertedWorkload, origin,
     },
     storage::object::uid,
 };
@@ -34,7 +34,8 @@ pub const OUT_OF_SCOPE: &str = "A fix may change only objects in the namespace o
 pub struct Incident<'a> {
     pub namespace: &'a str,
     pub name: &'a str,
-    pub issue: Option<&'a Issue>,
+    /// None if the incident is deleted.
+    pub subject: Option<FixSubject<'a>>,
     /// The plans of all incidents, oldest first.
     pub all_plans: &'a [Plan],
     /// The policies of the namespace, and those of Opsdeck's.
@@ -73,11 +74,11 @@ pub(super) enum Presence {
 
 impl<'a> Incident<'a> {
     /// Returns the surroundings of a fix for which nothing is stored.
-    pub fn without_issue(settings: &'a Settings, observed: Option<&'a Observed>, now: Timestamp) -> Self {
+    pub fn without_subject(settings: &'a Settings, observed: Option<&'a Observed>, now: Timestamp) -> Self {
         Self {
             namespace: "",
             name: "",
-            issue: None,
+            subject: None,
             all_plans: &[],
             policies: Vec::new(),
             open_issues: &[],
@@ -92,6 +93,19 @@ impl<'a> Incident<'a> {
             settings,
             now,
         }
+    }
+
+    /// Returns the stored Issue. A part and a standalone workload have none.
+    pub fn issue(&self) -> Option<&'a Issue> {
+        self.subject.as_ref()?.issue()
+    }
+
+    pub fn reference(&self) -> Option<IncidentRef> {
+        self.subject.as_ref().map(FixSubject::reference)
+    }
+
+    pub fn open_subject(&self) -> Option<&FixSubject<'a>> {
+        self.subject.as_ref().filter(|subject| subject.is_open())
     }
 
     /// Returns the plans of this incident, oldest first.
@@ -127,14 +141,13 @@ impl<'a> Incident<'a> {
         {
             return Ok(vec![record.proposal.clone()]);
         }
-        let Some(issue) = self.issue.filter(|issue| is_open(issue)) else {
+        let Some(subject) = self.open_subject() else {
             return Err(NoFix::NotOpen);
         };
         // The diagnosis must have seen the cluster after the last fix.
         let last_end = self.plans().filter_map(|plan| plan.record.ended_at()).max();
         let is_current = self.observed.is_some_and(|observed| Some(observed.time) > last_end);
-        let is_detected = issue.status.as_ref().is_some_and(|status| status.detected_at.is_some());
-        if !is_current || !is_detected {
+        if !is_current || !subject.is_detected() {
             return Err(NoFix::NoDiagnosis);
         }
         if self.containment().is_some() {
@@ -142,7 +155,7 @@ impl<'a> Incident<'a> {
         }
         let mut candidates = self.alternatives().to_vec();
         let mut reasons = Vec::new();
-        match self.proposals_of_rules(issue) {
+        match self.proposals_of_rules(subject) {
             Ok(proposals) => candidates.extend(proposals),
             Err(reason) => reasons.push(reason),
         }
@@ -168,24 +181,24 @@ impl<'a> Incident<'a> {
 
     /// Returns the remedies of the finding and the rollback of an alerted workload, or the reason
     /// why there is none.
-    fn proposals_of_rules(&self, issue: &Issue) -> Result<Vec<Proposed>, NoFix> {
+    fn proposals_of_rules(&self, subject: &FixSubject<'_>) -> Result<Vec<Proposed>, NoFix> {
         if self.is_escalated() {
             return Err(NoFix::Escalated);
         }
         let mut proposals = Vec::new();
         let found = self.finding_with_proposals();
-        if origin::is_diagnosed(issue)
+        if subject.is_diagnosed()
             && let Some((_, remedies)) = found
         {
             proposals.extend(remedies.iter().map(from_rules));
         }
-        if self.rests_on_firing_alert() || origin::is_reported(issue) {
+        if self.rests_on_firing_alert() || subject.issue().is_some_and(origin::is_reported) {
             let rollback = self.alerted_workload().and_then(|workload| workload.rollback.as_ref());
             proposals.extend(rollback.map(from_rules));
         }
         if proposals.is_empty() {
             return Err(match found {
-                _ if !origin::is_diagnosed(issue) => NoFix::NotDiagnosed,
+                _ if !subject.is_diagnosed() => NoFix::NotDiagnosed,
                 None if !self.has_say() => NoFix::OutOfScope,
                 None => NoFix::NoFinding,
                 Some((finding, _)) if !finding.holds.is_empty() => NoFix::Hold,
@@ -210,14 +223,13 @@ impl<'a> Incident<'a> {
         {
             return false;
         }
-        let is_own_node = self.issue.is_some_and(|issue| IncidentRef::of(issue).is_about(target))
+        let own = self.reference();
+        let is_own_node = own.as_ref().is_some_and(|own| own.is_about(target))
             || is_from_rules(proposal)
             || self.plans().any(|plan| is_from_rules(&plan.record.proposal));
         // An Issue in Opsdeck's namespace about another one would avoid the policies of that one.
-        let avoids_policies = !target.namespace.is_empty()
-            && self
-                .issue
-                .is_none_or(|issue| issue.spec.resource.namespace == target.namespace);
+        let avoids_policies =
+            !target.namespace.is_empty() && own.is_none_or(|own| own.problem.namespace == target.namespace);
         match target.kind.as_str() {
             "Node" => target.namespace.is_empty() && is_own_node,
             _ => target.namespace == self.namespace || (proposal.origin == Origin::Rules && !avoids_policies),
@@ -230,7 +242,7 @@ impl<'a> Incident<'a> {
         let is_new = state.is_none_or(|state| *state == PlanState::Pending || state.as_str().is_empty());
         // The plans of the ChatCLI operator belong to their Issue.
         let has_owner = plan.metadata.owner_references.iter().flatten().next().is_some();
-        let incident = IncidentRef::of(self.issue.filter(|issue| is_open(issue))?);
+        let incident = self.open_subject()?.reference();
         let is_foreign = has_owner || incident.is_standalone();
         if !is_new || is_foreign || !self.has_say() || self.settings.obstacle(&incident.problem).is_some() {
             return None;
@@ -281,26 +293,29 @@ impl<'a> Incident<'a> {
 
     /// Returns false for an Issue that is about an object outside its namespace.
     pub(super) fn has_say(&self) -> bool {
-        (self.issue).is_none_or(|issue| tenancy::is_believed(issue, &self.settings.own_namespace))
+        self.issue()
+            .is_none_or(|issue| tenancy::is_believed(issue, &self.settings.own_namespace))
     }
 
     pub(super) fn is_open(&self, record: &FixRecord) -> bool {
-        self.issue_of(record).is_some_and(is_open)
+        self.subject_of(record).is_some_and(FixSubject::is_open)
     }
 
-    /// Returns the Issue, unless it has replaced that of the record.
-    pub(super) fn issue_of(&self, record: &FixRecord) -> Option<&'a Issue> {
-        (self.issue).filter(|issue| issue.metadata.uid.as_ref() == Some(&record.incident.uid))
+    /// Returns the subject, unless it has replaced that of the record.
+    pub(super) fn subject_of(&self, record: &FixRecord) -> Option<&FixSubject<'a>> {
+        let uid = record.incident.uid.as_str();
+        self.subject.as_ref().filter(|subject| subject.uid() == Some(uid))
     }
 
     /// Returns whether only alerts have shown the problem, and all of them have ended. The alerts
     /// of a stopped workload end without a repair.
     pub(super) fn have_alerts_ended(&self) -> bool {
-        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && !is_firing(issue) && !is_contained(issue))
+        self.issue()
+            .is_some_and(|issue| origin::is_from_alert(issue) && !is_firing(issue) && !is_contained(issue))
     }
 
     pub(super) fn presence(&self, record: &FixRecord) -> Presence {
-        if record.proposal.runbook.is_some() && self.issue.and_then(recovered_at).is_some() {
+        if record.proposal.runbook.is_some() && self.issue().and_then(recovered_at).is_some() {
             return Presence::Absent;
         }
         let is_remedy = record.proposal.origin == Origin::Rules && !record.is_revert() && !record.repeats_reverted;
@@ -308,10 +323,10 @@ impl<'a> Incident<'a> {
             return Presence::Unknown;
         };
         // Only the word of its author speaks for the fix, so it is never approved automatically.
-        if self.issue.is_some_and(origin::is_reported) {
+        if self.issue().is_some_and(origin::is_reported) {
             return Presence::Unknown;
         }
-        if self.issue.is_some_and(origin::is_from_alert) {
+        if self.issue().is_some_and(origin::is_from_alert) {
             let is_same = |rollback: &Proposal| from_rules(rollback).is_same(&record.proposal);
             return match self.alerted_workload() {
                 Some(workload) if workload.rollback.as_ref().is_some_and(is_same) => Presence::Confirmed,
@@ -338,7 +353,11 @@ impl<'a> Incident<'a> {
             Presence::Unconfirmed
         } else if found().next().is_some() {
             Presence::OtherRemedy
-        } else if self.issue.is_some_and(|issue| observed.may_last(issue)) {
+        } else if self
+            .open_subject()
+            .and_then(FixSubject::issue)
+            .is_some_and(|issue| observed.may_last(issue))
+        {
             Presence::Unconfirmed
         } else {
             Presence::Absent
@@ -394,16 +413,19 @@ impl<'a> Incident<'a> {
     }
 
     pub(super) fn rests_on_firing_alert(&self) -> bool {
-        (self.issue).is_some_and(|issue| origin::is_from_alert(issue) && is_firing(issue))
+        self.issue()
+            .is_some_and(|issue| origin::is_from_alert(issue) && is_firing(issue))
     }
 
     pub(super) fn alerted_workload(&self) -> Option<&'a AlertedWorkload> {
-        self.observed?.alerts.of(self.issue?)
+        self.observed?.alerts.of(self.issue()?)
     }
 
     fn finding_with_proposals(&self) -> Option<(&'a Finding, &'a Vec<Proposal>)> {
-        let incident = IncidentRef::of(self.issue.filter(|_| self.has_say())?);
-        self.observed?.finding_of(incident)
+        if !self.has_say() {
+            return None;
+        }
+        self.observed?.finding_of(self.reference()?)
     }
 }
 

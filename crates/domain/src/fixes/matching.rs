@@ -17,7 +17,7 @@ const GENERATED_LABEL: &str = "platform.chatcli.io/auto-generated";
 impl<'a> Incident<'a> {
     /// Returns the matching runbooks of the incident's namespace and of Opsdeck's, best first.
     pub fn matching_runbooks(&self) -> Vec<&'a Runbook> {
-        let Some(issue) = self.issue else { return Vec::new() };
+        let Some(issue) = self.issue() else { return Vec::new() };
         let is_match = |runbook: &&Runbook| {
             let (trigger, kind) = (&runbook.spec.trigger, &issue.spec.resource.kind);
             self.may_use(runbook)
@@ -56,7 +56,10 @@ impl<'a> Incident<'a> {
     /// Returns the runbooks that have attempts left as proposals, the untried ones first.
     pub(super) fn runbook_proposals(&self) -> Vec<Proposed> {
         let is_idle = self.plans().all(|plan| plan.record.has_ended());
-        let Some(issue) = (self.issue).filter(|issue| is_idle && self.is_present(issue) && !self.is_escalated()) else {
+        let Some(issue) = self
+            .issue()
+            .filter(|issue| is_idle && self.is_present(issue) && !self.is_escalated())
+        else {
             return Vec::new();
         };
         let matching = (self.matching_runbooks().into_iter()).filter(|runbook| runbook.spec.max_attempts > 0);

@@ -2,7 +2,7 @@
 //! status of the plan and of its incident. Each write can be repeated after a crash.
 
 use super::{
-    CONTROLLER, FixRecord, FixState, Plan, Step, StepKind,
+    CONTROLLER, FixRecord, FixState, FixSubject, Plan, Step, StepKind,
     incident::Incident,
     sealed, view,
     waiting::{CHANGED_BY_OTHERS, why_not_automatic},
@@ -14,13 +14,7 @@ use crate::{
         principal::Principal,
     },
     approvals::conditions::{condition, decided},
-    incidents::{
-        alerts::stored::is_firing,
-        containment,
-        ending::Ending,
-        limits::max_attempts,
-        status::{is_open, resolve_in},
-    },
+    incidents::{alerts::stored::is_firing, containment, ending::Ending, limits::max_attempts, status::resolve_in},
     masking,
     storage::object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid, whole_second},
 };
@@ -173,7 +167,7 @@ pub fn forgery_writes<'a>(plan: &RemediationPlan, requests: impl Iterator<Item =
 
 /// Returns the writes that bring the status of the incident up to date, its audit event first.
 pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
-    let Some(issue) = incident.issue.filter(|issue| is_open(issue)) else {
+    let Some(&FixSubject::Incident(issue)) = incident.open_subject() else {
         return Vec::new();
     };
     let (old, attempts) = (issue.status.clone().unwrap_or_default(), incident.attempts());

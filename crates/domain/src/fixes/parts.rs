@@ -1,27 +1,31 @@
 //! The fixes of the workloads that one shared change has broken.
 //!
 //! The change has one incident, but each team keeps its own rollback and revert: in its namespace,
-//! under its policies, and with its own proof. So the rules of fixes get an Issue for each
-//! workload, which is derived and never stored.
+//! under its policies, and with its own proof. So each workload is a [`FixSubject`].
 
-use super::{FixRecord, FixState, IncidentRef, Observed, Plan, incident::Incident};
+use super::{FixRecord, FixState, FixSubject, IncidentRef, Observed, Plan, incident::Incident};
 use crate::{
     incidents::{
-        changes,
-        ending::{self, Ending},
         impact::{self, Impact},
         manifest::issue_name,
         origin,
         status::{closed_at, is_open},
     },
-    storage::{
-        object::{MANAGED_BY_LABEL, MANAGER, resource, uid},
-        stored::keys,
-    },
+    storage::object::uid,
 };
+use jiff::Timestamp;
 use opsdeck_api::{diagnosis::IncidentCommit, incident::PART_PREFIX};
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_resources::{Address, Issue, IssueSpec, IssueState, Kind, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Issue, Kind, Severity, Typed as _};
+
+/// One workload of a shared incident.
+#[derive(Clone, Debug)]
+pub struct Part {
+    pub(super) reference: IncidentRef,
+    pub(super) severity: Severity,
+    /// The creation of the shared incident.
+    pub(super) opened_at: Option<Timestamp>,
+}
 
 /// The stored objects from which the parts are derived.
 #[derive(Debug)]
@@ -33,6 +37,17 @@ pub struct Parts<'a> {
     /// The incidents that have merged into another one.
     merged: Vec<&'a Issue>,
     observed: Option<&'a Observed>,
+}
+
+impl Part {
+    /// Returns the part that a stored fix names, for an undo. The shared incident can have ended.
+    pub fn of_fix(incident: &IncidentRef) -> Option<Self> {
+        root_uid(incident).map(|_| Self {
+            reference: incident.clone(),
+            severity: Severity::default(),
+            opened_at: None,
+        })
+    }
 }
 
 impl<'a> Parts<'a> {
@@ -59,9 +74,9 @@ impl<'a> Parts<'a> {
         places.map(|(address, _)| address).collect()
     }
 
-    /// Returns the Issue of the part at an address. A part keeps its fixes while a diagnosis lacks
-    /// it, until the incident of its change ends.
-    pub fn issue(&self, address: &Address, plans: &[Plan]) -> Option<Issue> {
+    /// Returns the part at an address. A part keeps its fixes while a diagnosis lacks it, until
+    /// the incident of its change ends.
+    pub fn subject(&self, address: &Address, plans: &[Plan]) -> Option<FixSubject<'a>> {
         let mut near = self.findings().filter(|it| it.resource.namespace == address.namespace);
         let present = near.find_map(|finding| {
             let (own, root) = self.place(finding, plans)?;
@@ -70,24 +85,21 @@ impl<'a> Parts<'a> {
         let own = plans.iter().filter(|it| it.object.namespace() == address.namespace);
         let mut records = own.map(|it| &it.record.incident).filter(|it| it.name == address.name);
         if let Some(merged) = self.merged.iter().find(|it| it.address() == *address) {
-            return self.is_member(merged).then(|| opened(Issue::clone(merged)));
+            return self.is_member(merged).then_some(FixSubject::Merged(merged));
         }
-        let (root, incident) = match present {
+        let (root, reference) = match present {
             Some((root, finding)) => (root, reference(root, finding)),
             None => {
                 let incident = records.next_back()?;
                 (self.root_of_fix(incident)?, incident.clone())
             }
         };
-        let mut issue = derived(&address.namespace, &incident);
         let widest = present.and_then(|(_, finding)| self.root_of(finding));
-        issue.spec.severity = widest.unwrap_or(root).spec.severity.clone();
-        issue
-            .metadata
-            .creation_timestamp
-            .clone_from(&root.metadata.creation_timestamp);
-        issue.status.get_or_insert_default().detected_at = root.created();
-        Some(opened(issue))
+        Some(FixSubject::Part(Part {
+            reference,
+            severity: widest.unwrap_or(root).spec.severity.clone(),
+            opened_at: root.created(),
+        }))
     }
 
     /// Returns the shared incident of a part.
@@ -144,23 +156,27 @@ impl<'a> Parts<'a> {
 impl<'a> Incident<'a> {
     /// Returns the root of an incident or a part, and the incidents that have joined it.
     pub fn joined(&self, incident: &IncidentRef) -> Vec<&'a Issue> {
-        let Some(own) = self.issue else { return Vec::new() };
+        let Some(subject) = &self.subject else {
+            return Vec::new();
+        };
+        let own = subject.issue();
         let former = self.merged_issues.iter().copied().find(|it| is_part_of(incident, it));
-        let is_root = |it: &&Issue| is_part_of(incident, it) || impact::has_joined(former.unwrap_or(own), it);
+        let is_root = |it: &&Issue| {
+            is_part_of(incident, it) || former.or(own).is_some_and(|member| impact::has_joined(member, it))
+        };
         let roots = self.open_issues.iter().copied().filter(is_root);
         let members = self
             .merged_issues
             .iter()
             .copied()
-            .filter(|it| impact::has_joined(it, own));
+            .filter(|member| own.is_some_and(|root| impact::has_joined(member, root)));
         roots.chain(former).chain(members).collect()
     }
 
     /// Returns whether the incident of a fix has joined another one, and the outage may last.
     pub(super) fn continues_elsewhere(&self, record: &FixRecord) -> bool {
-        let has_joined = match self.issue_of(record) {
-            Some(issue) if ending::of(issue) != Some(Ending::Superseded) => false,
-            Some(issue) => match Impact::of(issue).merge {
+        let has_joined = match self.subject_of(record) {
+            Some(subject) => match subject.superseded().and_then(|issue| Impact::of(issue).merge) {
                 Some(merge) if merge.ended_at.is_none() => return true,
                 merge => merge.is_some(),
             },
@@ -183,20 +199,6 @@ impl<'a> Incident<'a> {
         let mut records = self.plans().map(|plan| &plan.record);
         records.any(|it| it.is_revert() && it.state() != FixState::Withdrawn && Some(it.proposed_at) >= changed_at)
     }
-}
-
-/// Returns the Issue of a part with the signal and the changes that an incident would have stored.
-pub fn with_finding(issue: &Issue, part: &Finding) -> Issue {
-    let mut issue = issue.clone();
-    issue.spec.signal_type = part.cause.signal().into();
-    if let Some(changes) = changes::updated(&issue, &part.changes) {
-        issue
-            .metadata
-            .annotations
-            .get_or_insert_default()
-            .insert(keys::CHANGES.into(), changes);
-    }
-    issue
 }
 
 /// Returns whether an incident lists a fix of another one. `merged` have merged into the incident.
@@ -232,31 +234,15 @@ pub fn root_uid(incident: &IncidentRef) -> Option<&str> {
     Some(incident.uid.split_once('/')?.0)
 }
 
-/// Returns the Issue of a part, without a status.
-pub fn derived(namespace: &str, incident: &IncidentRef) -> Issue {
-    let problem = &incident.problem;
-    let spec = IssueSpec {
-        resource: resource(&problem.kind, &problem.namespace, &problem.name),
-        ..IssueSpec::default()
-    };
-    let mut issue = Issue::new(&incident.name, spec);
-    issue.metadata.namespace = Some(namespace.to_owned());
-    issue.metadata.uid = Some(incident.uid.clone());
-    let labels = [
-        (CAUSE_LABEL, incident.cause.as_deref().unwrap_or_default()),
-        (MANAGED_BY_LABEL, MANAGER),
-    ];
-    issue.metadata.labels = Some(labels.map(|(key, value)| (key.to_owned(), value.to_owned())).into());
-    issue
-}
-
 fn reference(root: &Issue, finding: &Finding) -> IncidentRef {
     let name = name(root, &finding.resource);
+    let (kind, namespace, workload) = finding.resource.key();
     IncidentRef {
         // No UID of Kubernetes has a slash.
         uid: format!("{}/{name}", uid(root)),
         name,
-        problem: finding.resource.clone(),
+        // A stored incident has no API group either.
+        problem: ResourceRef::new(kind, namespace, workload),
         cause: Some(finding.cause.name().to_owned()),
     }
 }
@@ -265,10 +251,4 @@ fn reference(root: &Issue, finding: &Finding) -> IncidentRef {
 pub fn name(root: &Issue, workload: &ResourceRef) -> String {
     let identity = [uid(root), &workload.kind, &workload.namespace, &workload.name];
     issue_name(&format!("{PART_PREFIX}{}", workload.name), &identity)
-}
-
-fn opened(mut issue: Issue) -> Issue {
-    let status = issue.status.get_or_insert_default();
-    (status.state, status.resolved_at) = (IssueState::Detected, None);
-    issue
 }

@@ -149,7 +149,7 @@ impl Incident<'_> {
     fn has_all_evidence(&self, record: &FixRecord) -> bool {
         let rests_on_finding = record.proposal.origin == Origin::Rules
             && !record.incident.is_from_alert()
-            && !self.issue.is_some_and(is_reported);
+            && !self.issue().is_some_and(is_reported);
         self.observed.is_some() && (self.finding().is_some() || !rests_on_finding)
     }
 }

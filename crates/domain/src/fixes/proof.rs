@@ -1,6 +1,6 @@
 //! Starts and checks the proof of a fix.
 
-use super::{FixRecord, IncidentRef, incident::Incident};
+use super::{FixRecord, incident::Incident};
 use opsdeck_remediation::{
     Progress,
     proof::{Proof, Verdict},
@@ -11,8 +11,8 @@ impl Incident<'_> {
     pub fn start_proof(&self, record: &mut FixRecord) {
         // The diagnosis can have found the cause since the proposal.
         let can_lack_cause = record.incident.is_from_alert() || record.proposal.runbook.is_some();
-        if let Some(issue) = self.issue_of(record).filter(|_| can_lack_cause) {
-            record.incident.cause = IncidentRef::of(issue).cause;
+        if can_lack_cause && let Some(subject) = self.subject_of(record) {
+            record.incident.cause = subject.reference().cause;
         }
         record.experiment = self.experiment(record);
         let before = record.fix().zip(self.observed);
@@ -37,11 +37,11 @@ impl Incident<'_> {
         if let Some(verdict) = self.verdict_while_contained(record, progress) {
             return record.set_verdict(verdict, self.now);
         }
-        let issue = self.issue_of(record);
+        let subject = self.subject_of(record);
         let Some(proof) = &mut record.proof else { return };
         let observed = progress.zip(self.observed.map(|observed| observed.diagnosed()));
         let verdict = if record.incident.is_from_alert() {
-            self.check_alert_proof(proof, observed, issue)
+            self.check_alert_proof(proof, observed, subject)
         } else {
             proof.check(observed, self.settings.times, self.now)
         };

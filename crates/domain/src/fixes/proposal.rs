@@ -1,12 +1,10 @@
 //! Proposals by people: actions of their own, a runbook, a model's suggestion, or an undo.
 
 use super::{
-    FixState, IncidentRef, Origin, Plan, Proposed, choices, freeze_of, incident::Incident, matching,
-    storable::actions_fit,
+    FixState, Origin, Plan, Proposed, choices, freeze_of, incident::Incident, matching, storable::actions_fit,
 };
 use crate::{
     access::{principal::Principal, visibility::changes_node},
-    incidents::status::is_open,
     masking::MASK,
 };
 use jiff::SignedDuration;
@@ -81,10 +79,10 @@ pub fn by_model(
     person: &Principal,
     incident: &Incident<'_>,
 ) -> Result<Proposed, Invalid> {
-    let issue = incident
-        .issue
+    let own = incident
+        .reference()
         .ok_or_else(|| Invalid::new("target", "the incident has no object"))?;
-    let Some(change) = choices::resolve(suggested, &IncidentRef::of(issue).problem, &incident.choices()) else {
+    let Some(change) = choices::resolve(suggested, &own.problem, &incident.choices()) else {
         return Err(Invalid::new(
             "prepared",
             "Opsdeck no longer offers this fix; investigate again",
@@ -116,8 +114,9 @@ pub fn by_model(
 
 /// Tells why the rules propose or apply nothing for an incident.
 pub fn notice(incident: &Incident<'_>) -> Option<Phrase> {
-    let issue = incident.issue?;
-    let is_escalated = (issue.status.as_ref()).is_some_and(|status| status.state == IssueState::Escalated);
+    let problem = incident.reference()?.problem;
+    let status = incident.issue().and_then(|issue| issue.status.as_ref());
+    let is_escalated = status.is_some_and(|status| status.state == IssueState::Escalated);
     let is_escalated = is_escalated && incident.plans().all(|plan| plan.record.has_ended());
     freeze_of(&incident.freezes, incident.namespace)
         .or_else(|| {
@@ -125,12 +124,12 @@ pub fn notice(incident: &Incident<'_>) -> Option<Phrase> {
                 phrase!("Earlier fixes had no lasting effect, so Opsdeck proposes no more. A person can propose one.")
             })
         })
-        .or_else(|| incident.settings.obstacle(&IncidentRef::of(issue).problem))
+        .or_else(|| incident.settings.obstacle(&problem))
 }
 
 /// Returns the reason why a person or an agent cannot propose a fix now.
 pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<String> {
-    if !incident.issue.is_some_and(is_open) {
+    if incident.open_subject().is_none() {
         Some("the incident is resolved; reopen it first".to_owned())
     } else if let Some(plan) = incident.plans().find(|plan| plan.record.is_running()) {
         Some(format!(
@@ -235,7 +234,7 @@ fn default_target(actions: &[Action], incident: &Incident<'_>) -> Option<Resourc
     let mut earlier = earlier.filter(|it| it.target.namespace == incident.namespace || it.target.kind == "Node");
     let original =
         earlier.find(|other| other.origin == Origin::Rules && first_type(&other.actions) == first_type(actions));
-    (original.map(|original| original.target.clone())).or_else(|| Some(IncidentRef::of(incident.issue?).problem))
+    (original.map(|original| original.target.clone())).or_else(|| Some(incident.reference()?.problem))
 }
 
 pub(super) fn check_actions(actions: &[Action]) -> Result<(), Invalid> {

@@ -1,7 +1,7 @@
 //! A fix that goes through Git: from its pull request until the cluster has the change.
 
-use super::{Execution, FixRecord, FixState, Plan, StepKind, incident::Incident, parts};
-use crate::{access::principal::Principal, incidents::origin, storage::object::uid};
+use super::{Execution, FixRecord, FixState, FixSubject, Plan, StepKind, incident::Incident, parts};
+use crate::{access::principal::Principal, storage::object::uid};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::PreparedFix;
@@ -219,7 +219,7 @@ pub fn is_needless(plan: &Plan, incident: &Incident<'_>) -> bool {
             && record.pull_request.is_none()
             && record.fix().is_some_and(|it| it.manager.is_some())
     };
-    let is_deleted = incident.issue_of(&plan.record).is_none() && parts::root_uid(&plan.record.incident).is_none();
+    let is_deleted = incident.subject_of(&plan.record).is_none() && parts::root_uid(&plan.record.incident).is_none();
     !is_deleted && is_resolved(&plan.record, incident) && !incident.plans().any(is_direct_repair)
 }
 
@@ -229,7 +229,8 @@ fn is_resolved(record: &FixRecord, incident: &Incident<'_>) -> bool {
 
 /// An incident from an alert or a person can lack a finding all along.
 fn has_recovered(incident: &Incident<'_>) -> bool {
-    incident.issue.is_some_and(origin::is_diagnosed) && incident.observed.is_some() && incident.finding().is_none()
+    let is_diagnosed = incident.subject.as_ref().is_some_and(FixSubject::is_diagnosed);
+    is_diagnosed && incident.observed.is_some() && incident.finding().is_none()
 }
 
 fn set_synced(record: &mut FixRecord, is_direct: bool, now: Timestamp) {

@@ -1,10 +1,8 @@
 //! A change during an incident is somebody's repair, so no fix gets in its way.
 
 use super::{FixRecord, StepKind, incident::Incident};
-use crate::incidents::status::outage;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Edit, Finding};
-use opsdeck_resources::Typed as _;
 
 /// Clocks differ, and the release that causes a problem writes several objects.
 const TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
@@ -14,21 +12,18 @@ const OWN_WRITE_TIME: SignedDuration = SignedDuration::from_secs(2);
 impl<'a> Incident<'a> {
     /// Returns the repair whose effect is still open.
     pub(super) fn repair(&self) -> Option<&'a Edit> {
-        let (issue, edit) = match self.finding() {
-            Some(finding) => (self.issue?, finding.situation.edit.as_ref()?),
-            None => (
-                self.issue.filter(|_| self.rests_on_firing_alert())?,
-                self.alerted_workload()?.edit()?,
-            ),
+        let subject = self.subject.as_ref()?;
+        let edit = match self.finding() {
+            Some(finding) => finding.situation.edit.as_ref()?,
+            None if self.rests_on_firing_alert() => self.alerted_workload()?.edit()?,
+            None => return None,
         };
-        let outage = outage(issue);
-        let start = outage.relapsed_at().unwrap_or(outage.began_at);
         let steps = self.plans().flat_map(|plan| &plan.record.steps);
         let mut writes = steps.filter(|step| matches!(step.kind, StepKind::Applied | StepKind::Reverted));
         let is_own = writes.any(|step| step.at.duration_since(edit.time).abs() <= OWN_WRITE_TIME);
         // The creation time has no fraction, and the cause can be of the same second.
-        let is_later = edit.time.duration_since(start) > TOLERANCE
-            && Some(crate::storage::object::whole_second(edit.time)) > issue.created();
+        let is_later = edit.time.duration_since(subject.onset()) > TOLERANCE
+            && Some(crate::storage::object::whole_second(edit.time)) > subject.opened_at();
         (is_later && !is_own).then_some(edit)
     }
 

@@ -1,8 +1,6 @@
 //! The fix that reverts commits. It runs only as a pull request, and waits beside a direct fix.
 
-use super::{
-    Execution, FixRecord, FixState, IncidentRef, Origin, Proposed, StepKind, incident::Incident, pull_request,
-};
+use super::{Execution, FixRecord, FixState, Origin, Proposed, StepKind, incident::Incident, pull_request};
 use jiff::Timestamp;
 use opsdeck_api::{Phrases, WorkloadKind, diagnosis::IncidentCommit, phrase};
 use opsdeck_diagnosis::{ResourceRef, is_meant_to_stay};
@@ -94,7 +92,7 @@ impl Incident<'_> {
         {
             return None;
         }
-        let mut record = FixRecord::new(IncidentRef::of(self.issue?), proposal, self.now);
+        let mut record = FixRecord::new(self.reference()?, proposal, self.now);
         let mut fix = prepared(offer.clone());
         // After a rollback by Flux, the HelmRelease has an incident of its own.
         let has_diff = |other: &PreparedFix| {

@@ -1,6 +1,6 @@
 //! The terms of a fix: the strictest rule of all its parts, in all policies that have a say.
 
-use super::{FixRecord, Mode, Origin, Settings, incident::Incident};
+use super::{FixRecord, FixSubject, Mode, Origin, Settings, incident::Incident};
 use crate::{
     approvals::{
         part::{ANY_SEVERITY, Part, severities_of},
@@ -169,11 +169,12 @@ impl Incident<'_> {
         let belongs_to_incident = record.proposal.origin == Origin::Rules
             || of_resource(&record.incident.problem) == subject
             || self.plans().any(|plan| is_chosen_by_rules(&plan.record));
-        if !is_detected && (!belongs_to_incident || self.issue.is_some_and(is_declared)) {
+        let own = self.subject.as_ref();
+        if !is_detected && (!belongs_to_incident || own.is_some_and(FixSubject::is_declared)) {
             severities.extend(ANY_SEVERITY);
         }
-        severities.push(self.issue.map(|issue| issue.spec.severity.clone()).unwrap_or_default());
-        severities.extend(issues.into_iter().chain(self.issue).flat_map(severities_of));
+        severities.extend(own.map_or_else(|| vec![Severity::default()], FixSubject::severities));
+        severities.extend(issues.into_iter().flat_map(severities_of));
         severities.extend(self.finding().map(of_finding));
         severities.sort();
         severities.dedup();

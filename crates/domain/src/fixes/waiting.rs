@@ -1,7 +1,7 @@
 //! A fix before its first write: the result of the dry run, the approval, and the withdrawal.
 
 use super::{
-    Approval, Execution, FixRecord, FixState, Origin, Plan, PolicySet, StepKind, gate,
+    Approval, Execution, FixRecord, FixState, FixSubject, Origin, Plan, PolicySet, StepKind, gate,
     incident::{Incident, OUT_OF_SCOPE, Presence},
     view,
 };
@@ -11,7 +11,6 @@ use crate::{
         vote::automatic_approval,
     },
     formats::text::{shorten, typed_line},
-    incidents::ending::{self, Ending},
     storage::stored::keys,
 };
 use jiff::{SignedDuration, Timestamp};
@@ -211,7 +210,7 @@ fn withdrawal(plan: &Plan, record: &FixRecord, incident: &Incident<'_>) -> Optio
         Some("The alert has resolved.".into())
     } else if is_certain_revert && incident.continues_elsewhere(record) {
         incident.stop(&record.proposal, record.fix())
-    } else if incident.issue_of(record).and_then(ending::of) == Some(Ending::Superseded) {
+    } else if incident.subject_of(record).and_then(FixSubject::superseded).is_some() {
         Some("Another incident has replaced this one.".into())
     } else if !incident.is_open(record) {
         Some("The incident is resolved.".into())

@@ -22,6 +22,17 @@ pub fn stored(issue: &Issue) -> Vec<Change> {
 /// they saw when the server restarts.
 pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
     let stored = stored(issue);
+    let mut all = with_found(Some(issue), found);
+    if all == stored {
+        return None;
+    }
+    let keep_a_new_one = |all: &mut Vec<Change>| all.pop().is_some() && all.len() > stored.len();
+    RECORD.write_shrinking(issue, &mut all, keep_a_new_one).ok()
+}
+
+/// Returns the changes of a finding together with those that its incident has stored, if it has one.
+pub fn with_found(issue: Option<&Issue>, found: &[Change]) -> Vec<Change> {
+    let stored = issue.map(stored).unwrap_or_default();
     let mut all = stored.clone();
     for change in found {
         match stored.iter().position(|known| covers(known, change)) {
@@ -38,13 +49,14 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
         }
     }
     if all == stored {
-        return None;
+        return all;
     }
     // The changes that led to an earlier outage do not explain the current one.
-    let recovered_at = annotations::served_periods(issue).pop().map(|(from, _)| from);
+    let recovered_at = issue
+        .and_then(|issue| annotations::served_periods(issue).pop())
+        .map(|(from, _)| from);
     all.sort_by_key(|change| change.time < recovered_at);
-    let keep_a_new_one = |all: &mut Vec<Change>| all.pop().is_some() && all.len() > stored.len();
-    RECORD.write_shrinking(issue, &mut all, keep_a_new_one).ok()
+    all
 }
 
 /// Returns whether a change that a stored one covers was made again.

@@ -69,15 +69,20 @@ pub(super) fn annotation(finding: &Finding, cluster: &Cluster) -> Option<String>
 
 /// Returns whether the problem of an incident can last, although the diagnosis does not find it.
 pub(crate) fn may_last(issue: &Issue, observation: Observation<'_>) -> bool {
-    Measure::of(issue, observation.cluster).is_some_and(|measure| !measure.shows_recovery(observation))
+    Measure::running(issue, observation.cluster).is_some_and(|measure| !measure.shows_recovery(observation))
 }
 
 impl Measure {
     /// Returns None unless the incident is open, and its object and the measured one run.
     pub(super) fn of(issue: &Issue, cluster: &Cluster) -> Option<Self> {
-        if !is_open(issue) {
-            return None;
+        if is_open(issue) {
+            Self::running(issue, cluster)
+        } else {
+            None
         }
+    }
+
+    fn running(issue: &Issue, cluster: &Cluster) -> Option<Self> {
         let measure: Self = serde_json::from_str(annotations::measure(issue)?).ok()?;
         let (own, measured) = (&issue.spec.resource, &measure.resource);
         let measured = object::resource(&measured.kind, &measured.namespace, &measured.name);

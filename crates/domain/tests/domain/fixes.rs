@@ -28,7 +28,7 @@ use opsdeck_api::fix::Freeze;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
 use opsdeck_domain::access::principal::Principal;
 use opsdeck_domain::fixes::{
-    AutomaticFixes, FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings,
+    AutomaticFixes, FixRecord, FixState, FixSubject, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings,
     incident::Incident,
     names::request_name,
     pull_request::{self, PullRequest, Review},
@@ -99,7 +99,7 @@ fn waited(first: &Settings, then: &Settings, later: Timestamp) -> [FixRecord; 2]
     let incident = |settings, now| Incident {
         namespace: "shop",
         name: "checkout-oom",
-        issue: Some(&issue),
+        subject: Some(FixSubject::Incident(&issue)),
         all_plans: &[],
         open_issues: &[],
         merged_issues: &[],
@@ -278,7 +278,7 @@ fn wait_for_merge_always_ends() {
         let incident = Incident {
             namespace: "shop",
             name: "checkout-oom",
-            issue: is_open.then_some(&*issue),
+            subject: is_open.then_some(FixSubject::Incident(&issue)),
             all_plans: &[],
             open_issues: &[],
             merged_issues: &[],
@@ -353,10 +353,10 @@ fn direct_repair_keeps_pull_request_open() {
         let plans = [stored(opened.clone(), 1), stored(direct.clone(), 2)];
         with_incident(&[], |open| {
             assert!(!pull_request::is_needless(&plans[0], &open));
-            let mut issue = open.issue.unwrap().clone();
+            let mut issue = open.issue().unwrap().clone();
             issue.status.get_or_insert_default().state = opsdeck_resources::IssueState::Resolved;
             let resolved = Incident {
-                issue: Some(&issue),
+                subject: Some(FixSubject::Incident(&issue)),
                 all_plans: &plans,
                 ..open
             };
@@ -381,7 +381,7 @@ fn with_incident<T>(policies: &[&ApprovalPolicy], check: impl Fn(Incident<'_>) -
     check(Incident {
         namespace: "shop",
         name: "checkout-oom",
-        issue: Some(&issue),
+        subject: Some(FixSubject::Incident(&issue)),
         all_plans: &[],
         open_issues: &[],
         merged_issues: &[],
@@ -493,8 +493,7 @@ fn diagnostic_command_replaces_no_proposal() {
             let incident = Incident {
                 all_plans,
                 policies: Vec::new(),
-                freezes: Vec::new(),
-                ..incident
+                ..incident.clone()
             };
             assert_eq!(waiting::next(&all_plans[0], &incident).state(), state);
         }
@@ -519,8 +518,7 @@ fn suggestion_replaces_only_suggestion() {
             let incident = Incident {
                 all_plans,
                 policies: Vec::new(),
-                freezes: Vec::new(),
-                ..incident
+                ..incident.clone()
             };
             assert_eq!(waiting::next(&all_plans[0], &incident).state(), state);
         }

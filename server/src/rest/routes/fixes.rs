@@ -6,7 +6,7 @@ use opsdeck_api::{
     Single,
     fix::{Fix, IncidentFixes, ProposalBody},
 };
-use opsdeck_domain::fixes::{Plan, Proposed};
+use opsdeck_domain::fixes::{FixSubject, Plan, Proposed};
 use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
 
 /// List the fixes of an incident
@@ -38,7 +38,11 @@ pub(crate) async fn propose_fix(
     body.reason = Some(request.masked_reason(body.reason.as_deref(), issue.namespace())?);
     let (fixes, is_agent) = (request.fixes(), request.caller.is_agent_in(issue.namespace()));
     let authorize = |proposal: &Proposed| request.require_role_for_proposal(proposal);
-    request.fix_response(&fixes.propose(&issue, body, is_agent, authorize).await?)
+    request.fix_response(
+        &fixes
+            .propose(&FixSubject::Incident(&issue), body, is_agent, authorize)
+            .await?,
+    )
 }
 
 /// Get the fix of a remediation plan

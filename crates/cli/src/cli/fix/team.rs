@@ -58,7 +58,7 @@ impl Decisions {
         let incident = Incident {
             namespace: &problem.resource.namespace,
             all_plans: self.rejected.as_deref()?,
-            ..Incident::without_issue(&settings, None, Timestamp::now())
+            ..Incident::without_subject(&settings, None, Timestamp::now())
         };
         incident.rejection_remark(fix)
     }

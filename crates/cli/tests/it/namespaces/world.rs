@@ -275,7 +275,7 @@ fn prepared(plan: &Plan) -> FixRecord {
     let incident = Incident {
         namespace: plan.object.namespace(),
         name: &plan.record.incident.name,
-        issue: None,
+        subject: None,
         all_plans: &[],
         policies: Vec::new(),
         open_issues: &[],

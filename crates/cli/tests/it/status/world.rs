@@ -15,8 +15,9 @@ use opsdeck_domain::{
     },
     approvals::vote::NewVote,
     fixes::{
-        self, AutomaticFixes, Execution, FixRecord, FixState, IncidentRef, Observed, Origin, Plan, Proposed, Settings,
-        approval, incident::Incident, mirror, names::request_name, proposal, requests::ApprovalContext, waiting,
+        self, AutomaticFixes, Execution, FixRecord, FixState, FixSubject, IncidentRef, Observed, Origin, Plan,
+        Proposed, Settings, approval, incident::Incident, mirror, names::request_name, proposal,
+        requests::ApprovalContext, waiting,
     },
     incidents::{
         ending::{self, Ending},
@@ -283,7 +284,7 @@ impl World {
         decide(&Incident {
             namespace: "shop",
             name: issue.name(),
-            issue: Some(issue),
+            subject: Some(FixSubject::Incident(issue)),
             all_plans: &self.app.state.fixes.plans(&self.snapshot()),
             policies: Vec::new(),
             open_issues: &[],

@@ -2,36 +2,44 @@
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::IncidentDiagnosis;
-use opsdeck_diagnosis::Cause;
-use opsdeck_domain::incidents::annotations;
-use opsdeck_domain::incidents::{changes, origin, report::deciding_line};
+use opsdeck_diagnosis::{Cause, Change};
+use opsdeck_domain::{
+    fixes::FixSubject,
+    incidents::{annotations, report::deciding_line},
+};
 use opsdeck_gitops::commits::suspects::{Clues, is_by_owner, only_starts_pods};
 use opsdeck_remediation::{Query, Selector};
-use opsdeck_resources::Issue;
 use serde_json::Value;
 use std::collections::BTreeSet;
 
 /// A pod that ran for this long before the problem has worked.
 const STABLE_TIME: SignedDuration = SignedDuration::from_mins(15);
 
-pub(super) fn of_report(issue: &Issue, report: &IncidentDiagnosis, onset: Timestamp) -> Clues {
-    let changes = changes::stored(issue);
+pub(super) fn of_report(
+    subject: &FixSubject<'_>,
+    changes: Vec<Change>,
+    signal: &str,
+    report: &IncidentDiagnosis,
+    onset: Timestamp,
+) -> Clues {
+    let last_served = subject
+        .issue()
+        .and_then(|issue| annotations::served_periods(issue).pop());
     let is_from_git = changes.iter().any(|it| is_by_owner(it) && !only_starts_pods(it));
-    let is_limit = origin::cause(issue) == Some(Cause::OutOfMemory.name()) && is_from_git;
+    let is_limit = subject.reference().cause.as_deref() == Some(Cause::OutOfMemory.name()) && is_from_git;
     let is_scheduled = report.pods.is_empty() || report.pods.iter().all(|pod| pod.node.is_some());
     Clues {
         onset,
-        recovered_at: annotations::served_periods(issue).pop().map(|(from, _)| from),
+        recovered_at: last_served.map(|(from, _)| from),
         changes,
-        depends_on_config: is_scheduled && !is_limit && issue.spec.signal_type != Cause::ImageNotFound.signal(),
+        depends_on_config: is_scheduled && !is_limit && signal != Cause::ImageNotFound.signal(),
         evidence: deciding_line(report).to_owned(),
         ..Clues::default()
     }
 }
 
 /// Counts the values of the likeliest field. A further one conflicts with the revert of the first.
-pub(super) fn suspected_changes(issue: &Issue) -> usize {
-    let all = changes::stored(issue);
+pub(super) fn suspected_changes(all: &[Change]) -> usize {
     let of_field = all.iter().filter(|change| change.field == all[0].field);
     BTreeSet::from_iter(of_field.map(|change| &change.to)).len()
 }

@@ -5,13 +5,10 @@ use super::{clues, is_merged, offer_and_notice, search::Question};
 use crate::remediation::reconcile::{Interruption, Worker};
 use opsdeck_diagnosis::Finding;
 use opsdeck_domain::{
-    fixes::{
-        incident::Incident,
-        parts::{self, Parts},
-    },
-    incidents::{commits, report, status::outage},
+    fixes::{FixSubject, incident::Incident, parts::Parts},
+    incidents::{changes, commits, report},
 };
-use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_resources::Address;
 use opsdeck_store::{catalog::Snapshot, lock};
 use std::sync::Arc;
 
@@ -19,7 +16,8 @@ impl Worker<'_> {
     /// Offers the revert of a part, and adds its commits to the shared incident.
     pub(super) async fn name_commits_of_part(
         &self,
-        issue: &Issue,
+        key: &Address,
+        subject: &FixSubject<'_>,
         finding: &Finding,
         incident: &Incident<'_>,
         snapshot: &Arc<Snapshot>,
@@ -28,19 +26,19 @@ impl Worker<'_> {
             return Ok(());
         };
         let outcome = if is_merged(incident) || incident.has_revert_for(finding) {
-            lock(&self.searches.by_incident).remove(&issue.address());
+            lock(&self.searches.by_incident).remove(key);
             None
         } else {
-            let issue = &parts::with_finding(issue, finding);
-            let began_at = outage(issue).began_at;
+            let changes = changes::with_found(subject.issue(), &finding.changes);
+            // The start of a finding can move with each crash, and must not restart the search.
+            let search = (subject.began_at(), clues::suspected_changes(&changes));
             let question = || {
                 let report = report::of_finding(finding, &observed.cluster, observed.time);
-                let onset = finding.since.unwrap_or(began_at);
-                Question::new(issue, report, incident, onset, Vec::new(), snapshot.clone())
+                let onset = finding.since.unwrap_or(subject.began_at());
+                let clues = clues::of_report(subject, changes.clone(), finding.cause.signal(), &report, onset);
+                Question::new(subject, report, clues, incident, Vec::new(), snapshot.clone())
             };
-            // The start of a finding can move with each crash, and must not restart the search.
-            let subject = (began_at, clues::suspected_changes(issue));
-            self.searches.poll(&issue.address(), subject, incident.now, question)
+            self.searches.poll(key, search, incident.now, question)
         };
         let (offer, notice) = outcome.map(offer_and_notice).unwrap_or_default();
         let mut named = incident.offered_commits();
@@ -50,7 +48,11 @@ impl Worker<'_> {
         // The readers of another team's incident may not see these commits.
         let root = root.filter(|it| ["", incident.namespace].contains(&it.spec.resource.namespace.as_str()));
         let mut writes = Vec::new();
-        for insight in root.into_iter().chain([issue]).filter_map(|it| snapshot.insight_of(it)) {
+        for insight in root
+            .into_iter()
+            .chain(subject.issue())
+            .filter_map(|it| snapshot.insight_of(it))
+        {
             writes.extend(commits::add(insight, &named, notice.as_deref()));
         }
         // All parts write to the same report, and a conflict there must not delay the revert.

@@ -8,13 +8,12 @@ use crate::{
     },
     sources,
 };
-use jiff::Timestamp;
 use opsdeck_api::diagnosis::{IncidentCommit, IncidentDiagnosis, NoRevert};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_diagnosis::{ResourceRef, Weight};
 use opsdeck_domain::{
     fixes::{
-        IncidentRef,
+        FixSubject,
         incident::Incident,
         revert::{Revert, RevertOffer},
     },
@@ -27,7 +26,7 @@ use opsdeck_gitops::{
     sources::{Checkout, Sources},
 };
 use opsdeck_remediation::{ObjectRef, manager};
-use opsdeck_resources::{Issue, Typed as _, moment};
+use opsdeck_resources::moment;
 use opsdeck_store::catalog::Snapshot;
 use std::{collections::BTreeSet, sync::Arc};
 
@@ -47,31 +46,30 @@ pub(super) struct Question {
 
 impl Question {
     pub(super) fn new(
-        issue: &Issue,
+        subject: &FixSubject<'_>,
         report: IncidentDiagnosis,
+        clues: Clues,
         incident: &Incident<'_>,
-        onset: Timestamp,
         known: Vec<IncidentCommit>,
         snapshot: Arc<Snapshot>,
     ) -> Self {
-        let clues = clues::of_report(issue, &report, onset);
         // Only the finding has the API group.
         let problem = incident
             .finding()
-            .map_or(IncidentRef::of(issue).problem, |it| it.resource.clone());
+            .map_or(subject.reference().problem, |it| it.resource.clone());
         let changed = report.changes.into_iter().next().map(|change| change.resource);
         let [changed, affected] = [changed, report.affected.into_iter().next()]
             .map(|other| other.map(|it| ResourceRef::new(&it.kind, &it.namespace, &it.name)));
         let mut targets = Vec::from_iter([changed, Some(problem), affected].into_iter().flatten());
         // A tenant can write the report. The sources of a workload include its ConfigMaps.
-        targets.retain(|it| it.namespace == issue.namespace() && !matches!(it.kind.as_str(), "ConfigMap" | "Secret"));
+        targets.retain(|it| it.namespace == subject.namespace() && !matches!(it.kind.as_str(), "ConfigMap" | "Secret"));
         targets.dedup();
         Self {
             targets,
             clues,
             known,
             secrets: incident.settings.git_secrets.clone(),
-            credentials: (incident.observed.map(|it| it.cluster.credentials(issue.namespace()))).unwrap_or_default(),
+            credentials: (incident.observed.map(|it| it.cluster.credentials(subject.namespace()))).unwrap_or_default(),
             snapshot,
         }
     }

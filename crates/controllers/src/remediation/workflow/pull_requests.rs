@@ -120,7 +120,7 @@ impl Workflow<'_> {
             namespace: plan.object.namespace(),
             all_plans: &self.store.plans(&snapshot),
             freezes: self.store.control().unwrap_or_default().freezes,
-            ..Incident::without_issue(&self.store.settings, self.observed.as_deref(), Timestamp::now())
+            ..Incident::without_subject(&self.store.settings, self.observed.as_deref(), Timestamp::now())
         };
         let clearance = incident.clear_pull_request(&plan.record);
         clearance.map_err(|reason| GitError::Refused(view::masked(reason.as_str())))

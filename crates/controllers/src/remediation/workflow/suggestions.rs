@@ -3,7 +3,7 @@
 use super::{FixError, Workflow, refuse};
 use crate::investigations::StoredRun;
 use opsdeck_api::{finding::SuggestedFix, remark::Stance};
-use opsdeck_domain::fixes::{FixState, Plan, choices::Choice, incident::Incident, proposal};
+use opsdeck_domain::fixes::{FixState, FixSubject, Plan, choices::Choice, incident::Incident, proposal};
 use opsdeck_resources::{Issue, Typed as _};
 
 const NO_SUGGESTION: &str = "This investigation suggests no fix. Propose one yourself.";
@@ -12,7 +12,8 @@ const JUDGED_WRONG: &str = "This finding is marked as wrong. Take that back to r
 impl Workflow<'_> {
     /// Returns the fixes that a model can choose by name.
     pub fn choices(&self, issue: &Issue) -> Vec<Choice> {
-        self.incident(issue, &self.store.plans(&self.snapshot())).choices()
+        self.incident(&FixSubject::Incident(issue), &self.store.plans(&self.snapshot()))
+            .choices()
     }
 
     /// Stores the proposal of a run's last step. Like an agent, a run replaces no proposal that a
@@ -45,7 +46,7 @@ impl Workflow<'_> {
         };
         let proposed = self.propose_suggestion(issue, stored, suggested, mark, refusal).await;
         let plans = self.store.plans(&self.snapshot());
-        proposed.or_else(|error| marked(&self.incident(issue, &plans), mark).ok_or(error))
+        proposed.or_else(|error| marked(&self.incident(&FixSubject::Incident(issue), &plans), mark).ok_or(error))
     }
 
     async fn propose_suggestion(
@@ -62,7 +63,8 @@ impl Workflow<'_> {
             proposal.map_err(|invalid| FixError::NotPossible(invalid.message))
         };
         let opinion = run.opinion(object.name(), object.namespace(), Stance::Suggests, &suggested.reason);
-        self.create_plan(issue, Some(&opinion), propose).await
+        self.create_plan(&FixSubject::Incident(issue), Some(&opinion), propose)
+            .await
     }
 }
 

@@ -4,7 +4,7 @@ use super::Workflow;
 use crate::remediation::propose::is_held_by_commit;
 use opsdeck_api::why::{WhyAnswer, WhyQuestion};
 use opsdeck_domain::{
-    fixes::{IncidentRef, NoFix, Observed, incident::Incident, parts},
+    fixes::{FixSubject, IncidentRef, NoFix, Observed, incident::Incident, parts},
     incidents::{responses::merged_into, status::outage},
     views::why,
 };
@@ -33,18 +33,19 @@ impl Workflow<'_> {
             return None;
         }
         let runbooks: Vec<_> = snapshot.objects::<Runbook>().collect();
+        let subject = FixSubject::Incident(issue);
         let incident = Incident {
             runbooks: &runbooks,
             aiops: snapshot.aiops(),
             observed: observed.filter(|it| it.sees(&IncidentRef::of(issue))),
-            ..self.incident(issue, &plans)
+            ..self.incident(&subject, &plans)
         };
         if let Some(obstacle) = self.obstacle(&incident) {
             return Some(WhyQuestion::NoFix.answer(&obstacle, ""));
         }
         let reason = match incident.next_proposals() {
             Err(reason) => reason,
-            Ok(_) if is_held_by_commit(issue, &snapshot, []) => NoFix::Hold,
+            Ok(_) if is_held_by_commit(Some(issue), &snapshot, []) => NoFix::Hold,
             Ok(proposals) if proposals.iter().all(|it| incident.needs_comparison(it)) => NoFix::SameChange,
             Ok(_) => return None,
         };

@@ -2,7 +2,7 @@
 
 use super::Incident;
 use crate::{
-    fixes::{FixRecord, FixState, IncidentRef, NoFix, Origin, Plan, Proposed, Step, StepKind, view},
+    fixes::{FixRecord, FixState, NoFix, Origin, Plan, Proposed, Step, StepKind, view},
     incidents::limits,
 };
 use jiff::SignedDuration;
@@ -27,7 +27,7 @@ impl<'a> Incident<'a> {
     }
 
     pub fn is_escalated(&self) -> bool {
-        let state = self.issue.and_then(|issue| Some(&issue.status.as_ref()?.state));
+        let state = self.issue().and_then(|issue| Some(&issue.status.as_ref()?.state));
         let is_present_after = |ended_at| {
             let is_found = self.finding().is_some() && self.observed.is_some_and(|observed| observed.time > ended_at);
             is_found || state == Some(&IssueState::Escalated) || self.rests_on_firing_alert()
@@ -100,7 +100,7 @@ impl<'a> Incident<'a> {
 
     /// Returns the records of this incident, and the recent ones of the same problem.
     fn earlier(&self) -> impl Iterator<Item = &'a FixRecord> {
-        let (own, now) = (self.issue.map(IncidentRef::of), self.now);
+        let (own, now) = (self.reference(), self.now);
         let records = self.all_plans.iter().map(|plan| &*plan.record);
         records.filter(move |record| {
             let Some(own) = &own else { return false };

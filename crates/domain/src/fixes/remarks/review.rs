@@ -3,7 +3,7 @@
 use super::{INCIDENT_KIND, Opinion, digest, is_note_in};
 use crate::incidents::annotations;
 use crate::{
-    fixes::{FixRecord, FixState, StepKind, incident::Incident, parts},
+    fixes::{FixRecord, FixState, StepKind, incident::Incident},
     formats::text::clean,
     incidents::status::outage,
 };
@@ -34,7 +34,7 @@ impl Incident<'_> {
         }
         let mut found: Vec<_> = self.overruled_stop(&record).into_iter().collect();
         found.extend(
-            self.issue
+            self.issue()
                 .into_iter()
                 .chain(self.joined(&record.incident))
                 .flat_map(|it| self.notes_of(it)),
@@ -48,12 +48,7 @@ impl Incident<'_> {
     }
 
     fn start_of_problem(&self, record: &FixRecord) -> Timestamp {
-        // The Issue of a part or of a workload is derived, and so tells no start.
-        let is_stored = !record.incident.is_standalone() && parts::root_uid(&record.incident).is_none();
-        let began_at = match self.issue {
-            Some(issue) if is_stored => outage(issue).began_at,
-            _ => record.proposed_at,
-        };
+        let began_at = self.issue().map_or(record.proposed_at, |issue| outage(issue).began_at);
         let since = self.finding().and_then(|finding| finding.since);
         since.map_or(began_at, |since| since.min(began_at))
     }

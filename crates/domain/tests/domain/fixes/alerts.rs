@@ -7,7 +7,8 @@ use opsdeck_diagnosis::{Cluster, ContainerRef, Diagnosis, Point, Signal};
 use opsdeck_domain::storage::stored::keys::ALERTS;
 use opsdeck_domain::{
     fixes::{
-        AutomaticFixes, FixRecord, FixState, IncidentRef, Mode, Observed, Plan, Settings, incident::Incident, waiting,
+        AutomaticFixes, FixRecord, FixState, FixSubject, IncidentRef, Mode, Observed, Plan, Settings,
+        incident::Incident, waiting,
     },
     incidents::{
         from_alerts::evidence::{AlertEvidence, MAX_WORKLOADS},
@@ -97,7 +98,7 @@ fn with<T>(issue: &Issue, minutes: i64, decide: impl FnOnce(Incident<'_>) -> T) 
     decide(Incident {
         namespace: "shop",
         name: "checkout-oom",
-        issue: Some(issue),
+        subject: Some(FixSubject::Incident(issue)),
         all_plans: &[],
         open_issues: &[],
         merged_issues: &[],
@@ -116,7 +117,7 @@ fn with<T>(issue: &Issue, minutes: i64, decide: impl FnOnce(Incident<'_>) -> T) 
 
 fn proposed(incident: &Incident<'_>) -> Plan {
     let proposal = incident.next_proposals().unwrap().remove(0);
-    let record = FixRecord::new(IncidentRef::of(incident.issue.unwrap()), proposal, noon());
+    let record = FixRecord::new(IncidentRef::of(incident.issue().unwrap()), proposal, noon());
     let reversible = PreparedFix {
         is_reversible: true,
         ..fix(Risk::Low)

@@ -3,7 +3,9 @@
 use super::{fix, record, stored, with_incident};
 use jiff::SignedDuration;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
-use opsdeck_domain::fixes::{Execution, FixRecord, FixState, Observed, Origin, incident::Incident, mirror, waiting};
+use opsdeck_domain::fixes::{
+    Execution, FixRecord, FixState, FixSubject, Observed, Origin, incident::Incident, mirror, waiting,
+};
 use opsdeck_remediation::{Progress, Risk};
 use opsdeck_resources::{
     ActionType,
@@ -40,7 +42,7 @@ fn with<T>(
     let all_plans = &Vec::from_iter(earlier.map(|record| stored(record, 1)));
     with_incident(&[], |incident| {
         check(Incident {
-            issue: Some(&issue),
+            subject: Some(FixSubject::Incident(&issue)),
             observed: observed.as_ref(),
             all_plans,
             now,

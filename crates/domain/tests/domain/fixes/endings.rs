@@ -4,7 +4,7 @@ use super::{fix, record, stored, with_incident};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Diagnosis, diagnose};
 use opsdeck_domain::{
-    fixes::{Execution, FixState, Origin, incident::Incident, mirror},
+    fixes::{Execution, FixState, FixSubject, Origin, incident::Incident, mirror},
     incidents::{
         ending::{self, Ending},
         lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
@@ -204,7 +204,7 @@ fn proven_fix_ends_incident_and_containment() {
     proven.end(FixState::Fixed, "", noon());
     let mut writes = with_incident(&[], |incident| {
         mirror::issue_writes(&Incident {
-            issue: Some(&issue),
+            subject: Some(FixSubject::Incident(&issue)),
             all_plans: &[stored(proven.clone(), 1)],
             ..incident
         })

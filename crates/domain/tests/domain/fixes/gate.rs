@@ -195,7 +195,7 @@ fn hold_of_finding_needs_no_issue() {
     };
     with_finding(hold, &[], |incident| {
         let record = prepared(&record(Origin::Rules), fix(Risk::Low), incident);
-        let incident = Incident::without_issue(incident.settings, incident.observed, noon());
+        let incident = Incident::without_subject(incident.settings, incident.observed, noon());
         assert_eq!(
             incident.clear(&record, true).unwrap_err(),
             "It would lose unsaved data."

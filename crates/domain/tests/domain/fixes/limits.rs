@@ -66,9 +66,8 @@ fn unreadable_kind_ends_proof_in_time() {
             let later = Incident {
                 observed: Some(&observed),
                 policies: Vec::new(),
-                freezes: Vec::new(),
                 now,
-                ..incident
+                ..incident.clone()
             };
             later.check_proof(&mut record, Some(&Progress::Done));
             record.has_ended()

@@ -2,7 +2,7 @@
 
 use super::{applied, fix, record, stored, with_incident};
 use opsdeck_diagnosis::{Cluster, Diagnosis};
-use opsdeck_domain::fixes::{FixRecord, FixState, Observed, Origin, Plan, incident::Incident, waiting};
+use opsdeck_domain::fixes::{FixRecord, FixState, FixSubject, Observed, Origin, Plan, incident::Incident, waiting};
 use opsdeck_remediation::Risk;
 use opsdeck_resources::{ActionType, IssueState, Runbook, Typed as _, issue::CAUSE_LABEL};
 use opsdeck_testkit::fixtures::{self, noon};
@@ -25,7 +25,7 @@ fn with_runbooks<T>(runbooks: &[Runbook], all_plans: &[Plan], check: impl Fn(Inc
     });
     with_incident(&[], |incident| {
         check(Incident {
-            issue: Some(&issue),
+            subject: Some(FixSubject::Incident(&issue)),
             runbooks: &Vec::from_iter(runbooks),
             aiops: Some(&from_value(json!({})).unwrap()),
             all_plans,
@@ -52,7 +52,7 @@ fn runbooks_match_by_signal_and_namespace() {
         .with(|issue| issue.spec.signal_type = CRASH.into());
     with_runbooks(&runbooks, &[], |incident| {
         let incident = Incident {
-            issue: Some(&diagnosed),
+            subject: Some(FixSubject::Incident(&diagnosed)),
             ..incident
         };
         let names = Vec::from_iter(incident.matching_runbooks().iter().map(|it| incident.runbook_name(it)));
@@ -131,10 +131,10 @@ fn unconfirmed_crash_gets_no_runbook() {
         let observed = Observed::new(cluster, Diagnosis::default(), Vec::new(), noon());
         for (signal, expected) in [(CRASH, 0), ("latency", 1)] {
             with_runbooks(&[runbook("shop", "restart", signal)], &[], |incident| {
-                let mut issue = incident.issue.unwrap().clone();
+                let mut issue = incident.issue().unwrap().clone();
                 issue.spec.signal_type = signal.into();
                 let incident = Incident {
-                    issue: Some(&issue),
+                    subject: Some(FixSubject::Incident(&issue)),
                     observed: Some(&observed),
                     ..incident
                 };

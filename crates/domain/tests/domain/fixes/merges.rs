@@ -16,8 +16,8 @@ fn next(record: &FixRecord, review: Option<Review>, state: IssueState, minutes: 
     issue.status.get_or_insert_default().state = state;
     let allowed = settings(Rights::Workloads, Mode::Approve);
     let incident = Incident {
-        issue: Some(&issue),
-        ..Incident::without_issue(&allowed, None, noon() + SignedDuration::from_mins(minutes))
+        subject: Some(FixSubject::Incident(&issue)),
+        ..Incident::without_subject(&allowed, None, noon() + SignedDuration::from_mins(minutes))
     };
     pull_request::next(&stored(record.clone(), 1), review, None, &incident)
 }

@@ -50,8 +50,7 @@ pub(super) fn with_plans<'a>(all_plans: &'a [Plan], incident: &Incident<'a>) -> 
     Incident {
         all_plans,
         policies: Vec::new(),
-        freezes: Vec::new(),
-        ..*incident
+        ..incident.clone()
     }
 }
 

@@ -6,14 +6,14 @@ use opsdeck_api::diagnosis::IncidentCommit;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, ResourceRef, diagnose};
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan,
+        FixRecord, FixState, FixSubject, IncidentRef, Mode, Observed, Origin, Plan,
         incident::Incident,
         parts::{self, Parts},
         pull_request::{self, Review},
         revert::{self, RevertOffer},
         waiting,
     },
-    incidents::{changes, commits, findings::sanitized, status::is_open},
+    incidents::{changes, commits, findings::sanitized},
     storage::stored::keys,
 };
 use opsdeck_remediation::{DiffLine, LineChange, Rights};
@@ -66,11 +66,14 @@ fn merged(has_ended: bool) -> Fixture<Issue> {
     issue.with(|it| it.status.as_mut().unwrap().resolution = "superseded: caused by another problem".into())
 }
 
-/// Returns the Issue of a workload that has never had an incident of its own.
-fn derived() -> Issue {
+/// Returns a workload that has never had an incident of its own.
+fn part_without_incident() -> FixSubject<'static> {
     let (root, observed) = (shared(), observed(findings("")));
     let parts = Parts::new([&*root].into_iter(), Some(&observed));
-    parts.issue(&parts.addresses(&[])[0], &[]).unwrap()
+    match parts.subject(&parts.addresses(&[])[0], &[]) {
+        Some(FixSubject::Part(part)) => FixSubject::Part(part),
+        other => panic!("no part: {other:?}"),
+    }
 }
 
 fn commit(id: usize) -> IncidentCommit {
@@ -81,21 +84,21 @@ fn commit(id: usize) -> IncidentCommit {
 }
 
 fn with<T>(
-    issue: Option<&Issue>,
+    subject: Option<&FixSubject<'_>>,
     observed: Option<&Observed>,
     plans: &[Plan],
     check: impl Fn(&Incident<'_>) -> T,
 ) -> T {
     check(&Incident {
         namespace: "shop",
-        name: issue.map_or("", |it| it.name()),
-        issue,
+        name: subject.map_or("", FixSubject::name),
+        subject: subject.cloned(),
         all_plans: plans,
-        ..Incident::without_issue(&settings(Rights::All, Mode::Approve), observed, noon())
+        ..Incident::without_subject(&settings(Rights::All, Mode::Approve), observed, noon())
     })
 }
 
-fn revert_of(issue: &Issue) -> FixRecord {
+fn revert_of(subject: &FixSubject<'_>) -> FixRecord {
     let mut offer = RevertOffer {
         target: checkout(),
         diff: vec![DiffLine {
@@ -106,7 +109,7 @@ fn revert_of(issue: &Issue) -> FixRecord {
     };
     offer.revert.commits = vec![commit(1)];
     revert::suggested(
-        &with(Some(issue), None, &[], |it| it.offer_revert(&offer)).unwrap(),
+        &with(Some(subject), None, &[], |it| it.offer_revert(&offer)).unwrap(),
         noon(),
     )
 }
@@ -114,7 +117,7 @@ fn revert_of(issue: &Issue) -> FixRecord {
 #[test]
 fn pull_request_lasts_until_outage_ends() {
     let (failing, healthy) = (observed(findings("")), observed(Vec::new()));
-    let (lasting, ended, part) = (merged(false), merged(true), derived());
+    let (lasting, ended, part) = (merged(false), merged(true), part_without_incident());
     let cases = [
         (Some(&*lasting), Some(&failing), true),
         (Some(&*lasting), Some(&healthy), true),
@@ -126,11 +129,12 @@ fn pull_request_lasts_until_outage_ends() {
         (None, Some(&healthy), false),
     ];
     for (number, (issue, observed, stays)) in cases.into_iter().enumerate() {
-        let mut record = revert_of(issue.unwrap_or(&part));
+        let subject = issue.map(FixSubject::Incident);
+        let mut record = revert_of(subject.as_ref().unwrap_or(&part));
         let offered = stored(record.clone(), 1);
         record.add_pull_request(opened_at_noon(), &mira(), noon());
         let opened = stored(record, 1);
-        with(issue, observed, &[], |incident| {
+        with(subject.as_ref(), observed, &[], |incident| {
             assert_eq!(waiting::next(&offered, incident).is_waiting(), stays, "case {number}");
             assert_eq!(pull_request::is_needless(&opened, incident), !stays, "case {number}");
             let review = if stays { Review::Open } else { Review::Closed };
@@ -154,8 +158,8 @@ fn pull_request_lasts_until_outage_ends() {
 fn member_needs_only_root_or_diagnosis() {
     let (root, member, observed) = (shared(), merged(false), observed(findings("")));
     for (issues, observed) in [(vec![&*member], Some(&observed)), (vec![&*member, &*root], None)] {
-        let part = Parts::new(issues.into_iter(), observed).issue(&member.address(), &[]);
-        assert!(is_open(&part.unwrap()));
+        let part = Parts::new(issues.into_iter(), observed).subject(&member.address(), &[]);
+        assert!(part.is_some_and(|subject| matches!(subject, FixSubject::Merged(_)) && subject.is_open()));
     }
 }
 
@@ -170,15 +174,18 @@ fn joining_workload_keeps_its_address() {
 
 #[test]
 fn part_searches_once_for_each_change() {
-    let (issue, mut part) = (derived(), findings("").remove(1));
-    assert_eq!(issue.namespace(), "shop");
-    assert_eq!(changes::stored(&parts::with_finding(&issue, &part)), part.changes);
-    let plans = [stored(revert_of(&issue), 1)];
-    assert!(!with(Some(&issue), None, &[], |it| it.has_revert_for(&part)));
-    assert!(with(Some(&issue), None, &plans, |it| it.has_revert_for(&part)));
-    assert_eq!(with(Some(&issue), None, &plans, |it| it.offered_commits()), [commit(1)]);
+    let (subject, mut part) = (part_without_incident(), findings("").remove(1));
+    assert_eq!(subject.namespace(), "shop");
+    assert_eq!(changes::with_found(subject.issue(), &part.changes), part.changes);
+    let plans = [stored(revert_of(&subject), 1)];
+    assert!(!with(Some(&subject), None, &[], |it| it.has_revert_for(&part)));
+    assert!(with(Some(&subject), None, &plans, |it| it.has_revert_for(&part)));
+    assert_eq!(
+        with(Some(&subject), None, &plans, |it| it.offered_commits()),
+        [commit(1)]
+    );
     part.changes[0].time = Some(noon() + SignedDuration::from_mins(1));
-    assert!(!with(Some(&issue), None, &plans, |it| it.has_revert_for(&part)));
+    assert!(!with(Some(&subject), None, &plans, |it| it.has_revert_for(&part)));
 }
 
 #[test]
@@ -223,7 +230,7 @@ fn shared_incident_lists_fixes_and_proofs() {
         let proven = applied(direct.clone(), FixState::Fixed, minutes_ago);
         assert_eq!(parts::is_listed_by(&proven.record, &root, &[&member]), is_listed);
     }
-    let (revert, host) = (revert_of(&derived()), diagnosed("host").on("Host", "db"));
+    let (revert, host) = (revert_of(&part_without_incident()), diagnosed("host").on("Host", "db"));
     assert!(parts::is_listed_by(&revert, &root, &[]));
     assert!(parts::is_listed_by(&revert, &host, &[&root]));
     assert!(!parts::is_listed_by(&revert, &host, &[]));

@@ -149,8 +149,7 @@ fn agent_replaces_only_undecided_proposals() {
             let incident = Incident {
                 all_plans: &plans,
                 policies: Vec::new(),
-                freezes: Vec::new(),
-                ..incident
+                ..incident.clone()
             };
             assert_eq!(proposal::refusal(&incident, true).is_some(), is_refused);
         }
@@ -187,8 +186,7 @@ fn later_sign_in_rule_discards_keys() {
     with_incident(&[&strict], |incident| {
         let lax = Incident {
             policies: Vec::new(),
-            freezes: Vec::new(),
-            ..incident
+            ..incident.clone()
         };
         let before = approve(&proposed(mira(), &lax), &Principal::key("ana")).unwrap();
         let plan = stored(waiting::next(&before, &incident), 1);

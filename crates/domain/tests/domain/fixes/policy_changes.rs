@@ -8,7 +8,7 @@ use opsdeck_domain::{
         approver,
         vote::{NewVote, VoteError},
     },
-    fixes::{FixRecord, FixState, Origin, approval, incident::Incident, mirror, waiting},
+    fixes::{FixRecord, FixState, FixSubject, Origin, approval, incident::Incident, mirror, waiting},
 };
 use opsdeck_remediation::Risk;
 use opsdeck_resources::{ApprovalMode, ApprovalPolicy, ApprovalState, Severity, vocabulary::VoteChoice};
@@ -136,12 +136,12 @@ fn lowered_severity_eases_nothing() {
     let critical = enabled_policy("two", 2).with(|it| it.spec.rules[0].matches.severities = vec![Severity::Critical]);
     with_incident(&[&critical], |incident| {
         let [before, after] = [Severity::Critical, Severity::Low].map(|severity| {
-            let mut issue = incident.issue.unwrap().clone();
+            let mut issue = incident.issue().unwrap().clone();
             issue.spec.severity = severity;
             issue
         });
         let [before, after] = [&before, &after].map(|issue| Incident {
-            issue: Some(issue),
+            subject: Some(FixSubject::Incident(issue)),
             ..incident.clone()
         });
         assert_eq!(progress(&proposed(&after)).2, 1);

@@ -17,7 +17,7 @@ use opsdeck_api::{
 use opsdeck_diagnosis::{Remark, ResourceRef};
 use opsdeck_domain::{
     fixes::{
-        FixRecord, FixState, Origin,
+        FixRecord, FixState, FixSubject, Origin,
         incident::Incident,
         mirror,
         remarks::{QuoteRights, Remarks},
@@ -134,13 +134,13 @@ fn many_long_remarks_stay_small() {
 fn comments_leave_room_for_other_remarks() {
     with_incident(&[], |incident| {
         let comments = ["a", "b", "c", "d", "e"].map(|text| json!({"by": "ana", "at": noon(), "text": text}));
-        let (mut issue, mut record) = (incident.issue.unwrap().clone(), requested());
+        let (mut issue, mut record) = (incident.issue().unwrap().clone(), requested());
         issue.metadata.annotations = Some([(annotation::COMMENTS.into(), json!(comments).to_string())].into());
         record.add_remarks(&[remark(Job, "job"), remark(Note, "helm")], "shop", noon());
         let record = next(
             &record,
             &Incident {
-                issue: Some(&issue),
+                subject: Some(FixSubject::Incident(&issue)),
                 ..incident
             },
         );
@@ -154,7 +154,7 @@ fn shared_note_reaches_fix_of_merged_member() {
         let with = |namespace: &str, text: &str, impact: serde_json::Value| -> Issue {
             let comments = json!([{"by": "ana", "at": noon(), "text": text}]).to_string();
             let annotations = [(annotation::COMMENTS, comments), (keys::IMPACT, impact.to_string())];
-            let mut issue = incident.issue.unwrap().clone();
+            let mut issue = incident.issue().unwrap().clone();
             issue.metadata.namespace = Some(namespace.into());
             issue.metadata.annotations = Some(annotations.map(|(key, value)| (key.to_owned(), value)).into());
             issue
@@ -163,7 +163,7 @@ fn shared_note_reaches_fix_of_merged_member() {
         let root = with("opsdeck", "shared", json!({"spread": {"root": "cache"}}));
         let other = with("opsdeck", "unrelated", json!({"spread": {"root": "dns"}}));
         let joined = Incident {
-            issue: Some(&member),
+            subject: Some(FixSubject::Incident(&member)),
             open_issues: &[&other, &root],
             ..incident
         };
@@ -274,8 +274,7 @@ fn missing_diagnosis_stops_automatic_approval() {
             let blind = Incident {
                 observed: None,
                 policies: Vec::new(),
-                freezes: Vec::new(),
-                ..*incident
+                ..incident.clone()
             };
             assert_eq!(
                 next(&of_rules(fix(Risk::Low), incident), &blind).state(),

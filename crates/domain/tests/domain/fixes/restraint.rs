@@ -5,7 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::fix::Suggester;
 use opsdeck_diagnosis::{Change, Cluster, Edit, Finding, Hold, Remedy, ResourceRef, diagnose};
 use opsdeck_domain::{
-    fixes::{FixState, NoFix, Observed, Origin, Plan, incident::Incident, repair, waiting},
+    fixes::{FixState, FixSubject, NoFix, Observed, Origin, Plan, incident::Incident, repair, waiting},
     views::why,
 };
 use opsdeck_remediation::{PreparedFix, Risk};
@@ -41,7 +41,7 @@ pub(super) fn with_finding(edit: impl Fn(&mut Finding), all_plans: &[Plan], chec
         });
     with_incident(&[], |incident| {
         check(&Incident {
-            issue: Some(&issue),
+            subject: Some(FixSubject::Incident(&issue)),
             observed: Some(&observed),
             all_plans,
             ..incident
@@ -157,11 +157,11 @@ fn change_at_opening_is_no_repair() {
         })
     };
     with_finding(edit, &[], |incident| {
-        let mut issue = incident.issue.unwrap().clone();
+        let mut issue = incident.issue().unwrap().clone();
         issue.metadata.creation_timestamp = serde_json::from_value(json!(ago(1))).unwrap();
         with_incident(&[], |other| {
             let opened = Incident {
-                issue: Some(&issue),
+                subject: Some(FixSubject::Incident(&issue)),
                 observed: incident.observed,
                 ..other
             };
@@ -240,15 +240,14 @@ fn sign_of_harm_holds_back_runbook() {
             }];
         };
         with_finding(object, &[], |incident| {
-            let signal = &incident.issue.unwrap().spec.signal_type;
+            let signal = &incident.issue().unwrap().spec.signal_type;
             let spec = json!({"trigger": {"signalType": signal}, "steps": [step]});
             let mut runbook = Runbook::new("usual", serde_json::from_value(spec).unwrap());
             runbook.metadata.namespace = Some("shop".into());
             let incident = Incident {
                 runbooks: &[&runbook],
                 policies: Vec::new(),
-                freezes: Vec::new(),
-                ..*incident
+                ..incident.clone()
             };
             assert_eq!(incident.next_proposals().unwrap_or_default().len(), expected, "{step}");
         });

@@ -5,7 +5,7 @@ use jiff::SignedDuration;
 use opsdeck_api::{finding::SuggestedFix, fix::Suggester};
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, Hold, ResourceRef};
 use opsdeck_domain::fixes::{
-    FixRecord, FixState, IncidentRef, Observed, Origin, incident::Incident, proposal, standalone, view, waiting,
+    FixRecord, FixState, FixSubject, Observed, Origin, incident::Incident, proposal, view, waiting,
 };
 use opsdeck_remediation::Risk;
 use opsdeck_resources::{ActionType, Invalid};
@@ -147,16 +147,16 @@ fn agent_cannot_replace_reviewed_suggestion() {
 
 #[test]
 fn agent_limit_without_incident_is_daily() {
-    let issue = standalone::issue_of(&fix(Risk::Low).target);
+    let subject = FixSubject::standalone(&fix(Risk::Low).target);
     let mut by_agent = record(Origin::Person(mira()));
-    by_agent.incident = IncidentRef::of(&issue);
+    by_agent.incident = subject.reference();
     by_agent.proposal.suggested_by = Some(Suggester::Agent);
     with_incident(&[], |incident| {
         for (count, hours, expected) in [(19, 0, None), (20, 23, Some(true)), (20, 24, None)] {
             let plans = vec![stored(by_agent.clone(), 1); count];
             let incident = Incident {
                 name: &by_agent.incident.name,
-                issue: Some(&issue),
+                subject: Some(subject.clone()),
                 now: noon() + SignedDuration::from_hours(hours),
                 ..with_plans(&plans, &incident)
             };

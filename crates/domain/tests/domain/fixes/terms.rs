@@ -6,7 +6,7 @@ use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     approvals::{evaluate::Outcome, terms::Terms},
     fixes::{
-        FixRecord, FixState, IncidentRef, Mode, Origin, incident::Incident, misplaced_node_policy,
+        FixRecord, FixState, FixSubject, IncidentRef, Mode, Origin, incident::Incident, misplaced_node_policy,
         requests::ApprovalContext, view, waiting,
     },
 };
@@ -148,7 +148,7 @@ impl Case {
         with_incident(&Vec::from_iter(&self.policies), |incident| {
             decide(&Incident {
                 namespace: self.issue.namespace(),
-                issue: Some(&self.issue),
+                subject: Some(FixSubject::Incident(&self.issue)),
                 open_issues: &Vec::from_iter(self.others.iter().chain([&self.issue])),
                 settings: &settings(Rights::All, self.mode),
                 ..incident

@@ -7,7 +7,7 @@ use opsdeck_api::{
     Single,
     fix::{Fix, ProposalBody},
 };
-use opsdeck_domain::fixes::{Proposed, standalone};
+use opsdeck_domain::fixes::{FixSubject, Proposed};
 use opsdeck_resources::{Action, ActionType, RemediationPlan};
 
 const OTHER_TARGET: &str = "the target is not the workload in the path; leave it out";
@@ -53,8 +53,8 @@ pub(crate) async fn propose_workload_fix(
         }
         request.require_role_for_proposal(proposal)
     };
-    let issue = standalone::issue_of(&workload);
-    request.fix_response(&request.fixes().propose(&issue, body, is_agent, authorize).await?)
+    let subject = FixSubject::standalone(&workload);
+    request.fix_response(&request.fixes().propose(&subject, body, is_agent, authorize).await?)
 }
 
 fn reads_configuration(action: &Action) -> bool {
