@@ -289,7 +289,7 @@ impl<'a> Term<'a> {
             Done::Status(policy, tally, Err(WriteError::Conflict(..) | WriteError::Unavailable(_))) => {
                 self.statuses.tally(&policy).merge(tally);
             }
-            // The status is only information, and older permissions do not allow to write it.
+            // The status is only information, so its failure must not stop any message.
             Done::Status(policy, _, Err(error)) => {
                 tracing::warn!(policy.namespace, policy.name, %error, "cannot write the status of a NotificationPolicy");
             }

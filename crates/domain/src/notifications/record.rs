@@ -115,13 +115,13 @@ impl DeliveryRecord {
     }
 
     /// Returns the record with which to resolve an alert that no incident holds.
-    pub fn of_abandoned(key: AlertKey, stand_in: &Issue, route: &Route, now: Timestamp) -> Self {
+    pub fn of_abandoned(key: AlertKey, route: &Route, now: Timestamp) -> Self {
         let mut record = Self::default();
-        record.seen.phase = Phase::Closed;
+        let pending = record.entry_of(&format!("{}/{now}", key.id()), EventKind::Resolved, route, now);
         record.deliveries.push(Entry {
             subject: REPLACED.into(),
             alert: Some(key),
-            ..Self::default().entry(EventKind::Resolved, stand_in, route, now)
+            ..pending
         });
         record
     }
@@ -162,7 +162,15 @@ impl DeliveryRecord {
     /// Returns a pending entry for the latest event.
     pub(crate) fn entry(&self, event: EventKind, issue: &Issue, route: &Route, at: Timestamp) -> Entry {
         Entry {
-            id: message_id(&format!("{}/{}/{event:?}/{}", uid(issue), self.events, route.id)),
+            severity: Some(issue.spec.severity.clone()),
+            ..self.entry_of(uid(issue), event, route, at)
+        }
+    }
+
+    /// `owner` identifies the incident or the alert that the record belongs to.
+    fn entry_of(&self, owner: &str, event: EventKind, route: &Route, at: Timestamp) -> Entry {
+        Entry {
+            id: message_id(&format!("{owner}/{}/{event:?}/{}", self.events, route.id)),
             event,
             subject: String::new(),
             at: whole_second(at),
@@ -170,7 +178,7 @@ impl DeliveryRecord {
                 EventKind::Resolved => IssueState::Resolved,
                 _ => IssueState::Detected,
             },
-            severity: Some(issue.spec.severity.clone()),
+            severity: None,
             channel: route.id.clone(),
             kind: route.kind.clone(),
             state: DeliveryState::Pending,

@@ -1,11 +1,12 @@
 //! Decides which incidents the rules of a channel select, and whether it is a pager.
 
+pub(crate) mod problem;
 pub mod route;
 
-use self::route::Route;
-use crate::incidents::{owners, signals, status::CLOSED_STATES};
+use self::{problem::RoutedProblem, route::Route};
+use crate::incidents::status::CLOSED_STATES;
 use opsdeck_api::notification::EventKind;
-use opsdeck_resources::{ChannelType, Issue, IssueState, Severity, notification_policy::NotificationRule};
+use opsdeck_resources::{ChannelType, IssueState, Severity, notification_policy::NotificationRule};
 
 /// The reason why a channel does not select an event. A later variant is nearer to a match.
 #[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, thiserror::Error)]
@@ -45,16 +46,16 @@ pub fn pages(route: &Route) -> bool {
 }
 
 /// Returns whether a rule selects an incident in one of these states.
-pub(crate) fn has_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> bool {
-    why_no_rule(route, issue, states).is_none()
+pub(crate) fn has_rule<'a>(route: &Route, problem: impl Into<RoutedProblem<'a>>, states: &[IssueState]) -> bool {
+    why_no_rule(route, problem, states).is_none()
 }
 
-pub(crate) fn selects_start(route: &Route, issue: &Issue) -> bool {
-    why_no_start(route, issue).is_none()
+pub(crate) fn selects_start<'a>(route: &Route, problem: impl Into<RoutedProblem<'a>>) -> bool {
+    why_no_start(route, problem).is_none()
 }
 
-pub(crate) fn why_no_start(route: &Route, issue: &Issue) -> Option<Mismatch> {
-    why_no_rule(route, issue, &states_of(EventKind::Opened, &IssueState::Detected))
+pub(crate) fn why_no_start<'a>(route: &Route, problem: impl Into<RoutedProblem<'a>>) -> Option<Mismatch> {
+    why_no_rule(route, problem, &states_of(EventKind::Opened, &IssueState::Detected))
 }
 
 /// Returns whether a channel can get the incidents of a namespace.
@@ -80,13 +81,18 @@ fn has_end(rule: &NotificationRule) -> bool {
 }
 
 /// Returns the mismatch of the rule that is nearest to a match, or None if a rule matches.
-pub(crate) fn why_no_rule(route: &Route, issue: &Issue, states: &[IssueState]) -> Option<Mismatch> {
-    if !owners::selects(&route.owners, issue) {
+pub(crate) fn why_no_rule<'a>(
+    route: &Route,
+    problem: impl Into<RoutedProblem<'a>>,
+    states: &[IssueState],
+) -> Option<Mismatch> {
+    let problem = problem.into();
+    if !problem.has_owner_among(&route.owners) {
         return Some(Mismatch::Owner);
     }
     let mut nearest = Mismatch::NoRule;
     for rule in &route.rules {
-        match check_rule(rule, issue, states) {
+        match check_rule(rule, problem, states) {
             Ok(()) => return None,
             Err(mismatch) => nearest = nearest.max(mismatch),
         }
@@ -94,22 +100,21 @@ pub(crate) fn why_no_rule(route: &Route, issue: &Issue, states: &[IssueState]) -
     Some(nearest)
 }
 
-fn check_rule(rule: &NotificationRule, issue: &Issue, states: &[IssueState]) -> Result<(), Mismatch> {
+fn check_rule(rule: &NotificationRule, problem: RoutedProblem<'_>, states: &[IssueState]) -> Result<(), Mismatch> {
     fn allows<T: PartialEq>(list: &[T], value: &T) -> bool {
         list.is_empty() || list.contains(value)
     }
-    let spec = &issue.spec;
-    if !allows(&rule.namespaces, &spec.resource.namespace) {
+    if !allows(&rule.namespaces, &problem.resource.namespace) {
         return Err(Mismatch::Namespace);
     }
-    if !allows(&rule.resource_kinds, &spec.resource.kind) {
+    if !allows(&rule.resource_kinds, &problem.resource.kind) {
         return Err(Mismatch::ResourceKind);
     }
-    if !rule.signal_types.is_empty() && !rule.signal_types.iter().any(|it| signals::matches(issue, it)) {
+    if !rule.signal_types.is_empty() && !rule.signal_types.iter().any(|signal| problem.has_signal(signal)) {
         return Err(Mismatch::SignalType);
     }
-    if !allows(&rule.severities, &spec.severity) {
-        return Err(Mismatch::Severity(spec.severity.clone()));
+    if !allows(&rule.severities, problem.severity) {
+        return Err(Mismatch::Severity(problem.severity.clone()));
     }
     if !rule.states.is_empty() && !states.iter().any(|state| rule.states.contains(state)) {
         return Err(Mismatch::State);
@@ -150,6 +155,6 @@ pub(crate) fn opens_alert(kind: EventKind, state: &IssueState) -> bool {
 }
 
 /// Only the `states` of its rules can keep the end from a channel, and not from a pager.
-pub(crate) fn wants_end(route: &Route, issue: &Issue) -> bool {
-    is_pager(&route.kind) || has_rule(route, issue, &[IssueState::Resolved])
+pub(crate) fn wants_end<'a>(route: &Route, problem: impl Into<RoutedProblem<'a>>) -> bool {
+    is_pager(&route.kind) || has_rule(route, problem, &[IssueState::Resolved])
 }

@@ -4,15 +4,11 @@
 use super::Term;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_channels::Verdict;
-use opsdeck_domain::{
-    notifications::{
-        outbox,
-        record::{DeliveryRecord, alert::AlertKey},
-        routing::{ends_all_alerts, route::Route},
-    },
-    storage::object::resource,
+use opsdeck_domain::notifications::{
+    record::{DeliveryRecord, alert::AlertKey},
+    routing::{ends_all_alerts, route::Route},
 };
-use opsdeck_resources::{Issue, IssueSpec, Kind};
+use opsdeck_resources::Kind;
 use opsdeck_store::catalog::Snapshot;
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -103,18 +99,11 @@ impl Term<'_> {
         }
     }
 
-    /// Sends the resolve like that of a deleted incident, with the same retries.
+    /// Gives the resolve to the lane of the channel, which retries it like any message.
     fn end_abandoned(&mut self, key: AlertKey, route: &Route, snapshot: &Snapshot, now: Timestamp) {
         let namespace = route.namespace.as_deref().unwrap_or(snapshot.own_namespace());
-        let spec = IssueSpec {
-            resource: resource("Namespace", "", namespace),
-            ..IssueSpec::default()
-        };
-        // No Issue has a slash in its name.
-        let mut issue = Issue::new(&format!("{}/{}", route.id, key.id()), spec);
-        issue.metadata.namespace = Some(namespace.to_owned());
-        issue.metadata.uid = Some(format!("{}/{now}", key.id()));
-        let record = DeliveryRecord::of_abandoned(key, &issue, route, now);
-        self.remember_deleted(outbox::as_deleted(&issue, now), record);
+        // The lanes know their jobs by the key of an incident. No Issue has a slash in its name.
+        let job = (namespace.to_owned(), format!("{}/{}", route.id, key.id()));
+        self.remember_abandoned(job, DeliveryRecord::of_abandoned(key, route, now));
     }
 }

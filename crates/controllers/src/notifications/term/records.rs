@@ -43,6 +43,8 @@ pub(super) struct Memory {
     deleted: Option<Arc<Issue>>,
     /// The record of the last write. An Issue can be deleted before the catalog has shown it.
     written: Option<DeliveryRecord>,
+    /// The record with the resolve of an alert that has no Issue.
+    abandoned: Option<DeliveryRecord>,
     was_closed: bool,
     first_seen_at: Option<Timestamp>,
 }
@@ -105,11 +107,13 @@ impl Term<'_> {
         }
     }
 
-    pub(super) fn remember_deleted(&mut self, issue: Issue, record: DeliveryRecord) {
-        let key = key_of(&issue);
-        let memory = self.memories.entry(key.clone()).or_default();
-        (memory.deleted, memory.written) = (Some(Arc::new(issue)), Some(record));
+    pub(super) fn remember_abandoned(&mut self, key: IncidentKey, record: DeliveryRecord) {
+        self.memories.entry(key.clone()).or_default().abandoned = Some(record);
         self.queue.add(key);
+    }
+
+    pub(super) fn is_abandoned(&self, key: &IncidentKey) -> bool {
+        self.memories.get(key).is_some_and(|memory| memory.abandoned.is_some())
     }
 
     /// Keeps what only the former version of a changed or deleted Issue tells.
@@ -161,6 +165,16 @@ impl Term<'_> {
             attempts: memory.attempts.len(),
             replaced: memory.deleted.clone().filter(|_| !is_deleted),
         };
+        if let Some(record) = &mut memory.abandoned {
+            memory.attempts.iter().for_each(|attempt| record.apply(attempt));
+            let is_awaited = record.is_awaited();
+            write.record = record.clone();
+            self.hand_over(write);
+            if !is_awaited {
+                self.memories.remove(&key);
+            }
+            return Some(Ok(None));
+        }
         let current = (snapshot.table::<Issue>().get(&key.0, &key.1)).map(|row| row.object.clone());
         let written = memory.written.as_ref().filter(|_| is_deleted).cloned();
         let stored = written

@@ -100,6 +100,7 @@ impl Term<'_> {
             return Err(LATE);
         }
         let message = match load {
+            Load::Message(job) if self.is_abandoned(&job.key) => return self.render_abandoned(first, route, now),
             Load::Message(job) => return self.render_entry(job, route, snapshot, now),
             // A summary has no details, and a pager has room for those of one incident.
             Load::Batch(jobs)
@@ -140,13 +141,7 @@ impl Term<'_> {
         };
         let is_resolve = entry.event == EventKind::Resolved;
         let change = (is_resolve || entry.is_trigger()).then(|| (key.clone(), is_resolve));
-        let mut pause = Duration::ZERO;
-        if is_pager(&route.kind)
-            && !entry.is_trigger()
-            && let Some(triggered_at) = self.pagers.open_keys.triggered_at(&route.id, &key)
-        {
-            pause = TRIGGER_TIME.saturating_sub(now.duration_since(triggered_at).unsigned_abs());
-        }
+        let pause = self.pause_before(&entry, &key, route, now);
         // If somebody has resolved a summary, its next trigger opens an alert for all its
         // incidents.
         if entry.is_trigger() && entry.batch.is_none() && key.batch().is_some() && is_pager(&route.kind) {
@@ -176,6 +171,28 @@ impl Term<'_> {
             facts.set_alert(&key);
         }
         Ok(Rendered { message, change, pause })
+    }
+
+    fn render_abandoned(&self, entry: &Entry, route: &Route, now: Timestamp) -> Result<Rendered, &'static str> {
+        let key = entry.alert.clone().ok_or(DELETED)?;
+        // An incident can have taken the key while the resolve has waited.
+        if self.pagers.holders.of_key(&route.id, &key).next().is_some() {
+            return Err(SHARED);
+        }
+        Ok(Rendered {
+            message: self.directory.sender().end_of_abandoned(entry, &key),
+            pause: self.pause_before(entry, &key, route, now),
+            change: Some((key, true)),
+        })
+    }
+
+    fn pause_before(&self, entry: &Entry, key: &AlertKey, route: &Route, now: Timestamp) -> Duration {
+        match self.pagers.open_keys.triggered_at(&route.id, key) {
+            Some(triggered_at) if is_pager(&route.kind) && !entry.is_trigger() => {
+                TRIGGER_TIME.saturating_sub(now.duration_since(triggered_at).unsigned_abs())
+            }
+            _ => Duration::ZERO,
+        }
     }
 
     fn render_incident(

@@ -1,21 +1,19 @@
 //! The objects of other teams that a root affects, as the notice to one channel sees them.
 
 use crate::{
-    incidents::{
-        impact::{Impact, Spread},
-        owners,
-    },
+    incidents::impact::{Impact, Spread},
     notifications::{
         record::alert::AlertKey,
         routing::{
             self,
+            problem::RoutedProblem,
             route::{Route, message_id},
             selects_start,
         },
     },
     storage::object::resource,
 };
-use opsdeck_resources::{Issue, IssueSpec, ResourceRef};
+use opsdeck_resources::{Issue, ResourceRef};
 
 /// Returns the objects that a notice names.
 pub(crate) fn objects(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
@@ -46,23 +44,21 @@ pub(crate) fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
         objects = spread.owners.values().cloned().collect();
         objects.retain(|object| route.scope().contains(&object.namespace));
     }
-    objects.retain(|object| selects_start(route, &as_incident(spread, object)));
+    objects.retain(|object| selects_start(route, problem(spread, object)));
     objects
 }
 
-pub(crate) fn as_incident(spread: &Spread, object: &ResourceRef) -> Issue {
-    let spec = IssueSpec {
-        severity: spread.severity.clone(),
-        resource: object.clone(),
-        ..IssueSpec::default()
-    };
-    let mut issue = Issue::new("", spec);
-    issue.metadata.labels = owner(spread, object).map(|owner| [(owners::ISSUE_LABEL.to_owned(), owner)].into());
-    issue
+pub(crate) fn problem<'a>(spread: &'a Spread, object: &'a ResourceRef) -> RoutedProblem<'a> {
+    RoutedProblem {
+        resource: object,
+        severity: &spread.severity,
+        owner: owner(spread, object),
+        issue: None,
+    }
 }
 
-pub(crate) fn owner(spread: &Spread, object: &ResourceRef) -> Option<String> {
-    Some(spread.owners.iter().find(|(_, first)| *first == object)?.0.clone())
+pub(crate) fn owner<'a>(spread: &'a Spread, object: &ResourceRef) -> Option<&'a str> {
+    Some(spread.owners.iter().find(|(_, first)| *first == object)?.0)
 }
 
 pub(crate) fn key(issue: &Issue, route: &Route) -> AlertKey {
@@ -72,5 +68,5 @@ pub(crate) fn key(issue: &Issue, route: &Route) -> AlertKey {
 
 pub(crate) fn wants_end(issue: &Issue, route: &Route) -> bool {
     let spread = Impact::of(issue).spread.unwrap_or_default();
-    (selected(&spread, route).first()).is_none_or(|it| routing::wants_end(route, &as_incident(&spread, it)))
+    (selected(&spread, route).first()).is_none_or(|object| routing::wants_end(route, problem(&spread, object)))
 }

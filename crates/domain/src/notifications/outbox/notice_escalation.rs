@@ -10,7 +10,6 @@ use crate::{
         drilled,
         impact::{self, Impact, Spread},
         imported::is_unconfirmed,
-        owners,
         responses::Concern,
     },
     notifications::{
@@ -19,6 +18,7 @@ use crate::{
         record::{DeliveryRecord, NoticeLevel},
         reminder::{Policies, Scoped, escalation},
         routing::{
+            problem::RoutedProblem,
             route::{Route, covers, message_id},
             selects_start,
         },
@@ -27,7 +27,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
-use opsdeck_resources::{EscalationPolicy, Issue, Typed as _, escalation_policy::EscalationLevel};
+use opsdeck_resources::{EscalationPolicy, ResourceRef, Severity, Typed as _, escalation_policy::EscalationLevel};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -76,8 +76,12 @@ pub(super) fn advance(
         {
             continue;
         }
-        let own = own_incidents(&spread, namespace, incident, &mut next_times, now);
-        let Some((own, policy)) = own.iter().find_map(|it| Some((it, policies.escalation_for(it, None)?))) else {
+        let objects = unsilenced_objects(&spread, namespace, incident, &mut next_times, now);
+        let mut problems = objects.iter().map(|(object, severity)| RoutedProblem {
+            severity,
+            ..affected::problem(&spread, object)
+        });
+        let Some((own, policy)) = problems.find_map(|own| Some((own, policies.escalation_for(own, None)?))) else {
             continue;
         };
         let (key, levels) = (message_id(namespace), &policy.spec.levels);
@@ -118,27 +122,25 @@ pub(super) fn advance(
     }
 }
 
-/// Returns the incidents that the affected objects of a namespace would have, unless they are
-/// silenced. Adds the times at which their silences change to `next_times`.
-fn own_incidents(
+/// Returns the affected objects of a namespace with their severities, unless they are silenced.
+/// Adds the times at which their silences change to `next_times`.
+fn unsilenced_objects(
     spread: &Spread,
     namespace: &str,
     incident: &Incident<'_>,
     next_times: &mut Vec<Timestamp>,
     now: Timestamp,
-) -> Vec<Issue> {
-    let mut issues = Vec::new();
+) -> Vec<(ResourceRef, Severity)> {
+    let mut objects = Vec::new();
     for object in affected::in_namespace(spread, Some(namespace)) {
         let effect = incident.silences.on_problem(&object, None, now);
         next_times.extend(effect.changes_at);
         if effect.silenced.is_none() {
-            let mut issue = affected::as_incident(spread, &object);
-            issue.metadata.namespace = Some(namespace.to_owned());
-            issue.spec.severity = effect.lowered(&spread.severity).unwrap_or(issue.spec.severity);
-            issues.push(issue);
+            let severity = effect.lowered(&spread.severity);
+            objects.push((object, severity.unwrap_or_else(|| spread.severity.clone())));
         }
     }
-    issues
+    objects
 }
 
 /// Returns None for the last level.
@@ -150,9 +152,9 @@ fn ends_at(reached: NoticeLevel, levels: &[EscalationLevel]) -> Option<Timestamp
 }
 
 /// Returns the channels that a level names, or else the team's channels whose rules match.
-fn audience<'a>(level: &EscalationLevel, own: &Issue, routes: &'a [Route]) -> Vec<&'a Route> {
+fn audience<'a>(level: &EscalationLevel, own: RoutedProblem<'_>, routes: &'a [Route]) -> Vec<&'a Route> {
     let names = escalation::channels(level);
-    let may_get = |route: &&Route| covers(route.namespace.as_deref(), own) && owners::selects(&route.owners, own);
+    let may_get = |route: &&Route| covers(route.namespace.as_deref(), own) && own.has_owner_among(&route.owners);
     let candidates = routes.iter().filter(may_get);
     let (named, mut others): (Vec<_>, Vec<_>) = candidates.partition(|route| names.contains(&route.name));
     if !named.is_empty() {

@@ -14,12 +14,13 @@ use crate::{
     notifications::{
         events::{
             Incident,
-            affected::{as_incident, key, selected, wants_end},
+            affected::{key, problem, selected, wants_end},
         },
         pagers::{Holders, is_paged},
         record::{DeliveryRecord, Entry, alert::AlertKey},
         routing::{
             pages,
+            problem::RoutedProblem,
             route::{Route, covers},
             selects_start,
         },
@@ -44,10 +45,9 @@ pub(super) fn advance(
     });
     let (spread, mut next_times) = (spread?, Vec::new());
     // The Issue gets a higher severity one write after its record, unless a person has lowered it.
-    let mut root = Issue::new("", issue.spec.clone());
-    root.metadata.labels.clone_from(&issue.metadata.labels);
+    let mut root = RoutedProblem::from(issue);
     if correction::is_worse(&spread.severity, issue) {
-        root.spec.severity = spread.severity.clone();
+        root.severity = &spread.severity;
     }
     for route in routes {
         let is_told = record.notices.contains_key(&route.id);
@@ -56,14 +56,17 @@ pub(super) fn advance(
             Some(at) if is_told && now < at => next_times.push(at),
             Some(_) if is_told => end(record, issue, route, now),
             None if !is_told && !record.seen.is_silenced => {
-                let gets_root = covers(route.namespace.as_deref(), issue) && selects_start(route, &root);
+                let gets_root = covers(route.namespace.as_deref(), issue) && selects_start(route, root);
                 let knows = gets_root || knows_outage(record, incident, route, holders);
                 let is_heard = |object: &ResourceRef| {
                     let effect = incident.silences.on_problem(object, None, now);
                     next_times.extend(effect.changes_at);
-                    let mut own = as_incident(&spread, object);
-                    own.spec.severity = effect.lowered(&spread.severity).unwrap_or(own.spec.severity);
-                    effect.silenced.is_none() && selects_start(route, &own)
+                    let lowered = effect.lowered(&spread.severity);
+                    let own = RoutedProblem {
+                        severity: lowered.as_ref().unwrap_or(&spread.severity),
+                        ..problem(&spread, object)
+                    };
+                    effect.silenced.is_none() && selects_start(route, own)
                 };
                 if !knows && selected(&spread, route).iter().any(is_heard) {
                     tell(record, EventKind::Opened, issue, route, holders, now);

@@ -4,7 +4,10 @@ use crate::{
     incidents::owners,
     notifications::{
         reminder::sla::Terms,
-        routing::route::{Route, covers},
+        routing::{
+            problem::RoutedProblem,
+            route::{Route, covers},
+        },
     },
 };
 use opsdeck_api::notification::PolicyRef;
@@ -44,7 +47,11 @@ impl Policies {
 
     /// Returns the nearest policy for the severity, or else the default one. `preferred` names a
     /// policy that wins whatever its severities are.
-    pub(crate) fn escalation_for(&self, issue: &Issue, preferred: Option<&str>) -> Option<&EscalationPolicy> {
+    pub(crate) fn escalation_for(
+        &self,
+        problem: RoutedProblem<'_>,
+        preferred: Option<&str>,
+    ) -> Option<&EscalationPolicy> {
         let usable = || {
             let all = self.escalations.iter();
             all.filter(|policy| policy.object.spec.enabled && !policy.object.spec.levels.is_empty())
@@ -52,13 +59,13 @@ impl Policies {
         let by_name = |policy: &EscalationPolicy| (Some(policy.name()) == preferred).then_some(0);
         let by_severity = |EscalationPolicy { spec, .. }: &EscalationPolicy| {
             let matches = [
-                spec.severities.contains(&issue.spec.severity),
+                spec.severities.contains(problem.severity),
                 spec.default_policy,
                 spec.severities.is_empty(),
             ];
             matches.iter().position(|is_match| *is_match)
         };
-        nearest(usable(), issue, by_name).or_else(|| nearest(usable(), issue, by_severity))
+        nearest(usable(), problem, by_name).or_else(|| nearest(usable(), problem, by_severity))
     }
 
     pub(crate) fn covers(&self, policy: &EscalationPolicy, namespace: &str) -> bool {
@@ -73,7 +80,7 @@ impl Policies {
     /// Returns the nearest valid SLA for the severity.
     pub(crate) fn sla_for(&self, issue: &Issue) -> Option<&IncidentSLA> {
         let applies = |sla: &IncidentSLA| sla.spec.severity == issue.spec.severity && Terms::of(&sla.spec).is_ok();
-        nearest(self.slas.iter(), issue, |sla| applies(sla).then_some(0))
+        nearest(self.slas.iter(), issue.into(), |sla| applies(sla).then_some(0))
     }
 
     pub(crate) fn sla_named(&self, name: &PolicyRef) -> Option<&IncidentSLA> {
@@ -92,13 +99,13 @@ fn is_same<K: Typed, S: PartialEq>(old: &[Scoped<K>], new: &[Scoped<K>], spec: f
 /// object without a rank does not apply.
 fn nearest<'a, K: Typed>(
     objects: impl Iterator<Item = &'a Scoped<K>>,
-    issue: &Issue,
+    problem: RoutedProblem<'_>,
     rank: impl Fn(&K) -> Option<usize>,
 ) -> Option<&'a K> {
-    let covering = objects.filter(|scoped| covers(scoped.namespace.as_deref(), issue));
+    let covering = objects.filter(|scoped| covers(scoped.namespace.as_deref(), problem));
     let ranked = covering.map(|scoped| &*scoped.object).filter_map(|object| {
-        let is_elsewhere = !covers(Some(object.namespace()), issue);
-        let owners = Some(owners::of_policy(object)).filter(|owners| owners::selects(owners, issue))?;
+        let is_elsewhere = !problem.is_in(object.namespace());
+        let owners = Some(owners::of_policy(object)).filter(|owners| problem.has_owner_among(owners))?;
         let distance = (is_elsewhere, owners.is_empty(), rank(object)?);
         Some(((distance, object.name(), object.namespace()), object))
     });

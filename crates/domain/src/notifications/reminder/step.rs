@@ -68,7 +68,7 @@ pub fn next_step(issue: &Issue, inputs: &Inputs<'_>) -> Step {
     }
     if outcome.audit.is_none() {
         let preferred = sla::escalation_after_breach(&record, inputs.policies);
-        let policy = inputs.policies.escalation_for(issue, preferred);
+        let policy = inputs.policies.escalation_for(issue.into(), preferred);
         let Outcome { audit, due } = escalation::advance(&mut record, issue, policy, inputs);
         let due = outcome.due.into_iter().chain(due).min();
         outcome = Outcome { audit, due };

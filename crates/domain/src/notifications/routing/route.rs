@@ -1,6 +1,6 @@
 //! A channel with the rules that select its incidents.
 
-use crate::{access::tenancy, incidents::origin};
+use super::problem::RoutedProblem;
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, notification::PolicyRef};
 use opsdeck_resources::{
@@ -69,11 +69,11 @@ pub(crate) fn object_hash(issue: &Issue) -> String {
     message_id(&json!([issue.namespace(), issue.spec.resource]).to_string())
 }
 
-/// Returns whether a [believed](tenancy::is_believed) incident is within the scope of a channel.
+/// Returns whether a [believed](crate::access::tenancy::is_believed) incident is within the scope
+/// of a channel.
 /// An incident belongs to the namespace of its workload, also if Opsdeck has stored it in its own.
-pub(crate) fn covers(scope: Option<&str>, issue: &Issue) -> bool {
-    let home = origin::displaced_from(issue).unwrap_or(issue.namespace());
-    scope.is_none_or(|namespace| namespace == home && tenancy::is_in(namespace, &issue.spec.resource))
+pub(crate) fn covers<'a>(scope: Option<&str>, problem: impl Into<RoutedProblem<'a>>) -> bool {
+    scope.is_none_or(|namespace| problem.into().is_in(namespace))
 }
 
 pub(crate) fn message_id(identity: &str) -> String {

@@ -23,7 +23,11 @@ pub(super) fn facts(entry: &Entry, issue: &Issue, route: &Route) -> IncidentFact
     let names: Vec<_> = names.map(|name| name.trim_end_matches('/').to_owned()).collect();
     IncidentFacts {
         description: clean(&names.join(", ")),
-        owner: objects.iter().find_map(|it| owner(&spread, it)).unwrap_or_default(),
+        owner: objects
+            .iter()
+            .find_map(|it| owner(&spread, it))
+            .unwrap_or_default()
+            .to_owned(),
         severity: spread.severity,
         state: entry.incident_state.clone(),
         source: "watcher".into(),

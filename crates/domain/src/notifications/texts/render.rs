@@ -32,7 +32,7 @@ use crate::{
         events::{
             AFTER_SILENCE, BEYOND_ACKNOWLEDGEMENT, BEYOND_SILENCE, Incident, NEW_REMARK, REJECTION, Request, findings,
         },
-        record::{Entry, notes, page_key::PageKey},
+        record::{Entry, alert::AlertKey, notes, page_key::PageKey},
         reminder::reminders,
         routing::route::Route,
     },
@@ -114,19 +114,11 @@ impl Sender<'_> {
         now: Timestamp,
     ) -> Message {
         let mut message = if entry.is_only_about_alert() {
-            let description = if entry.is_of_summary() {
-                "Its incidents have ended, or have their own alerts"
-            } else {
-                "Its incident has ended, or has a new alert"
-            };
             let facts = IncidentFacts {
                 namespace: incident.issue.namespace().to_owned(),
                 name: incident.issue.name().to_owned(),
-                description: description.into(),
                 severity: incident.issue.spec.severity.clone().min(Severity::Low),
-                state: IssueState::Resolved,
-                is_over: true,
-                ..IncidentFacts::default()
+                ..facts_of_ended_alert(entry)
             };
             self.without_incident(entry, facts, "incidents")
         } else if entry.is_notice {
@@ -138,6 +130,13 @@ impl Sender<'_> {
             facts.set_alert(alert);
         }
         message
+    }
+
+    /// Returns the resolve of an alert that no incident holds.
+    pub fn end_of_abandoned(self, entry: &Entry, key: &AlertKey) -> Message {
+        let mut facts = facts_of_ended_alert(entry);
+        facts.set_alert(key);
+        self.without_incident(entry, facts, "incidents")
     }
 
     fn about_incident(
@@ -217,6 +216,21 @@ impl Sender<'_> {
     /// The names of Kubernetes objects need no encoding.
     pub(crate) fn link(self, segments: &[&str]) -> Option<String> {
         Some(format!("{}/{}", self.dashboard_url?, segments.join("/")))
+    }
+}
+
+fn facts_of_ended_alert(entry: &Entry) -> IncidentFacts {
+    let description = if entry.is_of_summary() {
+        "Its incidents have ended, or have their own alerts"
+    } else {
+        "Its incident has ended, or has a new alert"
+    };
+    IncidentFacts {
+        description: description.into(),
+        severity: Severity::Low,
+        state: IssueState::Resolved,
+        is_over: true,
+        ..IncidentFacts::default()
     }
 }
 

@@ -1,0 +1,47 @@
+//! The properties of a problem by which channels and escalation policies select it.
+
+use crate::{
+    access::tenancy,
+    incidents::{origin, owners, signals},
+};
+use opsdeck_resources::{Issue, ResourceRef, Severity, Typed as _};
+
+/// An incident, or an object that the incident of another team affects.
+#[derive(Clone, Copy, Debug)]
+pub(crate) struct RoutedProblem<'a> {
+    pub resource: &'a ResourceRef,
+    pub severity: &'a Severity,
+    pub owner: Option<&'a str>,
+    /// None for an affected object, which has no signals of its own.
+    pub issue: Option<&'a Issue>,
+}
+
+impl<'a> From<&'a Issue> for RoutedProblem<'a> {
+    fn from(issue: &'a Issue) -> Self {
+        Self {
+            resource: &issue.spec.resource,
+            severity: &issue.spec.severity,
+            owner: owners::of_incident(issue),
+            issue: Some(issue),
+        }
+    }
+}
+
+impl RoutedProblem<'_> {
+    pub(crate) fn is_in(&self, namespace: &str) -> bool {
+        let home = match self.issue {
+            Some(issue) => origin::displaced_from(issue).unwrap_or(issue.namespace()),
+            None => &self.resource.namespace,
+        };
+        namespace == home && tenancy::is_in(namespace, self.resource)
+    }
+
+    /// An empty list selects all owners.
+    pub(crate) fn has_owner_among(&self, owners: &[String]) -> bool {
+        owners.is_empty() || owners.iter().any(|owner| Some(owner.as_str()) == self.owner)
+    }
+
+    pub(super) fn has_signal(&self, signal: &str) -> bool {
+        self.issue.is_some_and(|issue| signals::matches(issue, signal))
+    }
+}
