@@ -19,7 +19,7 @@ use crate::{
     },
     notifications::{
         record::{
-            DeliveryRecord, MAX_AGE, MERGED, Phase, Seen,
+            DeliveryRecord, EntrySubject, MAX_AGE, Phase, Seen,
             alert::{AlertKey, IncidentName},
             page_key::PageKey,
             unsent::Reason,
@@ -43,18 +43,6 @@ use std::sync::Arc;
 
 /// Annotation with the state about which the ChatCLI operator has last sent its notifications.
 pub(crate) const OPERATOR_STATE: &str = "platform.chatcli.io/last-notified-state";
-
-/// The subject of the start that announces a problem after its silence.
-pub(crate) const AFTER_SILENCE: &str = "silence";
-/// The subject of the start that announces a silenced problem because it affects other namespaces.
-pub(crate) const BEYOND_SILENCE: &str = "spread";
-/// The subject of the escalation that tells of an outage for which no acknowledgement counts.
-pub(crate) const BEYOND_ACKNOWLEDGEMENT: &str = "unacknowledged";
-/// Starts the subject of the note on a rejected fix, which the name of its plan ends.
-pub(super) const REJECTION: &str = "rejected ";
-/// The subject of the edit that adds a remark to a message with buttons. It is no kind of event,
-/// because earlier releases could not read a record with a new kind.
-pub(crate) const NEW_REMARK: &str = "new remark";
 
 /// The warning comes this long before an approval request expires, or after two thirds of its time.
 const EXPIRY_WARNING: SignedDuration = SignedDuration::from_mins(10);
@@ -117,7 +105,7 @@ impl<'a> Incident<'a> {
 #[derive(Clone, Debug)]
 pub(crate) struct Event {
     pub kind: EventKind,
-    pub subject: String,
+    pub subject: EntrySubject,
     pub at: Timestamp,
     /// State of the incident at the event.
     pub state: IssueState,
@@ -222,7 +210,7 @@ pub(crate) fn advance(seen: &mut Seen, incident: &Incident<'_>, has_buttons: boo
         }
         comparison.add_reminders();
         for finding in &incident.findings {
-            comparison.add_once(EventKind::Commented, &finding.subject, Some(finding.at));
+            comparison.add_once(EventKind::Commented, finding.subject.clone(), Some(finding.at));
         }
         comparison.add_notes();
     } else {
@@ -271,7 +259,7 @@ impl Event {
     pub(crate) fn delayed(kind: EventKind, issue: &Issue, now: Timestamp) -> Self {
         Self {
             kind,
-            subject: String::new(),
+            subject: EntrySubject::Incident,
             at: whole_second(now),
             state: state(issue),
             audience: Audience::Rules,
@@ -300,7 +288,7 @@ impl Comparison<'_> {
         }
         self.seen.phase = Phase::Open;
         self.seen.is_old = impact::is_old(issue);
-        self.seen.worsened_at = Some(self.add(kind, "", Some(at)).at);
+        self.seen.worsened_at = Some(self.add(kind, EntrySubject::Incident, Some(at)).at);
     }
 
     /// Announces a problem that has outlasted its silence, with one event for all that it has held.
@@ -311,22 +299,22 @@ impl Comparison<'_> {
         }
         (self.seen.phase, self.seen.is_old) = (Phase::Open, impact::is_old(issue));
         self.seen.severity = issue.spec.severity.clone();
-        let subject = if self.seen.is_beyond_silence {
-            BEYOND_SILENCE
-        } else {
-            AFTER_SILENCE
-        };
+        let subject = EntrySubject::of_silence(self.seen.is_beyond_silence);
         self.seen.worsened_at = Some(self.add(EventKind::Opened, subject, Some(self.now)).at);
     }
 
     fn add_acknowledgement(&mut self) {
         let is_acknowledged = responses::is_acknowledged(self.issue);
         if is_acknowledged && !self.seen.is_acknowledged && self.seen.phase == Phase::Open {
-            self.add(EventKind::Acknowledged, "", annotations::acknowledged_at(self.issue));
+            self.add(
+                EventKind::Acknowledged,
+                EntrySubject::Incident,
+                annotations::acknowledged_at(self.issue),
+            );
         }
         let is_beyond = is_acknowledged && is_open(self.issue) && !responses::is_fully_acknowledged(self.issue);
         if is_beyond && self.seen.is_acknowledged && !self.seen.is_beyond_acknowledgement && !self.is_snoozed {
-            self.add(EventKind::Escalated, BEYOND_ACKNOWLEDGEMENT, None);
+            self.add(EventKind::Escalated, EntrySubject::BeyondAcknowledgement, None);
         }
         (self.seen.is_acknowledged, self.seen.is_beyond_acknowledgement) = (is_acknowledged, is_beyond);
     }
@@ -339,7 +327,7 @@ impl Comparison<'_> {
         let was_old = std::mem::replace(&mut self.seen.is_old, impact::is_old(self.issue));
         if *severity < self.seen.severity || (was_old && !self.seen.is_old) {
             let is_with_reopening = self.events.iter().any(|event| event.kind == EventKind::Reopened);
-            let event = self.add(EventKind::MoreSevere, severity.as_str(), None);
+            let event = self.add(EventKind::MoreSevere, EntrySubject::Severity(severity.clone()), None);
             event.is_with_reopening = is_with_reopening;
             self.seen.worsened_at = Some(event.at);
         }
@@ -347,7 +335,7 @@ impl Comparison<'_> {
         let needs_person = Some(state(self.issue));
         let needs_person = needs_person.filter(|state| matches!(state, IssueState::Escalated | IssueState::Contained));
         if needs_person.is_some() && needs_person != self.seen.needs_person {
-            self.seen.needs_person_at = Some(self.add(EventKind::Escalated, "", None).at);
+            self.seen.needs_person_at = Some(self.add(EventKind::Escalated, EntrySubject::Incident, None).at);
         } else if needs_person.is_none() {
             self.seen.needs_person_at = None;
         }
@@ -356,7 +344,7 @@ impl Comparison<'_> {
 
     fn add_end(&mut self) {
         if self.seen.phase == Phase::Open {
-            let subject = if Impact::of(self.issue).is_merged() { MERGED } else { "" };
+            let subject = EntrySubject::of_end(Impact::of(self.issue).is_merged());
             self.add(EventKind::Resolved, subject, resolved_at(self.issue));
         }
         (self.seen.phase, self.seen.needs_person, self.seen.needs_person_at) = (Phase::Closed, None, None);
@@ -367,7 +355,7 @@ impl Comparison<'_> {
         let is_raised = self.events.iter().any(|event| event.kind == EventKind::MoreSevere);
         for note in self.seen.notes.take_news(self.issue, self.now) {
             if note.kind == EventKind::Commented || !is_raised {
-                self.add(note.kind, &note.keys.concat(), Some(note.at));
+                self.add(note.kind, EntrySubject::Notes(note.keys.concat()), Some(note.at));
             }
         }
     }
@@ -380,7 +368,7 @@ impl Comparison<'_> {
         {
             self.add_once(
                 EventKind::Commented,
-                &format!("{REJECTION}{}", plan.name()),
+                EntrySubject::RejectedFix(plan.name().to_owned()),
                 record.ended_at(),
             );
         }
@@ -389,7 +377,7 @@ impl Comparison<'_> {
             None => results_of_plan(plan),
         };
         for kind in kinds {
-            self.add_once(*kind, plan.name(), at);
+            self.add_once(*kind, EntrySubject::Plan(plan.name().to_owned()), at);
         }
     }
 
@@ -400,11 +388,12 @@ impl Comparison<'_> {
         };
         let additions = record.remarks.later_additions.min(MAX_REMARK_EDITS);
         if record.state() != FixState::WaitingForApproval {
-            self.add_repeated(EventKind::ApprovalEnded, plan.name(), record.repeated_requests(), None);
+            let subject = EntrySubject::Plan(plan.name().to_owned());
+            self.add_repeated(EventKind::ApprovalEnded, subject, record.repeated_requests(), None);
         } else if additions > 0 {
-            let key = format!("{}/{NEW_REMARK}/{additions}", plan.name());
-            if let Some(event) = self.add_once(EventKind::ApprovalEnded, &key, None) {
-                NEW_REMARK.clone_into(&mut event.subject);
+            let identity = format!("{}/{}/{additions}", plan.name(), EntrySubject::NewRemark);
+            if self.is_new(EventKind::ApprovalEnded, &identity, None) {
+                self.add(EventKind::ApprovalEnded, EntrySubject::NewRemark, None);
             }
         }
     }
@@ -431,11 +420,12 @@ impl Comparison<'_> {
                 return;
             }
         }
-        self.add_repeated(EventKind::ApprovalWaiting, request.name(), repetition, requested_at);
+        let subject = EntrySubject::Request(request.name().to_owned());
+        self.add_repeated(EventKind::ApprovalWaiting, subject.clone(), repetition, requested_at);
         let warning = EXPIRY_WARNING.min(SignedDuration::from_mins(request.spec.timeout_minutes.into()) / 3);
         let warn_at = evaluation.expires_at().and_then(|at| at.checked_sub(warning).ok());
         if imported::imported_at(self.issue).is_none() && self.has_come(warn_at) {
-            self.add_repeated(EventKind::ApprovalExpiring, request.name(), repetition, warn_at);
+            self.add_repeated(EventKind::ApprovalExpiring, subject, repetition, warn_at);
         }
     }
 
@@ -445,19 +435,20 @@ impl Comparison<'_> {
             return;
         }
         for reminder in reminders(self.issue) {
-            if let Some(event) = self.add_once(reminder.kind, &reminder.key(), Some(reminder.at)) {
+            if let Some(event) = self.add_once(reminder.kind, EntrySubject::Reminder(reminder.key()), Some(reminder.at))
+            {
                 (event.audience, event.is_first_level) = (reminder.audience, reminder.is_first_level);
             }
         }
     }
 
-    fn add(&mut self, kind: EventKind, subject: &str, at: Option<Timestamp>) -> &mut Event {
+    fn add(&mut self, kind: EventKind, subject: EntrySubject, at: Option<Timestamp>) -> &mut Event {
         // An incident that has ended unseen was open at its earlier events.
         let is_before_end = !is_open(self.issue) && self.seen.phase == Phase::Open && kind != EventKind::Resolved;
         let index = self.events.len();
         self.events.push(Event {
             kind,
-            subject: subject.to_owned(),
+            subject,
             at: whole_second(at.unwrap_or(self.undated)),
             state: if is_before_end {
                 IssueState::Detected
@@ -472,26 +463,34 @@ impl Comparison<'_> {
         &mut self.events[index]
     }
 
-    fn add_once(&mut self, kind: EventKind, subject: &str, at: Option<Timestamp>) -> Option<&mut Event> {
-        if at.is_some_and(|at| self.now.duration_since(at) > MAX_AGE) {
+    fn add_once(&mut self, kind: EventKind, subject: EntrySubject, at: Option<Timestamp>) -> Option<&mut Event> {
+        if !self.is_new(kind, &subject.to_string(), at) {
             return None;
         }
-        let key = hex::encode(&Sha256::digest(format!("{kind:?}/{subject}"))[..5]);
-        self.current_keys.push(key.clone());
-        if self.seen.keys.contains(&key) {
-            return None;
-        }
-        self.seen.keys.push(key);
         Some(self.add(kind, subject, at))
     }
 
     /// Adds an event once for each time that the approvers are asked.
-    fn add_repeated(&mut self, kind: EventKind, subject: &str, repetition: usize, at: Option<Timestamp>) {
+    fn add_repeated(&mut self, kind: EventKind, subject: EntrySubject, repetition: usize, at: Option<Timestamp>) {
         if repetition == 0 {
             self.add_once(kind, subject, at);
-        } else if let Some(event) = self.add_once(kind, &format!("{subject}/{repetition}"), at) {
-            subject.clone_into(&mut event.subject);
+        } else if self.is_new(kind, &format!("{subject}/{repetition}"), at) {
+            self.add(kind, subject, at);
         }
+    }
+
+    /// Returns whether an event is recent and has not been seen, and notes it as seen.
+    fn is_new(&mut self, kind: EventKind, identity: &str, at: Option<Timestamp>) -> bool {
+        if at.is_some_and(|at| self.now.duration_since(at) > MAX_AGE) {
+            return false;
+        }
+        let key = hex::encode(&Sha256::digest(format!("{kind:?}/{identity}"))[..5]);
+        self.current_keys.push(key.clone());
+        if self.seen.keys.contains(&key) {
+            return false;
+        }
+        self.seen.keys.push(key);
+        true
     }
 
     /// Returns whether a time has come, and otherwise asks for a comparison at that time.
@@ -560,7 +559,7 @@ mod tests {
 
     /// Returns the subjects of the starts. Each state has the silenced namespaces, and tells
     /// whether the last diagnosis has found a victim in `bank`. None stands for a new process.
-    fn starts(states: &[(&[&str], Option<bool>)]) -> Vec<String> {
+    fn starts(states: &[(&[&str], Option<bool>)]) -> Vec<EntrySubject> {
         let (issue, mut seen, mut subjects) = (Issue::clone(&fixtures::incident()), Seen::default(), Vec::new());
         for (namespaces, has_victim) in states {
             let silence = |namespace: &&str| Silence {
@@ -587,14 +586,20 @@ mod tests {
     #[test]
     fn spread_beyond_silence_is_announced_once() {
         let restart = [Some(false), Some(true), None, Some(false), Some(true)];
-        assert_eq!(starts(&restart.map(|it| (&["shop"][..], it))), [BEYOND_SILENCE]);
+        assert_eq!(
+            starts(&restart.map(|it| (&["shop"][..], it))),
+            [EntrySubject::BeyondSilence]
+        );
     }
 
     #[test]
     fn end_of_each_silence_is_announced() {
         let (own, both) = (&["shop"][..], &["shop", "bank"][..]);
-        assert_eq!(starts(&[(own, Some(false)), (&[], Some(false))]), [AFTER_SILENCE]);
+        assert_eq!(
+            starts(&[(own, Some(false)), (&[], Some(false))]),
+            [EntrySubject::AfterSilence]
+        );
         let states = [both, own, both, own].map(|it| (it, Some(true)));
-        assert_eq!(starts(&states), [BEYOND_SILENCE; 2]);
+        assert_eq!(starts(&states), vec![EntrySubject::BeyondSilence; 2]);
     }
 }

@@ -226,7 +226,7 @@ fn takes_event(record: &DeliveryRecord, event: &Event, issue: &Issue, route: &Ro
         // The rules can select only the end.
         EventKind::Resolved => pager.is_none() && !routing::selects_start(route, issue),
         // The end of the automatic repair opens no further alert, but the receiver can wait for it.
-        EventKind::Escalated if event.subject.is_empty() => has_alert,
+        EventKind::Escalated if event.subject.is_incident() => has_alert,
         kind => !routing::opens_alert(kind, &event.state),
     }
 }

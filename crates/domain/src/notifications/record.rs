@@ -7,11 +7,12 @@ pub(crate) mod notes;
 pub mod open_keys;
 pub mod page_key;
 mod seen;
+mod subject;
 pub mod unsent;
 
 pub use entry::Entry;
-pub(crate) use entry::{MERGED, REPEATED, REPLACED};
 pub use seen::{Phase, Seen};
+pub use subject::EntrySubject;
 
 use self::{
     alert::{AlertKey, AlertState, Pager},
@@ -119,7 +120,7 @@ impl DeliveryRecord {
         let mut record = Self::default();
         let pending = record.entry_of(&format!("{}/{now}", key.id()), EventKind::Resolved, route, now);
         record.deliveries.push(Entry {
-            subject: REPLACED.into(),
+            subject: EntrySubject::Alert,
             alert: Some(key),
             ..pending
         });
@@ -172,7 +173,7 @@ impl DeliveryRecord {
         Entry {
             id: message_id(&format!("{owner}/{}/{event:?}/{}", self.events, route.id)),
             event,
-            subject: String::new(),
+            subject: EntrySubject::Incident,
             at: whole_second(at),
             incident_state: match event {
                 EventKind::Resolved => IssueState::Resolved,

@@ -20,7 +20,7 @@ use crate::{
         status,
     },
     notifications::{
-        record::{self, DeliveryRecord, Entry},
+        record::{self, DeliveryRecord, Entry, EntrySubject},
         view,
     },
     storage::{
@@ -306,7 +306,7 @@ fn pages(root: &Issue, namespace: &str, own_namespace: &str) -> Option<String> {
             } else {
                 entry.kind.to_string()
             },
-            subject: String::new(),
+            subject: EntrySubject::Incident,
             message: String::new(),
             batch: None,
             alert: None,

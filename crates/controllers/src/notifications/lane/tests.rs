@@ -61,7 +61,7 @@ impl Pager {
             is_notice: false,
             id: name.into(),
             event: EventKind::Opened,
-            subject: String::new(),
+            subject: Default::default(),
             at: noon(),
             incident_state: Default::default(),
             severity: None,

@@ -20,7 +20,7 @@ use opsdeck_domain::incidents::{responses::root_of, status::is_open};
 use opsdeck_domain::notifications::{
     pagers::Request,
     record::{
-        Attempted, DeliveryRecord, Entry,
+        Attempted, DeliveryRecord, Entry, EntrySubject,
         alert::{AlertKey, Batch},
     },
     routing::{is_pager, route::Route},
@@ -244,7 +244,8 @@ impl Term<'_> {
                 && last.is_start()
                 && !last.is_notice
             {
-                (last.event, last.subject) = (EventKind::ApprovalWaiting, request.name().to_owned());
+                last.event = EventKind::ApprovalWaiting;
+                last.subject = EntrySubject::Request(request.name().to_owned());
             }
             let mut message = sender.message(&last, &incident, snapshot.insight_of(&issue), route, now);
             self.directory.on_call.add_to(&mut message, &route.scope(), now);

@@ -1,27 +1,22 @@
 //! The finding of a model, as news for the channels that know its incident.
 //!
-//! It is sent like a note, so it reaches no pager. It is no kind of event, because earlier releases
-//! could not read a record with a new kind.
+//! It is sent like a note, so it reaches no pager.
 
 use crate::{
     formats::text::{inert, shorten},
     investigations::Run,
-    notifications::record::Entry,
+    notifications::record::EntrySubject,
 };
 use jiff::Timestamp;
-use opsdeck_api::{finding::ModelFinding, notification::EventKind};
+use opsdeck_api::finding::ModelFinding;
 
-/// The starts of subjects, before the name of the run. The stance is stored with the delivery, so
-/// that the deletion of the run cannot remove it.
-const FINDING: &str = "finding/";
-const OBJECTION: &str = "objection/";
 /// All lines fit into the text of a message.
 const MAX_LINE_CHARS: usize = 300;
 
 /// The part of a finding that channels may get.
 #[derive(Clone, Debug)]
 pub struct Announcement {
-    pub(crate) subject: String,
+    pub(crate) subject: EntrySubject,
     pub(crate) at: Timestamp,
     lines: Vec<String>,
 }
@@ -43,28 +38,24 @@ impl Announcement {
             lines.extend(words(finding));
         }
         let opposes = finding.stance.as_ref().is_some_and(|stance| stance.opposes);
+        let subject = if opposes {
+            EntrySubject::Objection(name.to_owned())
+        } else {
+            EntrySubject::Finding(name.to_owned())
+        };
         Some(Self {
-            subject: format!("{}{name}", if opposes { OBJECTION } else { FINDING }),
+            subject,
             at: run.steps.last().map_or(run.started_at, |step| step.at),
             lines,
         })
     }
 }
 
-/// Returns None if the entry is not about a finding.
-pub(crate) fn headline(entry: &Entry) -> Option<&'static str> {
-    match entry.event {
-        EventKind::Commented if entry.subject.starts_with(OBJECTION) => Some("Model advises against a fix"),
-        EventKind::Commented if entry.subject.starts_with(FINDING) => Some("Finding of a model"),
-        _ => None,
-    }
-}
-
-pub(crate) fn text(findings: &[Announcement], subject: &str) -> Option<String> {
+pub(crate) fn text(findings: &[Announcement], subject: &EntrySubject) -> Option<String> {
     Some(
         findings
             .iter()
-            .find(|finding| finding.subject == subject)?
+            .find(|finding| finding.subject == *subject)?
             .lines
             .join("\n"),
     )

@@ -9,7 +9,7 @@ use crate::{
     notifications::{
         events::{self, Event, Incident},
         pagers::is_paged,
-        record::{DeliveryRecord, Entry, MAX_AGE, unsent::Reason},
+        record::{DeliveryRecord, Entry, EntrySubject, MAX_AGE, unsent::Reason},
         reminder::reminders,
         routing::{is_pager, route::Route},
     },
@@ -150,7 +150,7 @@ fn escalates_old_incident(event: &Event, record: &DeliveryRecord, since: Timesta
         MAX_ESCALATION_AGE
     };
     let is_old = |at| since.duration_since(at) > max_age;
-    event.kind == EventKind::Escalated && !event.subject.is_empty() && record.seen.worsened_at.is_some_and(is_old)
+    event.kind == EventKind::Escalated && !event.subject.is_incident() && record.seen.worsened_at.is_some_and(is_old)
 }
 
 fn too_old(message: &Candidate<'_>) -> Option<Reason> {
@@ -172,16 +172,20 @@ fn snoozed(message: &Candidate<'_>) -> Option<Reason> {
 fn reacted(message: &Candidate<'_>) -> Option<Reason> {
     use EventKind::{Escalated, SlaBreached, SlaWarning};
     let (entry, issue) = (message.entry, message.incident.issue);
-    let is_reminder = matches!(entry.event, Escalated | SlaWarning | SlaBreached) && !entry.subject.is_empty();
+    let is_reminder = matches!(entry.event, Escalated | SlaWarning | SlaBreached) && !entry.subject.is_incident();
     let has_reaction = responses::is_fully_acknowledged(issue) || !is_open(issue);
-    let is_current = || reminders(issue).iter().any(|reminder| reminder.key() == entry.subject);
+    let is_current = || {
+        reminders(issue)
+            .iter()
+            .any(|reminder| EntrySubject::Reminder(reminder.key()) == entry.subject)
+    };
     (is_reminder && entry.kind != ChannelType::Webhook && has_reaction && !is_current()).then_some(Reason::Reacted)
 }
 
 fn decided(message: &Candidate<'_>) -> Option<Reason> {
     let (entry, mut requests) = (message.entry, message.incident.requests.iter());
-    let asks_for_vote = matches!(entry.event, EventKind::ApprovalWaiting | EventKind::ApprovalExpiring);
-    let (request, _) = requests.find(|(request, _)| asks_for_vote && request.name() == entry.subject)?;
+    let name = entry.subject.request()?;
+    let (request, _) = requests.find(|(request, _)| request.name() == name)?;
     (entry.kind != ChannelType::Webhook && request.current_state() != ApprovalState::Pending).then_some(Reason::Decided)
 }
 

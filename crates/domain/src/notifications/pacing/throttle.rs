@@ -3,7 +3,7 @@
 use crate::{
     formats::duration::{self, later},
     notifications::{
-        record::{DeliveryRecord, Entry, unsent::Reason},
+        record::{DeliveryRecord, Entry, EntrySubject, unsent::Reason},
         routing::route::{Route, object_hash},
     },
 };
@@ -18,7 +18,7 @@ const MAX_PER_HOUR: usize = 10;
 /// Like [`throttled`], but never holds back a critical page.
 pub(crate) fn throttled_page(
     route: &Route,
-    message: (EventKind, &str),
+    message: (EventKind, &EntrySubject),
     issue: &Issue,
     record: &DeliveryRecord,
     now: Timestamp,
@@ -32,7 +32,7 @@ pub(crate) fn throttled_page(
 /// Returns why a message with this event and subject is held back, and until when.
 pub(crate) fn throttled(
     route: &Route,
-    (event, subject): (EventKind, &str),
+    (event, subject): (EventKind, &EntrySubject),
     issue: &Issue,
     record: &DeliveryRecord,
     now: Timestamp,
@@ -47,7 +47,7 @@ pub(crate) fn throttled(
         record.deliveries.iter().filter(is_counted).filter(is_recent)
     };
     let window = duration::parse(&throttle.deduplication_window).unwrap_or(DEDUPLICATION_WINDOW);
-    if let Some(same) = within(window).rfind(|entry| entry.event == event && entry.subject == subject) {
+    if let Some(same) = within(window).rfind(|entry| entry.event == event && entry.subject == *subject) {
         return Some(Reason::Throttled {
             text: "The same message was sent within the deduplicationWindow of the policy.".into(),
             until: later(same.at, window),

@@ -11,7 +11,7 @@ use crate::{
     },
     notifications::{
         events::{self, Incident},
-        record::{MAX_AGE, Seen},
+        record::{EntrySubject, MAX_AGE, Seen},
         reminder::{self, Audience},
         routing::{has_rule, route::Route, selects_start, states_of},
     },
@@ -26,8 +26,7 @@ pub(super) const MAX_CLOCK_SKEW: SignedDuration = SignedDuration::from_mins(1);
 #[derive(Clone, Debug)]
 pub(crate) struct Call {
     pub event: EventKind,
-    /// The reminder or the plan.
-    pub subject: String,
+    pub subject: EntrySubject,
     pub at: Timestamp,
     pub audience: Audience,
     pub force: Force,
@@ -56,7 +55,8 @@ pub(super) fn of_incident(incident: &Incident<'_>, seen: &Seen, routes: &[&Route
             && at >= opened_at
             && now.duration_since(at) < MAX_AGE
         {
-            calls.push(Call::by_rules(EventKind::FixFailed, plan.name(), at, Force::RingsAgain));
+            let subject = EntrySubject::Plan(plan.name().to_owned());
+            calls.push(Call::by_rules(EventKind::FixFailed, subject, at, Force::RingsAgain));
         }
     }
     // After its summary, a problem from before the installation asks for nobody's attention.
@@ -64,7 +64,12 @@ pub(super) fn of_incident(incident: &Incident<'_>, seen: &Seen, routes: &[&Route
         calls.extend(of_reminders(issue, routes, opened_at));
         if seen.needs_person.is_some() {
             let at = seen.needs_person_at.unwrap_or(opened_at);
-            calls.push(Call::by_rules(EventKind::Escalated, "", at, Force::RingsOnce));
+            calls.push(Call::by_rules(
+                EventKind::Escalated,
+                EntrySubject::Incident,
+                at,
+                Force::RingsOnce,
+            ));
         }
     }
     calls.retain(|call| call.at <= later(now, MAX_CLOCK_SKEW));
@@ -85,7 +90,7 @@ fn of_reminders(issue: &Issue, routes: &[&Route], opened_at: Timestamp) -> Vec<C
         };
         calls.push(Call {
             event: reminder.kind,
-            subject: reminder.key(),
+            subject: EntrySubject::Reminder(reminder.key()),
             at: reminder.at,
             audience: reminder.audience.or_rules(issue, routes),
             force,
@@ -104,7 +109,7 @@ impl Call {
     pub(crate) fn of_notice(route: &Route, at: Timestamp) -> Self {
         Self {
             audience: Audience::Channels(vec![route.name.clone()]),
-            ..Self::by_rules(EventKind::Escalated, "", at, Force::RingsAgain)
+            ..Self::by_rules(EventKind::Escalated, EntrySubject::Incident, at, Force::RingsAgain)
         }
     }
 
@@ -119,14 +124,14 @@ impl Call {
     pub(super) fn is_acknowledged(&self, acknowledged_at: Option<Timestamp>) -> bool {
         // A team has done its part, while a policy of the whole cluster waits for the other teams.
         let is_level_for_all =
-            self.event == EventKind::Escalated && !self.subject.is_empty() && self.audience == Audience::Rules;
+            self.event == EventKind::Escalated && !self.subject.is_incident() && self.audience == Audience::Rules;
         acknowledged_at.is_some_and(|at| self.at <= at || is_level_for_all)
     }
 
-    fn by_rules(event: EventKind, subject: &str, at: Timestamp, force: Force) -> Self {
+    fn by_rules(event: EventKind, subject: EntrySubject, at: Timestamp, force: Force) -> Self {
         Self {
             event,
-            subject: subject.to_owned(),
+            subject,
             at,
             audience: Audience::Rules,
             force,

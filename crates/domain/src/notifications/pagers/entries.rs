@@ -10,7 +10,7 @@ use crate::{
     notifications::{
         events::affected,
         record::{
-            DeliveryRecord, Entry, REPEATED, REPLACED,
+            DeliveryRecord, Entry, EntrySubject,
             alert::{AlertKey, Batch, Pager, PagerAlert},
             unsent::{Reason, Unsent},
         },
@@ -20,7 +20,7 @@ use crate::{
 use opsdeck_api::notification::{DeliveryState, EventKind};
 
 /// The event and the subject under which a page is worded.
-pub(super) type Headline = (EventKind, String);
+pub(super) type Headline = (EventKind, EntrySubject);
 
 /// The entries of one incident for one pager.
 pub(super) struct Entries<'a> {
@@ -65,7 +65,7 @@ impl Entries<'_> {
         } else if was_admitted {
             None
         } else {
-            let id = self.entry(EventKind::Opened, "").id;
+            let id = self.entry(EventKind::Opened, EntrySubject::Incident).id;
             limit.admit(&id, (issue, &facts.outage.severity), self.route, now)
         };
         match batch {
@@ -108,14 +108,18 @@ impl Entries<'_> {
             match request {
                 AlertRequest::Ring(key) => self.ring(key, headline),
                 AlertRequest::Repeat(key) if step.reason == Row::Inherit => {
-                    self.push(self.entry(EventKind::CauseFound, ""), key);
+                    self.push(self.entry(EventKind::CauseFound, EntrySubject::Incident), key);
                 }
                 AlertRequest::Repeat(key) => self.repeat(key),
                 AlertRequest::Acknowledge(key) if self.takes_ends() => {
-                    self.push(self.entry(EventKind::Acknowledged, ""), key);
+                    self.push(self.entry(EventKind::Acknowledged, EntrySubject::Incident), key);
                 }
                 AlertRequest::Leave(key) if self.takes_ends() => {
-                    let subject = if *need == Need::End { "" } else { REPLACED };
+                    let subject = if *need == Need::End {
+                        EntrySubject::Incident
+                    } else {
+                        EntrySubject::Alert
+                    };
                     self.push(self.entry(EventKind::Resolved, subject), key);
                 }
                 AlertRequest::Withdraw(key) => self.withdraw(key, need),
@@ -126,7 +130,7 @@ impl Entries<'_> {
 
     /// Tells why a pager that selects the incident gets no page. "Why" shows the entry.
     pub(super) fn skip(&mut self, (event, subject): &Headline, reason: Reason) {
-        let mut entry = self.entry(*event, subject);
+        let mut entry = self.entry(*event, subject.clone());
         entry.end(DeliveryState::Skipped, reason.to_string());
         self.unsent.push(Unsent::of_entry(&entry, reason));
         self.record.push(entry);
@@ -135,7 +139,7 @@ impl Entries<'_> {
     fn ring(&mut self, key: &AlertKey, (event, subject): &Headline) {
         let entry = Entry {
             batch: key.batch(),
-            ..self.entry(*event, subject)
+            ..self.entry(*event, subject.clone())
         };
         let reason = entry.batch.map(|batch| match batch {
             Batch::Storm(_) => Reason::InStormSummary,
@@ -154,7 +158,7 @@ impl Entries<'_> {
         let channel = &self.route.id;
         let is_replaced = |entry: &Entry| entry.channel == *channel && entry.is_repetition() && !entry.is_pending();
         self.record.deliveries.retain(|entry| !is_replaced(entry));
-        self.push(self.entry(EventKind::Opened, REPEATED), key);
+        self.push(self.entry(EventKind::Opened, EntrySubject::Repetition), key);
     }
 
     fn withdraw(&mut self, key: &AlertKey, need: &Need) {
@@ -168,12 +172,12 @@ impl Entries<'_> {
         }
     }
 
-    fn entry(&self, event: EventKind, subject: &str) -> Entry {
+    fn entry(&self, event: EventKind, subject: EntrySubject) -> Entry {
         let issue = self.inputs.incident.issue;
         // A channel gets nothing from before its start, and another replica's clock can be ahead.
         let at = self.inputs.now.max(self.route.since);
         let mut entry = Entry {
-            subject: subject.to_owned(),
+            subject,
             is_notice: self.is_notice,
             ..self.record.entry(event, issue, self.route, at)
         };

@@ -6,8 +6,7 @@ use super::{
     table::{Ring, Row},
 };
 use crate::notifications::{
-    events::{AFTER_SILENCE, BEYOND_ACKNOWLEDGEMENT, BEYOND_SILENCE},
-    record::{Entry, Phase, alert::Outage},
+    record::{Entry, EntrySubject, Phase, alert::Outage},
     routing::selects_start,
 };
 use opsdeck_api::notification::EventKind;
@@ -20,18 +19,18 @@ pub(super) fn of_outage(entries: &Entries<'_>, row: Row, outage: &Outage, latest
         entries.inputs.before,
         &entries.record.seen,
     );
-    let plain = |event| (event, String::new());
-    let more_severe = || (EventKind::MoreSevere, issue.spec.severity.to_string());
+    let plain = |event| (event, EntrySubject::Incident);
+    let more_severe = || {
+        (
+            EventKind::MoreSevere,
+            EntrySubject::Severity(issue.spec.severity.clone()),
+        )
+    };
     if entries.is_notice {
         return latest.map_or(plain(EventKind::Opened), of_call);
     }
     if before.is_silenced && !seen.is_silenced {
-        let subject = if seen.is_beyond_silence {
-            BEYOND_SILENCE
-        } else {
-            AFTER_SILENCE
-        };
-        return (EventKind::Opened, subject.to_owned());
+        return (EventKind::Opened, EntrySubject::of_silence(seen.is_beyond_silence));
     }
     let is_end = |entry: &Entry| {
         entry.channel == entries.route.id && entry.event == EventKind::Resolved && !entry.is_only_about_alert()
@@ -43,7 +42,7 @@ pub(super) fn of_outage(entries: &Entries<'_>, row: Row, outage: &Outage, latest
     match (row, latest) {
         (Row::Ring(Ring::NextOutage), _) => plain(EventKind::Reopened),
         (Row::Ring(Ring::MoreSevere), _) => more_severe(),
-        (Row::Ring(Ring::Unacknowledged), _) => (EventKind::Escalated, BEYOND_ACKNOWLEDGEMENT.to_owned()),
+        (Row::Ring(Ring::Unacknowledged), _) => (EventKind::Escalated, EntrySubject::BeyondAcknowledgement),
         (_, Some(call)) if !selects_start(entries.route, issue) => of_call(call),
         // Severities are ordered from critical to low.
         _ if before.phase == Phase::Open && issue.spec.severity < before.severity => more_severe(),

@@ -1,6 +1,9 @@
 //! One delivery in the record of an incident.
 
-use super::alert::{AlertKey, Batch};
+use super::{
+    EntrySubject,
+    alert::{AlertKey, Batch},
+};
 use crate::{
     incidents::{correction, impact::Impact, status::is_open},
     notifications::routing::{is_pager, opens_alert},
@@ -9,25 +12,17 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::notification::{DeliveryState, EventKind};
 use opsdeck_resources::{ChannelType, Issue, IssueState, Severity};
-use serde::{Deserialize, Serialize};
-
-/// The subject of an end after which the outage continues in another incident.
-pub(crate) const MERGED: &str = "merged";
-/// The subject of the end of an alert whose incident goes on. Stored entries have this word.
-pub(crate) const REPLACED: &str = "ungrouped";
-/// The subject of a trigger that only repeats an earlier one.
-pub(crate) const REPEATED: &str = "repeated";
+use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
 /// One message to one channel. Its text is rendered when it is sent.
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
-#[serde(rename_all = "camelCase")]
+#[serde(remote = "Self", rename_all = "camelCase")]
 pub struct Entry {
     pub id: String,
     pub event: EventKind,
-    /// The plan, approval request, reminder or severity that the event is about.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub subject: String,
+    #[serde(default, skip_serializing_if = "EntrySubject::is_incident")]
+    pub subject: EntrySubject,
     /// Time of the event.
     pub at: Timestamp,
     /// State of the incident at the event.
@@ -63,6 +58,22 @@ pub struct Entry {
     pub message: String,
 }
 
+// `remote = "Self"` turns the derived code into functions, so that the subject can be read after
+// its event.
+impl<'de> Deserialize<'de> for Entry {
+    fn deserialize<D: Deserializer<'de>>(deserializer: D) -> Result<Self, D::Error> {
+        let mut entry = Self::deserialize(deserializer)?;
+        entry.subject = entry.subject.for_event(entry.event);
+        Ok(entry)
+    }
+}
+
+impl Serialize for Entry {
+    fn serialize<S: Serializer>(&self, serializer: S) -> Result<S::Ok, S::Error> {
+        Self::serialize(self, serializer)
+    }
+}
+
 impl Entry {
     pub fn is_pending(&self) -> bool {
         self.state == DeliveryState::Pending
@@ -93,7 +104,7 @@ impl Entry {
     }
 
     pub(crate) fn is_repetition(&self) -> bool {
-        self.event == EventKind::Opened && self.subject == REPEATED
+        self.subject == EntrySubject::Repetition
     }
 
     pub(crate) fn is_of_summary(&self) -> bool {
@@ -102,14 +113,14 @@ impl Entry {
 
     /// Returns whether the entry ends an alert, and says nothing about its incident.
     pub fn is_only_about_alert(&self) -> bool {
-        self.event == EventKind::Resolved && (self.subject == REPLACED || self.is_of_summary())
+        self.event == EventKind::Resolved && (self.subject == EntrySubject::Alert || self.is_of_summary())
     }
 
     /// Returns the acknowledgement that is sent in place of this end.
     pub fn as_acknowledgement(&self, is_notice: bool) -> Self {
         Self {
             event: EventKind::Acknowledged,
-            subject: String::new(),
+            subject: EntrySubject::Incident,
             incident_state: IssueState::Detected,
             is_notice,
             ..self.clone()
@@ -119,16 +130,16 @@ impl Entry {
     /// Returns the line of a holder in the summary that this entry repeats.
     pub fn as_line_of(&self, holder: &Issue, is_notice: bool, is_own: bool) -> Self {
         let (event, subject, incident_state) = if is_own {
-            (self.event, self.subject.as_str(), self.incident_state.clone())
+            (self.event, self.subject.clone(), self.incident_state.clone())
         } else if is_notice || is_open(holder) {
-            (EventKind::Opened, REPEATED, IssueState::Detected)
+            (EventKind::Opened, EntrySubject::Repetition, IssueState::Detected)
         } else {
-            let subject = if Impact::of(holder).is_merged() { MERGED } else { "" };
+            let subject = EntrySubject::of_end(Impact::of(holder).is_merged());
             (EventKind::Resolved, subject, IssueState::Resolved)
         };
         Self {
             event,
-            subject: subject.to_owned(),
+            subject,
             incident_state,
             is_notice,
             batch: self.alert.as_ref().and_then(AlertKey::batch),
@@ -146,7 +157,7 @@ impl Entry {
     }
 
     pub(crate) fn is_merge(&self) -> bool {
-        self.event == EventKind::Resolved && self.subject == MERGED
+        self.subject == EntrySubject::Merge
     }
 
     /// Returns whether the entry only edits an earlier message, so that no limit applies to it.

@@ -29,10 +29,8 @@ use crate::{
         share_name,
     },
     notifications::{
-        events::{
-            AFTER_SILENCE, BEYOND_ACKNOWLEDGEMENT, BEYOND_SILENCE, Incident, NEW_REMARK, REJECTION, Request, findings,
-        },
-        record::{Entry, alert::AlertKey, notes, page_key::PageKey},
+        events::{Incident, Request, findings},
+        record::{Entry, EntrySubject, alert::AlertKey, notes, page_key::PageKey},
         reminder::reminders,
         routing::route::Route,
     },
@@ -78,8 +76,8 @@ pub(crate) fn headline(entry: &Entry) -> &'static str {
         EventKind::Opened | EventKind::CauseFound if entry.is_notice => "Workloads affected",
         EventKind::Escalated if entry.is_notice => "Workloads still affected",
         EventKind::Resolved if entry.is_notice => "Workloads no longer affected",
-        EventKind::Opened if entry.subject == AFTER_SILENCE => "Incident no longer silenced",
-        EventKind::Opened if entry.subject == BEYOND_SILENCE => "Silenced incident affects others",
+        EventKind::Opened if entry.subject == EntrySubject::AfterSilence => "Incident no longer silenced",
+        EventKind::Opened if entry.subject == EntrySubject::BeyondSilence => "Silenced incident affects others",
         EventKind::Opened => "Incident opened",
         EventKind::Reopened => "Incident reopened",
         EventKind::MoreSevere => "Incident more severe",
@@ -88,7 +86,7 @@ pub(crate) fn headline(entry: &Entry) -> &'static str {
         EventKind::Resolved => "Incident resolved",
         EventKind::ApprovalWaiting => "Approval waiting",
         EventKind::ApprovalExpiring => "Approval about to expire",
-        EventKind::ApprovalEnded if entry.subject == NEW_REMARK => "Approval waiting",
+        EventKind::ApprovalEnded if entry.subject == EntrySubject::NewRemark => "Approval waiting",
         EventKind::ApprovalEnded => "Approval request closed",
         EventKind::FixSucceeded => "Fix succeeded",
         EventKind::FixFailed => "Fix failed",
@@ -97,8 +95,12 @@ pub(crate) fn headline(entry: &Entry) -> &'static str {
         EventKind::Escalated => "Incident escalated",
         EventKind::SlaWarning => "SLA at risk",
         EventKind::SlaBreached => "SLA breached",
-        EventKind::Commented if entry.subject.starts_with(REJECTION) => "Fix rejected",
-        EventKind::Commented => findings::headline(entry).unwrap_or("Note on incident"),
+        EventKind::Commented => match entry.subject {
+            EntrySubject::RejectedFix(_) => "Fix rejected",
+            EntrySubject::Objection(_) => "Model advises against a fix",
+            EntrySubject::Finding(_) => "Finding of a model",
+            _ => "Note on incident",
+        },
         EventKind::Corrected => "Incident corrected",
         EventKind::CauseFound => "Cause found",
     }
@@ -162,7 +164,7 @@ impl Sender<'_> {
             let explanation =
                 explanation(entry, incident, typed).map(|text| redaction::text(&text, &scope).into_owned());
             let mut lines = Vec::from_iter(explanation.into_iter().chain(request.map(votes)));
-            if entry.is_start() && entry.subject == BEYOND_SILENCE {
+            if entry.subject == EntrySubject::BeyondSilence {
                 lines.push(victims_line(incident, &scope, now));
             }
             if let Some(earlier) = &typed.relations.same_fault_as
@@ -175,10 +177,8 @@ impl Sender<'_> {
             }
             lines.join("\n")
         });
-        let link = match entry.event {
-            EventKind::ApprovalWaiting | EventKind::ApprovalExpiring => {
-                self.link(&["approvals", issue.namespace(), &entry.subject])
-            }
+        let link = match &entry.subject {
+            EntrySubject::Request(name) => self.link(&["approvals", issue.namespace(), name]),
             // The team cannot read the Issue in Opsdeck's namespace.
             _ => match route.namespace.as_deref().and(origin::displaced_from(issue)) {
                 Some(namespace) => self.link(&["incidents", namespace, &share_name::of(issue)]),
@@ -400,7 +400,8 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
     match entry.event {
         E::Opened | E::ApprovalExpiring => None,
         E::ApprovalWaiting => {
-            let (request, context) = incident.requests.iter().find(|(it, _)| it.name() == entry.subject)?;
+            let name = entry.subject.request()?;
+            let (request, context) = incident.requests.iter().find(|(request, _)| request.name() == name)?;
             let record = context.fix_record(request)?;
             (record.repeated_requests() > 0).then_some(record.message)
         }
@@ -410,13 +411,12 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
         },
         E::CauseFound => Some("An incident of this alert has merged into the incident of its cause.".into()),
         E::MoreSevere => Some(format!("The severity is now {}.", entry.subject)),
-        E::Commented if let Some(name) = entry.subject.strip_prefix(REJECTION) => {
+        E::Commented if let EntrySubject::RejectedFix(name) = &entry.subject => {
             let fix = fixes::outline(incident.plans.iter().find(|plan| plan.name() == name)?)?;
             Some(format!("{}. {}", fix.title(), fix.message))
         }
-        E::Commented => {
-            findings::text(&incident.findings, &entry.subject).or_else(|| notes::text(issue, &entry.subject))
-        }
+        E::Commented if let EntrySubject::Notes(keys) = &entry.subject => notes::text(issue, keys),
+        E::Commented => findings::text(&incident.findings, &entry.subject),
         E::Corrected => notes::correction_line(issue).or_else(|| Some("The correction was withdrawn.".into())),
         E::Acknowledged => by("Acknowledged", annotations::acknowledgement(issue)?.by.as_ref()),
         E::Resolved if typed.relations.root == Some(Root::Elsewhere) => {
@@ -433,16 +433,19 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
             sentences([by(verb, resolver), resolution])
         }
         E::ApprovalEnded | E::FixSucceeded | E::FixFailed | E::FixUndone => {
-            let plan = incident.plans.iter().find(|plan| plan.name() == entry.subject)?;
+            let name = entry.subject.plan()?;
+            let plan = incident.plans.iter().find(|plan| plan.name() == name)?;
             let message = fixes::outline(plan).map(|record| record.message);
             message.or_else(|| Some(plan.status.as_ref()?.result.clone()))
         }
-        E::Escalated if entry.subject == BEYOND_ACKNOWLEDGEMENT => Some(if responses::is_acknowledged(issue) {
-            "The outage affects namespaces in which the person who acknowledged it is no operator.".into()
-        } else {
-            "Nobody has acknowledged the outage as it is now.".into()
-        }),
-        E::Escalated if entry.subject.is_empty() => {
+        E::Escalated if entry.subject == EntrySubject::BeyondAcknowledgement => {
+            Some(if responses::is_acknowledged(issue) {
+                "The outage affects namespaces in which the person who acknowledged it is no operator.".into()
+            } else {
+                "Nobody has acknowledged the outage as it is now.".into()
+            })
+        }
+        E::Escalated if entry.subject.is_incident() => {
             let action = issue.status.as_ref().map(|status| status.required_action.clone());
             sentences([
                 Some("The automatic repair has ended, and a person must act.".into()),
@@ -451,8 +454,9 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
         }
         E::Escalated | E::SlaWarning | E::SlaBreached => {
             let mut reminders = reminders(issue).into_iter();
-            let reminder =
-                reminders.find(|reminder| reminder.kind == entry.event && reminder.key() == entry.subject)?;
+            let reminder = reminders.find(|reminder| {
+                reminder.kind == entry.event && EntrySubject::Reminder(reminder.key()) == entry.subject
+            })?;
             Some(reminder.text)
         }
     }

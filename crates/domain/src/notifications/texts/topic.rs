@@ -38,10 +38,10 @@ impl<'a> Topic<'a> {
         let plans = || incident.plans.iter().copied();
         let named = |name: &str| plans().find(|plan| plan.name() == name);
         let request = incident.requests.iter().find(|(request, _)| match entry.event {
-            E::ApprovalWaiting | E::ApprovalExpiring => request.name() == entry.subject,
+            E::ApprovalWaiting | E::ApprovalExpiring => entry.subject.request() == Some(request.name()),
             E::FixFailed | E::FixUndone => false,
             // A request is updated after its plan.
-            E::ApprovalEnded if request.spec.remediation_plan_ref == entry.subject => false,
+            E::ApprovalEnded if entry.subject.plan() == Some(&request.spec.remediation_plan_ref) => false,
             _ => {
                 let is_waiting = named(&request.spec.remediation_plan_ref).is_none_or(is_proposal);
                 !is_over && is_waiting && request.current_state() == ApprovalState::Pending
@@ -56,7 +56,11 @@ impl<'a> Topic<'a> {
             FixState::Preparing => false,
             _ => !is_over && is_proposal(plan),
         };
-        let plan = named(request.map_or(&entry.subject, |(request, _)| &request.spec.remediation_plan_ref));
+        let of_request = request.map(|(request, _)| request.spec.remediation_plan_ref.as_str());
+        let plan = of_request
+            .or(entry.subject.plan())
+            .or(entry.subject.request())
+            .and_then(named);
         // The fix of an edit can have ended without running.
         let plan = plan.filter(|_| request.is_some() || !entry.is_edit());
         Self {

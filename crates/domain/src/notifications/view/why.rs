@@ -13,7 +13,7 @@ use crate::{
     masking,
     notifications::{
         events::{self, OPERATOR_STATE},
-        record::{DeliveryRecord, Entry, Phase, RECORD, REPLACED, alert::Batch, unsent::Reason},
+        record::{DeliveryRecord, Entry, EntrySubject, Phase, RECORD, alert::Batch, unsent::Reason},
         routing::{
             Mismatch, is_pager, pages,
             route::{Route, covers},
@@ -204,7 +204,7 @@ fn deciding_calls<'a>(record: &'a DeliveryRecord, issue: &Issue, is_page: impl F
     let mut calls: BTreeMap<&str, &Entry> = BTreeMap::new();
     for entry in record.deliveries.iter().filter(|entry| !entry.is_notice) {
         let channel = entry.channel.as_str();
-        if entry.event == EventKind::Resolved && entry.subject != REPLACED && is_open(issue) {
+        if entry.event == EventKind::Resolved && entry.subject != EntrySubject::Alert && is_open(issue) {
             // The earlier messages were about an outage that has ended.
             calls.remove(channel);
         } else if entry.is_trigger() && !calls.get(channel).is_some_and(|call| is_page(call)) {
