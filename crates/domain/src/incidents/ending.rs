@@ -75,8 +75,19 @@ pub(crate) fn store(fields: &mut Value, issue: &Issue, ending: Option<Ending>, a
     let mut conditions = Conditions::new(&mut list, issue, at);
     // A condition keeps its time as long as its status is the same.
     conditions.remove(ENDED);
-    conditions.set(ENDED, ending.is_some(), json!(ending).as_str().unwrap_or("Open"), "");
+    set(&mut conditions, ending);
     fields["conditions"] = json!(list);
+}
+
+/// Returns the conditions of an incident that has none yet.
+pub(crate) fn first_conditions(ending: Option<Ending>, at: Timestamp) -> Vec<Condition> {
+    let mut list = Vec::new();
+    set(&mut Conditions::of_generation(&mut list, 0, at), ending);
+    list
+}
+
+fn set(conditions: &mut Conditions<'_>, ending: Option<Ending>) {
+    conditions.set(ENDED, ending.is_some(), json!(ending).as_str().unwrap_or("Open"), "");
 }
 
 /// Returns when an incident was last reopened, if it is open.

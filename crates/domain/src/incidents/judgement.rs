@@ -20,7 +20,7 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Issue, IssueSpec, Kind, ResourceRef, Severity, Verb, issue::CAUSE_LABEL, moment};
+use opsdeck_resources::{Address, Issue, Kind, ResourceRef, Severity, Verb, issue::CAUSE_LABEL, moment};
 use serde_json::json;
 
 /// Ends an incident as a false alarm. That also works after its end, because many end by
@@ -88,7 +88,7 @@ pub fn declare(
         },
     });
     let plan = PlannedWrite::new(Verb::Create(manifest))
-        .followed_by(status::detected(&Issue::new("", IssueSpec::default()), now))
+        .followed_by(status::detected_at_creation(now))
         .with_audit_detail("severity", severity.as_str());
     (address, plan.with_audit_detail("title", title))
 }

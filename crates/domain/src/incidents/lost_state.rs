@@ -4,12 +4,12 @@ use super::{
     ending::Ending,
     manifest::issue_name,
     origin::LOST_STATE_CAUSE,
-    status::{detected, is_open, resolved},
+    status::{detected, detected_at_creation, is_open, resolved},
 };
 use crate::incidents::annotations::{self, Edit};
 use crate::storage::object::{self, MANAGED_BY_LABEL, MANAGER};
 use jiff::Timestamp;
-use opsdeck_resources::{Address, Change, Issue, IssueSpec, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
 use std::fmt;
 
@@ -108,7 +108,7 @@ fn opening(text: &str, previous: Option<&Issue>, cluster: &str, namespace: &str,
     });
     // All replicas derive the same name, so they open one incident.
     let name = issue_name("opsdeck-state-lost", &[cluster, previous.map_or("", Issue::name)]);
-    let status = detected(&Issue::new(&name, IssueSpec::default()), now);
+    let status = detected_at_creation(now);
     let address = Address::new(Kind::Issue, namespace, name);
     let change = |verb| Change::unconditional(address.clone(), verb);
     vec![change(Verb::Create(manifest)), change(status)]

@@ -96,12 +96,23 @@ impl Outage {
 
 /// Returns the first status of an incident whose problem has started at `since`.
 pub(crate) fn detected(issue: &Issue, since: Timestamp) -> Verb {
-    let mut status = json!({
-        "state": IssueState::Detected, "detectedAt": moment::format(since),
-        "remediationAttempts": 0, "maxRemediationAttempts": super::limits::max_attempts(None),
-    });
+    let mut status = first_fields(since);
     ending::store(&mut status, issue, None, since);
     Verb::PatchStatus(json!({ "status": status }))
+}
+
+/// Like [`detected`], for an Issue that the previous write creates.
+pub(crate) fn detected_at_creation(since: Timestamp) -> Verb {
+    let mut status = first_fields(since);
+    status["conditions"] = json!(ending::first_conditions(None, since));
+    Verb::PatchStatus(json!({ "status": status }))
+}
+
+fn first_fields(since: Timestamp) -> Value {
+    json!({
+        "state": IssueState::Detected, "detectedAt": moment::format(since),
+        "remediationAttempts": 0, "maxRemediationAttempts": super::limits::max_attempts(None),
+    })
 }
 
 /// Adds a resolution to the fields of a status, and returns its note.

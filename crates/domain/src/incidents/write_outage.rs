@@ -6,7 +6,7 @@ use super::{
     ending::Ending,
     lifecycle::{IncidentWrite, problem_of_finding},
     manifest::issue_name,
-    status::{detected, is_open, resolved},
+    status::{detected_at_creation, is_open, resolved},
 };
 use crate::incidents::annotations::Edit;
 use crate::{
@@ -15,7 +15,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Diagnosis, Severity};
-use opsdeck_resources::{Address, Change, Issue, IssueSpec, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
 use std::collections::BTreeSet;
 
@@ -104,7 +104,7 @@ impl WriteOutage {
         // All replicas derive the same name, so a pager makes one alert of their pages.
         let previous = issues.find(|issue| origin::cause(issue) == Some(WRITE_OUTAGE_CAUSE));
         let name = issue_name("opsdeck-cannot-write", &[cluster, previous.map_or("", Issue::name)]);
-        let status = detected(&Issue::new(&name, IssueSpec::default()), since);
+        let status = detected_at_creation(since);
         let address = Address::new(Kind::Issue, namespace, name);
         [Verb::Create(self.manifest(cluster)), status].map(|verb| Change::unconditional(address.clone(), verb))
     }

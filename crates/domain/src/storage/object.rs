@@ -25,9 +25,13 @@ pub(crate) struct Conditions<'a> {
 
 impl<'a> Conditions<'a> {
     pub(crate) fn new(list: &'a mut Vec<Condition>, object: &impl Typed, now: Timestamp) -> Self {
+        Self::of_generation(list, object.meta().generation.unwrap_or_default(), now)
+    }
+
+    pub(crate) fn of_generation(list: &'a mut Vec<Condition>, generation: i64, now: Timestamp) -> Self {
         Self {
             list,
-            generation: object.meta().generation.unwrap_or_default(),
+            generation,
             now: whole_second(now),
         }
     }

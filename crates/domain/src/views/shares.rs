@@ -24,7 +24,7 @@ use crate::{
         view,
     },
     storage::{
-        object::{MANAGED_BY_LABEL, MANAGER, resource},
+        object::{MANAGED_BY_LABEL, MANAGER, resource, whole_second},
         stored::keys,
     },
 };
@@ -40,7 +40,7 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::{Cause, Change};
 use opsdeck_resources::{
-    AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, ObjectMeta, Severity, StringMap, Typed as _,
+    AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, IssueStatus, ObjectMeta, Severity, StringMap, Typed as _,
     issue::CAUSE_LABEL, moment,
 };
 use serde_json::json;
@@ -202,15 +202,18 @@ fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_
         _ => Ending::External,
     });
     let began_at = members.iter().filter_map(|it| moment::parse(&it.since)).min();
-    let mut fields = json!({
-        "state": if ending.is_some() { IssueState::Resolved } else { IssueState::Detected },
-        "detectedAt": began_at.map(moment::format),
-        "resolvedAt": resolved_at.map(moment::format),
-        "remediationAttempts": 0,
-        "maxRemediationAttempts": 0,
+    share.status = Some(IssueStatus {
+        state: if ending.is_some() {
+            IssueState::Resolved
+        } else {
+            IssueState::Detected
+        },
+        detected_at: began_at.map(whole_second),
+        resolved_at: resolved_at.map(whole_second),
+        max_remediation_attempts: 0,
+        conditions: ending::first_conditions(ending, resolved_at.or(began_at).unwrap_or_default()),
+        ..IssueStatus::default()
     });
-    ending::store(&mut fields, share, ending, resolved_at.or(began_at).unwrap_or_default());
-    share.status = serde_json::from_value(fields).ok();
     let mut edit = Edit::new();
     if let Some(at) = recovered_at {
         edit = edit.recovered(at);
