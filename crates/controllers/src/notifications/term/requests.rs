@@ -152,14 +152,14 @@ impl Term<'_> {
                 .collect();
             // A root stands for the incidents that it has replaced.
             let is_replaced = |it: &Issue| !is_open(it) && root_of(it, issues.iter().map(Arc::as_ref)).is_some();
-            let shares = holders.iter().filter_map(|share| {
-                let other = self.issue(share.incident, snapshot).filter(|it| !is_replaced(it))?;
-                let is_own = *share.incident == job.key;
-                Some((share.incident, [entry.as_line_of(&other, share.is_notice, is_own)]))
+            let lines = holders.iter().filter_map(|holding| {
+                let other = self.issue(holding.incident, snapshot).filter(|it| !is_replaced(it))?;
+                let is_own = *holding.incident == job.key;
+                Some((holding.incident, [entry.as_line_of(&other, holding.is_notice, is_own)]))
             });
-            let shares: Vec<_> = shares.collect();
-            if shares.len() > 1 {
-                let entries = shares.iter().map(|(incident, entries)| (*incident, &entries[..]));
+            let lines: Vec<_> = lines.collect();
+            if lines.len() > 1 {
+                let entries = lines.iter().map(|(incident, entries)| (*incident, &entries[..]));
                 return Ok(under_key(
                     self.render_summary(entries, route, snapshot, now)?,
                     Some(key),

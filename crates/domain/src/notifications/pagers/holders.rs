@@ -14,7 +14,7 @@ use std::collections::{BTreeMap, BTreeSet};
 pub type IncidentKey = (String, String);
 
 /// Has each record as it was decided last, also while it is being written. So of two incidents that
-/// change their shares of an alert together, the later one sees both changes.
+/// change their holdings of an alert together, the later one sees both changes.
 #[derive(Debug, Default)]
 pub struct Holders(BTreeMap<IncidentKey, Holder>);
 
@@ -31,7 +31,7 @@ struct Holder {
 
 /// One incident that holds a key.
 #[derive(Clone, Copy, Debug)]
-pub struct Share<'a> {
+pub struct Holding<'a> {
     pub incident: &'a IncidentKey,
     pub is_notice: bool,
     pub(super) is_open: bool,
@@ -85,7 +85,7 @@ impl Holders {
             .any(|alert| alert.state == AlertState::Unsent)
     }
 
-    pub fn of_key<'a>(&'a self, channel: &'a str, key: &'a AlertKey) -> impl Iterator<Item = Share<'a>> {
+    pub fn of_key<'a>(&'a self, channel: &'a str, key: &'a AlertKey) -> impl Iterator<Item = Holding<'a>> {
         let id = key.id();
         self.0.iter().filter_map(move |(incident, holder)| {
             let is_notice = holder.notices.contains_key(channel);
@@ -96,7 +96,7 @@ impl Holders {
                 }
                 None => (holder.notices.get(channel)?, None),
             };
-            (held.id() == id).then_some(Share {
+            (held.id() == id).then_some(Holding {
                 incident,
                 is_notice,
                 is_open: holder.is_open || is_notice,
@@ -107,7 +107,7 @@ impl Holders {
 
     pub(crate) fn is_held_by_others(&self, channel: &str, key: &AlertKey, issue: &Issue) -> bool {
         let own = key_of(issue);
-        self.of_key(channel, key).any(|share| *share.incident != own)
+        self.of_key(channel, key).any(|holding| *holding.incident != own)
     }
 
     /// Returns whether a chat waits for the end of an incident, or of its notice.
@@ -124,7 +124,10 @@ impl Holders {
         if alert.outage.opened_at < failed_at(issue) && !holder.notices.contains_key(channel) {
             return None;
         }
-        if self.of_key(channel, &alert.key).any(|share| share.is_acknowledged()) {
+        if self
+            .of_key(channel, &alert.key)
+            .any(|holding| holding.is_acknowledged())
+        {
             alert.state = AlertState::Acknowledged;
         }
         Some(alert)
@@ -141,7 +144,7 @@ impl Holders {
     }
 }
 
-impl Share<'_> {
+impl Holding<'_> {
     pub(super) fn is_acknowledged(&self) -> bool {
         self.state == Some(AlertState::Acknowledged)
     }

@@ -36,19 +36,21 @@ impl Pagers {
         if entry.is_repetition() && key.batch().is_some() && self.is_just_repeated(entry, key, &own, now) {
             return Request::None;
         }
-        let shares = self.holders.of_key(&entry.channel, key);
-        let others: Vec<_> = shares.filter(|share| *share.incident != own).collect();
-        let rings_for_others = others.iter().any(|share| share.is_open && !share.is_acknowledged());
+        let holdings = self.holders.of_key(&entry.channel, key);
+        let others: Vec<_> = holdings.filter(|holding| *holding.incident != own).collect();
+        let rings_for_others = others
+            .iter()
+            .any(|holding| holding.is_open && !holding.is_acknowledged());
         // The receiver of a webhook can take any message with a closed state for the end.
         let is_end = entry.event == EventKind::Resolved || CLOSED_STATES.contains(&entry.incident_state);
         match entry.event {
             EventKind::Acknowledged if rings_for_others => Request::None,
             _ if !is_end || others.is_empty() => Request::AsStored,
             EventKind::Resolved if !rings_for_others && !has_acknowledged(issue, entry) => {
-                let open = others.iter().find(|share| share.is_open);
-                open.map_or(Request::None, |share| Request::Acknowledgement {
-                    incident: share.incident.clone(),
-                    is_notice: share.is_notice,
+                let open = others.iter().find(|holding| holding.is_open);
+                open.map_or(Request::None, |holding| Request::Acknowledgement {
+                    incident: holding.incident.clone(),
+                    is_notice: holding.is_notice,
                 })
             }
             _ => Request::None,
@@ -58,9 +60,9 @@ impl Pagers {
     /// Returns whether the pager has accepted a summary already. Somebody can have acknowledged it
     /// since, so a late entry must wait for the next one.
     pub fn has_sent(&self, channel: &str, summary: &AlertKey, now: Timestamp) -> bool {
-        let mut shares = self.holders.of_key(channel, summary);
+        let mut holdings = self.holders.of_key(channel, summary);
         self.open_keys.is_taken(channel, summary, now)
-            || shares.any(|share| matches!(share.state, Some(AlertState::Open { .. } | AlertState::Acknowledged)))
+            || holdings.any(|holding| matches!(holding.state, Some(AlertState::Open { .. } | AlertState::Acknowledged)))
     }
 
     fn is_just_repeated(&mut self, entry: &Entry, key: &AlertKey, own: &IncidentKey, now: Timestamp) -> bool {
