@@ -41,9 +41,9 @@ pub struct IncidentMember {
     pub recovered_at: Option<String>,
     /// The cause of its own failure, such as `ApplicationCrash`.
     pub cause: Option<String>,
-    /// Explains that failure. Only one workload of each namespace has this and `error`.
+    /// Explains that failure. Only one workload of each namespace has this.
     pub detail: Option<String>,
-    /// The log line or the event that shows the failure.
+    /// The log line or the event that shows the failure. Among hundreds of workloads, some lack it.
     pub error: Option<String>,
     /// The suspected change of the workload itself.
     pub change: Option<IncidentChange>,

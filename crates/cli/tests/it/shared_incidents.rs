@@ -129,6 +129,10 @@ async fn members_have_team_state_and_fix() {
         assert_eq!(member["owner"], if is_of_data { "data" } else { "platform" });
         assert!(member["recoveredAt"].is_null(), "{member}");
         assert_eq!(member["replicas"], json!({"ready": 0, "desired": 1}));
+        assert_eq!(
+            member["error"],
+            r#"FATAL config: unknown field "flush_ms" in /etc/logship.yaml"#
+        );
         let title = format!("Roll back logship in {} to 1.9", text(&member["resource"]["name"]));
         assert_eq!(member["fix"]["title"], title);
     }

@@ -170,9 +170,9 @@ fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a 
     with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
 }
 
-/// Keeps one text for each namespace, if possible of a workload that is still down. Rows come before
-/// details, and the namespaces take turns. So the last workloads of each namespace first lose their
-/// change, and only then their row.
+/// Keeps one explanation for each namespace, if possible of a workload that is still down. Rows come
+/// before details, and the namespaces take turns. So the last workloads of each namespace first lose
+/// their error, then their change, and only then their row.
 fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
     let mut turns = Vec::new();
     for of_namespace in members.chunk_by_mut(|a, b| a.resource.namespace == b.resource.namespace) {
@@ -186,7 +186,7 @@ fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
         });
         for (rank, member) in of_namespace.iter_mut().enumerate() {
             if Some(rank) != speaker {
-                (member.detail, member.error) = (None, None);
+                member.detail = None;
             }
             turns.push((Some(rank) != speaker, rank));
         }
@@ -207,11 +207,16 @@ fn within_limit(mut members: Vec<IncidentMember>) -> Vec<IncidentMember> {
         bytes += size(&row);
         kept.push((row, member));
     }
-    for (row, member) in &mut kept {
-        let more = size(member) - size(row);
-        if bytes + more <= MAX_BYTES {
-            bytes += more;
-            std::mem::swap(row, member);
+    for with_all_errors in [false, true] {
+        for (row, member) in &mut kept {
+            let mut detailed = member.clone();
+            if !with_all_errors && member.detail.is_none() {
+                detailed.error = None;
+            }
+            let total = bytes - size(row) + size(&detailed);
+            if total <= MAX_BYTES {
+                (bytes, *row) = (total, detailed);
+            }
         }
     }
     let mut rows: Vec<_> = kept.into_iter().map(|(row, _)| row).collect();
@@ -264,6 +269,7 @@ mod tests {
             let fields = json!({
                 "resource": resource, "owner": namespace, "severity": "critical", "since": "2026-09-23T12:00:00Z",
                 "cause": "ApplicationCrash", "detail": "The container crashes.", "change": change,
+                "error": "FATAL config: unknown field flush_ms",
             });
             serde_json::from_value(fields).unwrap()
         };
