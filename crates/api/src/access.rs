@@ -147,6 +147,14 @@ impl Scope {
             Self::Namespaces(patterns) => matches_any(patterns, namespace),
         }
     }
+
+    /// Returns the namespace of a scope that has exactly one.
+    pub fn only_namespace(&self) -> Option<&str> {
+        match self {
+            Self::Namespaces(patterns) if patterns.len() == 1 && !patterns[0].contains('*') => Some(&patterns[0]),
+            _ => None,
+        }
+    }
 }
 
 fn matches_any(patterns: &[String], namespace: &str) -> bool {

@@ -64,6 +64,7 @@ pub static INCIDENTS: KindInfo = KindInfo {
         Filter::new("resource", "Resource", FilterValues::Texts),
         Filter::new("owner", "Owner", FilterValues::Texts),
         Filter::new("cause", "Cause", FilterValues::Texts),
+        Filter::new("open", "Open", FilterValues::Flag),
         Filter::new("acknowledged", "Acknowledged", FilterValues::Flag),
         Filter::new("chaos", "Chaos experiments", FilterValues::Flag),
         Filter::new("snoozed", "Snoozed", FilterValues::Flag),
@@ -167,6 +168,9 @@ pub struct IncidentItem {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub number: Option<String>,
     pub namespace: String,
+    /// One line that names the problem, such as `checkout: out of memory`.
+    #[serde(default, skip_serializing_if = "String::is_empty")]
+    pub title: String,
     pub severity: String,
     pub source: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -229,6 +233,9 @@ pub struct IncidentItem {
     pub uncapped_severity: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub correction: Option<Correction>,
+    /// The name of its post-mortem, which is at `/postmortems/{name}` in the same namespace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub post_mortem: Option<String>,
     /// The issue in GitHub, GitLab or Gitea.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tracker_issue: Option<crate::tracker::TrackerIssue>,

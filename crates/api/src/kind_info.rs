@@ -20,8 +20,8 @@ pub struct KindInfo {
     pub page: &'static str,
     /// Query that selects the kind if several kinds share a page, such as `?kind=sla`.
     pub page_query: &'static str,
-    /// Namespace of requests that name none. With `None`, the API searches all namespaces and the
-    /// name must be unique.
+    /// Namespace of requests that name none. With `None`, and for callers who cannot see this one,
+    /// the API searches the caller's namespaces and the name must be unique.
     pub default_namespace: Option<&'static str>,
     pub filters: &'static [Filter],
     /// The list accepts `from` and `to`.

@@ -58,6 +58,7 @@ pub mod runbook;
 pub mod search;
 pub mod silence;
 pub mod slo;
+pub mod stream;
 pub mod tracker;
 pub mod verdict;
 pub mod warning;

@@ -6,13 +6,12 @@ use crate::{
     http::shares::{Share, Shares},
 };
 use bytes::Bytes;
-use opsdeck_api::access::Scope;
+use opsdeck_api::{access::Scope, stream::StreamEvent};
 use opsdeck_resources::Kind;
 use opsdeck_store::catalog::{Catalog, RowChange, Since};
 use serde_json::{Value, json};
 use std::{
     collections::{HashMap, HashSet},
-    fmt::Display,
     mem,
     sync::{Arc, Mutex, OnceLock, PoisonError},
     time::Duration,
@@ -152,8 +151,11 @@ impl EventBatch {
         });
         merged.unwrap_or_else(|| {
             let up_to = catalog.snapshot_of(scope.clone()).revision();
-            let data = json!({ "epoch": format!("{epoch:08x}"), "revision": up_to });
-            let parts = vec![format_event("reset", Some(event_id(epoch, up_to)), data)];
+            let reset = StreamEvent::Reset {
+                epoch: format!("{epoch:08x}"),
+                revision: up_to,
+            };
+            let parts = vec![format_event(&reset, Some(event_id(epoch, up_to)))];
             let events = vec![Event { change: None, parts }];
             Self { events, up_to }
         })
@@ -200,6 +202,7 @@ pub(crate) fn revision_of(epoch: u64, id: &str) -> Option<u64> {
     revision.parse().ok()
 }
 
+/// Formats a [`StreamEvent::Change`] without copying its item.
 fn format_change(id: &str, change: &RowChange) -> Vec<Bytes> {
     let start = format!(
         r#"{{"kind":"{}","namespace":{},"name":{},"deleted":{},"item":"#,
@@ -215,11 +218,12 @@ fn format_change(id: &str, change: &RowChange) -> Vec<Bytes> {
     ]
 }
 
-/// Formats an event (<https://html.spec.whatwg.org/multipage/server-sent-events.html>). `data` must
-/// be a single line, which JSON is.
-pub(crate) fn format_event(name: &str, id: Option<String>, data: impl Display) -> Bytes {
+/// Formats an event (<https://html.spec.whatwg.org/multipage/server-sent-events.html>).
+pub(crate) fn format_event(event: &StreamEvent, id: Option<String>) -> Bytes {
+    let event = json!(event);
+    let name = event["event"].as_str().unwrap_or_default();
     let id = id.map(|id| format!("id: {id}\n")).unwrap_or_default();
-    format!("event: {name}\n{id}data: {data}\n\n").into()
+    format!("event: {name}\n{id}data: {}\n\n", event["data"]).into()
 }
 
 #[cfg(test)]

@@ -141,8 +141,9 @@ impl ApiRequest {
     }
 }
 
-/// Finds an object by name. Without a namespace, the kind's default namespace applies, or the name
-/// must be unique. The number of an incident stands for its name, which has no capital letters.
+/// Finds an object by name. Without a namespace, the kind's default namespace applies if the caller
+/// sees it. Otherwise the name must be unique. The number of an incident stands for its name, which
+/// has no capital letters.
 pub(super) fn find<'a, K: Indexed>(
     snapshot: &'a Snapshot,
     namespace: Option<&str>,
@@ -150,7 +151,10 @@ pub(super) fn find<'a, K: Indexed>(
 ) -> Result<&'a Arc<Row<K>>, Error> {
     let (table, info) = (snapshot.table::<K>(), K::info());
     let is_number = K::KIND == Kind::Issue && name.starts_with(NUMBER_PREFIX);
-    if let Some(namespace) = namespace.or(info.default_namespace).filter(|_| !is_number) {
+    let default = info
+        .default_namespace
+        .filter(|default| snapshot.scope().contains(default));
+    if !is_number && let Some(namespace) = namespace.or(default) {
         return (table.get(namespace, name)).ok_or_else(|| not_found(info, namespace, name));
     }
     let mut rows: Vec<_> = table.named(name).collect();

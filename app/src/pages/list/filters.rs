@@ -58,6 +58,11 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
                 is_only(&[]) || known.any(|(_, states)| is_only(states))
             };
             view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
+        } else if filter.name == "open" {
+            // The shortcuts select open incidents by their states. A link can use this filter.
+            let query = use_query();
+            let is_unused = move || query.with(|query| query.first("open").is_none());
+            view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
         } else {
             filter_control(path, filter)
         };

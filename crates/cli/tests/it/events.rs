@@ -5,6 +5,7 @@ mod namespaces;
 
 use crate::{
     objects::{external_write, issue},
+    openapi_validation::validate,
     test_app::{ADMIN, KEYS, OPERATOR, TestApp, VIEWER},
 };
 use axum::body::{Body, BodyDataStream};
@@ -116,12 +117,18 @@ impl ReceivedEvent {
                 .filter_map(|line| line.strip_prefix(name)?.strip_prefix(": "));
             lines.map(str::to_owned).next_back()
         };
-        Self {
+        let event = Self {
             name: field("event").unwrap_or_default(),
             id: field("id"),
             data: field("data").map_or(Value::Null, |data| serde_json::from_str(&data).expect("JSON")),
             is_comment: block.starts_with(':'),
+        };
+        if !event.is_comment {
+            let schema = json!({"$ref": "#/components/schemas/StreamEvent"});
+            let errors = validate(&schema, &json!({"event": event.name, "data": event.data}));
+            assert!(errors.is_empty(), "{block}: {errors:?}");
         }
+        event
     }
 
     fn id(&self) -> &str {

@@ -246,3 +246,68 @@ fn handlers_read_catalog_through_scope() {
     readers.sort();
     assert_eq!(readers, ["health.rs", "scope.rs"], "use `ApiRequest::snapshot`");
 }
+
+fn post_mortem(issue: &str, namespace: &str) -> Value {
+    let post_mortem = opsdeck_testkit::fixtures::postmortem().named(&format!("pm-{issue}"));
+    let post_mortem = post_mortem.in_namespace(namespace).with(|post_mortem| {
+        post_mortem.spec.issue_ref.name = issue.into();
+        post_mortem.spec.resource.namespace = namespace.into();
+    });
+    let mut object = json!(*post_mortem);
+    object["apiVersion"] = "platform.chatcli.io/v1alpha1".into();
+    object["kind"] = "PostMortem".into();
+    object
+}
+
+#[tokio::test]
+async fn team_follows_incident_to_post_mortem() {
+    let mut objects = incidents();
+    objects.extend([
+        post_mortem("oom", "shop-eu"),
+        post_mortem("oom", "bank"),
+        post_mortem("vault", "bank"),
+    ]);
+    let app = TestApp::with_keys(objects, KEYS).await;
+    let incident = async || app.get("/api/v1/incidents/oom").key("shop-eu").expect_ok().await.json()["spec"].take();
+    assert_eq!(incident().await["postMortem"], "pm-oom");
+    let found = app.get("/api/v1/postmortems/pm-oom").key("shop-eu").expect_ok().await;
+    assert_eq!(found.json()["spec"]["namespace"], "shop-eu");
+    for (key, message) in [("shop-eu", "in any namespace"), ("all", "in namespace default")] {
+        let missing = app.get("/api/v1/postmortems/pm-vault").key(key).send().await;
+        assert!(
+            missing.assert_error(404, "not_found").ends_with(message),
+            "{}",
+            missing.text
+        );
+    }
+    let deletion = external_write(Kind::PostMortem, "shop-eu", "pm-oom", Verb::Delete);
+    app.state.source.write(deletion).await.unwrap();
+    assert!(incident().await["postMortem"].is_null());
+}
+
+#[tokio::test]
+async fn runbook_gets_only_namespace_of_key() {
+    let app = app().await;
+    let body = json!({
+        "name": "fix", "steps": [{"name": "first", "action": "RestartDeployment"}],
+        "trigger": {"signalType": "oom_kill", "severity": "high", "resourceKind": "Deployment"},
+    });
+    let created = app.post("/runbooks", "shop-eu", &body.to_string()).await;
+    assert_eq!(created.json()["spec"]["namespace"], "shop-eu", "{}", created.text);
+}
+
+#[tokio::test]
+async fn incidents_have_title_and_open_filter() {
+    let mut objects = incidents();
+    objects[3]["spec"]["description"] = "Checkout is slow\nSince the morning.".into();
+    objects[1]["status"] = json!({"state": "Resolved"});
+    let app = TestApp::with_keys(objects, KEYS).await;
+    let list = async |open: bool| {
+        let target = format!("/api/v1/incidents?open={open}&strict=true");
+        app.get(&target).key("shop").expect_ok().await.json()
+    };
+    assert_eq!(names(&list(false).await), ["oom"]);
+    let open = list(true).await;
+    assert_eq!(names(&open), ["slow"]);
+    assert_eq!(open["items"][0]["title"], "Checkout is slow");
+}

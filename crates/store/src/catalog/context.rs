@@ -18,14 +18,14 @@ use opsdeck_domain::{
     masking,
     notifications::silences::Silences,
 };
-use opsdeck_resources::{Address, Instance, Issue, Kind, RemediationPlan, Typed as _};
+use opsdeck_resources::{Address, Instance, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use std::{
     cell::{Cell, RefCell},
     sync::{Arc, OnceLock},
 };
 
 /// Any number of small objects can name one incident, and each of their rows copies its title.
-const MAX_TITLE_CHARS: usize = 300;
+pub(super) const MAX_TITLE_CHARS: usize = 300;
 
 /// Access to other objects. Records each access, so that the row is computed again when one of them
 /// changes.
@@ -110,6 +110,17 @@ impl<'a> Context<'a> {
         let plans = RemediationPlan::table(self.tables).matching(&of_issue);
         let plans = plans.filter(|row| row.namespace() == issue.namespace());
         plans.map(|row| &*row.object).collect()
+    }
+
+    /// Returns the name of the post-mortem of an incident, if both have the same readers. Records
+    /// no dependency, because a post-mortem names its incident.
+    pub(super) fn post_mortem_of(&self, issue: &Issue) -> Option<&'a str> {
+        let namespace = issue.namespace();
+        let of_issue = Selection::default().filter("issue", [issue.name()]);
+        let mut rows = PostMortem::table(self.tables).matching(&of_issue);
+        let name = rows.find(|row| row.namespace() == namespace)?.name();
+        let readers = self.visibility_of(Kind::PostMortem, namespace, name);
+        (readers == self.visibility_of(Kind::Issue, namespace, issue.name())).then_some(name)
     }
 
     /// Returns the plans for the workloads of a shared incident. `members` are in the order of

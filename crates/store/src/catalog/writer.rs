@@ -12,7 +12,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::member::is_share;
 use opsdeck_domain::access::visibility::Visibility;
-use opsdeck_resources::{Instance, Issue, Kind, RemediationPlan};
+use opsdeck_resources::{Instance, Issue, Kind, PostMortem, RemediationPlan};
 use std::{collections::BTreeSet, sync::Arc};
 
 /// Number of rows that are computed before they are stored. Limits memory during a bulk load.
@@ -70,7 +70,7 @@ impl Writer {
         let mut followed = 0;
         // Rows are computed from objects, not from other rows, so each is computed once.
         loop {
-            // An incident finds its plans in the index, which their rows fill.
+            // An incident finds its plans and its post-mortem in the index, which their rows fill.
             let (issues, others): (Vec<_>, Vec<_>) = pending.into_iter().partition(|row| row.0 == Kind::Issue);
             self.compute(&others, before, edit, now, &mut changed);
             self.compute(&issues, before, edit, now, &mut changed);
@@ -175,14 +175,23 @@ impl Writer {
         let ready = changed()
             .find(|(kind, id)| *kind == Kind::Instance && is_ready_in(before, id) != is_ready_in(&self.tables, id))
             .map(|_| Dependency::ReadyInstances);
-        let plans = changed().filter(|(kind, _)| *kind == Kind::RemediationPlan);
-        let of_members = plans
-            .clone()
+        let of_members = changed()
+            .filter(|(kind, _)| *kind == Kind::RemediationPlan)
             .map(|(_, (namespace, _))| Dependency::PlansIn(namespace.clone()));
-        let incidents = plans.flat_map(|(_, (namespace, name))| {
+        let incidents = changed().flat_map(|(kind, (namespace, name))| {
             [before, &self.tables].map(|tables| {
-                let plan = &RemediationPlan::table(tables).get(namespace, name)?.object;
-                let issue = Issue::table(&self.tables).get(namespace, &plan.spec.issue_ref.name)?;
+                let issue_ref = match kind {
+                    Kind::RemediationPlan => {
+                        &RemediationPlan::table(tables)
+                            .get(namespace, name)?
+                            .object
+                            .spec
+                            .issue_ref
+                    }
+                    Kind::PostMortem => &PostMortem::table(tables).get(namespace, name)?.object.spec.issue_ref,
+                    _ => return None,
+                };
+                let issue = Issue::table(&self.tables).get(namespace, &issue_ref.name)?;
                 Some((Kind::Issue, issue.key().id()))
             })
         });

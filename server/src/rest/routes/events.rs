@@ -17,11 +17,10 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::HeaderMap;
 use jiff::Timestamp;
-use opsdeck_api::access::Scope;
+use opsdeck_api::{access::Scope, stream::StreamEvent};
 use opsdeck_controllers::remediation::Latest;
 use opsdeck_domain::views::workloads::fingerprint;
 use opsdeck_resources::{Kind, moment};
-use serde_json::json;
 use std::{
     collections::{BTreeSet, VecDeque},
     convert::Infallible,
@@ -89,7 +88,7 @@ struct JournalWatch {
         ("health" = Option<bool>, Query, description = "Sends the event `health` after the first diagnosis, and when a workload or a node has another health or other replicas."),
         ("lastEventId" = Option<String>, Query, description = "Replaces the header `Last-Event-ID` in the first request."),
     ),
-    responses((status = 200, content_type = "text/event-stream", body = String)),
+    responses((status = 200, content_type = "text/event-stream", body = StreamEvent)),
 )]
 pub(crate) async fn watch_events(request: ApiRequest, headers: HeaderMap) -> Result<Response, Error> {
     let kinds = parse_kinds(request.params.get("kinds"))?;
@@ -148,14 +147,14 @@ impl EventStream {
         let (epoch, revision) = (snapshot.epoch(), snapshot.revision());
         let missed = last.map(|id| EventBatch::since(catalog, &scope, revision_of(epoch, id)));
         let data_as_of = data_as_of(&*app.source);
-        let hello = json!({
-            "epoch": format!("{epoch:08x}"),
-            "revision": revision,
-            "version": env!("CARGO_PKG_VERSION"),
-            "serverTime": moment::format(request.now),
-            "keyId": request.caller.id,
-            "dataAsOf": data_as_of.map(moment::format),
-        });
+        let hello = StreamEvent::Hello {
+            epoch: format!("{epoch:08x}"),
+            revision,
+            version: env!("CARGO_PKG_VERSION").into(),
+            server_time: moment::format(request.now),
+            key_id: request.caller.id.to_string(),
+            data_as_of: data_as_of.map(moment::format),
+        };
         // A resuming client must not store this id before it has received the missed changes.
         let id = last.is_none().then(|| event_id(epoch, revision));
         let mut checks = interval_at(Instant::now() + CHECK_INTERVAL, CHECK_INTERVAL);
@@ -170,7 +169,7 @@ impl EventStream {
             updates,
             epoch,
             sent_revision: if missed.is_some() { 0 } else { revision },
-            pending: VecDeque::from([format_event("hello", id, hello)]),
+            pending: VecDeque::from([format_event(&hello, id)]),
             is_finished: false,
             checks,
             check_count: 0,
@@ -213,7 +212,7 @@ impl EventStream {
                 },
                 Some(()) = journal_changed(self.journal.as_mut()) => self.check_journal(),
                 Some(()) = async { self.fleet.as_mut()?.changed().await.ok() } => {
-                    self.pending.push_back(format_event("fleet", None, "{}"));
+                    self.pending.push_back(format_event(&StreamEvent::Fleet {}, None));
                 }
                 Some(()) = async { self.diagnoses.as_mut()?.changed().await.ok() } => self.check_health().await,
                 () = shutdown.cancelled() => self.end(),
@@ -248,7 +247,7 @@ impl EventStream {
         let newest = entries.iter().map(|entry| entry.version).max();
         watch.paused_until = Instant::now() + JOURNAL_PAUSE;
         if mem::replace(&mut watch.newest, newest) < newest {
-            self.pending.push_back(format_event("journal", None, "{}"));
+            self.pending.push_back(format_event(&StreamEvent::Journal {}, None));
         }
     }
 
@@ -259,7 +258,7 @@ impl EventStream {
         let health = tokio::task::spawn_blocking(move || observed.map(|it| fingerprint(&it, is_selected)));
         let health = health.await.unwrap_or_default();
         if mem::replace(&mut self.health, health) != health {
-            self.pending.push_back(format_event("health", None, "{}"));
+            self.pending.push_back(format_event(&StreamEvent::Health {}, None));
         }
     }
 
@@ -277,19 +276,21 @@ impl EventStream {
             self.end();
         } else if self.check_count.is_multiple_of(CHECKS_PER_HEARTBEAT) || self.is_disconnected != was_disconnected {
             let id = event_id(self.epoch, self.sent_revision);
-            let data = json!({ "dataAsOf": data_as_of.map(moment::format) });
+            let heartbeat = StreamEvent::Heartbeat {
+                data_as_of: data_as_of.map(moment::format),
+            };
             // The comment is for proxies, and the event for scripts, which cannot see comments.
             self.pending.push_back(Bytes::from_static(b":\n"));
-            self.pending.push_back(format_event("heartbeat", Some(id), data));
+            self.pending.push_back(format_event(&heartbeat, Some(id)));
         }
     }
 
     /// Sends a `bye` event and ends the stream.
     fn end(&mut self) {
         // Random, so that clients do not reconnect at the same time.
-        let delay = 500 + getrandom::u32().unwrap_or_default() % 2500;
-        let data = json!({ "retryAfterMs": delay });
-        self.pending.push_back(format_event("bye", None, data));
+        let retry_after_ms = 500 + getrandom::u32().unwrap_or_default() % 2500;
+        self.pending
+            .push_back(format_event(&StreamEvent::Bye { retry_after_ms }, None));
         self.is_finished = true;
     }
 }

@@ -64,7 +64,28 @@ pub fn document(base_path: &str) -> Value {
             describe(path, method, operation, &schemas);
         }
     }
+    describe_changed_items(&mut document);
     document
+}
+
+/// Lists the kinds of a `change` event, and gives its item the types of their lists.
+fn describe_changed_items(document: &mut Value) {
+    let mut items = Vec::new();
+    for info in KINDS {
+        let path = if info.list.starts_with("/policies/") {
+            "/policies/{kind}"
+        } else {
+            info.list
+        };
+        let list = &document["paths"][path]["get"]["responses"]["200"]["content"]["application/json"]["schema"];
+        let pointer = list["$ref"].as_str().unwrap_or_default().trim_start_matches('#');
+        let item = document.pointer(&format!("{pointer}/properties/items/items"));
+        items.extend(item.filter(|item| !items.contains(*item)).cloned());
+    }
+    items.push(json!({ "type": "null" }));
+    let change = &mut document["components"]["schemas"]["ObjectChange"]["properties"];
+    change["kind"]["enum"] = KINDS.iter().map(|info| info.kind).collect();
+    change["item"]["anyOf"] = items.into();
 }
 
 /// Replaces copies of schemas by references. utoipa copies the type arguments of generic types.

@@ -49,7 +49,8 @@ pub(crate) async fn create_runbook(request: ApiRequest, Json(mut body): Json<Run
     let non_empty = |text: Option<String>| text.filter(|text| !text.is_empty());
     let address = Address {
         kind: Kind::Runbook,
-        namespace: non_empty(body.namespace.take()).unwrap_or_else(|| "default".into()),
+        namespace: non_empty(body.namespace.take())
+            .unwrap_or_else(|| request.scope().only_namespace().unwrap_or("default").into()),
         name: non_empty(body.name.take()).ok_or_else(|| Error::invalid("name", "name is required"))?,
     };
     create(&request, address, &runbook_input(&request, body)?).await

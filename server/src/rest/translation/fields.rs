@@ -69,7 +69,7 @@ pub(super) fn translate_item(path: &[&str], item: &mut Value) {
         ["overview"] => replace(item, "activity.incidents.title lastEnded.title", title),
         ["incidents", _, "diagnosis"] => diagnosis(item),
         ["incidents"] | ["incidents", _] if item["labels"]["app.kubernetes.io/managed-by"] == "opsdeck" => {
-            replace(item, "description", title);
+            replace(item, "title description", title);
             replace(item, "requiredAction", sentences);
             if item["resolvedBy"].is_null() {
                 replace(item, "resolution", sentences);

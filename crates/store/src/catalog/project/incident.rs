@@ -1,6 +1,7 @@
 //! List item of incidents.
 
 use super::{Context, Project, Projection};
+use crate::catalog::context::MAX_TITLE_CHARS;
 use jiff::Timestamp;
 use opsdeck_api::{
     diagnosis::IncidentDiagnosis,
@@ -37,6 +38,7 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
         name: incident.name,
         number: None,
         namespace: incident.namespace,
+        title: title(issue),
         severity: incident.severity.to_string(),
         source: spec.source.to_string(),
         signal_type: spec.signal_type.clone(),
@@ -79,6 +81,7 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
         silenced: None,
         uncapped_severity: None,
         correction: incident.responses.correction,
+        post_mortem: None,
         tracker_issue: opsdeck_domain::postmortem::tracker::of_incident(issue),
         assigned: incident.responses.assignment.map(|assignment| Assigned {
             to: assignment.to,
@@ -89,6 +92,13 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
         shared: None,
         paged: notifications::view::paged(issue),
     }
+}
+
+/// Returns the first line of the description, or the name of an incident that has none.
+fn title(issue: &Issue) -> String {
+    // A credential is not recognized after a cut.
+    let description = masking::text(issue.spec.description.trim());
+    text::shorten(description.lines().next().unwrap_or(issue.name()), MAX_TITLE_CHARS)
 }
 
 /// Returns the name of the chaos experiment that caused the object. The name may be empty.
@@ -183,6 +193,7 @@ impl Project for Issue {
             }),
             cause_summary: text::shorten(&diagnosis.cause, MAX_SUMMARY_CHARS),
             shared: extent(members),
+            post_mortem: context.post_mortem_of(self).map(str::to_owned),
             ..incident_item(incident, self, fixes)
         };
         item.number = item.number();
@@ -202,6 +213,7 @@ impl Project for Issue {
             .until(effect.changes_at)
             .flag("silenced", item.silenced.is_some())
             .until(snoozed_until)
+            .flag("open", item.is_open())
             .flag("chaos", item.chaos_induced)
             .flag("acknowledged", item.acknowledged.is_some())
             .flag("snoozed", item.snoozed.is_some())
@@ -235,7 +247,7 @@ mod tests {
         assert_eq!(
             serde_json::to_value(incident_item(&fresh, noon())).unwrap(),
             serde_json::json!({
-                "name": "checkout-oom", "namespace": "shop", "severity": "critical", "source": "",
+                "name": "checkout-oom", "namespace": "shop", "title": "checkout-oom", "severity": "critical", "source": "",
                 "resource": {"kind": "Deployment", "name": "checkout", "namespace": "shop"}, "description": "", "riskScore": 85, "state": "",
                 "remediationAttempts": 0, "maxRemediationAttempts": 0, "creationTimestamp": "2026-09-23T12:00:00Z",
                 "acknowledged": null, "snoozed": null, "status": {"stage": "Broken", "beganAt": "2026-09-23T12:00:00Z"},
