@@ -1,5 +1,6 @@
 //! Warns before the kernel ends the server at the memory limit of its container.
 
+use opsdeck_api::{Phrase, phrase};
 use std::{fs, time::Duration};
 
 /// The limit in cgroup v2 and in v1.
@@ -31,17 +32,17 @@ fn limit() -> Option<String> {
     LIMIT_FILES.iter().find_map(|path| fs::read_to_string(path).ok())
 }
 
-pub(crate) fn warning() -> Option<String> {
+pub(crate) fn warning() -> Option<Phrase> {
     describe(&fs::read_to_string("/proc/self/status").ok()?, &limit()?)
 }
 
 /// The pages of files do not count, because the kernel drops them at the limit.
-fn describe(status: &str, limit: &str) -> Option<String> {
+fn describe(status: &str, limit: &str) -> Option<Phrase> {
     let limit = limit.trim().parse::<u64>().ok()? >> 20;
     let kibibytes = status.split_once("RssAnon:")?.1.split_whitespace().next()?;
     let used = kibibytes.parse::<u64>().ok()? >> 10;
     (used * 100 >= limit * WARNING_PERCENT).then(|| {
-        format!(
+        phrase!(
             "Opsdeck uses {used} MiB of its memory limit of {limit} MiB. Raise `resources.limits.memory` in the \
              chart, or watch fewer namespaces."
         )

@@ -43,7 +43,7 @@ use leptos::{
 };
 use leptos_axum::render_app_async_with_context;
 use opsdeck_api::{
-    Query, Single,
+    Phrase, Query, Single,
     incident::{IncidentItem, NUMBER_PREFIX},
     member::is_share,
 };
@@ -66,7 +66,7 @@ pub struct Pages {
 /// The result of a form, which the next page shows.
 #[derive(Debug, Default)]
 struct FormOutcome {
-    sign_in_error: Option<(StatusCode, String)>,
+    sign_in_error: Option<(StatusCode, Phrase)>,
     provider_failure: Option<ProviderFailure>,
     action: Option<Submission>,
     page: Option<Editor>,
@@ -266,7 +266,7 @@ impl Pages {
             now: Timestamp::now().as_second(),
             theme: theme(&request),
             session: session(&api).await,
-            sign_in_error: sign_in_error.map(|(_, message)| translate(language, message)),
+            sign_in_error: sign_in_error.map(|(_, message)| crate::rest::translate(&message, language)),
             sign_in_hint: self.app.sign_in_hint.map(str::to_owned),
             provider: (self.app.access.single_sign_on.as_ref()).map(|sign_on| sign_on.options.name.clone()),
             submission: action,
@@ -409,13 +409,6 @@ fn theme(request: &Request) -> Theme {
     parameter(request, "theme", Theme::parse)
         .or_else(|| cookie(request, Theme::COOKIE, Theme::parse))
         .unwrap_or_default()
-}
-
-fn translate(language: Language, message: String) -> String {
-    match language {
-        Language::English => message,
-        Language::Portuguese => crate::rest::to_portuguese(&message),
-    }
 }
 
 /// Returns the language of the query, else of the cookie, else of the browser.

@@ -30,7 +30,7 @@ pub use routes::{
     health::{health_routes, metrics_routes},
     openapi::document,
 };
-pub(crate) use translation::sentences as to_portuguese;
+pub(crate) use translation::translate;
 
 use crate::state::AppState;
 use axum::Router;

@@ -301,7 +301,7 @@ impl IncidentDetails {
         let mut why = self.why.clone();
         if self.diagnosis.fix.is_some() || !self.fixes.items.is_empty() {
             why.answers
-                .retain(|answer| Some(&answer.text) != self.fixes.notice.as_ref());
+                .retain(|answer| Some(answer.text.as_str()) != self.fixes.notice.as_deref());
         }
         why_panel(&why)
     }

@@ -270,7 +270,7 @@ fn capacity(mut deployments: Vec<CapacityForecast>) -> Option<AnyView> {
         vec![
             view! {
                 {it.resource.name.clone()} <span class="faint">{tr_format!(" in {}", it.resource.namespace)}</span>
-                <p>{it.forecast.recommendation.clone()}</p>
+                <p>{it.forecast.recommendation.to_string()}</p>
             },
             cell(usage(it.limits.cpu_millicores, it.usage_percentage.cpu)),
             cell(usage(it.limits.memory_bytes, it.usage_percentage.memory)),

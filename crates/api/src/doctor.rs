@@ -1,5 +1,6 @@
 //! The check of the whole installation.
 
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -25,7 +26,8 @@ pub struct PartCheck {
     pub name: String,
     pub state: CheckState,
     /// The result, and the setting that helps.
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
 }
 
 crate::words! {
@@ -57,12 +59,12 @@ crate::words! {
 }
 
 impl CheckedPart {
-    pub fn check(self, name: &str, state: CheckState, message: impl ToString) -> PartCheck {
+    pub fn check(self, name: &str, state: CheckState, message: impl Into<Phrase>) -> PartCheck {
         PartCheck {
             part: self,
             name: name.to_owned(),
             state,
-            message: message.to_string(),
+            message: message.into(),
         }
     }
 }

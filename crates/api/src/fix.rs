@@ -1,8 +1,9 @@
 //! Fixes of incidents, from the proposal to the undo.
 
 use crate::{
-    Action, Phrases, ResourceRef, WorkloadKind,
+    Action, Phrase, Phrases, ResourceRef, WorkloadKind,
     approval::{DiffLine, LineChange},
+    phrases::Verbatim,
     remark::{EffectKind, FixEffect, FixRemark, Stance},
 };
 use serde::{Deserialize, Serialize};
@@ -406,6 +407,10 @@ impl ParamError {
     pub fn new(param: &'static str, message: &'static str, values: &[&str]) -> Self {
         let values = values.iter().copied().map(String::from).collect();
         Self { param, message, values }
+    }
+
+    pub fn phrase(&self) -> Phrase {
+        Phrase::fill(self.message, self.values.iter().map(Verbatim::to_argument).collect())
     }
 
     /// Puts the values into the message, or into a translation of it.

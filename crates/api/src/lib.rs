@@ -69,7 +69,7 @@ pub mod workload;
 pub use envelope::{API_VERSION, List, ListMeta, ResourceMeta, Single, Status};
 pub use error::{ErrorBody, FieldError, Reason};
 pub use number::Number;
-pub use phrases::{Phrase, Phrases};
+pub use phrases::{Phrase, Phrased, Phrases};
 pub use query::Query;
 pub use role::Role;
 pub use silence::Silence;

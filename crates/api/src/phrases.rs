@@ -1,9 +1,14 @@
 //! English text that knows the places of its values, so that it can be translated later.
 
+pub use opsdeck_macros::Phrased;
 #[doc(hidden)]
 pub use opsdeck_macros::split_template;
 use serde::{Deserialize, Serialize};
-use std::{collections::BTreeMap, fmt, ops::Deref};
+use std::{
+    collections::BTreeMap,
+    fmt,
+    ops::{Deref, Range},
+};
 
 /// These limits bound the size and the nesting of a stored record.
 const MAX_PHRASES: usize = 24;
@@ -94,6 +99,49 @@ impl Phrase {
         Argument(self.text.clone(), Some(self.slots.clone()))
     }
 
+    pub fn to_translated_argument(&self) -> Argument {
+        self.to_argument()
+    }
+
+    /// Returns the phrase for an edited text, such as the masked one. All values are those of that
+    /// text. If the edit has changed the words of a template, the result has no slots.
+    #[must_use]
+    pub fn with_text(&self, text: String) -> Self {
+        if text == self.text {
+            return self.clone();
+        }
+        let lengths = self.value_lengths_in(&text);
+        let slots = lengths.and_then(|lengths| resized(&self.slots, &mut lengths.into_iter()));
+        Self {
+            text,
+            slots: slots.unwrap_or_default(),
+        }
+    }
+
+    /// Finds the words of the templates in an edited text, and returns the lengths between them.
+    fn value_lengths_in(&self, edited: &str) -> Option<Vec<usize>> {
+        let mut ranges = Vec::new();
+        add_value_ranges(0, &self.slots, &mut ranges);
+        let mut rest = edited.strip_prefix(self.text.get(..ranges.first()?.start)?)?;
+        let mut lengths = Vec::new();
+        for (index, range) in ranges.iter().enumerate() {
+            let next = ranges.get(index + 1);
+            let words = self
+                .text
+                .get(range.end..next.map_or(self.text.len(), |next| next.start))?;
+            let length = if next.is_none() {
+                rest.strip_suffix(words)?.len()
+            } else if rest.starts_with(self.text.get(range.start..range.end + words.len())?) {
+                range.len()
+            } else {
+                rest.find(words)?
+            };
+            lengths.push(length);
+            rest = &rest[length + words.len()..];
+        }
+        Some(lengths)
+    }
+
     pub fn as_str(&self) -> &str {
         &self.text
     }
@@ -108,9 +156,11 @@ impl Phrase {
 
     /// Returns the values, also those of inner phrases, without the words of any template.
     pub fn values(&self) -> Vec<&str> {
-        let mut values = Vec::new();
-        add_values(&self.text, &self.slots, &mut values);
-        values
+        let mut ranges = Vec::new();
+        add_value_ranges(0, &self.slots, &mut ranges);
+        // The last slot of a trimmed text ends behind it.
+        let value = |range: Range<usize>| self.text.get(range.start..range.end.min(self.text.len()));
+        ranges.into_iter().filter_map(value).collect()
     }
 
     /// Removes the space before a last value that is empty. Its slot stays, to keep the template.
@@ -147,17 +197,33 @@ impl Phrase {
     }
 }
 
-fn add_values<'t>(text: &'t str, slots: &[Slot], values: &mut Vec<&'t str>) {
+fn add_value_ranges(offset: usize, slots: &[Slot], ranges: &mut Vec<Range<usize>>) {
     for Slot(start, end, inner) in slots {
-        // The last slot of a trimmed text ends behind it.
-        let Some(value) = text.get(*start..text.len().min(*end)) else {
-            continue;
-        };
         match inner {
-            Some(inner) => add_values(value, inner, values),
-            None => values.push(value),
+            Some(inner) => add_value_ranges(offset.saturating_add(*start), inner, ranges),
+            None => ranges.push(offset.saturating_add(*start)..offset.saturating_add(*end)),
         }
     }
+}
+
+/// Returns the slots after each value has got the next of the lengths.
+fn resized(slots: &[Slot], lengths: &mut impl Iterator<Item = usize>) -> Option<Vec<Slot>> {
+    let (mut result, mut old_end, mut new_end) = (Vec::new(), 0, 0_usize);
+    for Slot(start, end, inner) in slots {
+        let new_start = new_end.checked_add(start.checked_sub(old_end)?)?;
+        let (length, inner) = match inner {
+            None => (lengths.next()?, None),
+            Some(old) => {
+                let new = resized(old, lengths)?;
+                let last_end = |slots: &[Slot]| slots.last().map_or(0, |Slot(_, end, _)| *end);
+                let last_words = end.checked_sub(*start)?.checked_sub(last_end(old))?;
+                (last_end(&new).checked_add(last_words)?, Some(new))
+            }
+        };
+        (old_end, new_end) = (*end, new_start.checked_add(length)?);
+        result.push(Slot(new_start, new_end, inner));
+    }
+    Some(result)
 }
 
 /// Returns None if a translation is missing, or if the slots do not fit.
@@ -294,5 +360,47 @@ impl Phrases {
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    fn bracketed(phrase: &Phrase) -> Option<String> {
+        phrase.try_translate(&|template| Some(format!("<{template}>")))
+    }
+
+    #[test]
+    fn edited_text_supplies_all_values() {
+        let inner = phrase!("{} refuses {}", "db://me:hunter2@db", "ana");
+        let phrase = phrase!("In {}: {inner}. Ask {}.", "bank", "bob");
+        let masked = phrase.with_text("In ***: db://me:***@db refuses ana. Ask somebody.".into());
+        assert_eq!(masked.values(), ["***", "db://me:***@db", "ana", "somebody"]);
+        assert_eq!(
+            bracketed(&masked).unwrap(),
+            "<In ***: <db://me:***@db refuses ana>. Ask somebody.>"
+        );
+    }
+
+    #[test]
+    fn edited_words_leave_no_slots() {
+        let phrase = phrase!("The token {} is for {}.", "abc", "bank");
+        for text in ["The token *** for bank.", "The token abc is…", "***", "", "é"] {
+            let edited = phrase.with_text(text.into());
+            assert_eq!((edited.as_str(), edited.has_values()), (text, false));
+        }
+    }
+
+    #[test]
+    fn forged_slots_survive_an_edit() {
+        for json in [
+            "[[5,2,null]]",
+            "[[0,1,[[9,18446744073709551615,null]]]]",
+            "[[2,3,null],[0,1,null]]",
+        ] {
+            let phrase = serde_json::from_str::<Slots>(json).unwrap().of("aéb c".into());
+            assert!(!phrase.with_text("aéx c".into()).has_values(), "{json}");
+        }
     }
 }

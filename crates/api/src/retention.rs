@@ -1,5 +1,6 @@
 //! The periods for which objects are kept, and the objects that are stored.
 
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, iter::Sum};
 use utoipa::ToSchema;
@@ -36,7 +37,8 @@ pub struct Room {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub full_at: Option<String>,
     /// The free room, the outlook, and the settings that help.
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
 }
 
 /// Tells whether the room runs out at the rate of the last 30 days.

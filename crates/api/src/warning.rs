@@ -1,6 +1,6 @@
 //! Problems of the installation that an administrator should solve.
 
-use crate::retention::Usage;
+use crate::{Phrase, retention::Usage};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -9,7 +9,8 @@ pub struct Warning {
     #[serde(rename = "type")]
     pub kind: WarningKind,
     /// Says what is wrong and what to do.
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
     /// For `access`: the pod or host that has the problem, if its name is known.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub pod: String,

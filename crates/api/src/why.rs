@@ -1,5 +1,6 @@
 //! The reasons for Opsdeck's decisions about an incident or a workload.
 
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -21,10 +22,12 @@ pub struct WhyAnswer {
     /// The number of further subjects.
     pub more_subjects: usize,
     /// The reason. Empty for an ordinary page.
-    pub text: String,
+    #[schema(value_type = String)]
+    pub text: Phrase,
     /// Names the setting that changes the decision, or says that none does. Empty if `text` names
     /// it, or if there is nothing to change.
-    pub setting: String,
+    #[schema(value_type = String)]
+    pub setting: Phrase,
     /// The time of the message to the first channel.
     #[schema(format = DateTime)]
     pub at: Option<String>,
@@ -70,13 +73,13 @@ impl FromIterator<WhyAnswer> for Why {
 }
 
 impl WhyQuestion {
-    pub fn answer(self, text: &str, setting: &str) -> WhyAnswer {
+    pub fn answer(self, text: impl Into<Phrase>, setting: &str) -> WhyAnswer {
         WhyAnswer {
             question: self,
             subjects: Vec::new(),
             more_subjects: 0,
-            text: text.to_owned(),
-            setting: setting.to_owned(),
+            text: text.into(),
+            setting: setting.into(),
             at: None,
         }
     }

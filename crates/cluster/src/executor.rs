@@ -10,6 +10,7 @@ use self::requests::{Mode, Rejection};
 use async_trait::async_trait;
 use k8s_openapi::api::core::v1::Namespace;
 use kube::{Api, Client};
+use opsdeck_api::Phrased;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_masking::Credentials;
@@ -31,17 +32,17 @@ pub struct Executor {
     pub client: Client,
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum ExecutorError {
     /// A retry does not help.
     #[error(transparent)]
     Refused(#[from] Refusal),
     /// The object is not the one that was shown. Nothing was written.
     #[error("{0}")]
-    Changed(String),
+    Changed(Phrase),
     /// The API server did not respond, or asks for a later retry. A write can have happened.
     #[error("{0}")]
-    Unavailable(String),
+    Unavailable(Phrase),
 }
 
 /// Resolves actions or an undo into operations.
@@ -132,7 +133,7 @@ async fn decide<T>(
         let query = match decision(&objects) {
             Ok(decided) => return Ok(decided),
             Err(Stop::Refused(refusal)) => {
-                let reason = objects.credentials().mask(&refusal.reason);
+                let reason = refusal.reason.with_text(objects.credentials().mask(&refusal.reason));
                 return Err(Refusal { reason, ..refusal }.into());
             }
             Err(Stop::Needs(query)) => query,
@@ -162,7 +163,7 @@ impl FixCluster for Executor {
     }
 
     async fn prepare_draft(&self, draft: &Drafter<'_>, dry_run: bool) -> Result<PreparedFix, ExecutorError> {
-        let mut last_change = String::new();
+        let mut last_change = Phrase::default();
         'preparation: for _ in 0..MAX_PREPARATIONS {
             let draft = decide(self, draft).await?;
             let mut dry_runs = Vec::new();
@@ -261,7 +262,7 @@ impl Executor {
         match outcome {
             Ok(dry_run) => Ok(dry_run),
             Err(Rejection::NotAuthorized(_)) => Ok(DryRun::Skipped),
-            Err(Rejection::Throttled(_)) if operation.request == Request::Evict => Ok(DryRun::Delayed(format!(
+            Err(Rejection::Throttled(_)) if operation.request == Request::Evict => Ok(DryRun::Delayed(phrase!(
                 "A disruption budget allows no eviction of {} at present. The fix waits for it.",
                 operation.object
             ))),
@@ -271,7 +272,7 @@ impl Executor {
 
     async fn dry_run_patch(&self, step: &Step) -> Result<Result<DryRun, Rejection>, ExecutorError> {
         let (operation, changes) = (&step.operation, step.cumulative_changes());
-        let changed = || ExecutorError::Changed(format!("{} keeps changing. Try again later.", operation.object));
+        let changed = || ExecutorError::Changed(phrase!("{} keeps changing. Try again later.", operation.object));
         let mut live = step.live.clone();
         for _ in 0..MAX_CONFLICTS {
             let body = patch_body(&live, &changes).ok_or_else(changed)?;

@@ -6,9 +6,13 @@ use crate::explanations::Explainer;
 use jiff::Timestamp;
 use k8s_openapi::api::authorization::v1::{ResourceAttributes, SelfSubjectAccessReview};
 use kube::{Api, api::PostParams};
-use opsdeck_api::doctor::{
-    CheckState::{Failed, Off, Warning, Works},
-    CheckedPart, PartCheck,
+use opsdeck_api::{
+    Phrase,
+    doctor::{
+        CheckState::{Failed, Off, Warning, Works},
+        CheckedPart, PartCheck,
+    },
+    phrase,
 };
 use opsdeck_cluster::executor::Executor;
 use opsdeck_domain::{incidents::explanations::budget, maintenance::doctor::GRANT};
@@ -26,12 +30,16 @@ const SAMPLES: [(Rights, &str, &str); 3] = [
 /// Asks the API server whether it grants the rights that the settings promise.
 pub async fn fix_rights(executor: Option<&Executor>, store: &FixStore) -> Vec<PartCheck> {
     let settings = &store.settings;
-    let result = |name: &str, state, message: &str| vec![CheckedPart::Rights.check(name, state, message)];
+    let result = |name: &str, state, message: Phrase| vec![CheckedPart::Rights.check(name, state, message)];
     if store.simulated_namespace.is_some() {
-        return result("", Works, "The preview simulates fixes.");
+        return result("", Works, phrase!("The preview simulates fixes."));
     }
     let Some(executor) = executor.filter(|_| settings.rights >= Rights::Workloads) else {
-        return result("", Off, "Fixes change no cluster. Set `permissions.remediation`.");
+        return result(
+            "",
+            Off,
+            phrase!("Fixes change no cluster. Set `permissions.remediation`."),
+        );
     };
     let reviews = Api::<SelfSubjectAccessReview>::all(executor.client.clone());
     let mut namespaces = settings.namespaces.clone();
@@ -48,12 +56,18 @@ pub async fn fix_rights(executor: Option<&Executor>, store: &FixStore) -> Vec<Pa
             });
             match reviews.create(&PostParams::default(), &review).await {
                 Ok(review) if review.status.as_ref().is_some_and(|it| it.allowed) => {}
-                Ok(_) => return result(&namespace, Failed, &format!("Fixes may not patch {resource}. {GRANT}")),
-                Err(error) => return result("", Failed, &error.to_string()),
+                Ok(_) => {
+                    return result(
+                        &namespace,
+                        Failed,
+                        phrase!("Fixes may not patch {resource}. {GRANT:tr}"),
+                    );
+                }
+                Err(error) => return result("", Failed, Phrase::verbatim(error)),
             }
         }
     }
-    result("", Works, "The cluster grants the rights for fixes.")
+    result("", Works, phrase!("The cluster grants the rights for fixes."))
 }
 
 /// Takes two steps, because some vendors refuse only the request that returns a tool's result.

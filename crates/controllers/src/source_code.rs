@@ -10,6 +10,7 @@ use crate::{
     remediation::access::{connect, general_credential},
     tracker::Target,
 };
+use opsdeck_api::phrase;
 use opsdeck_cluster::{blocking, executor::FixCluster};
 use opsdeck_diagnosis::{Cluster, ResourceRef, workload_versions};
 use opsdeck_domain::{fixes::Observed, storage::object::resource, views::workloads::revisions::possible_commit_in_tag};
@@ -94,7 +95,7 @@ pub(crate) async fn within<T>(limit: Duration, read: impl Future<Output = Result
     // Parsing and searching the lists of files takes too long for a worker of the runtime.
     timeout(limit, blocking::drive(read)).await.map_err(|_| {
         let seconds = limit.as_secs();
-        Error::Unavailable(format!(
+        Error::Unavailable(phrase!(
             "The Git server needs more than {seconds} seconds. In a large repository, narrower paths help."
         ))
     })?

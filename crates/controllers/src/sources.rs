@@ -21,6 +21,6 @@ async fn find(cluster: &dyn FixCluster, query: Query) -> Result<Vec<Value>, Erro
     match cluster.query(&query).await {
         Ok(objects) => Ok(objects),
         Err(ExecutorError::Refused(_)) => Ok(Vec::new()),
-        Err(error) => Err(Error::Unavailable(error.to_string())),
+        Err(error) => Err(Error::Unavailable(error.into())),
     }
 }

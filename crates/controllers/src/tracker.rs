@@ -10,7 +10,10 @@ pub(crate) use controller::Follower;
 
 use crate::remediation::access::general_credential;
 use jiff::Timestamp;
-use opsdeck_api::tracker::{IssueRepository, TrackerIssue, TrackerState};
+use opsdeck_api::{
+    phrase,
+    tracker::{IssueRepository, TrackerIssue, TrackerState},
+};
 use opsdeck_cluster::{executor::FixCluster, journal::Journal};
 use opsdeck_diagnosis::{Cluster, REPOSITORY_ANNOTATION, ResourceRef};
 use opsdeck_domain::{
@@ -116,7 +119,7 @@ impl Tracker {
     /// Returns the address of the target's repository, and the rule that allows it.
     pub fn repository_of(&self, target: &Target, namespace: &str) -> Result<(String, &Rule), Error> {
         let Some(named) = &target.repository else {
-            return Err(Error::Refused(format!(
+            return Err(Error::Refused(phrase!(
                 "The workload names no repository. Give it or its namespace the annotation {REPOSITORY_ANNOTATION}."
             )));
         };
@@ -131,7 +134,7 @@ impl Tracker {
             Some((allowed.segments.len(), allowed.resolve(remote.trim())?, rule))
         });
         let (_, url, rule) = covering.max_by_key(|(length, ..)| *length).ok_or_else(|| {
-            Error::Refused(format!(
+            Error::Refused(phrase!(
                 "The namespace {namespace} may not use the repository in the annotation {REPOSITORY_ANNOTATION}. \
                  Check its URL, or ask an admin to add it to the chart value gitops.issues."
             ))
@@ -193,7 +196,7 @@ impl Tracker {
 
     async fn connect(&self, url: &str) -> Result<Issues, Error> {
         let (credential, registration) = general_credential(&self.secrets, url, &*self.cluster).await?;
-        let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string()))?;
+        let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string().into()))?;
         Issues::connect(client, &registration, &credential.login(&registration.url)?).await
     }
 }

@@ -6,6 +6,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
+    Phrase, phrase,
     retention::Usage,
     warning::{Warning, WarningKind},
 };
@@ -48,8 +49,8 @@ pub struct Replica<'a> {
     pub retention: &'a retention::Settings,
     pub log_rules: &'a RuleStore,
     pub silences: &'a SilenceStore,
-    pub access_problems: Vec<String>,
-    pub memory_problem: Option<String>,
+    pub access_problems: Vec<Phrase>,
+    pub memory_problem: Option<Phrase>,
     pub now: Timestamp,
 }
 
@@ -85,7 +86,7 @@ pub fn of(replica: &Replica<'_>) -> Vec<Warning> {
     warnings
 }
 
-fn warning(kind: WarningKind, message: String) -> Warning {
+fn warning(kind: WarningKind, message: Phrase) -> Warning {
     Warning {
         kind,
         message,
@@ -94,17 +95,17 @@ fn warning(kind: WarningKind, message: String) -> Warning {
     }
 }
 
-fn access_warning(replica: &Replica<'_>, message: &str) -> Warning {
+fn access_warning(replica: &Replica<'_>, message: &Phrase) -> Warning {
     Warning {
         pod: replica.pod.clone(),
-        ..warning(WarningKind::Access, message.to_owned())
+        ..warning(WarningKind::Access, message.clone())
     }
 }
 
 fn silence_warning(replica: &Replica<'_>) -> Option<Warning> {
     let snapshot = replica.snapshot;
     let (author, count) = silences::stored::crowding_author(&snapshot.silences().all, replica.now)?;
-    let message = format!(
+    let message = phrase!(
         "The room for silences is nearly used up, so teams can add only a few. {author} has created {count} of them. \
          End those that are not needed."
     );
@@ -114,7 +115,7 @@ fn silence_warning(replica: &Replica<'_>) -> Option<Warning> {
 fn rule_warning(replica: &Replica<'_>) -> Option<Warning> {
     let snapshot = replica.snapshot;
     let (author, count) = log_rules::stored::crowding_author(&snapshot.log_rules().all)?;
-    let message = format!(
+    let message = phrase!(
         "The room for log rules is nearly used up, so teams can add only a few. {author} has saved {count} of them. \
          Delete those that are not needed, or move them to `--rules`."
     );
@@ -127,7 +128,7 @@ fn damage_warnings(replica: &Replica<'_>) -> impl Iterator<Item = Warning> + use
         replica.silences.is_damaged().then_some(opsdeck_store::silences::FILE),
     ];
     damaged.into_iter().flatten().map(|name| {
-        let message = format!(
+        let message = phrase!(
             "Opsdeck has found {name} damaged, and can neither read nor change it. Restore or delete it. The log of \
              the server names its place."
         );
@@ -139,7 +140,7 @@ fn namespace_warning(replica: &Replica<'_>) -> Option<Warning> {
     let snapshot = replica.snapshot;
     let own = snapshot.own_namespace();
     let message = if replica.source.lacks_own_namespace() {
-        format!(
+        phrase!(
             "Opsdeck may not read the Issues of its namespace {own}, so it cannot store incidents about nodes or \
              alerts without a namespace. Apply the output of `opsdeck rbac` again."
         )
@@ -147,7 +148,7 @@ fn namespace_warning(replica: &Replica<'_>) -> Option<Warning> {
         let issues = snapshot.objects::<Issue>();
         let mut ignored = issues.filter(|issue| is_open(issue) && !snapshot.believes(issue));
         let newest = ignored.next()?;
-        format!(
+        phrase!(
             "Opsdeck ignores open Issues about objects outside their namespace: {} in all, such as {}/{}. They get \
              no report, fix or notification. Resolve them, or create them beside their object or in {own}.",
             ignored.count() + 1,
@@ -165,7 +166,7 @@ pub(crate) fn refusal_warnings(snapshot: &Snapshot) -> impl Iterator<Item = Warn
     let open = snapshot.believed_issues().filter(|issue| is_open(issue));
     let mut displaced = open.filter_map(origin::displaced_from);
     let displaced = displaced.next().map(|namespace| {
-        format!(
+        phrase!(
             "Namespace {namespace} is missing or refuses new Issues, so Opsdeck stores its incidents in {}. They \
              page, but get no fix. Check its quotas and admission policies. Open incidents stored this way: {}.",
             snapshot.own_namespace(),
@@ -174,7 +175,7 @@ pub(crate) fn refusal_warnings(snapshot: &Snapshot) -> impl Iterator<Item = Warn
     });
     let mut kept = memory::incidents(snapshot).filter(|issue| is_open(issue));
     let kept = kept.next().map(|newest| {
-        format!(
+        phrase!(
             "The cluster has refused to store open incidents: {} in all, such as {}. They page from memory, and a \
              restart loses them. The log of the server has the reason.",
             kept.count() + 1,
@@ -190,7 +191,7 @@ fn objective_warning(replica: &Replica<'_>) -> Option<Warning> {
     let own = snapshot.own_namespace();
     let mut objectives = snapshot.objects::<ServiceLevelObjective>();
     let foreign = objectives.find(|it| !tenancy::has_say(it.namespace(), &slo::incidents::resource(it), own))?;
-    let message = format!(
+    let message = phrase!(
         "{} is about an object outside its namespace, so it is not measured and opens no incident. Create it beside \
          its object or in {own}.",
         foreign.address()
@@ -206,8 +207,9 @@ fn query_warning(replica: &Replica<'_>) -> Option<Warning> {
         (objective.status.iter()).any(|it| object::find(&it.conditions, slo::status::NARROWED).is_some())
     });
     let (first, count) = (narrowed.next()?.address(), narrowed.count() + 1);
-    let message = format!("Objectives that may miss outages: {count} in all, such as {first}. ");
-    Some(warning(WarningKind::Namespace, message + slo::status::NARROWED_ADVICE))
+    let advice = slo::status::NARROWED_ADVICE;
+    let message = phrase!("Objectives that may miss outages: {count} in all, such as {first}. {advice:tr}");
+    Some(warning(WarningKind::Namespace, message))
 }
 
 fn drill_warning(replica: &Replica<'_>) -> Option<Warning> {
@@ -215,7 +217,7 @@ fn drill_warning(replica: &Replica<'_>) -> Option<Warning> {
     let (policies, own) = (Vec::from_iter(snapshot.objects()), snapshot.own_namespace());
     let mut experiments = snapshot.objects::<ChaosExperiment>();
     let waiting = experiments.find(|it| drills::approval::waits_unexpectedly(it, &policies, own))?;
-    let message = format!(
+    let message = phrase!(
         "Each run of {} needs a vote, and fails without one. Set safetyChecks.requireApproval to confirm that, \
          or add an auto rule for the action Custom to an ApprovalPolicy.",
         waiting.address()
@@ -230,7 +232,7 @@ fn node_policy_warning(replica: &Replica<'_>) -> Option<Warning> {
         fixes::misplaced_node_policy(policies, settings)?,
         &settings.own_namespace,
     );
-    let message = format!(
+    let message = phrase!(
         "{} does not apply to fixes of nodes, so one vote approves them. Create an ApprovalPolicy for nodes in {own}.",
         misplaced.address()
     );
@@ -240,7 +242,7 @@ fn node_policy_warning(replica: &Replica<'_>) -> Option<Warning> {
 fn set_aside_warning(replica: &Replica<'_>) -> Option<Warning> {
     let objects = replica.controllers.set_aside();
     let (controller, object) = objects.first()?;
-    let message = format!(
+    let message = phrase!(
         "The controller {controller} has failed three times on {object}, and skips it. Objects set aside: {}. The \
          log of the server has the reason. Correct or delete the object.",
         objects.len()
@@ -250,7 +252,7 @@ fn set_aside_warning(replica: &Replica<'_>) -> Option<Warning> {
 
 fn oversized_warning(replica: &Replica<'_>) -> Option<Warning> {
     let objects = replica.snapshot.oversized();
-    let message = format!(
+    let message = phrase!(
         "Opsdeck ignores objects that need too much memory: {} in all, such as {}. They stay in the cluster and in \
          exports. Shorten or delete them, or raise the memory limit.",
         objects.len(),
@@ -280,18 +282,18 @@ fn record_warnings(replica: &Replica<'_>) -> impl Iterator<Item = Warning> + use
     let unreadable = open.find_map(|issue| {
         let error = records::unreadable(issue, snapshot.insight_of(issue))?;
         let address = issue.address();
-        Some(format!(
-            "{address}: {error}. Opsdeck leaves it as it is, and still sends messages."
+        Some(phrase!(
+            "{address}: {error:tr}. Opsdeck leaves it as it is, and still sends messages."
         ))
     });
     let mut ignored = signing.into_iter().flat_map(|signing| signing.with_ignored_records());
     let ignored = ignored.find(|at| snapshot.get(&at.namespace, &at.name).is_some_and(is_open));
     let ignored = ignored.map(|address| {
-        format!("{address} has records that Opsdeck has not signed, and ignores. Check who may edit this Issue.")
+        phrase!("{address} has records that Opsdeck has not signed, and ignores. Check who may edit this Issue.")
     });
     let unsigned = signing
         .filter(|signing| signing.is_refused())
-        .map(|_| NOT_SIGNED.to_owned());
+        .map(|_| Phrase::from(NOT_SIGNED));
     [unsigned, ignored, unreadable]
         .into_iter()
         .flatten()

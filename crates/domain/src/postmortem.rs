@@ -13,16 +13,19 @@ pub mod writing;
 pub use self::redaction::redacted;
 use crate::storage::planned_write::{ChangedBy, PlannedWrite, annotations_patch};
 use jiff::Timestamp;
-use opsdeck_api::request::{FeedbackBody, HumanActionBody, ReviewBody};
+use opsdeck_api::{
+    Phrase, Phrased, phrase,
+    request::{FeedbackBody, HumanActionBody, ReviewBody},
+};
 use opsdeck_resources::{PostMortem, PostMortemState, Typed as _, Verb, moment, post_mortem::annotation};
 use serde_json::{Value, json};
 
 /// Reason why an action is rejected.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum PostMortemError {
     /// A field of the request, and the message about its value.
     #[error("{1}")]
-    Invalid(&'static str, String),
+    Invalid(&'static str, Phrase),
     #[error("the text has changed since you read it. Compare it with yours, then save again")]
     Outdated,
     #[error("{0} names objects of other namespaces. Ask an operator of the whole cluster to change it")]
@@ -68,7 +71,7 @@ pub fn change_state(
 
 /// Returns the name, the root cause and the comments of valid feedback.
 pub fn check_feedback(body: &FeedbackBody) -> Result<[&str; 3], PostMortemError> {
-    let invalid = |field, message: &str| Err(PostMortemError::Invalid(field, format!("{field} {message}")));
+    let invalid = |field, message: &str| Err(PostMortemError::Invalid(field, phrase!("{field} {message:tr}")));
     let by = at_most(MAX_NAME_CHARS, "providedBy", &body.provided_by)?;
     if by.is_empty() {
         return invalid("providedBy", "is required");
@@ -181,7 +184,7 @@ fn status_write(postmortem: &PostMortem, mut status: Value) -> PlannedWrite {
 fn at_most<'a>(limit: usize, field: &'static str, text: &'a str) -> Result<&'a str, PostMortemError> {
     let length = text.chars().count();
     if length > limit {
-        let message = format!("{field} is too long: {length} characters, maximum {limit}");
+        let message = phrase!("{field} is too long: {length} characters, maximum {limit}");
         return Err(PostMortemError::Invalid(field, message));
     }
     Ok(text)

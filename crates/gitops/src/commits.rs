@@ -19,6 +19,7 @@ use crate::{
 use blame::paths;
 use futures_util::future::try_join_all;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_masking::Credentials;
 use opsdeck_remediation::{DiffLine, ObjectRef, PreparedFix};
 use std::{cmp::Reverse, collections::BTreeMap};
@@ -164,11 +165,11 @@ impl<H: History> Reader<'_, H> {
         let later = self.commits_between(bad, head, std::slice::from_ref(change)).await?;
         let later = later
             .iter()
-            .map(|(it, _)| format!(" Commit {:.7} by {}: {}.", it.id, it.author, it.title));
-        refuse(format!(
+            .map(|(it, _)| phrase!(" Commit {:.7} by {}: {}.", it.id, it.author, it.title));
+        refuse(phrase!(
             "The revert conflicts with later changes of {}.{} Edit the file by hand.",
             change.path,
-            later.collect::<String>()
+            Phrase::join(later, "")
         ))
     }
 
@@ -234,7 +235,7 @@ impl<H: History> Reader<'_, H> {
             .iter()
             .find(|it| !revert::is_exact(&it.path, [&good, &bad, &result]))
         {
-            Some(FileChange { path, .. }) => refuse(format!(
+            Some(FileChange { path, .. }) => refuse(phrase!(
                 "Opsdeck cannot separate the change of {} from the other changes of {path}. Edit the file by hand.",
                 self.sources.object
             )),

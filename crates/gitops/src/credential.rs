@@ -10,6 +10,7 @@ use crate::{
     url::RepositoryUrl,
 };
 use k8s_openapi::api::core::v1::Secret;
+use opsdeck_api::phrase;
 
 /// The namespaces into which Argo CD and Flux install themselves.
 const DEFAULT_OWNER_NAMESPACES: &str = "argocd,flux-system,openshift-gitops";
@@ -30,7 +31,7 @@ pub fn for_repository<'a>(credentials: &'a [Credential], url: &str) -> Result<(&
         Some((allowed.segments.len(), credential, allowed.resolve(url)?))
     });
     let Some((_, credential, url)) = covering.max_by_key(|(length, ..)| *length) else {
-        return refuse(format!(
+        return refuse(phrase!(
             "Opsdeck has no token for {url}. An admin can add a Secret with the keys url and token to the chart \
              value gitops.secrets."
         ));
@@ -75,12 +76,12 @@ impl Credential {
     pub fn login(&self, url: &RepositoryUrl) -> Result<Login, Error> {
         let name = &self.name;
         if !self.url.as_ref().is_some_and(|allowed| allowed.covers(url)) {
-            return refuse(format!(
+            return refuse(phrase!(
                 "The Secret {name} does not allow the repository {url}. Set its key url to that address, or to the \
                  address of the owner or server."
             ));
         }
-        (self.login.clone()).or_else(|key| refuse(format!("The Secret {name} needs {key}.")))
+        (self.login.clone()).or_else(|key| refuse(phrase!("The Secret {name} needs {key:tr}.")))
     }
 
     /// Limits an access to what the owner of a checkout may use. A tenant's own Application or
@@ -89,15 +90,16 @@ impl Credential {
         let is_trusted = |namespace: &str| self.owner_namespaces.iter().any(|it| it == namespace || it == "*");
         let mut authors = [&checkout.owner, &checkout.named_by].into_iter();
         match (authors.find(|it| !is_trusted(&it.namespace)), registration.scope) {
-            (Some(author), Scope::Cluster) => refuse(format!(
+            (Some(author), Scope::Cluster) => refuse(phrase!(
                 "Opsdeck does not use its token for {author}, because a tenant could have written that. An admin can \
                  add its namespace to the key ownerNamespaces of the token's Secret, or create a SourceRepository \
                  for the namespace of the incident."
             )),
             // An AppProject prevents the sync from a repository, but not its URL in the spec.
-            (None, _) if registration.name.is_none() && checkout.history.is_empty() => refuse(format!(
+            (None, _) if registration.name.is_none() && checkout.history.is_empty() => refuse(phrase!(
                 "{} has no sync from {} in its history, so Opsdeck does not use its token there.",
-                checkout.owner, checkout.url
+                checkout.owner,
+                checkout.url
             )),
             (untrusted, _) => {
                 registration.reads_only_paths = untrusted.is_some();

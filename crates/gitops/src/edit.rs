@@ -22,6 +22,7 @@ use crate::{
         target::Target,
     },
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{FieldChange, fields::text as display};
 use serde_json::Value;
 use splice::Obstacle;
@@ -74,9 +75,9 @@ struct Place {
 #[derive(Debug)]
 enum Miss {
     /// The files do not lead to the value in the cluster.
-    Differs(String),
+    Differs(Phrase),
     /// The files can be the source of the value, but no edit is certain.
-    Uncertain(String),
+    Uncertain(Phrase),
 }
 
 /// Returns a warning for each image policy of Flux that has marked a changed line.
@@ -108,8 +109,8 @@ impl Edit {
                 self.files.insert(file.to_owned(), text);
                 Ok(())
             }
-            Err(obstacle) => refuse(format!(
-                "Opsdeck cannot change {} in {file}: {obstacle}. Edit the file by hand.",
+            Err(obstacle) => refuse(phrase!(
+                "Opsdeck cannot change {} in {file}: {obstacle:tr}. Edit the file by hand.",
                 display(&spot.path)
             )),
         }
@@ -139,7 +140,7 @@ impl Search<'_> {
     fn refusal(&self, miss: Miss) -> Error {
         let (Miss::Differs(reason) | Miss::Uncertain(reason)) = miss;
         let (field, object) = (display(&self.field.path), self.target.object);
-        Error::Refused(format!("Opsdeck cannot change {field} of {object} in Git: {reason}."))
+        Error::Refused(phrase!("Opsdeck cannot change {field} of {object} in Git: {reason}."))
     }
 }
 
@@ -159,16 +160,16 @@ impl Miss {
     fn mismatch(spot: &Spot, is_new: bool) -> Self {
         let location = spot.location();
         match spot.text() {
-            _ if is_new => Self::Uncertain(format!(
+            _ if is_new => Self::Uncertain(phrase!(
                 "{location} already has the new value. Sync the cluster with Git"
             )),
-            Some(text) if text.contains("${") || text.contains("{{") => Self::Uncertain(format!(
+            Some(text) if text.contains("${") || text.contains("{{") => Self::Uncertain(phrase!(
                 "{location} takes it from a variable. Change the variable by hand"
             )),
             None if matches!(spot.node().content, yaml::Content::Alias) => {
-                Self::Uncertain(format!("{location} takes it from a YAML alias. Edit the file by hand"))
+                Self::Uncertain(phrase!("{location} takes it from a YAML alias. Edit the file by hand"))
             }
-            _ => Self::Differs(format!(
+            _ => Self::Differs(phrase!(
                 "{location} has another value than the cluster. A commit is not synced yet, or something else sets \
                  the value"
             )),
@@ -180,8 +181,8 @@ impl Miss {
         if places.len() > MAX_LISTED_PLACES {
             listed.push("…".into());
         }
-        Self::Uncertain(format!(
-            "it stands in {} places: {}. {advice}",
+        Self::Uncertain(phrase!(
+            "it stands in {} places: {}. {advice:tr}",
             places.len(),
             listed.join(", ")
         ))
@@ -189,7 +190,7 @@ impl Miss {
 
     fn uncovers(upper: &Spot, lower: &Spot) -> Self {
         let (upper, lower) = (upper.location(), lower.location());
-        Self::Uncertain(format!(
+        Self::Uncertain(phrase!(
             "without {upper}, the value of {lower} would apply. Edit the files by hand"
         ))
     }

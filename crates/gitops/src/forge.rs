@@ -26,6 +26,7 @@ use crate::{
 };
 use api::{Access, Api, Failure, encode};
 use http::Method;
+use opsdeck_api::phrase;
 use opsdeck_outgoing::Client;
 use secrecy::SecretString;
 use serde_json::{Value, json};
@@ -176,7 +177,7 @@ impl Repository {
         let (owner, allowed) = (&checkout.named_by, &self.registration.branch);
         if !allowed.is_empty() && allowed != branch {
             let setting = self.registration.setting("branch");
-            return refuse(format!(
+            return refuse(phrase!(
                 "{owner} follows {branch}, but {setting} allows only {allowed}."
             ));
         }
@@ -293,7 +294,7 @@ impl Repository {
 
     async fn base(&self) -> Result<Head, Error> {
         let Registration { url, branch, .. } = &self.registration;
-        let missing = format!(
+        let missing = phrase!(
             "{url} has no branch {branch}. Correct {}.",
             self.registration.setting("branch")
         );
@@ -321,7 +322,7 @@ impl Repository {
             };
             let entry = find(self.entries(&parent.commit, directory).await?);
             if parent.commit != read_at && find(self.entries(read_at, directory).await?).blob != entry.blob {
-                return Err(Error::Unavailable(format!("{path} has just changed. Try again.")));
+                return Err(Error::Unavailable(phrase!("{path} has just changed. Try again.")));
             }
             files.push((entry, text.as_deref()));
         }

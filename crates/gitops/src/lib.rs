@@ -22,17 +22,19 @@ mod room;
 pub mod sources;
 pub mod url;
 
+use opsdeck_api::{Phrase, Phrased};
+
 /// The reason why there is no pull request. The text says what is wrong and what to do.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Error {
     /// A person must change something first.
     #[error("{0}")]
-    Refused(String),
+    Refused(Phrase),
     /// A later attempt can succeed.
     #[error("{0}")]
-    Unavailable(String),
+    Unavailable(Phrase),
 }
 
-fn refuse<T>(reason: impl Into<String>) -> Result<T, Error> {
+fn refuse<T>(reason: impl Into<Phrase>) -> Result<T, Error> {
     Err(Error::Refused(reason.into()))
 }

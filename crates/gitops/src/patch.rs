@@ -1,6 +1,7 @@
 //! A fix as a file for `kubectl patch --patch-file`, or for `patches` of a Kustomization.
 
 use crate::{Error, edit::render, refuse};
+use opsdeck_api::phrase;
 use opsdeck_remediation::{FieldChange, ObjectRef, Operation, PathSegment, PreparedFix, Request, commands, fields};
 use serde_json::{Value, json};
 
@@ -56,7 +57,7 @@ impl<'a> Patch<'a> {
         let mut after = live.clone();
         let mut changes = self.fields.iter();
         if !changes.all(|change| fields::set(&mut after, &change.path, change.to.clone())) {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{} has changed since the fix was proposed. Propose it again.",
                 self.object
             ));

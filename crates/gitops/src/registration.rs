@@ -1,6 +1,7 @@
 //! Finds the repository that an admin has registered for an object.
 
 use crate::{Error, edit::Scope, forge::Kind, refuse, url::RepositoryUrl};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_resources::{SourceRepository, Typed as _};
 use std::path::Path;
@@ -63,7 +64,7 @@ pub fn select<'a>(
     target: &ResourceRef,
 ) -> Result<Registration, Error> {
     at_most_one(matching(repositories, own_namespace, target)?, target)?.ok_or_else(|| {
-        Error::Refused(format!(
+        Error::Refused(phrase!(
             "No repository is registered for {target}. An admin can create a SourceRepository in the namespace \
              {own_namespace}. Under Argo CD and Flux, a token in the chart value gitops.secrets is enough."
         ))
@@ -74,7 +75,7 @@ pub fn select<'a>(
 pub fn with_url(mut registrations: Vec<Registration>, url: &str, target: &ResourceRef) -> Result<Registration, Error> {
     registrations.retain(|registration| registration.url.has_path_of(url));
     at_most_one(registrations, target)?.ok_or_else(|| {
-        Error::Refused(format!(
+        Error::Refused(phrase!(
             "{target} comes from {url}, but its SourceRepository allows another repository."
         ))
     })
@@ -85,7 +86,7 @@ fn at_most_one(mut registrations: Vec<Registration>, target: &ResourceRef) -> Re
         return Ok(registrations.pop());
     }
     let names: Vec<_> = registrations.into_iter().filter_map(|it| it.name).collect();
-    refuse(format!(
+    refuse(phrase!(
         "Several SourceRepositories match {target}: {}. Make spec.resource of one more specific.",
         names.join(", ")
     ))
@@ -117,19 +118,23 @@ pub(crate) fn normalized_paths(paths: &[String]) -> Vec<String> {
 impl Registration {
     pub fn new(repository: &SourceRepository) -> Result<Self, Error> {
         let (name, spec) = (repository.name(), &repository.spec);
-        let invalid = |problem: &str| Error::Refused(format!("The SourceRepository {name} {problem}."));
+        let invalid = |problem: Phrase| Error::Refused(phrase!("The SourceRepository {name} {problem}."));
         // The message leaves out the URL, which can contain a password.
-        let url = RepositoryUrl::parse(&spec.url).filter(|url| url.segments.len() >= 2).ok_or_else(|| {
-            invalid("needs a spec.url such as https://github.com/acme/deploy, without credentials. SSH is not supported")
-        })?;
+        let url = RepositoryUrl::parse(&spec.url)
+            .filter(|url| url.segments.len() >= 2)
+            .ok_or_else(|| {
+                invalid(phrase!(
+                    "needs a spec.url such as https://github.com/acme/deploy, without credentials. SSH is not supported"
+                ))
+            })?;
         if spec.secret_ref.is_empty() {
-            return Err(invalid(
-                "has no token. Set spec.secretRef to a Secret with the keys token and url",
-            ));
+            return Err(invalid(phrase!(
+                "has no token. Set spec.secretRef to a Secret with the keys token and url"
+            )));
         }
         let forge = repository.annotation(FORGE_ANNOTATION);
         let unknown_forge = || {
-            invalid(&format!(
+            invalid(phrase!(
                 "has an invalid annotation {FORGE_ANNOTATION}. Use github, gitlab or gitea"
             ))
         };
@@ -161,12 +166,12 @@ impl Registration {
     }
 
     /// Names the place of a setting for a message.
-    pub(crate) fn setting(&self, field: &str) -> String {
+    pub(crate) fn setting(&self, field: &str) -> Phrase {
         match &self.name {
-            Some(name) => format!("spec.{field} of the SourceRepository {name}"),
-            None if self.is_for_code && field == "branch" => "spec.branch of the SourceRepository".to_owned(),
-            None if self.is_for_code => format!("the {field} in the chart value gitops.sourceCode"),
-            None => format!("the {field} in the Application or GitRepository"),
+            Some(name) => phrase!("spec.{field} of the SourceRepository {name}"),
+            None if self.is_for_code && field == "branch" => phrase!("spec.branch of the SourceRepository"),
+            None if self.is_for_code => phrase!("the {field} in the chart value gitops.sourceCode"),
+            None => phrase!("the {field} in the Application or GitRepository"),
         }
     }
 }

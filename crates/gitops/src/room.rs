@@ -1,6 +1,7 @@
 //! Limits the files of one search together, because the search keeps all of them parsed.
 
 use crate::Error;
+use opsdeck_api::phrase;
 use opsdeck_resources::limits::Size;
 
 const MAX_SIZE: Size = Size {
@@ -20,7 +21,7 @@ impl Room {
     pub(crate) fn spend(&mut self, file: Size) -> Result<(), Error> {
         self.0.spend(file).map_err(|_| {
             let (mebibytes, values) = (MAX_SIZE.bytes >> 20, MAX_SIZE.values);
-            Error::Refused(format!(
+            Error::Refused(phrase!(
                 "Opsdeck would have to read more than {mebibytes} MiB or {values} values from the repository. Edit \
                  the files by hand."
             ))

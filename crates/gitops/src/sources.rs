@@ -21,6 +21,7 @@ pub use feed::Feed;
 
 use crate::{Error, edit::Files, refuse};
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, WorkloadKind, application};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -247,9 +248,10 @@ fn take_owner(object: &Value, owners: &mut Vec<Owner>) -> Result<Option<Owner>, 
     };
     let mut found: Vec<_> = owners.extract_if(.., is_owner).collect();
     match found.as_slice() {
-        [first, second, ..] => refuse(format!(
+        [first, second, ..] => refuse(phrase!(
             "Both {} and {} list {reference} as their own. Remove it from one of them.",
-            first.reference, second.reference
+            first.reference,
+            second.reference
         )),
         _ => Ok(found.pop()),
     }

@@ -1,9 +1,9 @@
 //! The macros that `macro_rules!` cannot express.
 
 use proc_macro::TokenStream;
-use quote::{ToTokens as _, quote};
+use quote::{ToTokens as _, format_ident, quote};
 use syn::{
-    Error, Expr, Field, Ident, ItemStruct, LitStr, Token,
+    Attribute, Data, DeriveInput, Error, Expr, Field, Fields, Ident, ItemStruct, LitStr, Token,
     parse::{ParseStream, Parser as _},
 };
 
@@ -23,6 +23,82 @@ pub fn opaque_debug(input: TokenStream) -> TokenStream {
             }
         }
     })
+}
+
+/// Derives `phrase()` from the `#[error("…")]` attributes of thiserror, so that a message is written
+/// once. A value is translated if its type is a `Phrase` or has this derive.
+#[proc_macro_derive(Phrased)]
+pub fn phrased(input: TokenStream) -> TokenStream {
+    let item = syn::parse_macro_input!(input as DeriveInput);
+    let arms: syn::Result<Vec<_>> = match &item.data {
+        Data::Enum(data) => (data.variants.iter())
+            .map(|variant| message_arm(Some(&variant.ident), &variant.attrs, &variant.fields))
+            .collect(),
+        Data::Struct(data) => message_arm(None, &item.attrs, &data.fields).map(|arm| vec![arm]),
+        Data::Union(_) => Err(Error::new(item.ident.span(), "expected an enum or a struct")),
+    };
+    let (name, arms) = match arms {
+        Ok(arms) => (&item.ident, arms),
+        Err(error) => return error.into_compile_error().into(),
+    };
+    TokenStream::from(quote! {
+        #[allow(dead_code, unused_variables, clippy::all, clippy::pedantic)]
+        impl #name {
+            pub fn phrase(&self) -> ::opsdeck_api::Phrase {
+                match self { #(#arms),* }
+            }
+
+            pub fn to_argument(&self) -> ::opsdeck_api::phrases::Argument {
+                self.phrase().to_argument()
+            }
+
+            pub fn to_translated_argument(&self) -> ::opsdeck_api::phrases::Argument {
+                self.to_argument()
+            }
+        }
+
+        impl ::core::convert::From<#name> for ::opsdeck_api::Phrase {
+            fn from(error: #name) -> Self {
+                error.phrase()
+            }
+        }
+    })
+}
+
+/// Returns the `match` arm for one message. The unnamed fields are bound as `_0`, `_1` and so on.
+fn message_arm(variant: Option<&Ident>, attributes: &[Attribute], fields: &Fields) -> syn::Result<Expr> {
+    let attribute = attributes.iter().find(|attribute| attribute.path().is_ident("error"));
+    let attribute = attribute.ok_or_else(|| Error::new_spanned(variant, "expected #[error(…)]"))?;
+    let call = attribute.parse_args_with(|input: ParseStream<'_>| {
+        // Without words of its own, the message is that of the field.
+        if input.parse::<Option<Ident>>()?.is_some() {
+            return Ok(quote!("{_0:tr}"));
+        }
+        let literal: LitStr = input.parse()?;
+        let mut template = literal.value().replace("{0", "{_0").replace("{1", "{_1");
+        if template.starts_with('{') && template.find('}') == Some(template.len() - 1) && input.is_empty() {
+            template.insert_str(template.len() - 1, ":tr");
+        }
+        let mut values = Vec::new();
+        while input.parse::<Option<Token![,]>>()?.is_some() && !input.is_empty() {
+            // thiserror writes `.name` for a field.
+            input.parse::<Option<Token![.]>>()?;
+            values.push(input.parse::<Expr>()?);
+        }
+        let template = LitStr::new(&template, literal.span());
+        Ok(quote!(#template #(, #values)*))
+    })?;
+    let bindings = fields.members().map(|member| match member {
+        syn::Member::Named(name) => quote!(#name),
+        syn::Member::Unnamed(index) => {
+            let name = format_ident!("_{}", index.index);
+            quote!(#index: #name)
+        }
+    });
+    let path = variant.map_or(quote!(Self), |variant| quote!(Self::#variant));
+    Ok(Expr::Verbatim(
+        quote!(#path { #(#bindings),* } => ::opsdeck_api::phrase!(#call)),
+    ))
 }
 
 /// The part of `opsdeck_api::phrase!` that reads the template.

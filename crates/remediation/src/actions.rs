@@ -116,13 +116,13 @@ pub fn validate(action: &Action) -> Result<(), Refusal> {
 
 fn checked_spec(action: &Action) -> Result<&'static ActionSpec, Refusal> {
     let Some(spec) = find(&action.action) else {
-        return refuse(format!(
+        return refuse(phrase!(
             "There is no action {:?}. GET /api/v1/actions lists them.",
             action.action.as_str()
         ));
     };
     match spec.param_errors(&action.params).first() {
-        Some(error) => refuse(format!("{}: {error}", spec.action)),
+        Some(error) => refuse(phrase!("{}: {}", spec.action, error.phrase())),
         None => Ok(spec),
     }
 }
@@ -136,14 +136,14 @@ pub fn resolve(
 ) -> Result<Draft, Stop> {
     // The rules have one action for each field, and all of them become one request.
     if actions.is_empty() || (actions.len() > MAX_ACTIONS && !context.is_from_rules) {
-        return refuse(format!("A fix needs 1 to {MAX_ACTIONS} actions."));
+        return refuse(phrase!("A fix needs 1 to {MAX_ACTIONS} actions."));
     }
     let mut builder = Builder::new(target, context, objects);
     let time = context.time.strftime("%FT%TZ").to_string();
     for (index, action) in actions.iter().enumerate() {
         let spec = checked_spec(action)?;
         if spec.is_once && actions[..index].iter().any(|earlier| earlier.action == spec.action) {
-            return refuse(format!("A fix may contain {} only once.", spec.action));
+            return refuse(phrase!("A fix may contain {} only once.", spec.action));
         }
         builder.wait = if builder.steps.is_empty() {
             Wait::Nothing
@@ -152,7 +152,7 @@ pub fn resolve(
         };
         spec.add_to(&mut builder, Input::new(spec, &action.params, &time))?;
         if builder.steps.iter().any(|step| depth(&step.after) > MAX_OBJECT_DEPTH) {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{}: the object would have more than {MAX_OBJECT_DEPTH} levels of nesting. Check the value.",
                 spec.action
             ));
@@ -189,7 +189,7 @@ impl ActionSpec {
         let has_more_kinds = self.action == ActionType::RevertField && builder.context.is_from_rules;
         if !has_more_kinds && !self.kinds.is_empty() && !self.kinds.contains(&kind.as_str()) {
             let kinds = self.kinds.join(", ");
-            return refuse(format!(
+            return refuse(phrase!(
                 "{} applies to {kinds}, but the target is of kind {kind}.",
                 self.action
             ));

@@ -75,7 +75,7 @@ pub enum DryRun {
     /// The server accepts the request, and has no object to show for it.
     Accepted,
     /// The server accepts the request only later. The text tells why.
-    Delayed(String),
+    Delayed(Phrase),
     /// The object that the request was sent for, and the object that the server would store.
     Stored {
         live: Value,
@@ -94,7 +94,7 @@ impl Draft {
         for (mut step, dry_run) in self.steps.into_iter().zip(dry_runs) {
             match dry_run {
                 DryRun::Stored { live, result } => step.record(live, result, &steps),
-                DryRun::Delayed(reason) => fix.warnings.push(reason),
+                DryRun::Delayed(reason) => fix.warnings.push(fix.phrases.add(reason)),
                 DryRun::Skipped | DryRun::Accepted => {}
             }
             if step.has_effect() {

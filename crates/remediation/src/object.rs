@@ -1,7 +1,7 @@
 //! Kubernetes objects as JSON. Typed structs would drop the fields of newer versions.
 
 use crate::{ObjectRef, PathSegment, Refusal, Rights, fields};
-use opsdeck_api::WorkloadKind;
+use opsdeck_api::{WorkloadKind, phrase};
 use serde_json::{Value, json};
 
 /// The field manager of all writes.
@@ -124,9 +124,10 @@ impl ObjectRef {
     pub fn url(&self) -> Result<String, Refusal> {
         match is_name(&self.name) {
             true => Ok(format!("{}/{}", self.collection_url()?, self.name)),
-            false => Err(Refusal::new(format!(
+            false => Err(Refusal::new(phrase!(
                 "{:?} is not the name of a {}.",
-                self.name, self.kind
+                self.name,
+                self.kind
             ))),
         }
     }
@@ -137,14 +138,14 @@ impl ObjectRef {
         let kind = known_kind(&self.kind).filter(|kind| {
             api_group(kind.api_version) == api_group(api_version) && api_version.split('/').all(is_name)
         });
-        let kind = kind.ok_or_else(|| Refusal::new(format!("Fixes cannot change objects of kind {}.", self.kind)))?;
+        let kind = kind.ok_or_else(|| Refusal::new(phrase!("Fixes cannot change objects of kind {}.", self.kind)))?;
         let root = if api_version.contains('/') { "apis" } else { "api" };
         match &*self.namespace {
             "" => Ok(format!("/{root}/{api_version}/{}", kind.plural)),
             namespace if is_name(namespace) => {
                 Ok(format!("/{root}/{api_version}/namespaces/{namespace}/{}", kind.plural))
             }
-            namespace => Err(Refusal::new(format!("{namespace:?} is not the name of a namespace."))),
+            namespace => Err(Refusal::new(phrase!("{namespace:?} is not the name of a namespace."))),
         }
     }
 }

@@ -9,6 +9,7 @@ use crate::{
     progress::has_rollout,
     reads::{Objects, Stop},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::written_fields;
 use serde_json::{Value, json};
 
@@ -22,7 +23,7 @@ pub enum State {
     /// The cluster has the effect.
     Applied,
     /// The object is not the one that was shown. The text tells people so.
-    Changed(String),
+    Changed(Phrase),
 }
 
 /// Identifies an object and its spec.
@@ -86,19 +87,18 @@ impl Operation {
         let object = &self.object;
         let found = objects.find(object)?;
         let live = found.filter(|live| live.uid() == self.uid);
-        let changed = |event: &str| State::Changed(format!("{object} {event} since the diff was shown."));
         Ok(match (&self.request, live) {
             (Request::Create { manifest }, _) => match found {
                 None => State::Ready(manifest.clone()),
                 Some(found) if managers(found).any(|name| name == FIELD_MANAGER) => State::Applied,
-                Some(_) => changed("was created"),
+                Some(_) => State::Changed(phrase!("{object} was created since the diff was shown.")),
             },
             (Request::Delete { .. } | Request::Evict, None) => State::Applied,
-            (_, None) => changed("was deleted"),
+            (_, None) => State::Changed(phrase!("{object} was deleted since the diff was shown.")),
             (_, Some(live)) if self.has_effect_on(live, objects)? => State::Applied,
             (_, Some(live)) => match self.body(live, objects)? {
                 Some(body) if self.has_fingerprint_of(live) => State::Ready(body),
-                _ => changed("has changed"),
+                _ => State::Changed(phrase!("{object} has changed since the diff was shown.")),
             },
         })
     }
@@ -175,7 +175,7 @@ impl Operation {
 
 impl PreparedFix {
     /// Describes the first object that differs from the dry run. Applies before the first write.
-    pub fn first_change(&self, objects: &Objects) -> Result<Option<String>, Stop> {
+    pub fn first_change(&self, objects: &Objects) -> Result<Option<Phrase>, Stop> {
         for (index, operation) in self.operations.iter().enumerate() {
             let object = &operation.object;
             if self.operations[..index].iter().any(|earlier| earlier.object == *object) {
@@ -183,7 +183,7 @@ impl PreparedFix {
             }
             match operation.state(objects)? {
                 State::Ready(_) => {}
-                State::Applied => return Ok(Some(format!("{object} has changed since the diff was shown."))),
+                State::Applied => return Ok(Some(phrase!("{object} has changed since the diff was shown."))),
                 State::Changed(text) => return Ok(Some(text)),
             }
         }

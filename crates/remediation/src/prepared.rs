@@ -1,7 +1,7 @@
 //! A fix after its dry run: the exact requests that people approve and the executor sends.
 
 use opsdeck_api::{
-    Phrase, Phrases,
+    Phrase, Phrased, Phrases,
     approval::DiffLine,
     phrase,
     remark::{EffectKind, FixEffect},
@@ -249,11 +249,11 @@ pub struct HelmRelease {
 }
 
 /// The reason why actions cannot run. Nothing was changed.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, thiserror::Error)]
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, Phrased, thiserror::Error)]
 #[error("{reason}")]
 pub struct Refusal {
     /// Says what is wrong and what to do.
-    pub reason: String,
+    pub reason: Phrase,
     /// A command that a person can run instead.
     pub command: Option<String>,
     /// An undo would write nothing, because the cluster does not have the values of the fix.
@@ -353,7 +353,7 @@ impl PreparedFix {
 }
 
 impl Refusal {
-    pub fn new(reason: impl Into<String>) -> Self {
+    pub fn new(reason: impl Into<Phrase>) -> Self {
         Self {
             reason: reason.into(),
             command: None,

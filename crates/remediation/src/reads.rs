@@ -4,6 +4,7 @@
 //! object, adds it to the [`Objects`], and calls the function again.
 
 use crate::{ObjectRef, Refusal, object::Object as _};
+use opsdeck_api::Phrase;
 use opsdeck_masking::Credentials;
 use serde_json::Value;
 use std::collections::BTreeMap;
@@ -42,7 +43,7 @@ impl From<Refusal> for Stop {
 }
 
 /// Returns a refusal as the error of any function.
-pub(crate) fn refuse<T, E: From<Refusal>>(reason: impl Into<String>) -> Result<T, E> {
+pub(crate) fn refuse<T, E: From<Refusal>>(reason: impl Into<Phrase>) -> Result<T, E> {
     Err(Refusal::new(reason).into())
 }
 

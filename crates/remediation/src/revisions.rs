@@ -5,7 +5,7 @@ use crate::{
     object::{Object as _, put, remove_generated_labels},
     reads::{Objects, Stop, refuse},
 };
-use opsdeck_api::WorkloadKind;
+use opsdeck_api::{WorkloadKind, phrase};
 use opsdeck_diagnosis::REVISION_ANNOTATION;
 use serde_json::Value;
 use std::cmp::Reverse;
@@ -112,7 +112,7 @@ impl Revisions {
         let found = match (to, to.parse::<i64>()) {
             (_, Ok(number)) => match self.all.iter().find(|revision| revision.number == number) {
                 None => {
-                    return refuse(format!(
+                    return refuse(phrase!(
                         "The rollback will fail, because revision {number} does not exist."
                     ));
                 }

@@ -4,7 +4,10 @@
 #![expect(clippy::duplicated_attributes, reason = "printer columns can have the same type")]
 
 use jiff::Timestamp;
-use opsdeck_api::kinds::{KINDS, KindInfo};
+use opsdeck_api::{
+    Phrase,
+    kinds::{KINDS, KindInfo},
+};
 use serde_json::Value;
 use std::{fmt, sync::Arc};
 
@@ -93,7 +96,7 @@ pub struct Address {
 pub struct Invalid {
     /// Path of the invalid field, such as `spec.severity`.
     pub field: String,
-    pub message: String,
+    pub message: Phrase,
 }
 
 /// A typed resource, for code that is generic over the kind.
@@ -295,7 +298,7 @@ impl fmt::Display for Address {
 // === impl Invalid ===
 
 impl Invalid {
-    pub fn new(field: impl Into<String>, message: impl Into<String>) -> Self {
+    pub fn new(field: impl Into<String>, message: impl Into<Phrase>) -> Self {
         let (field, message) = (field.into(), message.into());
         Self { field, message }
     }

@@ -3,6 +3,7 @@
 //! A limit on bytes is not enough: five bytes can become a map of 600, and an alias repeats a value
 //! of any size. `developers/security.md` lists the parsers.
 
+use opsdeck_api::Phrased;
 use serde_json::Value;
 use std::{iter::Sum, ops::Sub};
 
@@ -87,7 +88,7 @@ pub fn json_object(text: &str) -> Option<Value> {
 }
 
 /// The limit that an input exceeds.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Exceeded {
     #[error("it is larger than {0} MiB")]
     Mebibytes(usize),

@@ -35,7 +35,7 @@ fn prepare(kind: Kind, value: &mut Value, is_valid: fn(&Value) -> bool) -> Resul
 pub(super) fn derived<T: DeserializeOwned>(value: &Value) -> Result<T, Invalid> {
     serde_path_to_error::deserialize(value).map_err(|error| Invalid {
         field: error.path().to_string(),
-        message: error.into_inner().to_string(),
+        message: error.into_inner().to_string().into(),
     })
 }
 
@@ -276,7 +276,7 @@ mod tests {
 
     fn parse_error(kind: Kind, value: Value) -> (String, String) {
         let Invalid { field, message } = Object::parse(kind, value).unwrap_err();
-        (field, message)
+        (field, message.into())
     }
 
     #[test]

@@ -3,6 +3,7 @@
 //! and fallback providers have them.
 
 use crate::{Invalid, Kind, definitions};
+use opsdeck_api::{Phrase, phrase};
 use serde_json::{Map, Value};
 use std::{collections::HashMap, sync::LazyLock};
 
@@ -27,29 +28,29 @@ pub fn validation_errors(kind: Kind, object: &Value) -> Vec<Invalid> {
 }
 
 fn check(schema: &Value, value: &Value, at: &str, found: &mut Vec<Invalid>) {
-    let mut add_error = |message: String| found.push(Invalid::new(at, message));
+    let mut add_error = |message: Phrase| found.push(Invalid::new(at, message));
     if let Some(words) = schema["enum"].as_array()
         && value.is_string()
         && !words.contains(value)
     {
         let words: Vec<_> = words.iter().filter_map(Value::as_str).collect();
-        add_error(format!("{value} is not supported, use one of {}", words.join(", ")));
+        add_error(phrase!("{value} is not supported, use one of {}", words.join(", ")));
     }
     if let Some(number) = value.as_f64() {
         if let Some(min) = schema["minimum"].as_f64().filter(|min| number < *min) {
-            add_error(format!("must be at least {min}"));
+            add_error(phrase!("must be at least {min}"));
         }
         if let Some(max) = schema["maximum"].as_f64().filter(|max| number > *max) {
-            add_error(format!("must be at most {max}"));
+            add_error(phrase!("must be at most {max}"));
         }
     }
     if let Some(text) = value.as_str() {
         let length = text.chars().count() as u64;
         if let Some(min) = schema["minLength"].as_u64().filter(|min| length < *min) {
-            add_error(format!("must be at least {min} characters long"));
+            add_error(phrase!("must be at least {min} characters long"));
         }
         if let Some(max) = schema["maxLength"].as_u64().filter(|max| length > *max) {
-            add_error(format!("must be at most {max} characters long"));
+            add_error(phrase!("must be at most {max} characters long"));
         }
     }
     match value {

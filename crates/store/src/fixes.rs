@@ -18,7 +18,7 @@ use crate::{
     source::{BoxError, WriteError, kubernetes::HIDDEN_ANNOTATIONS},
     writer::Writer,
 };
-use opsdeck_api::access::Scope;
+use opsdeck_api::{Phrase, access::Scope, phrase};
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_domain::{
     drills,
@@ -139,9 +139,9 @@ impl FixStore {
     }
 
     /// Tells why the preview accepts no proposals in a namespace.
-    pub fn why_not_simulated(&self, namespace: &str) -> Option<String> {
+    pub fn why_not_simulated(&self, namespace: &str) -> Option<Phrase> {
         let simulated = self.simulated_namespace.filter(|simulated| *simulated != namespace)?;
-        Some(format!(
+        Some(phrase!(
             "The preview accepts proposals only in the namespace {simulated}."
         ))
     }
@@ -290,9 +290,9 @@ impl FixStore {
     }
 
     /// Tells why a plan has no fix, if its record is signed but this release cannot read it.
-    pub fn why_unreadable(&self, plan: &RemediationPlan) -> Option<String> {
+    pub fn why_unreadable(&self, plan: &RemediationPlan) -> Option<Phrase> {
         self.control()?.signer().read(plan).err()?;
-        Some(format!(
+        Some(phrase!(
             "Another release of Opsdeck has stored the fix {}, and this one cannot read it. Upgrade Opsdeck to \
              continue it, or delete the plan.",
             plan.name()
@@ -301,7 +301,7 @@ impl FixStore {
 
     /// Tells why the incident gets no proposal, if one of its fixes is unreadable and can be
     /// running.
-    pub fn why_incident_waits(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
+    pub fn why_incident_waits(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<Phrase> {
         let plans = of_incident::<RemediationPlan>(snapshot, namespace, name).into_iter();
         let mut open = plans.filter(|plan| plan.status.as_ref().is_none_or(|status| status.completed_at.is_none()));
         open.find_map(|plan| self.why_unreadable(plan))
@@ -385,7 +385,7 @@ fn parse_plan(stored: Value) -> Result<Arc<RemediationPlan>, WriteError> {
 fn not_storable(error: stored::WriteError) -> WriteError {
     WriteError::Invalid {
         field: ANNOTATIONS.into(),
-        message: error.to_string(),
+        message: error.phrase(),
     }
 }
 

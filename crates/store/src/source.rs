@@ -12,6 +12,7 @@ mod update;
 
 pub use sync_state::{SyncState, UnavailableReason};
 
+use opsdeck_api::Phrase;
 use opsdeck_domain::incidents::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, Change, Invalid, Kind, manifest::Rejection};
@@ -56,7 +57,7 @@ pub enum WriteError {
     #[error("{0} was changed concurrently")]
     Conflict(Address, Box<Value>),
     #[error("invalid object: {field}: {message}")]
-    Invalid { field: String, message: String },
+    Invalid { field: String, message: Phrase },
     /// The object violates its schema or a validation rule of the API server.
     #[error("invalid object: {}", .0.iter().map(ToString::to_string).collect::<Vec<_>>().join("; "))]
     Rejected(Vec<Invalid>),

@@ -24,6 +24,7 @@ use axum::extract::{ConnectInfo, Request};
 use cookie::Cookie;
 use http::{HeaderMap, HeaderValue, Method, Uri, header};
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 use opsdeck_domain::access::principal::person_id;
 use opsdeck_store::catalog::Catalog;
 use std::{
@@ -292,10 +293,10 @@ impl AccessControl {
     }
 
     /// Returns the errors in the settings of access as sentences, which never quote a key.
-    pub fn problems(&self) -> Vec<String> {
+    pub fn problems(&self) -> Vec<Phrase> {
         let keys = self.keys.load();
         let single_sign_on = self.single_sign_on.iter().flat_map(|sign_on| sign_on.problems(&keys));
-        keys.problems().chain(single_sign_on).collect()
+        keys.problems().chain(single_sign_on.map(Phrase::from)).collect()
     }
 
     /// Returns whether an invalid list of API keys leaves no way to get access.

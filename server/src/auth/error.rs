@@ -1,10 +1,11 @@
 //! The reasons why a request has no caller.
 
 use crate::http::rate_limits::RateLimited;
+use opsdeck_api::Phrased;
 use std::fmt;
 
 /// Upstream defines the first three messages.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum AuthError {
     #[error("no API keys are configured: use --api-keys-file, or set CHATCLI_OPERATOR_DEV_MODE=true for development")]
     NoKeysConfigured,

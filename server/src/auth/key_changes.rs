@@ -6,7 +6,7 @@ use super::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    Role,
+    Phrased, Role,
     access::{KeyAccess, Scope},
 };
 use opsdeck_domain::{
@@ -23,7 +23,7 @@ pub(super) const SHARED_BYTES: usize = 128 * 1024;
 const RESERVED_BYTES: usize = 96 * 1024;
 const FEW_KEYS_BYTES: usize = 2 * 1024;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum Refusal {
     #[error("there is no API key {0}")]
     NotFound(String),

@@ -10,8 +10,9 @@ use hkdf::Hkdf;
 use hmac::{Hmac, KeyInit as _};
 use jiff::Timestamp;
 use opsdeck_api::{
-    Role,
+    Phrase, Role,
     access::{Grant, Grants, KeyAccess},
+    phrase,
 };
 use opsdeck_domain::access::principal::{Creator, Principal};
 use opsdeck_resources::moment;
@@ -371,14 +372,16 @@ impl KeySet {
     }
 
     /// Describes the errors of the list.
-    pub(super) fn problems(&self) -> impl Iterator<Item = String> {
+    pub(super) fn problems(&self) -> impl Iterator<Item = Phrase> {
         let unread = (self.read_error.as_ref())
-            .map(|error| format!("The list of API keys was not loaded, so changes have no effect: {error}."));
+            .map(|error| phrase!("The list of API keys was not loaded, so changes have no effect: {error}."));
         let invalid = (self.error.as_ref()).map(|InvalidKeyList(error)| {
-            format!("The list of API keys has invalid entries, whose keys are refused: {error}.")
+            phrase!("The list of API keys has invalid entries, whose keys are refused: {error}.")
         });
-        let crowded = (self.bytes > CROWDED_BYTES).then(|| CROWDED.to_owned());
-        [unread, invalid, self.warning.clone(), crowded].into_iter().flatten()
+        let crowded = (self.bytes > CROWDED_BYTES).then(|| CROWDED.into());
+        [unread, invalid, self.warning.as_ref().map(Phrase::from), crowded]
+            .into_iter()
+            .flatten()
     }
 
     /// Adds the admin key that the server or `opsdeck keys reset-admin` has generated.

@@ -8,6 +8,7 @@ use bytes::Bytes;
 use http::StatusCode;
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::Body as _;
+use opsdeck_api::Phrased;
 use std::time::Duration;
 use tokio::time::timeout;
 
@@ -15,9 +16,9 @@ use tokio::time::timeout;
 pub const MAX_BODY_BYTES: usize = 256 * 1024;
 const BODY_TIMEOUT: Duration = Duration::from_secs(15);
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum BodyError {
-    #[error("the request body is larger than {} KiB", .0 / 1024)]
+    #[error("the request body is larger than {} KiB", _0 / 1024)]
     TooLarge(usize),
     #[error("the request body was not received within {} s", BODY_TIMEOUT.as_secs())]
     Timeout,

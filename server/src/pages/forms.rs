@@ -1,7 +1,7 @@
 //! The forms of the dashboard, which work without JavaScript. An action on an object becomes a
 //! request to the REST API.
 
-use super::{FormOutcome, Pages, call_api, language, local_path, rate_limited, see_other, translate};
+use super::{FormOutcome, Pages, call_api, language, local_path, rate_limited, see_other};
 use crate::{
     auth::authentication::{AuthError, AuthResult, Caller},
     http::{client_ip::ClientIp, headers::with_cookies, payload},
@@ -16,12 +16,12 @@ use cookie::{Cookie, time::Duration};
 use http::{HeaderMap, Method, StatusCode, header};
 use jiff::Timestamp;
 use opsdeck_api::{
-    StringMap,
+    Phrase, StringMap,
     bulk::{self, BULK_APPROVAL_PATH, BULK_PATH},
     doctor::DOCTOR_PATH,
     key::KEYS_PATH,
     notification::TEST_PATH,
-    request,
+    phrase, request,
 };
 use opsdeck_app::{Language, Submission};
 use percent_encoding::percent_decode_str;
@@ -233,7 +233,7 @@ impl PostedForm {
         let page_caller = self.field("caller");
         let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.id;
         if self.auth.caller().is_ok_and(has_changed) {
-            let error = json!({ "message": translate(self.language, AuthError::CallerChanged.to_string()) });
+            let error = json!({ "message": crate::rest::translate(&AuthError::CallerChanged.phrase(), self.language) });
             return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
         }
         let mut request = Request::new(Body::from(body.to_string()));
@@ -280,7 +280,7 @@ impl Pages {
     }
 
     /// Returns the cookie of a new session, or the status and message of the sign-in form.
-    fn open_session(&self, client: IpAddr, form: &SignInForm) -> Result<Cookie<'static>, (StatusCode, String)> {
+    fn open_session(&self, client: IpAddr, form: &SignInForm) -> Result<Cookie<'static>, (StatusCode, Phrase)> {
         let (access, now) = (&self.app.access, Timestamp::now());
         let key = form.key.trim();
         let caller = access.authenticate_key(key, now);
@@ -288,7 +288,7 @@ impl Pages {
             .check_rate_limit(caller.as_ref().map_err(AuthError::clone), client)
             .map_err(|limited| {
                 let wait = limited.retry_after();
-                let message = format!("Too many attempts. The key was not checked. Wait {wait} s and try again.");
+                let message = phrase!("Too many attempts. The key was not checked. Wait {wait} s and try again.");
                 (StatusCode::TOO_MANY_REQUESTS, message)
             })?;
         let caller = caller.map_err(|error| {
@@ -301,10 +301,10 @@ impl Pages {
     }
 }
 
-fn sign_in_error(error: AuthError) -> (StatusCode, String) {
+fn sign_in_error(error: AuthError) -> (StatusCode, Phrase) {
     let message = match error {
-        AuthError::Invalid | AuthError::Missing => "Unknown API key.".to_owned(),
-        error => error.to_string(),
+        AuthError::Invalid | AuthError::Missing => phrase!("Unknown API key."),
+        error => error.phrase(),
     };
     (StatusCode::UNAUTHORIZED, message)
 }

@@ -44,7 +44,7 @@ async fn show(
     let api = pages.api_client(auth.clone()).in_language(super::language(&request));
     let mut editor = ProposalEditor::open(&api, (&namespace, &name), operation, query).await;
     if let Some(reason) = pages.app.fixes.why_not_simulated(&namespace) {
-        editor.refuse(reason);
+        editor.refuse(reason.into());
     }
     pages.show(request, auth, outcome(editor)).await
 }

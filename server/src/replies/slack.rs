@@ -86,7 +86,7 @@ impl Api {
         // The API checks the roles, but hides a foreign namespace behind "not found".
         if caller.grants.role_in(&target.namespace) < Some(Role::Operator) {
             let message = format!("You need the operator role in the namespace {}.", target.namespace);
-            return Err(Error::forbidden(&message));
+            return Err(Error::forbidden(message));
         }
         match click.button {
             Button::Approve => self.vote(&caller, click, "approve", "approved").await,
@@ -150,7 +150,7 @@ fn caller(app: &AppState, click: &Click) -> Result<Caller, Error> {
         Error::forbidden(INVALID_USERS)
     })?;
     let user = users.get(workspace, id).ok_or_else(|| {
-        Error::forbidden(&format!(
+        Error::forbidden(format!(
             "Opsdeck does not know you. Ask an admin to add id {id} and workspace {workspace} to its Slack users."
         ))
     })?;

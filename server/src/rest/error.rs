@@ -1,5 +1,6 @@
 //! The error type of the API. The client gets a message, and the log gets the cause.
 
+use super::translation::translate;
 use crate::{
     auth::authentication::AuthError,
     http::{headers::quoted, payload::BodyError, rate_limits::RateLimited},
@@ -10,7 +11,8 @@ use axum::{
 };
 use http::{HeaderName, HeaderValue, StatusCode, header};
 use jiff::Timestamp;
-use opsdeck_api::{API_VERSION, ErrorBody, FieldError, Reason, approval::voter};
+use opsdeck_api::{API_VERSION, ErrorBody, FieldError, Phrase, Reason, approval::voter, phrase};
+use opsdeck_app::Language;
 use opsdeck_controllers::remediation::FixError;
 use opsdeck_domain::{
     approvals::vote::VoteError,
@@ -31,11 +33,12 @@ pub struct Error(Box<Details>);
 struct Details {
     status: StatusCode,
     reason: Reason,
-    message: String,
+    message: Phrase,
     by: Option<String>,
     at: Option<String>,
     plan_hash: Option<String>,
-    fields: Vec<FieldError>,
+    /// The invalid fields, each with its message.
+    fields: Vec<(String, Phrase)>,
     header: Option<(HeaderName, HeaderValue)>,
     cause: Option<Arc<dyn std::error::Error + Send + Sync>>,
 }
@@ -46,7 +49,7 @@ impl Error {
     const KIND_RETRY_SECONDS: u32 = 10;
     const SOURCE_RETRY_SECONDS: u32 = 5;
 
-    fn new(status: StatusCode, reason: Reason, message: impl Into<String>) -> Self {
+    fn new(status: StatusCode, reason: Reason, message: impl Into<Phrase>) -> Self {
         Self(Box::new(Details {
             status,
             reason,
@@ -60,36 +63,33 @@ impl Error {
         }))
     }
 
-    pub fn invalid(field: &str, message: impl Into<String>) -> Self {
+    pub fn invalid(field: &str, message: impl Into<Phrase>) -> Self {
         let message = message.into();
         let mut error = Self::new(StatusCode::BAD_REQUEST, Reason::Invalid, message.clone());
-        error.0.fields.push(FieldError {
-            field: field.to_owned(),
-            message,
-        });
+        error.0.fields.push((field.to_owned(), message));
         error
     }
 
-    pub fn unauthorized(message: &str) -> Self {
+    pub fn unauthorized(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::UNAUTHORIZED, Reason::Unauthorized, message)
     }
 
-    pub fn forbidden(message: &str) -> Self {
+    pub fn forbidden(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::FORBIDDEN, Reason::Forbidden, message)
     }
 
-    pub fn not_found(message: impl Into<String>) -> Self {
+    pub fn not_found(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::NOT_FOUND, Reason::NotFound, message)
     }
 
-    pub fn method_not_allowed(message: impl Into<String>) -> Self {
+    pub fn method_not_allowed(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::METHOD_NOT_ALLOWED, Reason::MethodNotAllowed, message)
     }
 
     /// Objects with this name exist in several namespaces.
     pub fn ambiguous<'a>(noun: &str, name: &str, namespaces: impl Iterator<Item = &'a str>) -> Self {
         let namespaces = namespaces.collect::<Vec<_>>().join(", ");
-        let message = format!("{noun} {name} exists in several namespaces ({namespaces}): add ?namespace=");
+        let message = phrase!("{noun:tr} {name} exists in several namespaces ({namespaces}): add ?namespace=");
         Self::new(StatusCode::CONFLICT, Reason::Ambiguous, message)
     }
 
@@ -103,8 +103,8 @@ impl Error {
     /// Somebody else changed the object at the same time.
     pub fn conflict(changed_by: Option<ChangedBy>) -> Self {
         let (by, at) = changed_by.map_or((None, None), |change| (Some(change.by), change.at));
-        let name = by.as_deref().unwrap_or("somebody else");
-        let message = format!("{name} changed the object at the same time; reload it and try again");
+        let name = by.as_ref().map_or_else(|| phrase!("somebody else"), Phrase::verbatim);
+        let message = phrase!("{name} changed the object at the same time; reload it and try again");
         Self::not_possible(message).with_change(by, at)
     }
 
@@ -114,7 +114,7 @@ impl Error {
     }
 
     /// The state of the object or of the installation does not allow the operation.
-    pub fn not_possible(message: impl Into<String>) -> Self {
+    pub fn not_possible(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::CONFLICT, Reason::Conflict, message)
     }
 
@@ -125,7 +125,7 @@ impl Error {
         }
         // Trying again would not help.
         if error.is::<serde_json::Error>() {
-            let message = format!("the stored {entry} is damaged: ask an admin to repair or remove it");
+            let message = phrase!("the stored {entry} is damaged: ask an admin to repair or remove it");
             return Self::new(StatusCode::INTERNAL_SERVER_ERROR, Reason::Internal, message).with_cause(error);
         }
         WriteError::Unavailable(error).into()
@@ -134,7 +134,7 @@ impl Error {
     /// Adds the operation to the message: `failed to resolve: …`.
     #[must_use]
     pub fn failing_to(mut self, infinitive: &str) -> Self {
-        self.0.message = format!("failed to {infinitive}: {}", self.0.message);
+        self.0.message = phrase!("failed to {infinitive:tr}: {}", self.0.message);
         self
     }
 
@@ -152,28 +152,32 @@ impl Error {
     }
 
     /// The objects of a kind cannot be read.
-    pub fn kind_unavailable(message: impl Into<String>) -> Self {
+    pub fn kind_unavailable(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, Reason::KindUnavailable, message)
             .retry_after(Self::KIND_RETRY_SECONDS)
     }
 
     /// The caller has too many requests in progress.
-    pub fn too_many(message: impl Into<String>) -> Self {
+    pub fn too_many(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::TOO_MANY_REQUESTS, Reason::RateLimited, message).retry_after(Self::SOURCE_RETRY_SECONDS)
     }
 
     /// The request may succeed in a few seconds.
-    pub fn unavailable(message: impl Into<String>) -> Self {
+    pub fn unavailable(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::SERVICE_UNAVAILABLE, Reason::Unavailable, message).retry_after(Self::SOURCE_RETRY_SECONDS)
     }
 
     /// The object does not match its schema.
     fn unprocessable(causes: Vec<Invalid>) -> Self {
-        let texts: Vec<String> = causes.iter().map(ToString::to_string).collect();
-        let mut error = Self::new(StatusCode::UNPROCESSABLE_ENTITY, Reason::Invalid, texts.join("; "));
+        let texts = causes.iter().map(|cause| phrase!("{}: {}", cause.field, cause.message));
+        let mut error = Self::new(
+            StatusCode::UNPROCESSABLE_ENTITY,
+            Reason::Invalid,
+            Phrase::join(texts, "; "),
+        );
         error.0.fields = causes
             .into_iter()
-            .map(|Invalid { field, message }| FieldError { field, message })
+            .map(|Invalid { field, message }| (field, message))
             .collect();
         error
     }
@@ -214,6 +218,10 @@ impl Error {
         &self.0.message
     }
 
+    pub fn phrase(&self) -> &Phrase {
+        &self.0.message
+    }
+
     /// Returns who changed the object, after a conflict.
     pub fn by(&self) -> Option<&str> {
         self.0.by.as_deref()
@@ -226,18 +234,22 @@ impl Error {
         }
     }
 
-    pub fn body(&self, request_id: &str) -> ErrorBody {
+    pub fn body(&self, request_id: &str, language: Language) -> ErrorBody {
+        let fields = self.0.fields.iter().map(|(field, message)| FieldError {
+            field: field.clone(),
+            message: translate(message, language),
+        });
         ErrorBody {
             api_version: API_VERSION.into(),
             kind: "Error".into(),
             error: self.0.status.canonical_reason().unwrap_or_default().into(),
             code: self.0.status.as_u16(),
-            message: self.0.message.clone(),
+            message: translate(&self.0.message, language),
             reason: Some(self.0.reason),
             by: self.0.by.clone(),
             at: self.0.at.clone(),
             plan_hash: self.0.plan_hash.clone(),
-            fields: self.0.fields.clone(),
+            fields: fields.collect(),
             request_id: Some(request_id.to_owned()),
         }
     }
@@ -245,18 +257,18 @@ impl Error {
 
 impl From<AuthError> for Error {
     fn from(error: AuthError) -> Self {
-        let message = error.to_string();
+        let message = error.phrase();
         match error {
             AuthError::CrossSite
             | AuthError::CrossSiteToken
             | AuthError::CallerChanged
             | AuthError::AlertsOnly
-            | AuthError::NoRole(_) => Self::forbidden(&message),
-            AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => Self::unauthorized(&message),
+            | AuthError::NoRole(_) => Self::forbidden(message),
+            AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => Self::unauthorized(message),
             AuthError::MissingToken | AuthError::SessionExpired { .. } | AuthError::AccessChanged => {
-                Self::unauthorized(&message).with_challenge(None)
+                Self::unauthorized(message).with_challenge(None)
             }
-            AuthError::InvalidToken(cause) => Self::unauthorized(&message).with_challenge(Some(&cause)),
+            AuthError::InvalidToken(cause) => Self::unauthorized(message).with_challenge(Some(&cause)),
             AuthError::ProviderUnavailable(_) => Self::unavailable(message),
             AuthError::RateLimited(limited) => limited.into(),
         }
@@ -276,19 +288,19 @@ impl From<BodyError> for Error {
             BodyError::Timeout => Reason::Timeout,
             BodyError::Incomplete => Reason::Invalid,
         };
-        Self::new(error.status(), reason, error.to_string())
+        Self::new(error.status(), reason, error)
     }
 }
 
 impl From<SortError> for Error {
     fn from(error: SortError) -> Self {
-        Self::invalid("sort", error.to_string())
+        Self::invalid("sort", error)
     }
 }
 
 impl From<SnoozeError> for Error {
     fn from(error: SnoozeError) -> Self {
-        Self::invalid("duration", format!("invalid duration: {error}"))
+        Self::invalid("duration", phrase!("invalid duration: {error:tr}"))
     }
 }
 
@@ -303,17 +315,15 @@ impl From<TriageError> for Error {
     fn from(refusal: TriageError) -> Self {
         match refusal {
             TriageError::AlreadyResolved(resolved) => resolved.into(),
-            TriageError::NotStored(_) => Self::not_possible(refusal.to_string()),
-            TriageError::NothingToUndo(_) => {
-                Self::new(StatusCode::CONFLICT, Reason::NothingToUndo, refusal.to_string())
-            }
+            TriageError::NotStored(_) => Self::not_possible(refusal.phrase()),
+            TriageError::NothingToUndo(_) => Self::new(StatusCode::CONFLICT, Reason::NothingToUndo, refusal.phrase()),
         }
     }
 }
 
 impl From<runbook_edits::MaskedValueReturned> for Error {
     fn from(hidden: runbook_edits::MaskedValueReturned) -> Self {
-        let message = hidden.to_string();
+        let message = hidden.phrase();
         Self::invalid(&hidden.field, message)
     }
 }
@@ -327,14 +337,14 @@ impl From<PostMortemError> for Error {
             PostMortemError::HumanActionRequired => (StatusCode::CONFLICT, Reason::HumanActionRequired),
             PostMortemError::NoActionRequired => (StatusCode::BAD_REQUEST, Reason::Invalid),
         };
-        Self::new(status, reason, refusal.to_string())
+        Self::new(status, reason, refusal.phrase())
     }
 }
 
 impl From<VoteError> for Error {
     fn from(refusal: VoteError) -> Self {
-        let message = refusal.to_string();
-        let conflict = |reason| Self::new(StatusCode::CONFLICT, reason, message.as_str());
+        let message = refusal.phrase();
+        let conflict = |reason| Self::new(StatusCode::CONFLICT, reason, &message);
         match refusal {
             VoteError::AlreadyDecided { by, at, .. } => conflict(Reason::AlreadyDecided).with_change(by, at),
             VoteError::AlreadyVoted { approver, at } | VoteError::NamesakeVoted { approver, at } => {
@@ -346,10 +356,10 @@ impl From<VoteError> for Error {
                 error.0.plan_hash = Some(hash);
                 error
             }
-            VoteError::SharedVote(_) => Self::not_possible(message.clone()),
+            VoteError::SharedVote(_) => Self::not_possible(message),
             VoteError::Withdrawn(_) => conflict(Reason::PlanChanged),
             VoteError::OwnProposal | VoteError::AgentCredentials | VoteError::SignInRequired => {
-                Self::forbidden(&message)
+                Self::forbidden(message)
             }
         }
     }
@@ -379,19 +389,21 @@ impl From<FixError> for Error {
 impl From<WriteError> for Error {
     fn from(error: WriteError) -> Self {
         match error {
-            WriteError::NotFound(at) => Self::not_found(format!(
-                "{} not found: there is no {} in namespace {}",
-                at.kind, at.name, at.namespace
+            WriteError::NotFound(at) => Self::not_found(phrase!(
+                "{:tr} not found: there is no {} in namespace {}",
+                at.kind,
+                at.name,
+                at.namespace
             )),
             WriteError::Exists(at) => Self::new(
                 StatusCode::CONFLICT,
                 Reason::Exists,
-                format!("{} {} already exists in namespace {}", at.kind, at.name, at.namespace),
+                phrase!("{} {} already exists in namespace {}", at.kind, at.name, at.namespace),
             ),
             WriteError::Conflict(..) => Self::conflict(None),
             WriteError::Invalid { field, message } => Self::unprocessable(vec![Invalid { field, message }]),
             WriteError::Rejected(causes) => Self::unprocessable(causes),
-            WriteError::NoNamespace(namespace) => Self::not_found(format!("there is no namespace {namespace}")),
+            WriteError::NoNamespace(namespace) => Self::not_found(phrase!("there is no namespace {namespace}")),
             WriteError::ForbiddenByCluster(cause) => Self::new(
                 StatusCode::FORBIDDEN,
                 Reason::ForbiddenByCluster,
@@ -399,12 +411,12 @@ impl From<WriteError> for Error {
             )
             .with_cause(cause),
             WriteError::KindUnavailable(kind) => {
-                Self::kind_unavailable(format!("the kind {kind} is not installed in the cluster"))
+                Self::kind_unavailable(phrase!("the kind {kind} is not installed in the cluster"))
             }
             WriteError::Timeout(at) => Self::new(
                 StatusCode::GATEWAY_TIMEOUT,
                 Reason::Timeout,
-                format!(
+                phrase!(
                     "timeout while writing {}: it may have succeeded, check before you try again",
                     at.name
                 ),
@@ -412,10 +424,10 @@ impl From<WriteError> for Error {
             WriteError::Damaged(at, cause) => Self::new(
                 StatusCode::INTERNAL_SERVER_ERROR,
                 Reason::Internal,
-                format!("{at} is damaged in the store and cannot be changed: replace it with `opsdeck import`"),
+                phrase!("{at} is damaged in the store and cannot be changed: replace it with `opsdeck import`"),
             )
             .with_cause(cause),
-            WriteError::DatabaseLost(reason) => Self::unavailable(format!("writes are not possible: {reason}")),
+            WriteError::DatabaseLost(reason) => Self::unavailable(phrase!("writes are not possible: {reason:tr}")),
             WriteError::Unavailable(cause) => {
                 Self::unavailable("writes are not possible at the moment; try again in a few seconds").with_cause(cause)
             }
@@ -480,7 +492,12 @@ mod tests {
         let causes = vec![invalid("spec.steps"), invalid("spec.trigger.severity")];
         let error = Error::from(WriteError::Rejected(causes));
         assert_eq!(error.status(), StatusCode::UNPROCESSABLE_ENTITY);
-        let fields: Vec<_> = error.body("").fields.into_iter().map(|error| error.field).collect();
+        let fields: Vec<_> = error
+            .body("", Language::English)
+            .fields
+            .into_iter()
+            .map(|error| error.field)
+            .collect();
         assert_eq!(fields, ["spec.steps", "spec.trigger.severity"]);
     }
 

@@ -4,7 +4,7 @@ use super::{Error, path::check_encoding, route::RequiredRole, routes::policies::
 use crate::auth::authentication::AuthResult;
 use axum::Extension;
 use http::Uri;
-use opsdeck_api::{Role, kinds::KINDS};
+use opsdeck_api::{Role, kinds::KINDS, phrase};
 
 /// Resources without write operations.
 const READ_ONLY: [&str; 5] = ["analytics", "audit", "clusters", "federation", "policies"];
@@ -21,15 +21,15 @@ pub(super) async fn unknown_path(caller: Option<Extension<AuthResult>>, uri: Uri
     // The texts are those of upstream.
     Error::not_found(match (*resource, rest) {
         ("analytics", []) => "specify an analytics endpoint".into(),
-        ("policies", []) => format!("specify a policy kind: {}", policy_kinds().join(", ")),
-        ("analytics" | "federation", [report, ..]) => format!("unknown {resource} endpoint: {report}"),
+        ("policies", []) => phrase!("specify a policy kind: {}", policy_kinds().join(", ")),
+        ("analytics" | "federation", [report, ..]) => phrase!("unknown {resource} endpoint: {report}"),
         ("slos", _) => "unknown SLO endpoint".into(),
-        ("aiinsights" | "remediations", _) => format!("unknown {resource} route"),
+        ("aiinsights" | "remediations", _) => phrase!("unknown {resource} route"),
         ("controllers" | "diagnosis" | "events" | "search" | "session" | "whoami", _) => {
-            format!("unknown {resource} endpoint")
+            phrase!("unknown {resource} endpoint")
         }
-        _ if has_list(resource) => format!("unknown {resource} endpoint"),
-        _ => format!("unknown resource: {resource}"),
+        _ if has_list(resource) => phrase!("unknown {resource} endpoint"),
+        _ => phrase!("unknown resource: {resource}"),
     })
 }
 
@@ -45,7 +45,7 @@ pub(super) async fn method_not_allowed(caller: Option<Extension<AuthResult>>, ur
     }
     let resource = uri.path().split('/').nth(1).unwrap_or_default();
     Error::method_not_allowed(if READ_ONLY.contains(&resource) {
-        format!("{resource} endpoints only support GET")
+        phrase!("{resource} endpoints only support GET")
     } else if uri.path() == "/incidents" {
         "method not allowed: to open an incident, POST /api/v1/incidents/declare".into()
     } else {

@@ -5,6 +5,7 @@ use crate::http::headers::add_warning;
 use axum::response::Response;
 use http::{HeaderName, HeaderValue};
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_resources::{Kind, moment};
 use opsdeck_store::source::{Source, SyncState, UnavailableReason};
 
@@ -32,17 +33,17 @@ impl Freshness {
                     freshness.as_of = Some(freshness.as_of.map_or(since, |earlier| earlier.min(since)));
                 }
                 SyncState::Syncing => {
-                    let message = format!("{kind} objects are still being loaded from the cluster");
+                    let message = phrase!("{kind} objects are still being loaded from the cluster");
                     return Err(Error::unavailable(message));
                 }
                 SyncState::Unavailable(reason) if index == 0 => {
                     let crd = crd_name(*kind);
                     return Err(Error::kind_unavailable(match reason {
                         UnavailableReason::NotInstalled => {
-                            format!("the CustomResourceDefinition {crd} is not installed in the cluster")
+                            phrase!("the CustomResourceDefinition {crd} is not installed in the cluster")
                         }
                         UnavailableReason::Forbidden => {
-                            format!("the service account of this server needs the verbs get, list and watch on {crd}")
+                            phrase!("the service account of this server needs the verbs get, list and watch on {crd}")
                         }
                     }));
                 }

@@ -6,6 +6,7 @@ use axum::{
     body::Bytes,
     extract::{FromRequest, Request},
 };
+use opsdeck_api::phrase;
 use opsdeck_domain::formats::text::printable;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -58,7 +59,7 @@ pub(super) fn check_length(field: &str, text: &str) -> Result<(), Error> {
     match text.chars().count() {
         ..=MAX_TEXT_CHARS => Ok(()),
         length => {
-            let message = format!("{field} is too long: {length} characters, maximum {MAX_TEXT_CHARS}");
+            let message = phrase!("{field} is too long: {length} characters, maximum {MAX_TEXT_CHARS}");
             Err(Error::invalid(field, message))
         }
     }
@@ -102,7 +103,7 @@ fn invalid_field(error: &serde_path_to_error::Error<serde_json::Error>) -> Error
 }
 
 fn invalid(field: &str, message: &str) -> Error {
-    Error::invalid(field, format!("invalid request body: {message}"))
+    Error::invalid(field, phrase!("invalid request body: {message}"))
 }
 
 #[cfg(test)]

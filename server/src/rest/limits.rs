@@ -3,6 +3,7 @@
 use super::{Error, request::ApiRequest};
 use crate::http::load_limits::{MAX_EXPORTS_PER_KEY, READ_TIMEOUT, ResponsePermit, Team};
 use axum::response::Response;
+use opsdeck_api::phrase;
 use opsdeck_resources::Kind;
 use opsdeck_store::catalog::Snapshot;
 use tokio::{sync::OwnedSemaphorePermit, task::spawn_blocking, time::timeout};
@@ -62,7 +63,7 @@ impl ApiRequest {
     pub(super) fn start_export(&self) -> Result<ResponsePermit, Error> {
         let permit = self.app.load_limits.exports.acquire(&self.caller.id);
         permit.map(ResponsePermit::new).ok_or_else(|| {
-            Error::too_many(format!(
+            Error::too_many(phrase!(
                 "too many exports: an API key or person can have {MAX_EXPORTS_PER_KEY} at a time, wait until one has finished"
             ))
         })
@@ -80,7 +81,7 @@ impl ApiRequest {
 pub(super) async fn within_deadline<T>(response: impl Future<Output = T>) -> Result<T, Error> {
     timeout(READ_TIMEOUT, response).await.map_err(|_| {
         let seconds = READ_TIMEOUT.as_secs();
-        Error::unavailable(format!(
+        Error::unavailable(phrase!(
             "the request needs more than {seconds} seconds; select less, or try again"
         ))
     })

@@ -11,6 +11,7 @@ use opsdeck_api::{
     API_VERSION, ListMeta, ResourceMeta,
     incident::{NUMBER_LABEL, NUMBER_PREFIX},
     kinds::{Filter, FilterValues, KindInfo},
+    phrase,
 };
 use opsdeck_domain::{incidents::origin, storage::wire::resource_meta};
 use opsdeck_resources::{ApprovalRequest, Kind};
@@ -176,8 +177,8 @@ pub(super) fn find<'a, K: Indexed>(
     match rows.as_slice() {
         [row] => Ok(*row),
         [] if namespace.is_some() => Err(not_found(info, namespace.unwrap_or_default(), name)),
-        [] => Err(Error::not_found(format!(
-            "{} not found: there is no {name} in any namespace",
+        [] => Err(Error::not_found(phrase!(
+            "{:tr} not found: there is no {name} in any namespace",
             info.noun
         ))),
         several => Err(Error::ambiguous(
@@ -189,8 +190,8 @@ pub(super) fn find<'a, K: Indexed>(
 }
 
 pub(super) fn not_found(info: &KindInfo, namespace: &str, name: &str) -> Error {
-    Error::not_found(format!(
-        "{} not found: there is no {name} in namespace {namespace}",
+    Error::not_found(phrase!(
+        "{:tr} not found: there is no {name} in namespace {namespace}",
         info.noun
     ))
 }

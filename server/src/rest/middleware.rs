@@ -1,7 +1,12 @@
 //! The layers around the API routes. Each route checks its required role itself, and reads the
 //! request body after that (`route.rs`).
 
-use super::{Error, request::InProcess, response::json, translation::translate_response};
+use super::{
+    Error,
+    request::InProcess,
+    response::json,
+    translation::{language_of, translate_response},
+};
 use crate::{
     auth::{
         authentication::{AuthResult, sends_alerts},
@@ -127,12 +132,14 @@ async fn log_request(
 
 /// Writes the JSON body of an [`Error`], which contains the request id.
 async fn write_error_body(request: Request, next: Next) -> Response {
-    let request_id = request_id(request.headers()).to_owned();
+    let (request_id, language) = (request_id(request.headers()).to_owned(), language_of(request.uri()));
     let mut response = next.run(request).await;
     if let Some(error) = response.extensions_mut().remove::<Error>() {
         error.log(&request_id);
         let (mut parts, _) = response.into_parts();
-        let (json_parts, body) = json(&error.body(&request_id)).unwrap_or_default().into_parts();
+        let (json_parts, body) = json(&error.body(&request_id, language))
+            .unwrap_or_default()
+            .into_parts();
         parts.headers.extend(json_parts.headers);
         response = Response::from_parts(parts, body);
     }

@@ -4,9 +4,10 @@
 use super::Error;
 use jiff::Timestamp;
 use opsdeck_api::{
-    ListMeta, Query,
+    ListMeta, Phrase, Query,
     kinds::{Filter, KindInfo},
     period::{Bound, to_rfc3339},
+    phrase,
 };
 use opsdeck_domain::{formats::kind_names::names_kind, incidents::origin};
 use opsdeck_resources::moment;
@@ -30,7 +31,7 @@ pub(super) struct Params {
     /// The name of each ignored parameter, and the reason.
     ignored: Mutex<Vec<(String, String)>>,
     /// Warnings about unknown values of filters, which are applied all the same.
-    unmatched: OnceLock<Vec<String>>,
+    unmatched: OnceLock<Vec<Phrase>>,
     /// The names for which the handler has asked. Only kept with `strict=true`.
     known: Option<Mutex<BTreeSet<String>>>,
 }
@@ -138,13 +139,13 @@ impl Params {
     }
 
     pub(super) fn warnings(&self) -> Vec<String> {
-        let unmatched = self.unmatched.get().cloned().unwrap_or_default();
-        [self.describe_ignored("was ignored"), unmatched].concat()
+        let unmatched = self.unmatched.get().into_iter().flatten().map(Phrase::to_string);
+        [self.describe_ignored("was ignored"), unmatched.collect()].concat()
     }
 
     /// Warns about unknown values of filters. `strict` refuses them, and all ignored parameters.
     pub(super) fn check_filters(&self, info: &KindInfo) -> Result<(), Error> {
-        let describe = |filter: &Filter, valid: &str| format!("each {} parameter must be one of: {valid}", filter.name);
+        let describe = |filter: &Filter, valid: &str| phrase!("each {} parameter must be one of: {valid}", filter.name);
         let unmatched = info.filters.iter().filter_map(|filter| {
             let valid = Vec::from_iter(filter.choices().iter().map(|(value, _)| *value));
             // Like upstream, only this list ignores the case.
@@ -190,7 +191,8 @@ impl Params {
             return Ok(());
         };
         let names = known.iter().map(String::as_str).collect::<Vec<_>>().join(", ");
-        let message = format!("unknown parameter {name:.MAX_WARNING_CHARS$}: use one of {names}");
+        let name = format!("{name:.MAX_WARNING_CHARS$}");
+        let message = phrase!("unknown parameter {name}: use one of {names}");
         Err(Error::invalid("query", message))
     }
 

@@ -2,6 +2,7 @@
 
 use super::Error;
 use http::Uri;
+use opsdeck_api::phrase;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, percent_decode_str, utf8_percent_encode};
 
 /// Characters that need no encoding in a path.
@@ -61,7 +62,7 @@ fn with_path(uri: &Uri, path: &str) -> Option<Uri> {
 /// Returns an error if the path has invalid percent-encoding or is not UTF-8.
 pub(super) fn check_encoding(uri: &Uri) -> Result<(), Error> {
     if let Some(escape) = invalid_escape(uri.path()) {
-        let message = format!("invalid percent-encoding in the path: {escape:?}");
+        let message = phrase!("invalid percent-encoding in the path: {escape:?}");
         return Err(Error::invalid("path", message));
     }
     match percent_decode_str(uri.path()).decode_utf8() {

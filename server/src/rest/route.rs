@@ -14,7 +14,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use http::Method;
-use opsdeck_api::Role;
+use opsdeck_api::{Role, phrase};
 use utoipa::openapi::path::Operation;
 use utoipa_axum::router::UtoipaMethodRouter;
 
@@ -55,15 +55,15 @@ impl RequiredRole {
             (Self::AlertSender, Ok(caller)) if caller.role.as_ref().is_ok_and(|role| role.sends_alerts()) => Ok(()),
             (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {
                 // Clients of upstream match the text before the colon.
-                Ok(own) if self == Self::Role(Role::Agent) => Error::forbidden(&format!(
+                Ok(own) if self == Self::Role(Role::Agent) => Error::forbidden(phrase!(
                     "insufficient permissions: this needs the agent or operator role, and yours is {own}"
                 )),
-                Ok(own) => Error::forbidden(&format!(
+                Ok(own) => Error::forbidden(phrase!(
                     "insufficient permissions: this needs the {} role, and yours is {own}",
                     self.role().unwrap_or(Role::Alerts)
                 )),
-                Err(reason) => Error::forbidden(&format!(
-                    "insufficient permissions: the API key {reason}. {}",
+                Err(reason) => Error::forbidden(phrase!(
+                    "insufficient permissions: the API key {reason:tr}. {:tr}",
                     reason.advice()
                 )),
             }),

@@ -10,6 +10,7 @@ use opsdeck_api::{
     Role,
     access::{Grants, Scope},
     member::is_share,
+    phrase,
 };
 use opsdeck_controllers::remediation::Workflow;
 use opsdeck_domain::{
@@ -161,8 +162,8 @@ fn require_role_in(grants: &Grants, role: Role, namespace: &str) -> Result<(), E
 /// Clients of upstream match the text before the colon.
 pub(super) fn missing_role(role: Role, namespace: &str) -> Error {
     let role = role.as_str();
-    Error::forbidden(&match namespace {
-        "" => format!("insufficient permissions: this needs the {role} role for the whole cluster"),
-        _ => format!("insufficient permissions: this needs the {role} role in namespace {namespace}"),
+    Error::forbidden(match namespace {
+        "" => phrase!("insufficient permissions: this needs the {role} role for the whole cluster"),
+        _ => phrase!("insufficient permissions: this needs the {role} role in namespace {namespace}"),
     })
 }

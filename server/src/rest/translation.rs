@@ -6,9 +6,7 @@
 mod catalog;
 mod fields;
 
-pub(crate) use self::catalog::sentences;
-
-use self::catalog::look_up;
+use self::catalog::{look_up, sentences};
 use super::{request::ApiRequest, route::PREFIX};
 use crate::{
     auth::authentication::AuthResult,
@@ -21,16 +19,19 @@ use axum::{
     middleware::Next,
     response::Response,
 };
-use http::header;
+use http::{Uri, header};
 use opsdeck_api::{
-    Phrases, Query,
+    Phrase, Phrases, Query,
     change::ChangeItem,
     diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
 };
 use opsdeck_app::Language;
 use opsdeck_domain::{
-    fixes::{outline, view::masked},
+    fixes::{
+        outline,
+        view::{masked, masked_phrase},
+    },
     formats::text::shorten,
     incidents::{redaction, report},
 };
@@ -40,15 +41,31 @@ use serde_json::Value;
 
 const MAX_SUMMARY_CHARS: usize = 140;
 
+/// Returns the language for which a request to the API asks.
+pub(super) fn language_of(uri: &Uri) -> Language {
+    let query = uri.query().filter(|query| query.contains("lang="));
+    let language = query.and_then(|query| Language::parse(Query::parse(query).first("lang")?));
+    language.unwrap_or(Language::English)
+}
+
+/// Returns a phrase in a language. Its values are those of the masked English text, because the
+/// masking recognizes some credentials by the English words before them.
+pub(crate) fn translate(phrase: &Phrase, language: Language) -> String {
+    if language == Language::English {
+        return phrase.to_string();
+    }
+    let phrase = masked_phrase(phrase);
+    phrase.try_translate(&look_up).unwrap_or_else(|| sentences(&phrase))
+}
+
 /// Translates a JSON response if the query has `lang=pt-BR`. It is masked and redacted already.
 pub(super) async fn translate_response(State(app): State<AppState>, request: Request, next: Next) -> Response {
     let auth = request.extensions().get::<AuthResult>().cloned().unwrap_or_default();
     let uri = request.uri().clone();
     let response = next.run(request).await;
-    let query = uri.query().filter(|query| query.contains("lang="));
-    let language = query.and_then(|query| Language::parse(Query::parse(query).first("lang")?));
     // Exports and event streams have no known size. A streamed list translates its own items.
-    if language != Some(Language::Portuguese) || response.body().size_hint().exact().is_none() {
+    let has_size = response.body().size_hint().exact().is_some();
+    if language_of(&uri) == Language::English || !response.status().is_success() || !has_size {
         return response;
     }
     let (mut parts, body) = response.into_parts();
@@ -62,15 +79,12 @@ pub(super) async fn translate_response(State(app): State<AppState>, request: Req
             return Response::from_parts(parts, english.into());
         }
     }
-    let (bytes, is_success) = (english.clone(), parts.status.is_success());
+    let bytes = english.clone();
     let translation = tokio::task::spawn_blocking(move || {
         let _thread = thread;
         let mut body: Value = serde_json::from_slice(&bytes).ok()?;
         let path = Vec::from_iter(uri.path().strip_prefix(PREFIX)?.split('/').skip(1));
-        match is_success {
-            true => fields::translate_response(&path, &mut body),
-            false => fields::translate_error(&mut body),
-        }
+        fields::translate_response(&path, &mut body);
         Some(json::to_bytes(&body))
     });
     parts.headers.remove(header::CONTENT_LENGTH);
@@ -154,7 +168,7 @@ impl ApiRequest {
             let steps = (0..item["evidence"].as_array().map_or(0, Vec::len)).map(|at| format!("/evidence/{at}/data"));
             for pointer in steps.chain(["/title", "/strategy", "/result"].map(String::from)) {
                 if let Some(Value::String(text)) = item.pointer_mut(&pointer) {
-                    *text = translate(text, &phrases);
+                    *text = translate(&phrases.get(text), Language::Portuguese);
                 }
             }
         }
@@ -183,20 +197,28 @@ impl ApiRequest {
         }
     }
 
+    pub(super) fn language(&self) -> Language {
+        self.params
+            .get("lang")
+            .and_then(Language::parse)
+            .unwrap_or(Language::English)
+    }
+
     pub(super) fn wants_portuguese(&self) -> bool {
-        self.params.get("lang").and_then(Language::parse) == Some(Language::Portuguese)
+        self.language() == Language::Portuguese
+    }
+
+    pub(super) fn translate_phrases<'a>(&self, phrases: impl IntoIterator<Item = &'a mut Phrase>) {
+        for phrase in phrases {
+            *phrase = translate(phrase, self.language()).into();
+        }
     }
 
     fn translate<'a>(&self, texts: impl Iterator<Item = &'a mut String>, phrases: &Phrases) {
         if self.wants_portuguese() {
-            // The masking recognizes some credentials by the English words before them.
-            texts.for_each(|text| *text = translate(&masked(text), phrases));
+            texts.for_each(|text| *text = translate(&phrases.get(text), Language::Portuguese));
         }
     }
-}
-
-fn translate(text: &str, phrases: &Phrases) -> String {
-    (phrases.get(text).try_translate(&look_up)).unwrap_or_else(|| sentences(text))
 }
 
 fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {

@@ -1,6 +1,6 @@
 //! Capacity of workloads with incidents. Computed from requests and limits, without usage history.
 
-use crate::{Number, ResourceRef};
+use crate::{Number, Phrase, ResourceRef};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -60,7 +60,8 @@ pub struct Forecast {
     #[serde(rename = "DaysUntilCPUExhaustion")]
     pub days_until_cpu_exhaustion: i64,
     pub days_until_memory_exhaustion: i64,
-    pub recommendation: String,
+    #[schema(value_type = String)]
+    pub recommendation: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

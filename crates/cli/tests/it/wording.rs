@@ -1,6 +1,10 @@
 //! The words and the language in which pages show the fixes of the preview.
 
-use crate::preview::{get, preview};
+use crate::{
+    objects::issue,
+    preview::{get, preview},
+    test_app::TestApp,
+};
 use opsdeck_testkit::{client, process::ServerProcess, wait::wait_until};
 use serde_json::json;
 use std::{net::SocketAddr, process::Command};
@@ -28,6 +32,51 @@ async fn fix_is_shown_in_readers_words() {
     pages_have_no_english(server.address, incident, approval);
     refusal_is_translated(server.address, incident);
     persons_text_stays(server.address, incident).await;
+}
+
+#[tokio::test]
+async fn translated_error_has_values_of_english_one() {
+    let keys = "[{key: shop, role: admin, namespaces: [shop]}]";
+    let app = TestApp::with_keys(vec![issue("vault", "bank")], keys).await;
+    for (name, shown) in [
+        ("vault", "vault"),
+        ("password=hunter2", "password=***"),
+        ("The%20pod%20failed.%20It%20is%20not", "The pod failed. It is not"),
+    ] {
+        let message = async |query: &str| {
+            let response = app
+                .get(&format!("/api/v1/incidents/{name}{query}"))
+                .key("shop")
+                .send()
+                .await;
+            response.assert_error(404, "not_found")
+        };
+        assert_eq!(
+            message("").await,
+            format!("issue not found: there is no {shown} in any namespace")
+        );
+        let portuguese = message("?lang=pt-BR").await;
+        assert!(
+            portuguese.ends_with(&format!(" não encontrado: não há {shown} em nenhum namespace")),
+            "{portuguese}"
+        );
+    }
+}
+
+#[tokio::test]
+async fn bulk_and_field_errors_are_translated() {
+    let app = TestApp::with_keys(vec![issue("oom", "shop")], "[{key: all, role: admin}]").await;
+    let refused = app
+        .post("/incidents/oom/comment?lang=pt-BR", "all", r#"{"text": ""}"#)
+        .await
+        .json();
+    assert_eq!(
+        [&refused["message"], &refused["fields"][0]["message"]],
+        ["text é obrigatório"; 2]
+    );
+    let body = r#"{"action": "unsnooze", "items": [{"namespace": "shop", "name": "gone"}]}"#;
+    let bulk = app.post("/incidents/bulk?lang=pt-BR", "all", body).await;
+    assert!(bulk.text.contains("não há gone no namespace shop"), "{}", bulk.text);
 }
 
 fn in_portuguese(path: &str) -> String {

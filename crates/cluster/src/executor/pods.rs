@@ -5,6 +5,7 @@ use super::{
     requests::{Rejection, call},
 };
 use http::Method;
+use opsdeck_api::phrase;
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef};
 use serde_json::{Value, json};
 
@@ -17,13 +18,13 @@ impl Executor {
         });
         let url = format!("{}/eviction", pod.url()?);
         let response = call(&self.client, Method::POST, &url, Some(&eviction)).await;
-        response.map(drop).map_err(|it| it.describe(&format!("evict {pod}")))
+        response.map(drop).map_err(|it| it.describe(phrase!("evict {pod}")))
     }
 
     pub async fn create_pod(&self, pod: &ObjectRef, manifest: &Value) -> Result<(), ExecutorError> {
         let url = format!("{}?fieldManager={FIELD_MANAGER}", pod.collection_url()?);
         let response = call(&self.client, Method::POST, &url, Some(manifest)).await;
-        response.map(drop).map_err(|it| it.describe(&format!("create {pod}")))
+        response.map(drop).map_err(|it| it.describe(phrase!("create {pod}")))
     }
 
     /// Succeeds if the pod is gone already.
@@ -31,7 +32,7 @@ impl Executor {
         let options = json!({"preconditions": {"uid": uid}});
         match call(&self.client, Method::DELETE, &pod.url()?, Some(&options)).await {
             Ok(_) | Err(Rejection::Conflict(_)) => Ok(()),
-            Err(rejection) => Err(rejection.describe(&format!("delete {pod}"))),
+            Err(rejection) => Err(rejection.describe(phrase!("delete {pod}"))),
         }
     }
 }

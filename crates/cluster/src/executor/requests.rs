@@ -9,6 +9,7 @@ use crate::{
 };
 use http::{Method, header::CONTENT_TYPE};
 use kube::{Client, Resource as _, api::DynamicObject, client::Body, core::Status};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_masking::{Credentials, api_error};
 use opsdeck_remediation::{FIELD_MANAGER, ObjectRef, Operation, Query, Refusal, Request, Selector};
 use opsdeck_resources::limits::{Exceeded, Size, check_json};
@@ -72,28 +73,27 @@ impl From<kube::Error> for Rejection {
 
 impl From<Refusal> for Rejection {
     fn from(refusal: Refusal) -> Self {
-        Self::Invalid(refusal.reason)
+        Self::Invalid(refusal.reason.into())
     }
 }
 
 impl Rejection {
     pub(super) fn into_error(self, operation: &Operation) -> ExecutorError {
-        self.describe(&format!("change {}", operation.object))
+        self.describe(phrase!("change {}", operation.object))
     }
 
     /// `request` continues "cannot", for example "read Deployment web".
-    pub(super) fn describe(self, request: &str) -> ExecutorError {
-        let with = |start: String, message: &str| format!("{start}: {}", api_error(message, &Credentials::default()));
-        match self {
-            Self::NotAuthorized(message) => Refusal::new(with(format!("No permission to {request}"), &message)).into(),
-            Self::Invalid(message) => {
-                Refusal::new(with(format!("The API server refuses to {request}"), &message)).into()
-            }
-            Self::TooLarge(limit) => Refusal::new(format!("The response is too large to {request}: {limit}")).into(),
+    pub(super) fn describe(self, request: Phrase) -> ExecutorError {
+        let quote = |message: &str| api_error(message, &Credentials::default());
+        let reason = match self {
+            Self::NotAuthorized(message) => phrase!("No permission to {request}: {}", quote(&message)),
+            Self::Invalid(message) => phrase!("The API server refuses to {request}: {}", quote(&message)),
+            Self::TooLarge(limit) => phrase!("The response is too large to {request}: {limit}"),
             Self::Conflict(message) | Self::Throttled(message) | Self::Unavailable(message) => {
-                ExecutorError::Unavailable(with(format!("Cannot {request} at present"), &message))
+                return ExecutorError::Unavailable(phrase!("Cannot {request} at present: {}", quote(&message)));
             }
-        }
+        };
+        Refusal::new(reason).into()
     }
 }
 
@@ -102,9 +102,9 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
     let (object, url, request) = match query {
         Query::Get(object) if object.custom_api().is_some() => {
             let found = read_custom(client, object).await;
-            return found.map_err(|rejection| rejection.describe(&format!("read {object}")));
+            return found.map_err(|rejection| rejection.describe(phrase!("read {object}")));
         }
-        Query::Get(object) => (object.clone(), object.url()?, format!("read {object}")),
+        Query::Get(object) => (object.clone(), object.url()?, phrase!("read {object}")),
         Query::List {
             kind,
             namespace,
@@ -119,11 +119,11 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
                 .finish();
             if let Some((kind, group)) = kind.split_once('.') {
                 let found = list_custom(client, group, kind, namespace, &query).await;
-                return found.map_err(|rejection| rejection.describe(&format!("list the objects of kind {kind}")));
+                return found.map_err(|rejection| rejection.describe(phrase!("list the objects of kind {kind}")));
             }
             let object = ObjectRef::new(kind, namespace, "");
             let url = format!("{}?{query}", object.collection_url()?);
-            (object, url, format!("list the objects of kind {kind}"))
+            (object, url, phrase!("list the objects of kind {kind}"))
         }
     };
     let is_list = matches!(query, Query::List { .. });
@@ -131,7 +131,7 @@ pub(super) async fn read(client: &Client, query: &Query) -> Result<Vec<Value>, E
     let response = match get(client, &url, limit).await {
         Ok(response) => response,
         Err(Rejection::Conflict(_)) => return Ok(Vec::new()),
-        Err(rejection) => return Err(rejection.describe(&request)),
+        Err(rejection) => return Err(rejection.describe(request)),
     };
     let mut objects = if is_list { into_items(response) } else { vec![response] };
     objects.retain(Value::is_object);

@@ -5,6 +5,7 @@
 
 pub(crate) mod check;
 
+use opsdeck_api::phrase;
 use opsdeck_cluster::executor::{ExecutorError, FixCluster};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_gitops::{
@@ -148,18 +149,18 @@ pub(crate) async fn read(name: &str, cluster: &dyn FixCluster) -> Result<Credent
             name,
             &serde_json::from_value(secret).unwrap_or_default(),
         )),
-        Ok(None) => Err(Error::Refused(format!(
+        Ok(None) => Err(Error::Refused(phrase!(
             "The Secret {namespace}/{name} does not exist. Create it with the keys token and url."
         ))),
-        Err(ExecutorError::Refused(_)) => Err(Error::Refused(format!(
+        Err(ExecutorError::Refused(_)) => Err(Error::Refused(phrase!(
             "Opsdeck may not read the Secret {name}. Add it to the chart value gitops.secrets."
         ))),
-        Err(error) => Err(Error::Unavailable(error.to_string())),
+        Err(error) => Err(Error::Unavailable(error.to_string().into())),
     }
 }
 
 pub(crate) async fn connect(credential: &Credential, registration: Registration) -> Result<Repository, Error> {
     let login = credential.login(&registration.url)?;
-    let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string()))?;
+    let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string().into()))?;
     Repository::connect(client, registration, login).await
 }

@@ -2,6 +2,7 @@
 
 use super::access::Access;
 use crate::{source_code::within, sources};
+use opsdeck_api::phrase;
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{fixes::revert::Revert, masking::Credentials};
 use opsdeck_gitops::{
@@ -61,7 +62,7 @@ impl GitFix<'_> {
                 }
             }
         }
-        match refusal.or(self.revert.map(|_| NO_OWNER.to_owned())) {
+        match refusal.or(self.revert.map(|_| NO_OWNER.into())) {
             Some(reason) => Err(Error::Refused(reason)),
             None => self.in_registered_files().await,
         }
@@ -104,7 +105,7 @@ impl GitFix<'_> {
 /// Returns the newest commit of the branch that an owner follows.
 pub(super) async fn branch_head(repository: &Repository, checkout: &Checkout) -> Result<String, Error> {
     match &checkout.revision {
-        Revision::Pinned(revision) => Err(Error::Refused(format!(
+        Revision::Pinned(revision) => Err(Error::Refused(phrase!(
             "{} is pinned to {revision}, so no pull request would reach the cluster. Change that revision.",
             checkout.named_by
         ))),
@@ -115,7 +116,7 @@ pub(super) async fn branch_head(repository: &Repository, checkout: &Checkout) ->
 /// Refuses a change of files that the SourceRepository does not allow.
 pub(super) fn within_paths(changeset: Changeset, registration: &Registration) -> Result<Changeset, Error> {
     match changeset.files.keys().find(|file| !registration.allows(file)) {
-        Some(file) => Err(Error::Refused(format!(
+        Some(file) => Err(Error::Refused(phrase!(
             "The change belongs into {file}, which is outside spec.paths of the SourceRepository."
         ))),
         None => Ok(changeset),

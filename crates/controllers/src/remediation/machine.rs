@@ -72,7 +72,7 @@ impl<'a> Machine<'a> {
         };
         match self.cluster.prepare(&proposal.target, &proposal.actions, context).await {
             Ok(current) => (fix.update_warnings(&current, is_automatic))
-                .map_or(Ok(()), |reason| Err(ExecutorError::Changed(reason.into()))),
+                .map_or(Ok(()), |reason| Err(ExecutorError::Changed(reason))),
             // The approved requests stay valid when their source is gone, such as an old revision.
             Err(ExecutorError::Refused(_)) => Ok(()),
             Err(error) => Err(error),
@@ -87,7 +87,7 @@ impl<'a> Machine<'a> {
         match self.cluster.apply(operation).await {
             Ok(output) => record.finish_operation(output.as_deref(), self.clock.now()),
             // No time limit applies until the next step has looked whether the request has arrived.
-            Err(ExecutorError::Unavailable(reason)) => record.message = reason,
+            Err(ExecutorError::Unavailable(reason)) => record.set_message(reason),
             Err(error) => self.handle(record, error),
         }
     }
@@ -152,7 +152,7 @@ impl<'a> Machine<'a> {
     /// Handles an error after which the next operation has certainly not run.
     fn handle(&self, record: &mut FixRecord, error: ExecutorError) {
         match error {
-            ExecutorError::Unavailable(reason) => self.wait_for(record, reason.into()),
+            ExecutorError::Unavailable(reason) => self.wait_for(record, reason),
             ExecutorError::Changed(reason) => record.object_changed(reason, self.clock.now()),
             ExecutorError::Refused(refusal) => record.fail(&refusal.reason, self.clock.now()),
         }

@@ -12,11 +12,12 @@ use super::{Latest, reconcile::next_plan};
 use crate::{Name, explanations::Explainer, runtime::Statuses};
 use jiff::Timestamp;
 use opsdeck_api::{
-    Action, Phrases,
+    Action, Phrase, Phrases,
     access::Scope,
     controller::ControllerState,
     fix::{Fix, IncidentFixes, ProposalBody, Suggester},
     member::{IncidentMember, is_share},
+    phrase,
 };
 use opsdeck_cluster::executor::Executor;
 use opsdeck_domain::{
@@ -74,17 +75,17 @@ pub enum FixError {
     #[error(transparent)]
     Invalid(#[from] Invalid),
     #[error("{0}")]
-    NotFound(String),
+    NotFound(Phrase),
     /// The state of the fix or of the installation does not allow the operation.
     #[error("{0}")]
-    NotPossible(String),
+    NotPossible(Phrase),
     #[error("{0}")]
-    NothingToUndo(String),
+    NothingToUndo(Phrase),
     #[error("the plan was deleted and recreated")]
     Replaced,
     /// A later attempt can succeed.
     #[error("{0}")]
-    Unavailable(String),
+    Unavailable(Phrase),
     #[error(transparent)]
     Vote(#[from] VoteError),
     #[error(transparent)]
@@ -130,7 +131,9 @@ impl Workflow<'_> {
         IncidentFixes {
             items,
             accepts_proposals: obstacle.is_none() && proposal::refusal(&incident, false).is_none(),
-            notice: obstacle.or_else(|| Some(phrases.add(proposal::notice(&incident)?))),
+            notice: obstacle
+                .or_else(|| proposal::notice(&incident))
+                .map(|notice| phrases.add(notice)),
             phrases,
             command: self.store.command_for(&issue.spec.resource),
             runbooks: (incident.matching_runbooks().iter())
@@ -162,7 +165,7 @@ impl Workflow<'_> {
         let proof = view::proof_condition(&plan.record, self.store.settings.times.soak);
         fix.success.extend(proof.map(|proof| fix.phrases.add(proof)));
         if let Some(gitops) = &mut fix.gitops {
-            self.describe_gitops(gitops, plan);
+            self.describe_gitops(gitops, &mut fix.phrases, plan);
         }
         let is_refused = self.scope != Scope::Cluster && plan.record.is_waiting() && plan.record.changes_quota();
         if let Some(approval) = fix.approval.as_mut().filter(|_| is_refused) {
@@ -176,7 +179,7 @@ impl Workflow<'_> {
         let found = self.store.plan(&self.snapshot(), plan.namespace(), plan.name());
         found.ok_or_else(|| match self.store.why_unreadable(plan) {
             Some(reason) => FixError::NotPossible(reason),
-            None => FixError::NotFound(format!("fix not found: Opsdeck does not run the plan {}", plan.name())),
+            None => FixError::NotFound(phrase!("fix not found: Opsdeck does not run the plan {}", plan.name())),
         })
     }
 
@@ -261,21 +264,24 @@ impl Workflow<'_> {
     }
 
     /// Tells why this server can take no proposal for an incident.
-    fn obstacle(&self, Incident { namespace, name, .. }: &Incident<'_>) -> Option<String> {
-        (self.why_off().or_else(|| self.store.why_not_simulated(namespace)))
-            .or_else(|| self.store.why_incident_waits(&self.snapshot(), namespace, name))
+    fn obstacle(&self, Incident { namespace, name, .. }: &Incident<'_>) -> Option<Phrase> {
+        (self
+            .why_off()
+            .map(Phrase::from)
+            .or_else(|| self.store.why_not_simulated(namespace)))
+        .or_else(|| self.store.why_incident_waits(&self.snapshot(), namespace, name))
     }
 
     /// Fills a proposal that names an explanation with the actions of its answer. They are checked
     /// like a new answer, because an import can bring any answer.
     fn add_explained_actions(&self, body: &mut ProposalBody, subject: &FixSubject<'_>) -> Result<(), FixError> {
         let Some(id) = &body.explanation else { return Ok(()) };
-        let invalid = |message: String| Invalid::new("explanation", message);
+        let invalid = |message: Phrase| Invalid::new("explanation", message);
         let has_runbook = body.runbook.as_ref().is_some_and(|name| !name.is_empty());
         if !body.actions.is_empty() || has_runbook || body.target.is_some() {
             return Err(invalid("give an explanation without actions, runbook and target".into()).into());
         }
-        let missing = || invalid(format!("{} has no explanation {id:.64}", subject.name()));
+        let missing = || invalid(phrase!("{} has no explanation {id:.64}", subject.name()));
         let issue = subject.issue().ok_or_else(missing)?;
         let record = explanations::find(issue, id).ok_or_else(missing)?;
         let suggested = record.answer.unwrap_or_default().actions;
@@ -285,7 +291,7 @@ impl Workflow<'_> {
         let explainer = self.explainer.map_err(|reason| FixError::NotPossible(reason.into()))?;
         let question = explainer.question(issue, self.catalog);
         for action in suggested {
-            question.check(&action).map_err(invalid)?;
+            question.check(&action).map_err(|message| invalid(message.into()))?;
             let (kind, params) = (action.action, action.params);
             body.actions.push(Action { kind, params }.into());
         }
@@ -382,6 +388,6 @@ fn is_for(plan: &Plan, member: &IncidentMember) -> bool {
             .is_none_or(|at| Some(at) >= moment::parse(&member.since))
 }
 
-fn refuse(reason: Option<String>) -> Result<(), FixError> {
-    reason.map_or(Ok(()), |reason| Err(FixError::NotPossible(reason)))
+fn refuse(reason: Option<impl Into<Phrase>>) -> Result<(), FixError> {
+    reason.map_or(Ok(()), |reason| Err(FixError::NotPossible(reason.into())))
 }

@@ -111,7 +111,9 @@ impl Follower {
             match self.check(&subject.address(), &tracked, &mut issue).await {
                 Ok(()) => issue.notice = None,
                 Err(Error::Refused(reason)) => issue.notice = Some(shorten(&reason, MAX_NOTICE_CHARS)),
-                Err(Error::Unavailable(reason)) => tracing::warn!(reason, "the issue could not be checked"),
+                Err(Error::Unavailable(reason)) => {
+                    tracing::warn!(reason = reason.as_str(), "the issue could not be checked")
+                }
             }
             if issue == *stored {
                 continue;

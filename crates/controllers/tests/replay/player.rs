@@ -314,7 +314,8 @@ impl Player {
                     let mut body = with.clone();
                     body["reason"] = target.as_str().into();
                     let body = serde_json::from_value(body).map_err(|error| error.to_string())?;
-                    let silence = requested(&body, "on-call", now + delay).map_err(|error| error.message)?;
+                    let silence =
+                        requested(&body, "on-call", now + delay).map_err(|error| error.message.to_string())?;
                     if let Some((namespace, end)) = silence.namespace.as_ref().zip(silence.ends_at.as_deref()) {
                         self.judge.silence(namespace, self.second(moment::parse(end).unwrap()));
                     }

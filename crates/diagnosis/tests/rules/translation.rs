@@ -4,12 +4,14 @@ use opsdeck_api::{Phrase, Phrases, StringMap, phrase};
 use opsdeck_diagnosis::{Cause, Change, Finding, Remedy, log_translations};
 use std::sync::LazyLock;
 
-const FILES: [&str; 2] = [
+const FILES: [&str; 3] = [
     include_str!("../../../../app/locales/pt-BR.json"),
     include_str!("../../../../server/locales/pt-BR.json"),
+    include_str!("../../../../server/locales/pt-BR.stored.json"),
 ];
 static CATALOGS: LazyLock<[StringMap; 2]> = LazyLock::new(|| {
-    let [app, mut server]: [StringMap; 2] = FILES.map(|json| serde_json::from_str(json).unwrap());
+    let [app, mut server, stored]: [StringMap; 3] = FILES.map(|json| serde_json::from_str(json).unwrap());
+    server.extend(stored);
     server.extend(log_translations());
     [app, server]
 });

@@ -6,7 +6,11 @@ use super::{
 };
 use crate::storage::planned_write::{ChangedBy, PlannedWrite};
 use jiff::Timestamp;
-use opsdeck_api::approval::{Voter, voter};
+use opsdeck_api::{
+    Phrase, Phrased,
+    approval::{Voter, voter},
+    phrase,
+};
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Verb, approval_request::ApprovalDecision, moment, vocabulary::VoteChoice,
 };
@@ -24,9 +28,9 @@ pub struct NewVote {
 }
 
 /// Reasons to reject a vote.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum VoteError {
-    #[error("approval is already {state}{}", .by.as_ref().map(|by| format!(" by {by}")).unwrap_or_default())]
+    #[error("approval is already {state}{}", by.as_ref().map(|by| phrase!(" by {by}")).unwrap_or_default())]
     AlreadyDecided {
         state: ApprovalState,
         by: Option<String>,
@@ -34,9 +38,12 @@ pub enum VoteError {
     },
     #[error("approval has expired")]
     Expired { at: Option<Timestamp> },
-    #[error("{}", already_voted(.approver))]
+    #[error("{}", already_voted(approver))]
     AlreadyVoted { approver: String, at: Option<Timestamp> },
-    #[error("{} has already voted; an API key and a person of the same name have one vote", approver::describe(.approver))]
+    #[error(
+        "{} has already voted; an API key and a person of the same name have one vote",
+        approver::describe(approver)
+    )]
     NamesakeVoted { approver: String, at: Option<Timestamp> },
     #[error("the vote of {0} counts for you, too: an admin and the keys that they create have one vote")]
     SharedVote(String),
@@ -48,7 +55,7 @@ pub enum VoteError {
     )]
     HashRequired { hash: String },
     #[error("the fix was withdrawn: {0}")]
-    Withdrawn(String),
+    Withdrawn(Phrase),
     #[error("the policy requires that another person approves your proposal")]
     OwnProposal,
     #[error("the credentials of an agent cannot approve: a person must sign in, or use another API key")]
@@ -57,10 +64,10 @@ pub enum VoteError {
     SignInRequired,
 }
 
-fn already_voted(approver: &str) -> String {
+fn already_voted(approver: &str) -> Phrase {
     match approver::owner(approver).is_some() {
-        true => format!("{} has already voted; each person has one vote", voter(approver)),
-        false => format!("{approver} has already voted with this API key"),
+        true => phrase!("{} has already voted; each person has one vote", voter(approver)),
+        false => phrase!("{approver} has already voted with this API key"),
     }
 }
 

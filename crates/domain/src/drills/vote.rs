@@ -8,12 +8,13 @@ use crate::{
     storage::{planned_write::PlannedWrite, stored::WriteError},
 };
 use jiff::Timestamp;
+use opsdeck_api::Phrased;
 use opsdeck_resources::{ApprovalRequest, ChaosExperiment, Typed as _, vocabulary::VoteChoice};
 
 /// The record has the votes of ten runs. The audit event has the whole reason.
 const MAX_REASON_CHARS: usize = 200;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum Refusal {
     #[error(transparent)]
     Vote(#[from] VoteError),

@@ -75,7 +75,7 @@ pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Resu
     let (request, approval) = match mirror::request(plan).zip(plan.record.approval.as_ref()) {
         _ if !plan.is_intact => return Err(VoteError::Withdrawn(super::waiting::CHANGED_BY_OTHERS.into())),
         Some(found) if !is_withdrawn => found,
-        _ => return Err(VoteError::Withdrawn(record.message)),
+        _ => return Err(VoteError::Withdrawn(record.phrases.get(&record.message))),
     };
     let evaluation = record.evaluate(approval, false);
     let details = vote

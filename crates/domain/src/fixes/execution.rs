@@ -5,7 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_remediation::{
     Operation,
-    proof::{PAUSED, Sightings, Verdict, sentence},
+    proof::{PAUSED, Sightings, Verdict},
 };
 
 const SOAKING: &str = "The problem is gone. Opsdeck checks that it stays away.";
@@ -110,12 +110,12 @@ impl FixRecord {
     }
 
     /// Ends a fix whose last request got no response, and whose object cannot be read.
-    pub fn end_unknown(&mut self, reason: &str, now: Timestamp) {
+    pub fn end_unknown(&mut self, reason: impl Into<Phrase>, now: Timestamp) {
         let title = self.next_operation().map_or("", |operation| &operation.title);
         let message = phrase!(
             "It is unknown whether this step has run: {}. {} Check the object.",
             title,
-            sentence(reason)
+            reason.into().into_sentence()
         );
         self.set_sending(false);
         self.end(FixState::Inconclusive, message, now);
@@ -216,7 +216,7 @@ impl FixRecord {
                 now,
             );
         } else if self.is_sending() {
-            self.end_unknown(&self.message.clone(), now);
+            self.end_unknown(self.phrases.get(&self.message), now);
         } else {
             self.fail("The cluster could not be checked for too long.", now);
         }

@@ -1,7 +1,9 @@
 //! The reasons for which an incident gets no proposal.
 
+use opsdeck_api::{Phrase, Phrased};
+
 /// The reason why no fix is proposed now.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum NoFix {
     #[error("Another fix of the incident has not ended.")]
     Busy,
@@ -41,5 +43,5 @@ pub enum NoFix {
     SameChange,
     /// Contains the advice of the store about a fix of another release.
     #[error("{0}")]
-    Unreadable(String),
+    Unreadable(Phrase),
 }

@@ -42,7 +42,7 @@ pub fn by_person<'a>(
     let (actions, default_reason): (Vec<_>, _) = match runbook {
         Some(_) if !body.actions.is_empty() => return Err(Invalid::new("runbook", "give either actions or a runbook")),
         Some(name) => {
-            let missing = format!("there is no runbook {name} in {}", incident.namespace);
+            let missing = phrase!("there is no runbook {name} in {}", incident.namespace);
             let runbook = find_runbook(name).ok_or_else(|| Invalid::new("runbook", missing))?;
             matching::steps(runbook)
         }
@@ -128,11 +128,11 @@ pub fn notice(incident: &Incident<'_>) -> Option<Phrase> {
 }
 
 /// Returns the reason why a person or an agent cannot propose a fix now.
-pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<String> {
+pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<Phrase> {
     if incident.open_subject().is_none() {
-        Some("the incident is resolved; reopen it first".to_owned())
+        Some("the incident is resolved; reopen it first".into())
     } else if let Some(plan) = incident.plans().find(|plan| plan.record.is_running()) {
-        Some(format!(
+        Some(phrase!(
             "the fix {} is in progress; wait for its result",
             plan.object.name()
         ))
@@ -142,7 +142,7 @@ pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<String> {
 }
 
 /// A proposal replaces the one that waits, which would be a vote against what people have decided.
-fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
+fn agent_refusal(incident: &Incident<'_>) -> Option<Phrase> {
     let is_by_agent = |plan: &&Plan| {
         let proposal = &plan.record.proposal;
         let is_by_run = proposal
@@ -159,7 +159,7 @@ fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
         can_run && (is_by_person || has_votes || record.state() == FixState::WaitingForMerge)
     };
     if let Some(plan) = incident.plans().find(is_backed_by_person) {
-        return Some(format!(
+        return Some(phrase!(
             "a person has proposed or approved the fix {}, so an agent cannot replace it; wait for its result",
             plan.object.name()
         ));
@@ -169,21 +169,21 @@ fn agent_refusal(incident: &Incident<'_>) -> Option<String> {
     };
     (incident.plans().filter(is_by_agent).filter(counts).count() >= MAX_AGENT_PROPOSALS).then(|| {
         let subject = if incident.plans().any(|plan| plan.record.incident.is_standalone()) {
-            "workload within 24 hours"
+            phrase!("workload within 24 hours")
         } else {
-            "incident"
+            phrase!("incident")
         };
-        format!("agents have proposed {MAX_AGENT_PROPOSALS} fixes for this {subject}; only a person can propose more")
+        phrase!("agents have proposed {MAX_AGENT_PROPOSALS} fixes for this {subject}; only a person can propose more")
     })
 }
 
 /// Returns the proposal to undo a fix, or the reason why that is not possible.
-pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<Proposed, String> {
+pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<Proposed, Phrase> {
     let name = plan.object.name();
     let is_open_undo =
         |other: &&Plan| other.record.proposal.undoes.as_deref() == Some(name) && !other.record.has_ended();
     if let Some(other) = incident.plans().find(is_open_undo) {
-        return Err(format!("the undo is requested already, as {}", other.object.name()));
+        return Err(phrase!("the undo is requested already, as {}", other.object.name()));
     }
     match plan.record.fix() {
         Some(fix) if plan.record.can_undo() => {
@@ -194,7 +194,7 @@ pub fn undo(plan: &Plan, person: &Principal, incident: &Incident<'_>) -> Result<
             };
             Ok(undo.with_reason(phrase!("Undoes {}: {}.", name, fix.phrases.get(&fix.title))))
         }
-        Some(fix) if !fix.is_reversible => Err(format!("the fix cannot be undone: {}", fix.undo)),
+        Some(fix) if !fix.is_reversible => Err(phrase!("the fix cannot be undone: {}", fix.phrases.get(&fix.undo))),
         _ if plan.record.is_running() => Err("the fix is in progress; wait for its result".into()),
         _ if plan.record.applied_at().is_none() => Err("the fix was not applied, so there is nothing to undo".into()),
         _ => Err("the fix has no change that still stands".into()),
@@ -239,17 +239,17 @@ fn default_target(actions: &[Action], incident: &Incident<'_>) -> Option<Resourc
 
 pub(super) fn check_actions(actions: &[Action]) -> Result<(), Invalid> {
     if actions.is_empty() || actions.len() > MAX_ACTIONS {
-        let message = format!("a fix needs from 1 to {MAX_ACTIONS} actions");
+        let message = phrase!("a fix needs from 1 to {MAX_ACTIONS} actions");
         return Err(Invalid::new("actions", message));
     }
     let params = actions.iter().flat_map(|action| &action.params);
     if params.map(|(name, value)| name.len() + value.len()).sum::<usize>() > MAX_PARAM_BYTES || !actions_fit(actions) {
-        let message = format!("the parameters may have {MAX_PARAM_BYTES} bytes at most");
+        let message = phrase!("the parameters may have {MAX_PARAM_BYTES} bytes at most");
         return Err(Invalid::new("actions", message));
     }
     for (index, action) in actions.iter().enumerate() {
         let Some(spec) = actions::find(&action.action) else {
-            let message = format!("unknown action \"{:.64}\"; GET /actions lists all", action.action);
+            let message = phrase!("unknown action \"{:.64}\"; GET /actions lists all", action.action);
             return Err(Invalid::new(format!("actions[{index}].type"), message));
         };
         let field = |param: &str| format!("actions[{index}].params.{param}");
@@ -262,7 +262,7 @@ pub(super) fn check_actions(actions: &[Action]) -> Result<(), Invalid> {
             .first()
             .filter(|_| spec.refusal.is_none())
         {
-            return Err(Invalid::new(field(error.param), error.to_string()));
+            return Err(Invalid::new(field(error.param), error.phrase()));
         }
     }
     Ok(())

@@ -93,16 +93,17 @@ impl FixRecord {
     }
 
     /// Records why the repository cannot take the fix.
-    pub fn refuse_pull_request(&mut self, reason: &str, by: &Principal, now: Timestamp) {
-        if self.pull_request_refusal.as_deref() != Some(reason) {
+    pub fn refuse_pull_request(&mut self, reason: Phrase, by: &Principal, now: Timestamp) {
+        if self.pull_request_refusal.as_deref() != Some(reason.as_str()) {
             let refusals = self
                 .steps
                 .iter()
                 .filter(|step| step.kind == StepKind::PullRequestRefused);
             if refusals.count() < MAX_LOGGED_REFUSALS {
-                self.log(StepKind::PullRequestRefused, reason, now).by = Some(by.clone());
+                self.log(StepKind::PullRequestRefused, reason.as_str(), now).by = Some(by.clone());
             }
-            self.pull_request_refusal = Some(reason.to_owned());
+            self.pull_request_refusal = Some(self.phrases.add(reason));
+            self.drop_unused_phrases();
         }
     }
 }

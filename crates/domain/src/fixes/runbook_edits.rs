@@ -1,6 +1,7 @@
 //! Creates, replaces and deletes runbooks. The schema of the custom resource validates them.
 
 use crate::{masking, storage::planned_write::PlannedWrite};
+use opsdeck_api::Phrased;
 use opsdeck_resources::{Address, NamedStep, Runbook, RunbookSpec, StringMap, Verb, runbook::RunbookTrigger};
 use serde_json::{Map, Value, json};
 use std::borrow::Cow;
@@ -20,7 +21,7 @@ pub struct RunbookInput {
 }
 
 /// A request contains a masked value, and the stored value that it stands for cannot be determined.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 #[error("{field} contains the masked value ***; send the real value")]
 pub struct MaskedValueReturned {
     pub field: String,

@@ -2,7 +2,7 @@
 
 use super::{FixRecord, FixState};
 use crate::masking::{Credentials, cut, without_values};
-use opsdeck_api::Phrases;
+use opsdeck_api::{Phrases, phrase};
 use opsdeck_remediation::{PathSegment, PreparedFix, Request, stated};
 use opsdeck_resources::Action;
 use serde_json::{Value, json};
@@ -51,7 +51,7 @@ impl FixRecord {
     /// A phrase holds its text as it was before the masking.
     pub(super) fn drop_unused_phrases(&mut self) {
         let texts = [&self.message].into_iter().chain(&self.failure).chain(&self.history);
-        self.phrases.retain(texts);
+        self.phrases.retain(texts.chain(&self.pull_request_refusal));
         self.proposal.phrases.retain([&self.proposal.reason]);
     }
 
@@ -60,7 +60,7 @@ impl FixRecord {
     pub(super) fn unless_too_large(mut self) -> Self {
         if !actions_fit(&self.proposal.actions) {
             self.proposal.actions.clear();
-            let reason = format!("The actions of a fix may have {MAX_ACTIONS_BYTES} bytes. Use fewer or shorter ones.");
+            let reason = phrase!("The actions of a fix may have {MAX_ACTIONS_BYTES} bytes. Use fewer or shorter ones.");
             self.end(FixState::Refused, reason, self.proposed_at);
         }
         self

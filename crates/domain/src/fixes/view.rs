@@ -155,6 +155,10 @@ pub fn masked(text: &str) -> String {
     masking::text(text).into_owned()
 }
 
+pub fn masked_phrase(phrase: &Phrase) -> Phrase {
+    phrase.with_text(masked(phrase))
+}
+
 /// Returns the actions of a record without credentials, also without those of its objects.
 pub(super) fn actions(record: &FixRecord) -> Vec<Action> {
     let none = Credentials::default();

@@ -73,13 +73,15 @@ pub fn prepared(
     // Opsdeck would propose a withdrawn fix again, because only the dry run shows each held object.
     let is_final = !record.proposal.is_by_opsdeck() || result.as_ref().is_ok_and(|it| it.is_held);
     let result = match incident.stop(&record.proposal, result.as_ref().ok()) {
-        Some(reason) if is_final => Err(Refusal::new(reason.as_str())),
+        Some(reason) if is_final => Err(Refusal::new(reason)),
         _ => result,
     };
     let refusal = match result {
-        _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => Some((NEEDS_PERSON.to_owned(), None)),
-        Ok(fix) if fix.ends_authentication && is_own => Some((ENDS_AUTHENTICATION.to_owned(), None)),
-        Ok(fix) if json!(fix).to_string().len() > MAX_FIX_BYTES => Some((TOO_LARGE.to_owned(), None)),
+        _ if is_by_hand && shows_configuration(&record, result.as_ref().ok()) => {
+            Some((Phrase::from(NEEDS_PERSON), None))
+        }
+        Ok(fix) if fix.ends_authentication && is_own => Some((Phrase::from(ENDS_AUTHENTICATION), None)),
+        Ok(fix) if json!(fix).to_string().len() > MAX_FIX_BYTES => Some((Phrase::from(TOO_LARGE), None)),
         Ok(fix) => {
             record.change = Some(Execution::new(fix));
             None

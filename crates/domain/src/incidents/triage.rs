@@ -18,7 +18,7 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{access::Scope, incident::Comment};
+use opsdeck_api::{Phrased, access::Scope, incident::Comment};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 
 /// Default text of a resolution.
@@ -43,7 +43,7 @@ pub enum Triage {
 }
 
 /// Reason why an action is rejected.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum TriageError {
     #[error(transparent)]
     AlreadyResolved(#[from] AlreadyResolved),

@@ -14,6 +14,7 @@ use crate::{
     storage::object::{self, MANAGED_BY_LABEL, MANAGER},
 };
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, Phrased, phrase};
 use opsdeck_diagnosis::{Diagnosis, Severity};
 use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
@@ -28,7 +29,7 @@ const DATABASE_FAILS: &str = "Opsdeck's database refuses writes. It runs no fix,
 const DATABASE_LOST: &str = "Opsdeck's database file was deleted or replaced. It runs no fix, and stores no incident. \
                              Restore the file, and restart the server.";
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum WriteOutage {
     #[error("etcd is full")]
     EtcdFull,
@@ -64,7 +65,7 @@ impl WriteOutage {
         matches!(self, Self::EtcdFull | Self::Unreachable | Self::Status(_))
     }
 
-    pub fn explanation(self) -> String {
+    pub fn explanation(self) -> Phrase {
         let advice = match self {
             Self::EtcdFull => "Compact and defragment etcd, and then run `etcdctl alarm disarm`.",
             Self::Refused => "Check the admission webhooks and policies for Issues. Opsdeck's log has the response.",
@@ -76,7 +77,7 @@ impl WriteOutage {
             Self::DatabaseFails => return DATABASE_FAILS.into(),
             Self::DatabaseLost => return DATABASE_LOST.into(),
         };
-        format!("Opsdeck cannot write to the cluster: {self}. It runs no fix, and stores incidents later. {advice}")
+        phrase!("Opsdeck cannot write to the cluster: {self}. It runs no fix, and stores incidents later. {advice:tr}")
     }
 
     pub fn manifest(self, cluster: &str) -> Value {

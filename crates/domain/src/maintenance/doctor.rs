@@ -11,6 +11,7 @@ use opsdeck_api::{
     },
     fleet::FleetCluster,
     notification::{ChannelState, ChannelStatus},
+    phrase,
 };
 
 const NOT_DIAGNOSED: &str = "No cluster has been diagnosed yet. That needs a cluster and `permissions.diagnosis`.";
@@ -45,7 +46,7 @@ pub fn diagnosis(status: &DiagnosisStatus, prometheus: Option<&Coverage>, is_cur
     let mut checks = vec![match needed.join(", ") {
         kinds if kinds.is_empty() => Rights.check("", Works, "The diagnosis can read the cluster."),
         kinds if status.list_failed => Rights.check(&kinds, Failed, "Not read. The log of the server has the reason."),
-        kinds => Rights.check(&kinds, Warning, format!("Opsdeck may not read these kinds. {GRANT}")),
+        kinds => Rights.check(&kinds, Warning, phrase!("Opsdeck may not read these kinds. {GRANT:tr}")),
     }];
     checks.extend((optional.contains(&"configmaps")).then(|| Rights.check("", Off, NO_CONFIG_MAPS)));
     checks.push(logs(basis));
@@ -60,10 +61,14 @@ pub fn diagnosis(status: &DiagnosisStatus, prometheus: Option<&Coverage>, is_cur
 fn logs(basis: &Basis) -> PartCheck {
     const WAIT: &str = "If the number does not grow, try `kubectl logs`, or raise `signals.logRequestsPerSecond`.";
     let (read, all) = (basis.workloads_with_logs, basis.workloads);
-    let count = format!("Read for {read} of {all} workloads with ready pods.");
+    let count = phrase!("Read for {read} of {all} workloads with ready pods.");
     match basis.logs_forbidden {
-        true => Logs.check("", Failed, format!("{count} Opsdeck may not get `pods/log`. {GRANT}")),
-        false if read < all => Logs.check("", Warning, format!("{count} {WAIT}")),
+        true => Logs.check(
+            "",
+            Failed,
+            phrase!("{count} Opsdeck may not get `pods/log`. {GRANT:tr}"),
+        ),
+        false if read < all => Logs.check("", Warning, phrase!("{count} {WAIT:tr}")),
         false => Logs.check("", Works, count),
     }
 }
@@ -72,7 +77,7 @@ fn metrics(coverage: &Coverage) -> Vec<PartCheck> {
     const DROPPED: &str = "The series of this namespace about others are ignored. If no team can write there, add it \
                            to `prometheus.monitoringNamespaces`.";
     let found = coverage.workloads.iter();
-    let found = found.map(|(form, count)| Metrics.check(form, Works, format!("Measured workloads: {count}.")));
+    let found = found.map(|(form, count)| Metrics.check(form, Works, phrase!("Measured workloads: {count}.")));
     let mut checks = Vec::from_iter(found.chain(coverage.failure.iter().map(|it| Metrics.check("", Failed, it))));
     checks.extend(coverage.untrusted.iter().map(|it| Metrics.check(it, Warning, DROPPED)));
     if checks.is_empty() {

@@ -5,11 +5,11 @@ pub mod route;
 
 use self::{problem::RoutedProblem, route::Route};
 use crate::incidents::status::CLOSED_STATES;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{Phrased, notification::EventKind};
 use opsdeck_resources::{ChannelType, IssueState, Severity, notification_policy::NotificationRule};
 
 /// The reason why a channel does not select an event. A later variant is nearer to a match.
-#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, thiserror::Error)]
+#[derive(Clone, Debug, Eq, Ord, PartialEq, PartialOrd, Phrased, thiserror::Error)]
 pub enum Mismatch {
     #[error("A pager gets only the events that open, acknowledge or end its alert.")]
     NotForPagers,

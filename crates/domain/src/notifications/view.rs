@@ -101,7 +101,7 @@ pub fn is_anybody_told(issue: &Issue) -> bool {
 /// on.
 pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], now: Timestamp) -> String {
     if DeliveryRecord::of(issue).deliveries.is_empty() {
-        return why::without_delivery(issue, channels, routes, now).text;
+        return why::without_delivery(issue, channels, routes, now).text.into();
     }
     "No message has reached a channel. Each delivery names the reason.".into()
 }

@@ -148,8 +148,7 @@ fn store(postmortem: &PostMortem, change: &FollowUpChange) -> Result<PlannedWrit
     }
     progress.done = change.done.unwrap_or(progress.done);
     let (owner, done) = (progress.owner.clone().unwrap_or_default(), progress.done);
-    let text =
-        (RECORD.write(postmortem, &record)).map_err(|error| PostMortemError::Invalid("id", error.to_string()))?;
+    let text = (RECORD.write(postmortem, &record)).map_err(|error| PostMortemError::Invalid("id", error.phrase()))?;
     let patch = Verb::Patch(annotations_patch(json!({ RECORD.key: text })));
     Ok(PlannedWrite::new(patch)
         .with_audit_detail("followUp", &change.id)

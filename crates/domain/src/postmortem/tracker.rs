@@ -14,6 +14,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     access::Scope,
+    phrase,
     tracker::{IssueBody, MAX_TEXT_CHARS, MAX_TITLE_CHARS, TrackerIssue, TrackerState},
 };
 use opsdeck_resources::{Address, Invalid, Issue, Typed, Verb, moment};
@@ -143,7 +144,7 @@ impl Rule {
             ("assignees", &assignees, &self.assignees),
         ] {
             if chosen.iter().any(|name| !allowed.contains(name)) {
-                let message = format!(
+                let message = phrase!(
                     "{field} must be among those that an admin has configured: {}",
                     json!(allowed)
                 );
@@ -226,16 +227,16 @@ impl Content {
         let text = clean(&body.text).trim_end().to_owned();
         for (field, value, max_chars) in [("title", &title, MAX_TITLE_CHARS), ("text", &text, MAX_TEXT_CHARS)] {
             if value.trim().is_empty() {
-                return Err(Invalid::new(field, format!("{field} is required")));
+                return Err(Invalid::new(field, phrase!("{field} is required")));
             }
             if value.chars().count() > max_chars {
-                let message = format!("{field} is too long: use up to {max_chars} characters");
+                let message = phrase!("{field} is too long: use up to {max_chars} characters");
                 return Err(Invalid::new(field, message));
             }
         }
         // GitLab would run it with the rights of the token, which can move an issue to any project.
         if let Some(index) = text.lines().position(|line| line.starts_with('/')) {
-            let message = format!(
+            let message = phrase!(
                 "line {} starts with a slash, like a quick action: put a space in front of it",
                 index + 1
             );

@@ -10,6 +10,7 @@ mod tests;
 
 pub use list::TolerantList;
 
+use opsdeck_api::Phrased;
 use opsdeck_resources::Typed;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -33,7 +34,7 @@ pub struct RecordKind<T> {
 }
 
 /// A record exists, but this release cannot read it. The text quotes nothing of the record.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Unreadable {
     #[error("the annotation {key} has version {version} of a later release")]
     Newer { key: &'static str, version: u64 },
@@ -41,7 +42,7 @@ pub enum Unreadable {
     Damaged { key: &'static str },
 }
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum WriteError {
     #[error(transparent)]
     Unreadable(#[from] Unreadable),

@@ -114,10 +114,10 @@ pub fn why(share: &Issue) -> Vec<WhyAnswer> {
             at: paged.times.last().cloned(),
             ..WhyQuestion::Paged.answer("", "").about(&paged.kind)
         },
-        None => WhyQuestion::Paging.answer(&no_page().to_string(), ""),
+        None => WhyQuestion::Paging.answer(no_page(), ""),
     };
     let part = phrase!("A shared incident. You see only the workloads in your namespaces.");
-    vec![paging, WhyQuestion::PartOf.answer(&part, "")]
+    vec![paging, WhyQuestion::PartOf.answer(part, "")]
 }
 
 pub fn no_page() -> opsdeck_api::Phrase {

@@ -98,8 +98,8 @@ pub fn no_fix(incident: &Incident<'_>, reason: &NoFix) -> Option<WhyAnswer> {
         NoFix::Busy | NoFix::AlreadyOpen | NoFix::NotOpen => return None,
         _ if is_fixed && incident.finding().is_none() => return None,
         NoFix::NoRemedy => {
-            let text = missing_remedy(incident).unwrap_or_else(|| reason.to_string());
-            return Some(Question::NoFix.answer(&text, ADD_RUNBOOK));
+            let text = missing_remedy(incident).unwrap_or_else(|| reason.phrase());
+            return Some(Question::NoFix.answer(text, ADD_RUNBOOK));
         }
         NoFix::NoFinding | NoFix::NoAction | NoFix::NotDiagnosed => ADD_RUNBOOK,
         NoFix::Hold => "Remove the annotation `opsdeck.io/hold` if the object has it, or propose the fix yourself.",
@@ -110,10 +110,10 @@ pub fn no_fix(incident: &Incident<'_>, reason: &NoFix) -> Option<WhyAnswer> {
         NoFix::TooManyPlans | NoFix::NoDiagnosis | NoFix::Contained | NoFix::OutOfScope => NO_SETTING,
         NoFix::Unreadable(_) => "",
     };
-    Some(Question::NoFix.answer(&reason.to_string(), setting))
+    Some(Question::NoFix.answer(reason.phrase(), setting))
 }
 
-fn missing_remedy(incident: &Incident<'_>) -> Option<String> {
+fn missing_remedy(incident: &Incident<'_>) -> Option<Phrase> {
     let (finding, decisions) = (incident.finding()?, &incident.observed?.diagnosis.decisions);
     let mut own = decisions
         .iter()
@@ -123,8 +123,8 @@ fn missing_remedy(incident: &Incident<'_>) -> Option<String> {
 
 fn no_incident(observed: &Observed, objects: &[&ResourceRef]) -> Vec<WhyAnswer> {
     let mut answers = Vec::new();
-    let mut add = |cause: Cause, text: String, setting: &str| {
-        let answer = Question::NoIncident.answer(&text, setting);
+    let mut add = |cause: Cause, text: Phrase, setting: &str| {
+        let answer = Question::NoIncident.answer(text, setting);
         answers.push(if cause == Cause::UnknownCause {
             answer
         } else {
@@ -151,13 +151,13 @@ fn no_incident(observed: &Observed, objects: &[&ResourceRef]) -> Vec<WhyAnswer> 
             NoIncident::StaysClosed => "No setting changes this, but a person can reopen the incident.",
             _ => NO_SETTING,
         };
-        add(skipped.cause, skipped.reason.to_string(), setting);
+        add(skipped.cause, skipped.reason.to_string().into(), setting);
     }
     answers
 }
 
-fn sentence(decision: &Decision) -> String {
-    Phrase::from(decision.outcome.to_string()).into_sentence().into()
+fn sentence(decision: &Decision) -> Phrase {
+    Phrase::from(decision.outcome.to_string()).into_sentence()
 }
 
 /// Returns each object whose problem is part of another object's, with that root and their link.

@@ -43,9 +43,7 @@ struct Entry {
 
 /// Returns the refusal for a namespace without a grant.
 pub fn not_granted(namespace: &str) -> Error {
-    Error::Refused(format!(
-        "Reading source code is off for the namespace {namespace}. {HOW_TO_GRANT}"
-    ))
+    Error::Refused(format!("Reading source code is off for the namespace {namespace}. {HOW_TO_GRANT}").into())
 }
 
 // === impl Grants ===
@@ -119,10 +117,13 @@ impl Grants {
         match annotation {
             // The message leaves out the URL, which can contain a password.
             Some(remote) => self.find(namespace, remote).cloned().ok_or_else(|| {
-                Error::Refused(format!(
-                    "The repository in the annotation {REPOSITORY_ANNOTATION} is not granted to the namespace \
+                Error::Refused(
+                    format!(
+                        "The repository in the annotation {REPOSITORY_ANNOTATION} is not granted to the namespace \
                      {namespace}. {HOW_TO_GRANT}"
-                ))
+                    )
+                    .into(),
+                )
             }),
             None if granted.next().is_none() => Ok(first.clone()),
             None => refuse(format!(
@@ -150,7 +151,8 @@ impl Grants {
 
     fn narrowed(&self, namespace: &str, repository: &SourceRepository) -> Result<Grant, Error> {
         let (name, spec) = (repository.name(), &repository.spec);
-        let invalid = |problem: &str| Error::Refused(format!("The SourceRepository {name} is invalid: {problem}."));
+        let invalid =
+            |problem: &str| Error::Refused(format!("The SourceRepository {name} is invalid: {problem}.").into());
         let Some(grant) = self.find(namespace, &spec.url) else {
             let mut reason = format!(
                 "The repository of the SourceRepository {name} is not granted to the namespace {namespace}. \

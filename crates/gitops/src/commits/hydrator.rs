@@ -2,6 +2,7 @@
 
 use super::History;
 use crate::{Error, refuse, sources::Checkout};
+use opsdeck_api::phrase;
 use serde_json::Value;
 
 impl Checkout {
@@ -24,7 +25,7 @@ impl Checkout {
         (self.synced, self.history) = (dry_commit(history, synced, &path).await?, known);
         match self.synced {
             Some(_) => Ok(self),
-            None => refuse(format!(
+            None => refuse(phrase!(
                 "Opsdeck cannot read the dry commit of {} from {path}.",
                 self.owner
             )),

@@ -10,6 +10,7 @@ use crate::{
     sources::{Checkout, Feed, Sources, Tree},
 };
 use futures_util::future::{join_all, try_join_all};
+use opsdeck_api::phrase;
 use opsdeck_masking::Credentials;
 use opsdeck_resources::limits::Size;
 use std::{
@@ -124,7 +125,7 @@ impl<'a, H: History> Reader<'a, H> {
         missing.dedup();
         if self.texts.len() + missing.len() > MAX_FILES {
             let owner = &self.checkout.owner;
-            return refuse(format!(
+            return refuse(phrase!(
                 "Opsdeck would have to read more than {MAX_FILES} files for {owner}."
             ));
         }

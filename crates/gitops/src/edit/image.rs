@@ -2,6 +2,7 @@
 
 use super::{Miss, Place};
 use crate::{differences::key, sources::spot::Spot};
+use opsdeck_api::phrase;
 use opsdeck_remediation::FieldChange;
 use serde_json::Value;
 use std::fmt;
@@ -108,7 +109,7 @@ impl<'a> Override<'a> {
         }
         let keeps_version = (from.tag, from.digest) == (to.tag, to.digest);
         if !keeps_version && !to.has_version() {
-            return Err(Miss::Uncertain(format!("{} cannot remove a tag", entry.location())));
+            return Err(Miss::Uncertain(phrase!("{} cannot remove a tag", entry.location())));
         }
         if let Some(text) = entry.text() {
             let is_renamed = text.contains('=') || name != to.repository;

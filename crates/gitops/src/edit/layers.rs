@@ -13,6 +13,7 @@ use crate::{
         spot::Spot,
     },
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{
     FieldChange, PathSegment,
     fields::{self, keys},
@@ -42,7 +43,7 @@ enum Setter<'a> {
     Chart(&'a Chart),
     /// A base that Opsdeck cannot read.
     Base(&'a str),
-    Obstacle(String),
+    Obstacle(Phrase),
 }
 
 /// The effects of the layers on one field.
@@ -65,13 +66,13 @@ pub(super) fn place(search: &Search<'_>, resource: &Resource) -> Result<Place, M
             Layer::Image(entry) => trace.add_image(search.field, entry),
             Layer::Replicas(entry) if *path == keys("spec.replicas") => trace.add_value(entry, &keys("count"), false),
             Layer::Replicas(_) => {}
-            Layer::Generator(entry, _) => trace.setters.push(Setter::Obstacle(format!(
+            Layer::Generator(entry, _) => trace.setters.push(Setter::Obstacle(phrase!(
                 "Kustomize generates the object from {}. Revert the commit, or edit the generator by hand",
                 entry.location()
             ))),
             Layer::Chart(chart) => trace.setters.push(Setter::Chart(chart)),
             Layer::Unknown(reason) if index == 0 => trace.setters.push(Setter::Base(reason)),
-            Layer::Unknown(reason) => trace.setters.push(Setter::Obstacle(reason.clone())),
+            Layer::Unknown(reason) => trace.setters.push(Setter::Obstacle(reason.into())),
         }
     }
     trace.place(search)
@@ -130,7 +131,7 @@ impl<'a> Trace<'a> {
                 *self = Self::default();
                 self.add_value(&value, rest, is_shared);
             }
-            _ => self.setters.push(Setter::Obstacle(format!(
+            _ => self.setters.push(Setter::Obstacle(phrase!(
                 "the JSON patch at {} changes it. Edit the patch by hand",
                 entry.location()
             ))),
@@ -169,7 +170,7 @@ impl<'a> Trace<'a> {
             Some(Setter::Chart(chart)) => values::place(search, chart),
             Some(Setter::Base(reason)) => vacancy
                 .filter(|place| place.writes.iter().all(|(spot, _)| (search.is_own)(spot)))
-                .ok_or_else(|| Miss::Differs(format!("no patch sets it, and {reason}"))),
+                .ok_or_else(|| Miss::Differs(phrase!("no patch sets it, and {reason:tr}"))),
             Some(Setter::Obstacle(reason)) => Err(Miss::Uncertain(reason)),
             None => vacancy.filter(|_| is_unset(field)).ok_or_else(|| {
                 Miss::Differs("no manifest or patch of the object has the field, so something else sets it".into())

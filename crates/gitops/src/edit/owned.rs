@@ -10,6 +10,7 @@ use crate::{
         spot::{Origin, Spot},
     },
 };
+use opsdeck_api::phrase;
 use opsdeck_remediation::{FieldChange, ObjectRef, PreparedFix, fields::text as display};
 use serde_json::Value;
 use std::rc::Rc;
@@ -27,7 +28,7 @@ pub fn in_sources(fix: &PreparedFix, sources: &Sources, checkout: &Checkout, tre
     for (object, field) in fields(&in_git(fix)?) {
         if !sources.owner.has_member(object) {
             let owner = &sources.owner.reference;
-            return refuse(format!(
+            return refuse(phrase!(
                 "{owner} does not list {object}. Change that object at its own source."
             ));
         }
@@ -96,12 +97,12 @@ impl Finder<'_> {
             Origin::Owner(level) => {
                 let mut chain = self.sources.chain().skip(*level);
                 let owner = chain.next().unwrap_or(&self.sources.owner);
-                let start = format!("The value stands in {} of {}", display(&spot.path), owner.reference);
+                let start = phrase!("The value stands in {} of {}", display(&spot.path), owner.reference);
                 match (&owner.generator, chain.next()) {
-                    (Some(name), _) => refuse(format!(
+                    (Some(name), _) => refuse(phrase!(
                         "{start}, which the ApplicationSet {name} generates. Change its template or generator by hand."
                     )),
-                    (None, None) => refuse(format!(
+                    (None, None) => refuse(phrase!(
                         "{start}, which no Application or Kustomization deploys from Git. Change it by hand."
                     )),
                     (None, Some(_)) => {

@@ -22,6 +22,7 @@ use crate::{
         target::{Target, fields_named},
     },
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{PreparedFix, fields::keys};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -45,15 +46,15 @@ pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Er
             is_own: &|_| false,
         };
         let (mut documents, namespace) = (all.clone(), &object.namespace);
-        let mut absent =
+        let mut absent = phrase!(
             "no manifest, Kustomization or values file is known to belong to the object. Check spec.branch, \
-                          spec.paths and spec.resource of the SourceRepository"
-                .to_owned();
+             spec.paths and spec.resource of the SourceRepository"
+        );
         if scope == Scope::Cluster && !namespace.is_empty() {
             namespaces::retain(&mut documents, namespace);
-            absent += &format!(
-                ". It is for all namespaces, so only files that the repository assigns to {namespace} count. An admin \
-                 can register the paths of {namespace} in another SourceRepository"
+            absent = phrase!(
+                "{absent}. It is for all namespaces, so only files that the repository assigns to {namespace} count. \
+                 An admin can register the paths of {namespace} in another SourceRepository"
             );
         }
         let names = [
@@ -84,7 +85,7 @@ pub fn apply(fix: &PreparedFix, files: &Files, scope: Scope) -> Result<Files, Er
     Ok(edit.files)
 }
 
-fn only(outcomes: Vec<Outcome>, mut reason: String) -> Outcome {
+fn only(outcomes: Vec<Outcome>, mut reason: Phrase) -> Outcome {
     let (mut places, mut locations) = (Vec::new(), BTreeSet::new());
     for outcome in outcomes {
         match outcome {
@@ -116,8 +117,8 @@ fn in_manifests(search: &Search<'_>, tree: &Tree, documents: &[Spot]) -> Vec<Out
         built.push((path, select(&resources, search.target)));
     }
     if !builder.spend(0) {
-        return vec![Err(Miss::Uncertain(format!(
-            "there are too many bases and patches. {ADVICE}"
+        return vec![Err(Miss::Uncertain(phrase!(
+            "there are too many bases and patches. {ADVICE:tr}"
         )))];
     }
     let roots = built
@@ -179,8 +180,8 @@ fn in_value_files(
         for values in files {
             let is_doubtful = variants.contains(&file(values)) && (variants.len() > 1 || is_default_tag);
             outcomes.push(in_values(search, values.clone()).and_then(|place| match is_doubtful {
-                true => Err(Miss::Uncertain(format!(
-                    "nothing shows that the release uses {}. {ADVICE}",
+                true => Err(Miss::Uncertain(phrase!(
+                    "nothing shows that the release uses {}. {ADVICE:tr}",
                     file(values)
                 ))),
                 false => Ok(place),

@@ -13,6 +13,7 @@ use crate::{
         spot::Spot,
     },
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{
     FieldChange, PathSegment,
     fields::{self, keys},
@@ -163,7 +164,7 @@ impl Release<'_> {
             let value = match (values.prefix == path, change.to) {
                 (false, value) => value,
                 (true, Some(value)) if !value.is_array() && !value.is_object() => Some(text(&value).into()),
-                (true, _) => return Err(Miss::Uncertain(format!("the parameter {} sets it", spot.location()))),
+                (true, _) => return Err(Miss::Uncertain(phrase!("the parameter {} sets it", spot.location()))),
             };
             place.writes.push((spot, value));
         }
@@ -185,7 +186,7 @@ impl Release<'_> {
         let has = |value: &Option<Value>| value.as_ref().is_some_and(|value| spot.node().describes(value));
         let unread = layers[..index].iter().find_map(|values| values.content.as_ref().err());
         match (unread, setters.next()) {
-            (Some(reason), _) if !has(&change.from) || change.to.is_none() => Err(Miss::Uncertain(reason.clone())),
+            (Some(reason), _) if !has(&change.from) || change.to.is_none() => Err(Miss::Uncertain(reason.into())),
             _ if !has(&change.from) => Err(Miss::mismatch(&spot, has(&change.to))),
             _ if change.to.is_none() && layers[index].is_packaged => Err(packaged()),
             (_, Some((_, lower))) if change.to.is_none() && list_of(path).is_none() => {
@@ -201,13 +202,13 @@ impl Release<'_> {
         // Helm replaces a list as a whole, so a new item must join the others.
         let whole = list_of(path).unwrap_or(path);
         let mut found = Vec::new();
-        let mut miss = Miss::Differs(format!(
+        let mut miss = Miss::Differs(phrase!(
             "the release has no values of its own in this repository that could take the key {}",
             fields::text(path)
         ));
         for values in self.layers(path) {
             if let Err(reason) = &values.content {
-                miss = Miss::Uncertain(reason.clone());
+                miss = Miss::Uncertain(reason.into());
                 break;
             }
             let Some((spot, list)) = values.at(path).zip(values.at(whole)) else {
@@ -237,9 +238,10 @@ impl Release<'_> {
 
     fn not_found(&self) -> Miss {
         let unread = self.chart.values.iter().find_map(|values| values.content.clone().err());
-        Miss::Differs(unread.unwrap_or_else(|| {
-            "no value of the release sets it for this object under a usual name. Edit the chart by hand".into()
-        }))
+        Miss::Differs(unread.map_or_else(
+            || phrase!("no value of the release sets it for this object under a usual name. Edit the chart by hand"),
+            Phrase::from,
+        ))
     }
 }
 

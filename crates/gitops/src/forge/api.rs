@@ -5,6 +5,7 @@ use crate::{Error, registration::Registration};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_outgoing::{
     Client, Limits,
     pacing::{LONG_NOT_FOUND_PAUSE, Pacing, retry_after},
@@ -113,9 +114,9 @@ impl Api {
         Err(failures.swap_remove(index).into())
     }
 
-    fn url_setting(&self) -> String {
+    fn url_setting(&self) -> Phrase {
         match self.access {
-            Access::Issues => format!("the annotation {}", opsdeck_diagnosis::REPOSITORY_ANNOTATION),
+            Access::Issues => phrase!("the annotation {}", opsdeck_diagnosis::REPOSITORY_ANNOTATION),
             _ => self.registration.setting("url"),
         }
     }
@@ -193,7 +194,7 @@ impl Api {
         }
         checked.map_err(|limit| Failure {
             status: Some(StatusCode::PAYLOAD_TOO_LARGE),
-            error: Error::Refused(format!("The Git server gave no usable response: {limit}.")),
+            error: Error::Refused(phrase!("The Git server gave no usable response: {limit}.")),
         })?;
         Ok(Response::from_parts(
             head,
@@ -211,7 +212,7 @@ impl Api {
         let (url, setting) = (&self.registration.url, self.url_setting());
         Failure {
             status: Some(StatusCode::OK),
-            error: Error::Refused(format!(
+            error: Error::Refused(phrase!(
                 "{} does not respond like GitHub, GitLab or Gitea. Check {setting}.",
                 url.origin
             )),
@@ -252,11 +253,11 @@ impl Api {
         let (server, message) = (&url.origin, self.message(status, body));
         if is_rate_limit(status, headers, &message) {
             let wait = match (retry_after(headers, Timestamp::now()), reset_time(headers)) {
-                (Some(pause), _) => format!("in {} seconds", pause.as_secs()),
-                (None, Some(time)) => format!("after {time}"),
-                (None, None) => "in a minute".to_owned(),
+                (Some(pause), _) => phrase!("in {} seconds", pause.as_secs()),
+                (None, Some(time)) => phrase!("after {time}"),
+                (None, None) => phrase!("in a minute"),
             };
-            return Error::Unavailable(format!(
+            return Error::Unavailable(phrase!(
                 "The token has reached the rate limit of {server}. Try again {wait}."
             ));
         }
@@ -276,23 +277,23 @@ impl Api {
             "No rule may protect the branches opsdeck/*"
         };
         Error::Refused(match status.as_u16() {
-            500.. => return Error::Unavailable(format!("{server} has failed ({message}). Try again later.")),
-            300..=399 => format!(
+            500.. => return Error::Unavailable(phrase!("{server} has failed ({message}). Try again later.")),
+            300..=399 => phrase!(
                 "{server} redirects the request, and Opsdeck follows no redirects. If the repository has moved, \
                  correct {setting}."
             ),
-            401 => format!("{server} does not accept the token ({message}). Renew it in the Secret {secret}."),
+            401 => phrase!("{server} does not accept the token ({message}). Renew it in the Secret {secret}."),
             // GitHub hides missing rights as 404.
             403 | 404 if is_write => {
-                format!("The token may not write to {url} ({message}). It needs {rights}. {advice}.")
+                phrase!("The token may not write to {url} ({message}). It needs {rights:tr}. {advice:tr}.")
             }
-            403 => format!("The token may not read {url} ({message}). It needs {rights}."),
-            404 => format!(
+            403 => phrase!("The token may not read {url} ({message}). It needs {rights:tr}."),
+            404 => phrase!(
                 "{url} does not exist, or the token cannot see it. Check {setting}, \
                  and the token in the Secret {secret}."
             ),
-            _ if is_write => format!("{url} has refused the change ({message}). {advice}."),
-            _ => format!("{url} has refused a request ({message})."),
+            _ if is_write => phrase!("{url} has refused the change ({message}). {advice:tr}."),
+            _ => phrase!("{url} has refused a request ({message})."),
         })
     }
 
@@ -376,7 +377,7 @@ impl Failure {
 impl From<opsdeck_outgoing::Error> for Failure {
     fn from(error: opsdeck_outgoing::Error) -> Self {
         use opsdeck_outgoing::Error::{Timeout, TooLarge, Unreachable};
-        let reason = format!("The Git server gave no usable response: {error}.");
+        let reason = phrase!("The Git server gave no usable response: {error:tr}.");
         Self {
             status: matches!(error, TooLarge { .. }).then_some(StatusCode::PAYLOAD_TOO_LARGE),
             error: match error {

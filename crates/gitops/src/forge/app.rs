@@ -8,6 +8,7 @@ use super::{
 use crate::{Error, registration::Registration};
 use base64::prelude::{BASE64_URL_SAFE_NO_PAD, Engine as _};
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_outgoing::Client;
 use ring::{
     rand::SystemRandom,
@@ -80,18 +81,18 @@ impl App {
         access: Access,
     ) -> Result<SecretString, Error> {
         let Registration { url, secret, .. } = registration;
-        let unusable = || Error::Refused(format!("The key in the Secret {secret} cannot sign."));
+        let unusable = || Error::Refused(phrase!("The key in the Secret {secret} cannot sign."));
         let api = Api::new(client, Kind::GitHub, registration, self.jwt().ok_or_else(unusable)?);
         let explain = |failure: Failure| match failure.status.map(|status| status.as_u16()) {
-            Some(401) => Error::Refused(format!(
+            Some(401) => Error::Refused(phrase!(
                 "{} does not accept the GitHub App. Check githubAppID and githubAppPrivateKey in the Secret {secret}, \
                  and the clock of the node.",
                 url.origin
             )),
             Some(404 | 422) if access == Access::Issues => {
-                Error::Refused(format!("Install the GitHub App on {url}, with write access to Issues."))
+                Error::Refused(phrase!("Install the GitHub App on {url}, with write access to Issues."))
             }
-            Some(404 | 422) => Error::Refused(format!(
+            Some(404 | 422) => Error::Refused(phrase!(
                 "Install the GitHub App on {url}, with write access to Contents and Pull requests."
             )),
             _ => failure.into(),

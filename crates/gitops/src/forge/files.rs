@@ -13,6 +13,7 @@ use crate::{
 };
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
+use opsdeck_api::phrase;
 use std::collections::BTreeMap;
 
 /// Each file takes one request, and GitHub allows 900 per minute.
@@ -30,7 +31,7 @@ impl Repository {
     pub(crate) async fn files_below(&self, commit: &str, paths: &[String]) -> Result<BlobIds, Error> {
         let too_large = || {
             let (url, setting) = (&self.registration.url, self.registration.setting("paths"));
-            Error::Refused(format!("{url} has too many files to list. Narrow {setting}."))
+            Error::Refused(phrase!("{url} has too many files to list. Narrow {setting}."))
         };
         let (whole_repository, mut files) = ([String::new()], BlobIds::new());
         for path in if paths.is_empty() { &whole_repository[..] } else { paths } {
@@ -53,7 +54,7 @@ impl Repository {
         entries.retain(|entry| is_yaml(&entry.path) && entry.mode != LINK_MODE);
         let (url, setting) = (&self.registration.url, self.registration.setting("paths"));
         match entries.len() {
-            0 => refuse(format!("{url} has no YAML files there. Correct {setting}.")),
+            0 => refuse(phrase!("{url} has no YAML files there. Correct {setting}.")),
             1..=MAX_FILES => self.read_all(entries).await,
             _ => Err(self.too_large()),
         }
@@ -62,7 +63,7 @@ impl Repository {
     /// Returns all files. In a repository that is too large, returns those of the registered paths.
     pub(super) async fn all_entries(&self, commit: &str) -> Result<Vec<Entry>, Error> {
         match self.try_entries(commit, "").await? {
-            Some(entries) if entries.is_empty() => refuse(format!("{} has no commit {commit}.", self.registration.url)),
+            Some(entries) if entries.is_empty() => refuse(phrase!("{} has no commit {commit}.", self.registration.url)),
             Some(entries) => Ok(entries),
             None if self.registration.paths.is_empty() => Err(self.too_large()),
             None => self.registered_entries(commit).await,
@@ -100,7 +101,7 @@ impl Repository {
 
     /// A search of some of the files could miss the second place of a value.
     fn too_large(&self) -> Error {
-        Error::Refused(format!(
+        Error::Refused(phrase!(
             "{} has too many files to search. Limit spec.paths of a SourceRepository to directories with at most \
              {MAX_FILES} YAML files.",
             self.registration.url

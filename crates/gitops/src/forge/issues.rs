@@ -10,7 +10,7 @@ use super::{
 use crate::{Error, refuse, registration::Registration};
 use http::StatusCode;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::tracker::TrackerState;
+use opsdeck_api::{phrase, tracker::TrackerState};
 use opsdeck_outgoing::Client;
 use serde_json::{Value, json};
 
@@ -52,14 +52,14 @@ impl Issues {
     pub async fn connect(client: Client, registration: &Registration, login: &Login) -> Result<Self, Error> {
         let (api, repository) = Api::connect(client, registration, login, Access::Issues).await?;
         if repository["has_issues"] == false || repository["issues_access_level"] == "disabled" {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{} has no issues. Turn them on in its settings.",
                 registration.url
             ));
         }
         // Gitea sets `has_issues` for a link to another tracker, too.
         if repository["external_tracker"].is_object() {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{} uses an external issue tracker. Copy the text into that tracker.",
                 registration.url
             ));

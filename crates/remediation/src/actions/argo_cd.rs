@@ -21,7 +21,7 @@ pub(super) fn sync(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
     }
     let (target, namespace) = (builder.target()?, builder.context.namespace);
     let Some(application) = if_readable(application::of(&target, builder.objects))? else {
-        return refuse(format!(
+        return refuse(phrase!(
             "Opsdeck sees no single Argo CD application that owns {}.",
             target.label()
         ));
@@ -33,7 +33,7 @@ pub(super) fn sync(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
         );
     }
     if !application["operation"].is_null() {
-        return refuse(format!(
+        return refuse(phrase!(
             "Argo CD is syncing {} already. Let it end first.",
             application.label()
         ));

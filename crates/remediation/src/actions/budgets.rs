@@ -5,6 +5,7 @@ use crate::{
     object::Object as _,
     reads::{Objects, Stop, if_readable, refuse},
 };
+use opsdeck_api::phrase;
 use opsdeck_diagnosis::selects;
 use serde::Deserialize;
 use serde_json::Value;
@@ -28,7 +29,7 @@ pub(super) fn protects(pod: &Value, objects: &Objects) -> Result<bool, Stop> {
     };
     let needs_all = (1..=budget.number("/status/desiredHealthy")).contains(&budget.number("/status/expectedPods"));
     if needs_all && budget.number("/status/disruptionsAllowed") == 0 {
-        return refuse(format!(
+        return refuse(phrase!(
             "Pod {namespace}/{} cannot be evicted: the disruption budget {} requires all of its pods. Add a replica, \
              or change the budget.",
             pod.name(),

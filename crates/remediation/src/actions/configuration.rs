@@ -48,14 +48,14 @@ pub(super) fn rotate_secret(builder: &mut Builder<'_>, input: Input<'_>) -> Resu
     for object in [&secret, &source] {
         privileges::require_foreign(object)?;
         if object["type"] == "kubernetes.io/service-account-token" {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{} holds the token of a service account, which is never copied.",
                 object.label()
             ));
         }
     }
     if source["data"].as_object().is_none_or(Map::is_empty) {
-        return refuse(format!("{} has no values to copy.", source.label()));
+        return refuse(phrase!("{} has no values to copy.", source.label()));
     }
     let steps = builder.steps.len();
     builder.copy_secret(&source, &secret);
@@ -83,7 +83,7 @@ pub(super) fn resize_claim(builder: &mut Builder<'_>, input: Input<'_>) -> Resul
     let mut claim = builder.get("PersistentVolumeClaim", input.text("pvc"))?;
     let (old, new) = (claim.text("/spec/resources/requests/storage"), input.text("size"));
     if quantity::bytes(new) <= quantity::bytes(old) {
-        return refuse(format!("size must be larger than the present {old}."));
+        return refuse(phrase!("size must be larger than the present {old}."));
     }
     input.write_fields(&mut claim);
     builder

@@ -59,7 +59,7 @@ pub(super) fn exec(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), St
         statuses.any(|status| Some(&status["name"]) == name && status["state"]["running"].is_object())
     });
     let Ok(pod) = pods::select(&candidates, &target, input) else {
-        return refuse(format!(
+        return refuse(phrase!(
             "{} has no such running container. Check pod and container.",
             target.label()
         ));

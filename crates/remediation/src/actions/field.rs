@@ -102,7 +102,7 @@ pub(super) fn revert(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), 
             (High, &["spec"][..])
         }
         Some(row) => (row.risk, row.fields),
-        None => return refuse(format!("Fixes cannot change objects of kind {}.", target.kind)),
+        None => return refuse(phrase!("Fixes cannot change objects of kind {}.", target.kind)),
     };
     builder.raise(risk, Rights::Workloads);
     if is_guard(&target.kind) {
@@ -137,7 +137,7 @@ fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
     for (index, named) in input.text("restart").split_terminator(',').enumerate() {
         let named = named.trim().split_once('/').filter(|_| index < MAX_ACTIONS);
         let Some((kind, name)) = named.filter(|(kind, _)| WorkloadKind::has_rollouts(kind)) else {
-            return refuse(format!(
+            return refuse(phrase!(
                 "restart must list up to {MAX_ACTIONS} workloads, such as Deployment/web,StatefulSet/db."
             ));
         };
@@ -155,7 +155,7 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     let path = path.map_err(|error| Refusal::new(error.to_string()))?;
     let field = fields::text(&path);
     if !allowed.iter().any(|prefix| path.starts_with(&fields::keys(prefix))) {
-        return refuse(format!(
+        return refuse(phrase!(
             "RevertField cannot set {field} of a {}. It can set: {}.",
             before.kind(),
             allowed.join(", ")
@@ -170,7 +170,7 @@ fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<
     };
     let mut after = before.clone();
     if !fields::set(&mut after, &path, value) {
-        return refuse(format!("{} has no {field}.", before.label()));
+        return refuse(phrase!("{} has no {field}.", before.label()));
     }
     if after.replicas() == 0 && before.replicas() != 0 {
         return refuse("Only the scale actions stop a workload, with containment set to true.");

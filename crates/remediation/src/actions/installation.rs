@@ -9,6 +9,7 @@ use crate::{
     reads::{Objects, Stop, refuse},
     revisions::Revisions,
 };
+use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 const NAME: &str = "opsdeck";
@@ -28,7 +29,7 @@ pub(super) fn require_allowed(draft: &Draft, own_namespace: &str, objects: &Obje
             .any(|version| is_part(version, is_beside))
             && let Some(change) = forbidden_change(step, objects)?
         {
-            return refuse(format!(
+            return refuse(phrase!(
                 "{object} can affect Opsdeck itself, so a fix cannot {change}. There, fixes only change resources \
                  and replicas, restart pods, and restore an earlier image. Make this change yourself."
             ));
@@ -54,7 +55,7 @@ fn is_part(object: &Value, is_beside: bool) -> bool {
     belongs_to_opsdeck(object) || belongs_to_opsdeck(pod) || (is_beside && !object.is_null() && !is_other_program)
 }
 
-fn forbidden_change(step: &Step, objects: &Objects) -> Result<Option<String>, Stop> {
+fn forbidden_change(step: &Step, objects: &Objects) -> Result<Option<Phrase>, Stop> {
     let changes = match &step.operation.request {
         Request::Patch { fields } => fields,
         Request::Delete { .. } | Request::Evict if step.live.kind() == "Pod" => return Ok(None),
@@ -65,7 +66,7 @@ fn forbidden_change(step: &Step, objects: &Objects) -> Result<Option<String>, St
     };
     for change in changes {
         if !is_allowed(change, &step.live, objects)? {
-            return Ok(Some(format!("set {} to this value", fields::text(&change.path))));
+            return Ok(Some(phrase!("set {} to this value", fields::text(&change.path))));
         }
     }
     Ok(None)

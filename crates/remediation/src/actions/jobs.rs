@@ -17,7 +17,7 @@ fn has_finished(job: &Value) -> bool {
 
 fn require_unfinished(job: &Value) -> Result<(), Refusal> {
     match has_finished(job) {
-        true => refuse(format!(
+        true => refuse(phrase!(
             "{} has ended, so a change has no effect. Use RetryJob.",
             job.label()
         )),
@@ -28,7 +28,7 @@ fn require_unfinished(job: &Value) -> Result<(), Refusal> {
 fn require_failed(job: &Value) -> Result<(), Refusal> {
     match job.condition("Failed") {
         Some(_) => Ok(()),
-        None => refuse(format!("{} has not failed.", job.label())),
+        None => refuse(phrase!("{} has not failed.", job.label())),
     }
 }
 
@@ -59,7 +59,7 @@ pub(super) fn retry(job: &mut Value, _: Input<'_>) -> Result<Phrase, Refusal> {
 pub(super) fn replace(builder: &mut Builder<'_>, input: Input<'_>, edit: Edit) -> Result<(), Stop> {
     let job = builder.target()?;
     if job.condition("Complete").is_some() {
-        return refuse(format!("{} has completed.", job.label()));
+        return refuse(phrase!("{} has completed.", job.label()));
     }
     let mut copy = job.clone();
     let title = edit(&mut copy, input)?;
@@ -143,7 +143,7 @@ pub(super) fn delete_active(builder: &mut Builder<'_>, _: Input<'_>) -> Result<(
     let mut jobs = builder.objects.owned(&cron_job, "Job")?;
     jobs.retain(|job| !has_finished(job) && !job.is_terminating());
     if jobs.is_empty() {
-        return refuse(format!("{} has no running Job.", cron_job.label()));
+        return refuse(phrase!("{} has no running Job.", cron_job.label()));
     }
     for job in jobs {
         builder.delete(job, false, Check::Gone);

@@ -42,12 +42,12 @@ fn read_document(builder: &Builder<'_>, input: Input<'_>, default_key: &str) -> 
     privileges::require_foreign(&config)?;
     let key = input.get("key").unwrap_or(default_key);
     let Some(text) = config["data"][key].as_str() else {
-        return refuse(format!("{} has no key {key}.", config.label()));
+        return refuse(phrase!("{} has no key {key}.", config.label()));
     };
     // The error of the parser would quote the text, which can be a credential.
     match serde_saphyr::from_str_with_options(text, limits::yaml_options()) {
         Ok(document @ Value::Object(_)) => Ok(document),
-        _ => refuse(format!(
+        _ => refuse(phrase!(
             "The key {key} of {} must hold one object as YAML or JSON, with at most 64 levels and 100000 values.",
             config.label()
         )),
@@ -62,7 +62,7 @@ pub(super) fn apply(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), S
     }
     let is_built_in = MANIFEST_KINDS.contains(&&*object.kind) && object.collection_url().is_ok();
     if !is_built_in && !is_extra_kind(&object) {
-        return refuse(format!(
+        return refuse(phrase!(
             "ApplyManifest does not apply {} of {}. It applies: {}.",
             object.kind,
             object.api_version,
@@ -109,7 +109,7 @@ pub(super) fn replace_job_template(builder: &mut Builder<'_>, input: Input<'_>) 
         (Some(name), None) => {
             let job = builder.get("Job", name)?;
             if !job.is_owned_by(&before) {
-                return refuse(format!("Job {name} does not belong to {}.", before.label()));
+                return refuse(phrase!("Job {name} does not belong to {}.", before.label()));
             }
             Revision::of(&job).restore(&mut cron_job);
             phrase!("Roll back {} to the template of Job {}", before.label(), name)

@@ -16,7 +16,7 @@ pub(super) fn update_ingress(builder: &mut Builder<'_>, input: Input<'_>) -> Res
     if name.is_some() || port.is_some() {
         let backends = service_backends(&before);
         if backends.is_empty() {
-            return refuse(format!("{} has no backend that is a Service.", before.label()));
+            return refuse(phrase!("{} has no backend that is a Service.", before.label()));
         }
         if backends.len() > 1 {
             builder.warn(phrase!("All {} backends of {} change.", backends.len(), before.label()));
@@ -59,7 +59,7 @@ fn require_port(service: &Value, wanted: &Value) -> Result<(), Stop> {
     let ports = service.items("/spec/ports");
     match ports.is_empty() || ports.iter().any(|port| port[field] == *value) {
         true => Ok(()),
-        false => refuse(format!(
+        false => refuse(phrase!(
             "{} has no port {value}. Set backendPort to one of its ports.",
             service.label()
         )),

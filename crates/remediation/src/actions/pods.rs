@@ -23,8 +23,8 @@ pub(super) fn select<'a>(pods: &[&'a Value], target: &Value, input: Input<'_>) -
         return Ok(pod);
     }
     let name = name.map(|name| phrase!(" {}", name)).unwrap_or_default();
-    let node = node.map(|node| format!(" on node {node}")).unwrap_or_default();
-    refuse(format!("{} has no pod{name}{node}.", target.label()))
+    let node = node.map(|node| phrase!(" on node {node}")).unwrap_or_default();
+    refuse(phrase!("{} has no pod{name}{node}.", target.label()))
 }
 
 fn ill_health(pod: &Value) -> (bool, bool, i64) {
@@ -53,7 +53,7 @@ pub(super) fn evict(builder: &mut Builder<'_>, title: Phrase, pod: &Value) {
 
 fn require_controller(pod: &Value) -> Result<(), Stop> {
     if pod.controller().is_none() {
-        return refuse(format!(
+        return refuse(phrase!(
             "No controller would replace {}. Delete it yourself.",
             pod.label()
         ));
@@ -68,7 +68,7 @@ fn delete_selected<'a>(builder: &mut Builder<'a>, input: Input<'_>, force: bool)
     require_controller(pod)?;
     let is_named = input.get("pod").is_some() || target.kind() == "Pod" || WorkloadKind::runs_per_node(target.kind());
     if !is_named && pods.iter().filter(|pod| !pod.is_terminating()).count() == 1 {
-        return refuse(format!(
+        return refuse(phrase!(
             "{} is the only pod of {}. Name it in the parameter pod to delete it.",
             pod.name(),
             target.label()
@@ -119,7 +119,7 @@ pub(super) fn force_delete_all(builder: &mut Builder<'_>, _: Input<'_>) -> Resul
     // Pods that have ended hold the logs, and block nothing.
     pods.retain(|pod| !has_ended(pod));
     if pods.is_empty() {
-        return refuse(format!("{} has no active pods.", job.label()));
+        return refuse(phrase!("{} has no active pods.", job.label()));
     }
     for pod in pods {
         builder.delete(pod, true, replacement(pod));
@@ -139,7 +139,7 @@ pub(super) fn recreate_claim(builder: &mut Builder<'_>, input: Input<'_>) -> Res
         ordinal.parse::<u32>().ok()
     });
     let Some(ordinal) = ordinal else {
-        return refuse(format!(
+        return refuse(phrase!(
             "{name} is not a claim of the volumeClaimTemplates of {}.",
             set.label()
         ));

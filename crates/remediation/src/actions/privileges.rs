@@ -65,7 +65,7 @@ pub(super) fn require_foreign(object: &Value) -> Result<(), Refusal> {
     let name = object.name();
     let is_own = belongs_to_opsdeck(object) || KEY_OBJECTS.contains(&name) || name.starts_with("opsdeck-");
     match is_own && matches!(object.kind(), "ConfigMap" | "Secret") {
-        true => refuse(format!("{} belongs to Opsdeck, so no fix may use it.", object.label())),
+        true => refuse(phrase!("{} belongs to Opsdeck, so no fix may use it.", object.label())),
         false => Ok(()),
     }
 }
@@ -115,7 +115,7 @@ pub(super) fn check_added(builder: &mut Builder<'_>, before: &Value, after: &Val
             ));
             Ok(())
         }
-        Some(_) => refuse(format!(
+        Some(_) => refuse(phrase!(
             "A fix cannot give {} new privileges: {}. Make this change yourself.",
             after.label(),
             added.join(", ")

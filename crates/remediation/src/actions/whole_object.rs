@@ -28,10 +28,10 @@ pub(super) fn create(builder: &mut Builder<'_>, json: &str) -> Result<(), Stop> 
     put(&mut manifest, "metadata.namespace", target.namespace.as_str());
     let object = ObjectRef::of(&manifest);
     if !CREATED_KINDS.contains(&&*target.kind) || (&object.kind, &object.name) != (&target.kind, &target.name) {
-        return refuse(format!("Opsdeck cannot create {target} again. Create it yourself."));
+        return refuse(phrase!("Opsdeck cannot create {target} again. Create it yourself."));
     }
     if builder.find(&object)?.is_some() {
-        return refuse(format!("{object} exists again."));
+        return refuse(phrase!("{object} exists again."));
     }
     privileges::check_added(builder, &Value::Null, &manifest)?;
     let is_config_map = target.kind == "ConfigMap";
@@ -46,7 +46,7 @@ pub(super) fn create(builder: &mut Builder<'_>, json: &str) -> Result<(), Stop> 
 pub(super) fn delete(builder: &mut Builder<'_>) -> Result<(), Stop> {
     let live = builder.target()?;
     if !is_guard(live.kind()) || live.kind() == "Namespace" {
-        return refuse(format!("Opsdeck does not delete {}.", live.label()));
+        return refuse(phrase!("Opsdeck does not delete {}.", live.label()));
     }
     let mut manifest = clean_manifest(live.clone());
     put(

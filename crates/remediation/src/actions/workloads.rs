@@ -55,8 +55,8 @@ fn check_limit_ranges(builder: &Builder<'_>, input: Input<'_>) -> Result<(), Sto
             };
             if let Some(maximum) = maximums.find(is_exceeded) {
                 let range = range.label();
-                return refuse(format!(
-                    "{range} allows at most {maximum} of {resource}. Set a lower {param}."
+                return refuse(phrase!(
+                    "{range} allows at most {maximum} of {resource:tr}. Set a lower {param}."
                 ));
             }
         }
@@ -92,7 +92,7 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<Ph
     };
     let found = container_index(pod, name).map(|index| ("containers", index));
     let Some((list, index)) = found.or_else(|| Some(("initContainers", init_container()?))) else {
-        return refuse(format!(
+        return refuse(phrase!(
             "The change of resources will fail, because there is no container {name}."
         ));
     };
@@ -112,8 +112,8 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<Ph
         let [limit, request] = ["limits", "requests"].map(|group| container["resources"][group][resource].text(""));
         let sizes = quantity::millicores(limit).zip(quantity::millicores(request));
         if sizes.is_some_and(|(limit, request)| limit < request) {
-            return refuse(format!(
-                "The {resource} limit {limit} is below the request {request}. Change {resource}_limit and \
+            return refuse(phrase!(
+                "The {resource:tr} limit {limit} is below the request {request}. Change {resource}_limit and \
                  {resource}_request together."
             ));
         }
@@ -147,7 +147,7 @@ pub(super) fn set_strategy(workload: &mut Value, input: Input<'_>) -> Result<Phr
 
 pub(super) fn set_partition(set: &mut Value, input: Input<'_>) -> Result<Phrase, Refusal> {
     if input.number("partition").map(i64::from) >= Some(set.replicas()) {
-        return refuse(format!(
+        return refuse(phrase!(
             "partition must be below the number of replicas, {}.",
             set.replicas()
         ));
@@ -188,7 +188,7 @@ pub(super) fn adjust_autoscaler(builder: &mut Builder<'_>, input: Input<'_>) -> 
         None if target.kind() == AUTOSCALER => target.name(),
         None => match autoscaler_of(builder, &target)? {
             Some(autoscaler) => autoscaler.name(),
-            None => return refuse(format!("{} has no autoscaler. Name one in hpa.", target.label())),
+            None => return refuse(phrase!("{} has no autoscaler. Name one in hpa.", target.label())),
         },
     };
     let mut autoscaler = builder.get(AUTOSCALER, name)?;
@@ -206,7 +206,7 @@ pub(super) fn adjust_autoscaler(builder: &mut Builder<'_>, input: Input<'_>) -> 
     }
     let (min, max) = autoscaler.replica_range();
     if min > max {
-        return refuse(format!(
+        return refuse(phrase!(
             "minReplicas would be {min}, above maxReplicas {max}. Set both."
         ));
     }

@@ -70,7 +70,7 @@ impl<'a> Builder<'a> {
         }
         object.api_version = format!("{group}/{}", ObjectRef::ANY_VERSION);
         if !is_allowed || object.custom_api().is_none() {
-            return refuse(format!("Fixes cannot change objects of kind {kind}.{group}."));
+            return refuse(phrase!("Fixes cannot change objects of kind {kind}.{group}."));
         }
         Ok(ObjectRef::of(&self.current(&object)?))
     }
@@ -89,7 +89,7 @@ impl<'a> Builder<'a> {
     pub(crate) fn current(&self, object: &ObjectRef) -> Result<Value, Stop> {
         match self.find(object)? {
             Some(found) => Ok(found),
-            None => refuse(format!("{object} does not exist. Check its name.")),
+            None => refuse(phrase!("{object} does not exist. Check its name.")),
         }
     }
 
@@ -98,12 +98,12 @@ impl<'a> Builder<'a> {
             _ if object.kind == "Node" => {}
             "" if object.namespace.is_empty() && object.kind == self.fix.target.kind => {}
             "" => {
-                return refuse(format!(
+                return refuse(phrase!(
                     "A fix of a node cannot use {object}, which belongs to a namespace."
                 ));
             }
             namespace if namespace != object.namespace => {
-                return refuse(format!("{object} is not in the namespace of the fix, {namespace}."));
+                return refuse(phrase!("{object} is not in the namespace of the fix, {namespace}."));
             }
             _ => {}
         }
@@ -111,7 +111,7 @@ impl<'a> Builder<'a> {
         match earlier.map(|step| (&step.operation.request, &step.after)) {
             Some((Request::Patch { .. }, after)) => Ok(Some(after.clone())),
             None | Some((Request::Exec { .. }, _)) => Ok(self.objects.find(object)?.cloned()),
-            Some(_) => refuse(format!(
+            Some(_) => refuse(phrase!(
                 "An earlier action replaces, creates or deletes {object}. Propose the later actions as a fix of their own."
             )),
         }
@@ -125,7 +125,7 @@ impl<'a> Builder<'a> {
             _ => (self.objects.pods(&target)?.iter()).any(|pod| pod.text("/spec/nodeName") == name),
         };
         if !is_related {
-            return refuse(format!(
+            return refuse(phrase!(
                 "Node {name} is not the node of this incident, and hosts no pod of {}.",
                 target.label()
             ));

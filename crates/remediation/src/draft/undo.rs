@@ -23,10 +23,13 @@ pub fn undo(fix: &PreparedFix, applied: usize, context: FixContext<'_>, objects:
     }
     if builder.steps.is_empty() {
         let reason = match (applied, &builder.fix.warnings[..]) {
-            (0, _) => "There is nothing to undo, because nothing was applied.".into(),
-            _ if !fix.is_reversible => return refuse(fix.undo.clone()),
-            (_, []) => "There is nothing to undo, because the cluster has the old values.".into(),
-            (_, warnings) => format!("There is nothing to undo. {}", warnings.join(" ")),
+            (0, _) => phrase!("There is nothing to undo, because nothing was applied."),
+            _ if !fix.is_reversible => return refuse(fix.phrases.get(&fix.undo)),
+            (_, []) => phrase!("There is nothing to undo, because the cluster has the old values."),
+            (_, warnings) => {
+                let warnings = warnings.iter().map(|warning| builder.fix.phrases.get(warning));
+                phrase!("There is nothing to undo. {}", Phrase::join(warnings, " "))
+            }
         };
         return Err(Stop::Refused(Refusal {
             is_needless: true,

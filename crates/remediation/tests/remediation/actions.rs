@@ -82,7 +82,7 @@ impl World {
     }
 
     fn refusal(&self, kind: &str, params: &[(&str, &str)]) -> String {
-        self.prepare_all(&[action(kind, params)]).unwrap_err().reason
+        self.prepare_all(&[action(kind, params)]).unwrap_err().reason.into()
     }
 
     fn undo(&self, fix: &PreparedFix) -> Result<PreparedFix, Refusal> {

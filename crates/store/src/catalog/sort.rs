@@ -1,6 +1,7 @@
 //! Sort orders of lists.
 
 use jiff::Timestamp;
+use opsdeck_api::Phrased;
 use opsdeck_resources::moment;
 use serde::{
     Deserializer as _,
@@ -33,7 +34,7 @@ pub struct SortField {
 }
 
 /// The query sorts by an unknown field or by too many.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum SortError {
     #[error("cannot sort by {field:?}, use {}", .allowed.join(", "))]
     UnknownField { field: String, allowed: Vec<&'static str> },

@@ -20,7 +20,7 @@ pub(crate) async fn get_access(request: ApiRequest) -> Result<Response, Error> {
         provider: sign_on.map(|sign_on| sign_on.describe()),
         groups: mapping.entries().to_vec(),
         keys: access.keys.load().iter().map(Key::describe).collect(),
-        problems: access.problems(),
+        problems: access.problems().into_iter().map(String::from).collect(),
     };
     json(&Single::<_, ()>::report("AccessSettings", settings))
 }

@@ -19,6 +19,7 @@ use opsdeck_api::{
     Single,
     alert::{AlertReceipt, AlertWebhook, IncidentName},
     controller::ControllerState,
+    phrase,
 };
 use opsdeck_controllers::{
     Name,
@@ -84,7 +85,7 @@ fn require_current_incidents(app: &App) -> Result<(), Error> {
     Freshness::of(&[Kind::Issue], &*app.source)?;
     match app.source.sync_state(Kind::Issue) {
         SyncState::Current => match app.controllers.fallback.outage() {
-            Some(reason) => Err(Error::unavailable(format!("{reason}; send the alerts again"))),
+            Some(reason) => Err(Error::unavailable(phrase!("{reason:tr}; send the alerts again"))),
             None => Ok(()),
         },
         _ => Err(Error::unavailable("the cluster is unreachable; send the alerts again")),

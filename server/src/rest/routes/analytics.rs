@@ -284,12 +284,13 @@ pub(crate) async fn get_capacity(request: ApiRequest) -> Result<Response, Error>
             // A resource may be in another namespace than its incident.
             let until = |snapshot: &Snapshot| period.next_change(snapshot.objects::<Issue>(), &Scope::default());
             request.conditional_until(&[Kind::Issue, Kind::Deployment], until, |snapshot| {
-                let forecasts = analytics::capacity(
+                let mut forecasts = analytics::capacity(
                     snapshot.objects(),
                     find_by_name::<Deployment>(snapshot),
                     &scope,
                     &period,
                 );
+                request.translate_phrases(forecasts.iter_mut().map(|item| &mut item.forecast.recommendation));
                 json(&List::whole("CapacityForecastList", forecasts))
             })
         })

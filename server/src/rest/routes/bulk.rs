@@ -9,6 +9,7 @@ use crate::rest::{
     response::json,
     route::Attempt,
     routes::{approvals::vote, incidents::triage_issue},
+    translation::translate,
 };
 use axum::{Extension, response::Response};
 use futures_util::{StreamExt as _, stream};
@@ -17,6 +18,7 @@ use opsdeck_api::{
     Query,
     bulk::{BulkItem, BulkResult, MAX_BULK_ITEMS},
     kinds::Filter,
+    phrase,
     request::{BulkApprovalBody, BulkBody, ObjectName, VoteBody},
 };
 use opsdeck_domain::incidents::triage::{self, Triage};
@@ -63,7 +65,7 @@ pub(crate) async fn update_incidents(
                 Ok(issue) => triage_issue(request, issue, action).await.map(drop),
                 Err(error) => Err(error),
             };
-            bulk_item(attempt, namespace, name, result)
+            bulk_item(request, attempt, namespace, name, result)
         }
     });
     let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
@@ -83,12 +85,12 @@ pub(crate) async fn approve_several(
     if !(1..=MAX_BULK_ITEMS).contains(&body.items.len()) {
         return Err(Error::invalid(
             "items",
-            format!("select between 1 and {MAX_BULK_ITEMS} fixes"),
+            phrase!("select between 1 and {MAX_BULK_ITEMS} fixes"),
         ));
     }
     if let Some(index) = body.items.iter().position(|it| it.plan_hash.trim().is_empty()) {
         let field = format!("items[{index}].planHash");
-        return Err(Error::invalid(&field, format!("{field} is required")));
+        return Err(Error::invalid(&field, phrase!("{field} is required")));
     }
     let (request, attempt, start) = (&request, &attempt, Instant::now());
     let (approver, reason) = (&body.approver, &body.reason);
@@ -103,7 +105,7 @@ pub(crate) async fn approve_several(
         } else {
             vote(request, Some(&item.namespace), &item.name, body, VoteChoice::Approved).await
         };
-        bulk_item(attempt, item.namespace, item.name, result.map(drop))
+        bulk_item(request, attempt, item.namespace, item.name, result.map(drop))
     });
     let items = results.buffered(MAX_CONCURRENT_VOTES).collect().await;
     respond(attempt, items)
@@ -116,7 +118,7 @@ fn respond(attempt: &Attempt, items: Vec<BulkItem>) -> Result<Response, Error> {
         .filter(|it| it.code == StatusCode::NOT_FOUND.as_u16())
         .count();
     if unknown > 0 {
-        let error = Error::not_found(format!("{unknown} of {} items not found", items.len()));
+        let error = Error::not_found(phrase!("{unknown} of {} items not found", items.len()));
         attempt.log_refusal(None, &error);
     }
     json(&BulkResult::of(items))
@@ -149,7 +151,7 @@ fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<
     for (index, ObjectName { namespace, name }) in items.into_iter().enumerate() {
         if name.is_empty() {
             let field = format!("items[{index}].name");
-            return Err(Error::invalid(&field, format!("{field} is required")));
+            return Err(Error::invalid(&field, phrase!("{field} is required")));
         }
         let namespace = namespace.filter(|namespace| !namespace.is_empty());
         let issue = find::<Issue>(&snapshot, namespace.as_deref(), &name).map(|row| row.stored().clone());
@@ -174,24 +176,24 @@ fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> 
     for (name, value) in filter {
         let invalid = |message| Err(Error::invalid(&format!("filter.{name}"), message));
         if !known.contains(&name.as_str()) {
-            return invalid(format!("unknown filter {name:?}, expected one of {}", known.join(", ")));
+            return invalid(phrase!("unknown filter {name:?}, expected one of {}", known.join(", ")));
         }
         let values = match value {
             Value::Array(values) => values.as_slice(),
             value => slice::from_ref(value),
         };
         if values.is_empty() {
-            return invalid(format!("{name} has no value"));
+            return invalid(phrase!("{name} has no value"));
         }
         if values.len() > 1 && !Issue::info().filter(name).is_some_and(Filter::is_repeatable) {
-            return invalid(format!("{name} must have a single value"));
+            return invalid(phrase!("{name} must have a single value"));
         }
         for value in values {
             query = match value {
                 Value::String(text) if !text.trim().is_empty() => query.and(name, text),
                 Value::Bool(_) => query.and(name, &value.to_string()),
                 _ => {
-                    return invalid(format!(
+                    return invalid(phrase!(
                         "{name} must be a non-empty string, a boolean or a list of these"
                     ));
                 }
@@ -201,7 +203,7 @@ fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> 
     request.params = Params::new(query);
     let selection = request.selection::<Issue>();
     if let Some(warning) = request.params.warnings().first() {
-        return Err(Error::invalid("filter", format!("invalid filter: {warning}")));
+        return Err(Error::invalid("filter", phrase!("invalid filter: {warning}")));
     }
     let snapshot = request.writable_snapshot();
     let table = snapshot.table::<Issue>();
@@ -215,14 +217,20 @@ fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> 
 
 fn check_count(count: usize, field: &str) -> Result<(), Error> {
     if count > MAX_BULK_ITEMS {
-        let message = format!("too many incidents: {count}, the maximum is {MAX_BULK_ITEMS}");
+        let message = phrase!("too many incidents: {count}, the maximum is {MAX_BULK_ITEMS}");
         return Err(Error::invalid(field, message));
     }
     Ok(())
 }
 
 /// Returns the result for one object. Logs why an existing object was refused.
-fn bulk_item(attempt: &Attempt, namespace: String, name: String, result: Result<(), Error>) -> BulkItem {
+fn bulk_item(
+    request: &ApiRequest,
+    attempt: &Attempt,
+    namespace: String,
+    name: String,
+    result: Result<(), Error>,
+) -> BulkItem {
     let error = result.err();
     if let Some(error) = &error
         && error.status() != StatusCode::NOT_FOUND
@@ -234,6 +242,6 @@ fn bulk_item(attempt: &Attempt, namespace: String, name: String, result: Result<
         name,
         code: error.as_ref().map_or(200, |error| error.status().as_u16()),
         reason: error.as_ref().map(Error::reason),
-        message: error.map(|error| error.message().to_owned()),
+        message: error.map(|error| translate(error.phrase(), request.language())),
     }
 }

@@ -9,6 +9,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     API_VERSION,
     change::{ChangeCoverage, ChangeItem, ChangeList},
+    phrase,
     verdict::VerdictState,
 };
 use opsdeck_cluster::journal::Entry;
@@ -125,7 +126,7 @@ pub(super) fn parse_time(name: &str, text: &str, now: Timestamp) -> Result<Times
     let period = parse_typed(text).ok().filter(|period| period.is_positive());
     let time = moment::parse(text).or_else(|| now.checked_sub(period?).ok());
     time.ok_or_else(|| {
-        let message = format!("{name} must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z");
+        let message = phrase!("{name} must be a duration such as 30m or 2d, or a time such as 2026-09-23T12:00:00Z");
         Error::invalid(name, message)
     })
 }

@@ -40,6 +40,7 @@ pub(crate) async fn check_installation(request: ApiRequest, Json(body): Json<Doc
     );
     let mut checks = [latest_results(&request), rights, git, model, channels].concat();
     checks.sort_by_key(|check| check.part);
+    request.translate_phrases(checks.iter_mut().map(|check| &mut check.message));
     json(&Single::<_, ()>::report("DoctorReport", DoctorReport { checks }))
 }
 

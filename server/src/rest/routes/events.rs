@@ -17,7 +17,7 @@ use bytes::Bytes;
 use futures_util::stream;
 use http::HeaderMap;
 use jiff::Timestamp;
-use opsdeck_api::{access::Scope, stream::StreamEvent};
+use opsdeck_api::{access::Scope, phrase, stream::StreamEvent};
 use opsdeck_controllers::remediation::Latest;
 use opsdeck_domain::views::workloads::fingerprint;
 use opsdeck_resources::{Kind, moment};
@@ -122,7 +122,7 @@ fn parse_kinds(names: Option<&str>) -> Result<BTreeSet<Kind>, Error> {
     let parse = |name: &str| {
         all().find(|kind| kind.as_str() == name).ok_or_else(|| {
             let known = all().map(Kind::as_str).collect::<Vec<_>>().join(", ");
-            Error::invalid("kinds", format!("kinds: {name:?} is not one of {known}"))
+            Error::invalid("kinds", phrase!("kinds: {name:?} is not one of {known}"))
         })
     };
     names.split(',').map(str::trim).map(parse).collect()

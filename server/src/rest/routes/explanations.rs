@@ -6,6 +6,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     Single,
     explanation::{Explanation, IncidentExplanations, ModelSettings},
+    phrase,
 };
 use opsdeck_controllers::{
     explanations::{Explainer, current_id},
@@ -74,7 +75,7 @@ pub(crate) async fn request_explanation(Path(name): Path<String>, request: ApiRe
             let rule = move |issue: &Issue, now: Timestamp| {
                 let is_new = explanations::existing(issue, &record.id, now).is_none();
                 let write = is_new.then(|| explanations::request(issue, &record)).transpose();
-                write.map_err(|error| Error::not_possible(format!("The model was not asked: {error}.")))
+                write.map_err(|error| Error::not_possible(phrase!("The model was not asked: {error:tr}.")))
             };
             let stored = (request.update_object(issue, AuditAction::ExplanationRequested, rule)).await?;
             explanations::existing(&stored, &id, request.now).unwrap_or(new)

@@ -13,6 +13,7 @@ use opsdeck_api::{
     List, Reason, Role, Single,
     incident::{IncidentItem, StatePeriod, TimelineItem},
     notification::IncidentNotifications,
+    phrase,
     remediation::RemediationItem,
     request::{AssignBody, CommentBody, ReopenBody, ResolveBody, SnoozeBody},
 };
@@ -60,7 +61,7 @@ pub(crate) async fn get_incident_timeline(Path(name): Path<String>, request: Api
         let notifications = issue.map(|row| view::timeline(&row.object, &request.scope()));
         let notifications = notifications.unwrap_or_default();
         if rows.is_empty() && notifications.is_empty() {
-            return Err(Error::not_found(format!("no timeline found for issue: {name}")));
+            return Err(Error::not_found(phrase!("no timeline found for issue: {name}")));
         }
         let mut items = rows
             .first()
@@ -222,7 +223,7 @@ pub(crate) async fn comment_on_incident(
 pub(super) fn required_text(field: &str, text: &str) -> Result<String, Error> {
     let text = text.trim();
     if text.is_empty() {
-        return Err(Error::invalid(field, format!("{field} is required")));
+        return Err(Error::invalid(field, phrase!("{field} is required")));
     }
     check_length(field, text)?;
     Ok(text.to_owned())

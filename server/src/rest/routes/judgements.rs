@@ -14,6 +14,7 @@ use http::StatusCode;
 use opsdeck_api::{
     Single, WorkloadKind,
     incident::IncidentItem,
+    phrase,
     request::{CorrectBody, DeclareBody, DismissBody},
 };
 use opsdeck_controllers::retention::is_name_used;
@@ -124,7 +125,7 @@ fn severity(text: &str) -> Result<Severity, Error> {
 pub(super) fn line(field: &str, text: &str, max_chars: usize) -> Result<String, Error> {
     let text = typed_line(text);
     if text.chars().count() > max_chars {
-        let message = format!("{field} is too long: use up to {max_chars} characters");
+        let message = phrase!("{field} is too long: use up to {max_chars} characters");
         return Err(Error::invalid(field, message));
     }
     required_text(field, &text)

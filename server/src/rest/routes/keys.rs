@@ -25,6 +25,7 @@ use opsdeck_api::{
     List, Role, Single,
     access::{Grant, KeyAccess},
     key::{KeyBody, KeyList, NewKey},
+    phrase,
 };
 use opsdeck_domain::{access::principal::person_id, formats::duration};
 use opsdeck_resources::{AuditEventSpec, audit_event::AuditedResource, moment};
@@ -87,7 +88,7 @@ pub(crate) async fn create_key(request: ApiRequest, Json(body): Json<KeyBody>) -
 #[utoipa::path(delete, path = "/keys/{name}", responses((status = 200, body = List<KeyAccess>)))]
 pub(crate) async fn revoke_key(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     if let Some(place) = request.app.key_store.managed_in() {
-        return Err(Error::not_possible(format!(
+        return Err(Error::not_possible(phrase!(
             "the keys are managed outside Opsdeck: remove the entry with the name {name} from {place}"
         )));
     }
@@ -235,9 +236,9 @@ async fn audit(request: &ApiRequest, event_type: &str, key: &KeyAccess) -> Resul
 
 fn not_changed(error: BoxError) -> Error {
     match error.downcast_ref() {
-        Some(Refusal::NotFound(_)) => Error::not_found(error.to_string()),
-        Some(_) => Error::not_possible(error.to_string()),
-        None => Error::unavailable(format!("cannot change the list of API keys: {error}")),
+        Some(refusal @ Refusal::NotFound(_)) => Error::not_found(refusal.phrase()),
+        Some(refusal) => Error::not_possible(refusal.phrase()),
+        None => Error::unavailable(phrase!("cannot change the list of API keys: {error}")),
     }
 }
 

@@ -2,7 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Single, log::PodLog};
+use opsdeck_api::{Phrase, Single, log::PodLog, phrase};
 use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
 use opsdeck_domain::{
     incidents::{
@@ -75,9 +75,9 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
             let stored = stored.map(|text| (Unmasked::from(text.as_str()), Default::default()));
             stored.ok_or_else(|| match error {
                 LogError::Missing(cause) => {
-                    not_found(format!("{cause}, and the diagnosis has not stored this log either"))
+                    not_found(phrase!("{cause:tr}, and the diagnosis has not stored this log either"))
                 }
-                LogError::Unavailable(cause) => Error::unavailable(format!("the log cannot be read: {cause}")),
+                LogError::Unavailable(cause) => Error::unavailable(phrase!("the log cannot be read: {cause:tr}")),
             })?
         }
     };
@@ -145,6 +145,6 @@ fn describe(interruption: Interruption) -> String {
     }
 }
 
-fn not_found(cause: String) -> Error {
-    Error::not_found(format!("log not found: {cause}"))
+fn not_found(cause: impl Into<Phrase>) -> Error {
+    Error::not_found(phrase!("log not found: {}", cause.into()))
 }

@@ -8,6 +8,7 @@ use opsdeck_api::{
     diagnosis::ReplicaCount,
     fix::Fix,
     member::{IncidentMember, IncidentMembers},
+    phrase,
 };
 use opsdeck_domain::incidents::{members, redaction, report, status};
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
@@ -33,7 +34,7 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
     let issue = match request.find::<Issue>(&snapshot, &name) {
         // Only released routes have to call an incident an issue.
         Err(error) if error.status() == StatusCode::NOT_FOUND => {
-            return Err(Error::not_found(format!("incident not found: {name}")));
+            return Err(Error::not_found(phrase!("incident not found: {name}")));
         }
         found => found?.stored(),
     };

@@ -2,7 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Single, node::NodeDetail};
+use opsdeck_api::{Single, node::NodeDetail, phrase};
 use opsdeck_domain::views::workloads::View;
 
 /// Get a node
@@ -13,7 +13,7 @@ pub(crate) async fn get_node(Path(name): Path<String>, request: ApiRequest) -> R
     let respond = move |request: &ApiRequest| {
         let found = request.with_workloads(|view| find(request, view, &name)).flatten();
         let detail =
-            found.ok_or_else(|| Error::not_found(format!("node not found: the latest diagnosis has no {name}")))?;
+            found.ok_or_else(|| Error::not_found(phrase!("node not found: the latest diagnosis has no {name}")))?;
         json(&Single::<_, ()>::report("Node", detail))
     };
     request.run_blocking(respond).await

@@ -119,7 +119,7 @@ impl ApiRequest {
             } else {
                 WhyQuestion::Paging
             };
-            question.answer(&reason, "")
+            question.answer(reason, "")
         });
         let setup = Setup {
             channels: &channels,

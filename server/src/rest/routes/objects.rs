@@ -4,7 +4,7 @@ mod live;
 
 use crate::rest::{Error, request::ApiRequest, response::json};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{Role, Single, incident::UNRESOLVED, investigation::IncidentObjects};
+use opsdeck_api::{Role, Single, incident::UNRESOLVED, investigation::IncidentObjects, phrase};
 use opsdeck_domain::{
     incidents::status::is_open,
     views::workloads::objects::{NEEDS_SETTING, Search, add_notice},
@@ -80,7 +80,7 @@ pub(crate) async fn list_objects(request: ApiRequest) -> Result<Response, Error>
     }
     let _turn = request.take_turn_to_read().await?;
     let read = live::read(&reader, &search, &namespaces).await;
-    let read = read.map_err(|error| Error::unavailable(format!("the objects cannot be read: {error}")))?;
+    let read = read.map_err(|error| Error::unavailable(phrase!("the objects cannot be read: {error}")))?;
     let show = move |_: &ApiRequest| {
         let mut found = search.show(&observed.cluster, read.objects, read.only);
         read.gaps.iter().for_each(|gap| add_notice(&mut found, gap));

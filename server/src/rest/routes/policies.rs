@@ -2,7 +2,7 @@
 
 use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{List, Single, kinds::KINDS, policy::PolicyItem};
+use opsdeck_api::{List, Single, kinds::KINDS, phrase, policy::PolicyItem};
 use opsdeck_resources::{ApprovalPolicy, EscalationPolicy, IncidentSLA, NotificationPolicy};
 use opsdeck_store::{
     catalog::{
@@ -60,5 +60,5 @@ fn policy_response<P: Policy + Indexed>(request: &ApiRequest, name: &str) -> Res
 }
 
 fn unknown(kind: &str) -> Error {
-    Error::not_found(format!("unknown policy kind: {kind}"))
+    Error::not_found(phrase!("unknown policy kind: {kind}"))
 }

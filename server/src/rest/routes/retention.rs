@@ -22,7 +22,9 @@ use opsdeck_domain::maintenance::retention::Periods;
 pub(crate) async fn get_retention(request: ApiRequest) -> Result<Response, Error> {
     let settings = request.app.retention;
     let stored = usage(&request.snapshot()).map(|(kind, usage)| (kind.to_string(), usage));
-    let [object_room, change_room] = rooms(&request);
+    let mut rooms = rooms(&request);
+    request.translate_phrases(rooms.iter_mut().flatten().map(|room| &mut room.message));
+    let [object_room, change_room] = rooms;
     let report = RetentionSettings {
         keep_incidents_seconds: settings.periods.incidents.map(|period| period.as_secs()),
         keep_audit_events_seconds: settings.periods.audit_events.map(|period| period.as_secs()),

@@ -12,7 +12,9 @@ use std::env;
 /// empty for callers without a cluster-wide role.
 #[utoipa::path(get, path = "/warnings", responses((status = 200, body = List<Warning>)))]
 pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error> {
-    json(&List::whole("WarningList", warnings(&request)))
+    let mut warnings = warnings(&request);
+    request.translate_phrases(warnings.iter_mut().map(|warning| &mut warning.message));
+    json(&List::whole("WarningList", warnings))
 }
 
 pub(super) fn warnings(request: &ApiRequest) -> Vec<Warning> {

@@ -31,7 +31,7 @@ use std::sync::Arc;
 pub(crate) async fn get_incident_why(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
     let issue = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
-    respond(of_incident(&request, issue).await)
+    respond(&request, of_incident(&request, issue).await)
 }
 
 /// Explain the decisions about a workload
@@ -64,7 +64,7 @@ pub(crate) async fn get_workload_why(Path(name): Path<String>, request: ApiReque
     if answers.iter().any(|answer| answer.question == WhyQuestion::PartOf) {
         answers.retain(|answer| answer.question != WhyQuestion::Joined);
     }
-    respond(answers)
+    respond(&request, answers)
 }
 
 async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> {
@@ -95,6 +95,12 @@ fn continuation(request: &ApiRequest, merged: &Issue) -> Option<WhyAnswer> {
     Some(why::continued_in(shown))
 }
 
-fn respond(answers: Vec<WhyAnswer>) -> Result<Response, Error> {
-    json(&Single::<Why, ()>::report("Why", answers.into_iter().collect()))
+fn respond(request: &ApiRequest, answers: Vec<WhyAnswer>) -> Result<Response, Error> {
+    let mut why = Why::from_iter(answers);
+    let texts = why
+        .answers
+        .iter_mut()
+        .flat_map(|answer| [&mut answer.text, &mut answer.setting]);
+    request.translate_phrases(texts);
+    json(&Single::<_, ()>::report("Why", why))
 }

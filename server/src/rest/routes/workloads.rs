@@ -14,6 +14,7 @@ use opsdeck_api::{
     API_VERSION, Single,
     incident::UNRESOLVED,
     overview::IncidentBrief,
+    phrase,
     workload::{HealthCounts, WorkloadDetail, WorkloadHealth, WorkloadItem, WorkloadList},
 };
 use opsdeck_diagnosis::ResourceRef;
@@ -185,7 +186,7 @@ pub(super) fn no_diagnosis() -> Error {
 }
 
 fn not_found(name: &str) -> Error {
-    Error::not_found(format!(
+    Error::not_found(phrase!(
         "workload not found: the latest diagnosis has no {name} that fits the query"
     ))
 }
@@ -198,7 +199,7 @@ pub(super) fn find<'a>(request: &ApiRequest, view: &View<'a>, name: &str) -> Res
         [workload] => Ok(*workload),
         [first, .., last] if first.member.group == last.member.group => {
             let kind = &first.member.resource.kind;
-            let message = format!("several workloads have this name; add a kind, such as ?kind={kind}");
+            let message = phrase!("several workloads have this name; add a kind, such as ?kind={kind}");
             Err(Error::invalid("kind", message))
         }
         several => Err(Error::ambiguous(

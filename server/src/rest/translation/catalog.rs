@@ -21,9 +21,14 @@ const PREDICATES: [&str; 4] = ["Must ", "Is ", "Has ", "Have "];
 
 /// The keys have a capital first letter, because a phrase can start a sentence or continue one.
 static TEXTS: LazyLock<StringMap> = LazyLock::new(|| {
-    let json = include_str!("../../../locales/pt-BR.json");
+    let files = [
+        include_str!("../../../locales/pt-BR.stored.json"),
+        include_str!("../../../locales/pt-BR.json"),
+    ];
     let mut texts = Language::portuguese_texts().clone();
-    texts.extend(serde_json::from_str::<StringMap>(json).expect("the translations are valid JSON"));
+    for json in files {
+        texts.extend(serde_json::from_str::<StringMap>(json).expect("the translations are valid JSON"));
+    }
     texts.extend(log_translations());
     texts
 });
@@ -75,7 +80,7 @@ pub(super) fn look_up(template: &str) -> Option<String> {
 
 /// Translates the known sentences of the first line. Later lines are commands or quotes. All values
 /// come from `text`, so a masked one stays masked.
-pub(crate) fn sentences(text: &str) -> String {
+pub(super) fn sentences(text: &str) -> String {
     let (line, later_lines) = text.split_at(text.find('\n').unwrap_or(text.len()));
     if line.len() > MAX_TEXT_BYTES {
         return text.to_owned();

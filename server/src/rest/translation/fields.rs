@@ -7,10 +7,6 @@ use opsdeck_api::{
 };
 use serde_json::Value;
 
-pub(super) fn translate_error(body: &mut Value) {
-    replace(body, "message fields.message", sentences);
-}
-
 /// `path` has the segments after `/api/v1`.
 pub(super) fn translate_response(path: &[&str], body: &mut Value) {
     let objects = ["items", "spec"].into_iter().find(|name| body.get(name).is_some());
@@ -23,14 +19,12 @@ pub(super) fn translate_response(path: &[&str], body: &mut Value) {
 fn own_members(path: &[&str], item: &Value) -> &'static str {
     match path {
         ["actions"] => "refusal",
-        ["incidents" | "approvals", "bulk"] | ["slos" | "warnings", ..] => "message",
+        ["slos", ..] => "message",
         ["aiinsights", ..] if item["provider"] == RUN_PROVIDER => "analysis",
-        ["analytics", "capacity"] => "Forecast.Recommendation",
         ["approvals", _, "diff"] => "availability managedBy notes",
         ["approvals", ..] if item["requestedBy"] == "chaos-controller" => "rollback effects.text",
         ["approvals", ..] => "rollback",
         ["controllers"] => "controllers.message",
-        ["doctor"] => "checks.message",
         ["drills"] => "message runs.message",
         ["fleet"] => "clusters.problem",
         ["model"] => "runsNotice",
@@ -38,13 +32,11 @@ fn own_members(path: &[&str], item: &Value) -> &'static str {
         ["incidents", _, "investigations", ..] => "message items.message items.finding.suggestion.summary",
         ["incidents", _, "members"] => "items.detail items.change.summary",
         ["incidents", _, "notifications"] => "deliveries.message reminders.text",
-        ["incidents" | "workloads", _, "why"] => "answers.text answers.setting",
         ["instances", ..] => "conditions.message checklist.message drivesAIOpsReason",
         ["notifications", ..] => "message answer warnings channels.message channels.lastDelivery.answer",
         ["oncall"] => "error warning",
         ["policies", ..] => "status.conditions.message",
         ["remediations", _] if item["fixState"].is_string() => "rollbackResult safetyConstraints",
-        ["retention"] => "objectRoom.message changeRoom.message",
         ["workloads", _, "logs"] => "sources.notice marks.text",
         _ => "",
     }

@@ -112,7 +112,7 @@ fn write_changes(text: &mut Text, diagnosis: &IncidentDiagnosis, home: &str) {
 
 fn write_answer(text: &mut Text, answer: &WhyAnswer) {
     let subjects = answer.subject_list() + &age(answer.at.as_deref());
-    let lines = [&subjects, &answer.text, &answer.setting]
+    let lines = [subjects.as_str(), answer.text.as_str(), answer.setting.as_str()]
         .into_iter()
         .filter(|line| !line.is_empty());
     text.entry(

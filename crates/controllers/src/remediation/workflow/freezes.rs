@@ -2,7 +2,11 @@
 
 use super::{FixError, Workflow, refuse};
 use jiff::Timestamp;
-use opsdeck_api::fix::{FixSettings, Freeze};
+use opsdeck_api::{
+    Phrase,
+    fix::{FixSettings, Freeze},
+    phrase,
+};
 use opsdeck_cluster::lease::LEASE_DURATION;
 use opsdeck_domain::{fixes::mirror::freeze_event, incidents::redaction};
 use opsdeck_resources::Invalid;
@@ -33,7 +37,7 @@ impl Workflow<'_> {
 
     /// Returns when the leader has acknowledged that no write is in progress.
     pub async fn freeze(&self, freeze: Freeze) -> Result<(), FixError> {
-        refuse(self.store.off_reason.map(str::to_owned))?;
+        refuse(self.store.off_reason)?;
         if let Some(namespace) = &freeze.namespace
             && let Some(reason) = self.why_not_freezable(namespace).await
         {
@@ -53,17 +57,17 @@ impl Workflow<'_> {
     }
 
     pub async fn unfreeze(&self, freeze: Freeze) -> Result<(), FixError> {
-        refuse(self.store.off_reason.map(str::to_owned))?;
+        refuse(self.store.off_reason)?;
         let control = self.store.refresh().await.map_err(WriteError::Unavailable)?;
         if !control.freezes.iter().any(|other| other.namespace == freeze.namespace) {
-            let scope = freeze.namespace.map(|name| format!("the namespace {name}"));
-            let scope = scope.as_deref().unwrap_or("the whole cluster");
-            return Err(FixError::NothingToUndo(format!("there is no freeze of {scope}")));
+            let scope = freeze.namespace.map(|name| phrase!("the namespace {name}"));
+            let scope = scope.unwrap_or_else(|| phrase!("the whole cluster"));
+            return Err(FixError::NothingToUndo(phrase!("there is no freeze of {scope}")));
         }
         self.store_freeze(&freeze, false).await.map(drop)
     }
 
-    async fn why_not_freezable(&self, name: &String) -> Option<String> {
+    async fn why_not_freezable(&self, name: &String) -> Option<Phrase> {
         let (known, watched) = (self.store.control().unwrap_or_default().freezes, &self.store.watched);
         if known
             .iter()
@@ -77,11 +81,11 @@ impl Workflow<'_> {
         }
         // With a list of namespaces, the cluster does not tell whether another one exists.
         if !watched.is_empty() && !watched.contains(name) && *name != self.store.settings.own_namespace {
-            return Some(format!("Opsdeck does not watch the namespace {name}; check its name"));
+            return Some(phrase!("Opsdeck does not watch the namespace {name}; check its name"));
         }
         // A freeze is urgent, so it does not wait long, and counts if the cluster does not tell.
         let is_missing = timeout(NAMESPACE_TIMEOUT, self.executor?.lacks_namespace(name)).await == Ok(true);
-        is_missing.then(|| format!("there is no namespace {name}; check its name"))
+        is_missing.then(|| phrase!("there is no namespace {name}; check its name"))
     }
 
     async fn store_freeze(&self, freeze: &Freeze, is_frozen: bool) -> Result<Control, FixError> {

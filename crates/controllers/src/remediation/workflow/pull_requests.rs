@@ -3,7 +3,7 @@
 use super::{FixError, Workflow};
 use crate::remediation::{access::Access, changesets::GitFix};
 use jiff::Timestamp;
-use opsdeck_api::fix::GitOps;
+use opsdeck_api::{Phrases, fix::GitOps};
 use opsdeck_cluster::executor::FixCluster as _;
 use opsdeck_diagnosis::Cause;
 use opsdeck_domain::{
@@ -44,7 +44,7 @@ impl Workflow<'_> {
             .await
             .map_err(|error| match error {
                 // A refusal can quote the values of the fix.
-                GitError::Refused(reason) => GitError::Refused(fix.credentials.mask(&reason)),
+                GitError::Refused(reason) => GitError::Refused(reason.with_text(fix.credentials.mask(&reason))),
                 error => error,
             });
         let rule = |plan: &Plan, now| {
@@ -54,7 +54,9 @@ impl Workflow<'_> {
                     return Err(FixError::NotPossible("the plan was changed outside of Opsdeck".into()));
                 }
                 Ok(pull_request) => record.add_pull_request(pull_request, self.caller, now),
-                Err(GitError::Refused(reason)) => record.refuse_pull_request(&view::masked(&reason), self.caller, now),
+                Err(GitError::Refused(reason)) => {
+                    record.refuse_pull_request(view::masked_phrase(&reason), self.caller, now)
+                }
                 Err(error) => return Err(error.into()),
             }
             Ok(record)
@@ -75,7 +77,7 @@ impl Workflow<'_> {
             (None, None) => return Err(FixError::NotPossible(NO_CLUSTER.into())),
             (None, Some(executor)) => {
                 let live = executor.read(patch.object).await;
-                let live = live.map_err(|error| FixError::Unavailable(error.to_string()))?;
+                let live = live.map_err(|error| FixError::Unavailable(error.into()))?;
                 patch.json(&live.unwrap_or_default())?
             }
         };
@@ -86,11 +88,11 @@ impl Workflow<'_> {
     }
 
     /// Tells whether the fix can become a pull request.
-    pub(super) fn describe_gitops(&self, gitops: &mut GitOps, plan: &Plan) {
+    pub(super) fn describe_gitops(&self, gitops: &mut GitOps, phrases: &mut Phrases, plan: &Plan) {
         let record = &plan.record;
         gitops.pull_request_url = record.pull_request.as_ref().map(|opened| opened.url.clone());
         if record.is_waiting() {
-            let obstacle = self.check(plan).err().map(|error| error.to_string());
+            let obstacle = self.check(plan).err().map(|error| phrases.add(error.into()));
             gitops.can_open_pull_request = obstacle.is_none();
             gitops.pull_request_refusal = obstacle.or_else(|| record.pull_request_refusal.clone());
         }
@@ -106,7 +108,7 @@ impl Workflow<'_> {
             .map(str::to_owned)
             .or_else(|| self.why_off());
         if let Some(obstacle) = obstacle {
-            return Err(GitError::Refused(obstacle));
+            return Err(GitError::Refused(obstacle.into()));
         }
         // The registration is in the namespace of Opsdeck, which only some callers may see.
         let snapshot = self.catalog.snapshot();
@@ -123,7 +125,7 @@ impl Workflow<'_> {
             ..Incident::without_subject(&self.store.settings, self.observed.as_deref(), Timestamp::now())
         };
         let clearance = incident.clear_pull_request(&plan.record);
-        clearance.map_err(|reason| GitError::Refused(view::masked(reason.as_str())))
+        clearance.map_err(|reason| GitError::Refused(view::masked_phrase(&reason)))
     }
 
     fn git_access<'a>(&'a self, fix: &'a PreparedFix, snapshot: &'a Snapshot) -> Access<'a> {
@@ -215,8 +217,8 @@ impl Workflow<'_> {
 impl From<GitError> for FixError {
     fn from(error: GitError) -> Self {
         match error {
-            GitError::Refused(reason) => Self::NotPossible(view::masked(&reason)),
-            GitError::Unavailable(reason) => Self::Unavailable(view::masked(&reason)),
+            GitError::Refused(reason) => Self::NotPossible(view::masked_phrase(&reason)),
+            GitError::Unavailable(reason) => Self::Unavailable(view::masked_phrase(&reason)),
         }
     }
 }

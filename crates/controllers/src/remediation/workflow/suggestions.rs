@@ -2,7 +2,7 @@
 
 use super::{FixError, Workflow, refuse};
 use crate::investigations::StoredRun;
-use opsdeck_api::{finding::SuggestedFix, remark::Stance};
+use opsdeck_api::{Phrase, finding::SuggestedFix, phrase, remark::Stance};
 use opsdeck_domain::fixes::{FixState, FixSubject, Plan, choices::Choice, incident::Incident, proposal};
 use opsdeck_resources::{Issue, Typed as _};
 
@@ -35,13 +35,13 @@ impl Workflow<'_> {
         let finding = stored.run.finding.as_ref();
         let suggested = finding.and_then(|it| it.suggestion.as_ref());
         let suggested = suggested.ok_or_else(|| FixError::NotPossible(NO_SUGGESTION.into()))?;
-        refuse(stored.run.is_judged_wrong().then(|| JUDGED_WRONG.into()))?;
+        refuse(stored.run.is_judged_wrong().then_some(JUDGED_WRONG))?;
 
         self.store.try_refresh().await;
         let mark = &format!("{}{}", stored.run.started_at, proposal::REVIEWED_SUFFIX);
         // This is asked again if a simultaneous request has taken the name of the plan.
         let refusal = |incident: &Incident<'_>| match marked(incident, mark) {
-            Some(plan) => Some(format!("the fix is proposed already, as {}", plan.object.name())),
+            Some(plan) => Some(phrase!("the fix is proposed already, as {}", plan.object.name())),
             None => proposal::refusal(incident, false),
         };
         let proposed = self.propose_suggestion(issue, stored, suggested, mark, refusal).await;
@@ -55,7 +55,7 @@ impl Workflow<'_> {
         StoredRun { object, run }: &StoredRun,
         suggested: &SuggestedFix,
         mark: &str,
-        refusal: impl Fn(&Incident<'_>) -> Option<String>,
+        refusal: impl Fn(&Incident<'_>) -> Option<Phrase>,
     ) -> Result<Plan, FixError> {
         let propose = |incident: &Incident<'_>| {
             refuse(self.obstacle(incident).or_else(|| refusal(incident)))?;

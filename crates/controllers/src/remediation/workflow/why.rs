@@ -41,7 +41,7 @@ impl Workflow<'_> {
             ..self.incident(&subject, &plans)
         };
         if let Some(obstacle) = self.obstacle(&incident) {
-            return Some(WhyQuestion::NoFix.answer(&obstacle, ""));
+            return Some(WhyQuestion::NoFix.answer(obstacle, ""));
         }
         let reason = match incident.next_proposals() {
             Err(reason) => reason,

@@ -3,7 +3,9 @@
 use super::{DAY, Periods};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
+    Phrase,
     doctor::{CheckState, CheckedPart, PartCheck},
+    phrase,
     retention::{Outlook, Room},
 };
 use opsdeck_resources::moment;
@@ -107,7 +109,7 @@ pub fn object_room(fill: &Fill, periods: Periods, now: Timestamp) -> Room {
         Forecast::Full | Forecast::FullAt(_) => Some(SHORTEN_PERIODS),
         Forecast::Unknown | Forecast::Never => None,
     };
-    let start = format!("Stored objects have {left} of {limit} MiB left.");
+    let start = phrase!("Stored objects have {left} of {limit} MiB left.");
     room(fill, forecast, start, advice)
 }
 
@@ -115,7 +117,7 @@ pub fn object_room(fill: &Fill, periods: Periods, now: Timestamp) -> Room {
 pub fn change_room(fill: &Fill, now: Timestamp) -> Room {
     let (forecast, [left, limit]) = (forecast(fill, now), mebibytes(fill));
     let remark = matches!(forecast, Forecast::Full | Forecast::FullAt(_)).then_some(DROPS_CHANGES);
-    let start = format!("Recorded changes have {left} of {limit} MiB left.");
+    let start = phrase!("Recorded changes have {left} of {limit} MiB left.");
     room(fill, forecast, start, remark)
 }
 
@@ -136,33 +138,29 @@ fn mebibytes(fill: &Fill) -> [u64; 2] {
     [fill.limit_bytes.saturating_sub(fill.used_bytes), fill.limit_bytes].map(|bytes| (bytes + (1 << 19)) >> 20)
 }
 
-fn room(fill: &Fill, forecast: Forecast, start: String, advice: Option<&str>) -> Room {
+fn room(fill: &Fill, forecast: Forecast, start: Phrase, advice: Option<&str>) -> Room {
     let (outlook, full_at, sentence) = match forecast {
-        Forecast::Unknown => (
-            Outlook::Unknown,
-            None,
-            "A forecast needs three days of history.".to_owned(),
-        ),
+        Forecast::Unknown => (Outlook::Unknown, None, "A forecast needs three days of history.".into()),
         Forecast::Never => (
             Outlook::Never,
             None,
-            "At the present rate, the room will not run out.".to_owned(),
+            "At the present rate, the room will not run out.".into(),
         ),
         Forecast::FullAt(time) => {
             let date = time.strftime("%Y-%m-%d");
-            let sentence = format!("At the present rate, the room will run out around {date}.");
+            let sentence = phrase!("At the present rate, the room will run out around {date}.");
             (Outlook::RunsOut, Some(moment::format(time)), sentence)
         }
-        Forecast::Full => (Outlook::Full, None, "The room has run out.".to_owned()),
+        Forecast::Full => (Outlook::Full, None, "The room has run out.".into()),
     };
     let mut sentences = vec![start, sentence];
-    sentences.extend(advice.map(String::from));
+    sentences.extend(advice.map(Phrase::from));
     Room {
         used_bytes: fill.used_bytes,
         limit_bytes: fill.limit_bytes,
         outlook,
         full_at,
-        message: sentences.join(" "),
+        message: Phrase::join(sentences, " "),
     }
 }
 

@@ -6,7 +6,10 @@ use crate::{
     incidents::{origin, triage::snooze_length},
 };
 use jiff::{SignedDuration, Timestamp, Zoned};
-use opsdeck_api::silence::{Silence, SilenceBody, SilenceWindow};
+use opsdeck_api::{
+    phrase,
+    silence::{Silence, SilenceBody, SilenceWindow},
+};
 use opsdeck_resources::{Invalid, is_dns_label, moment};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -36,7 +39,7 @@ pub fn extension(silence: &Silence, duration: &str) -> Result<SignedDuration, In
         "duration",
         "the silence has no end, so it needs no extension",
     )?;
-    snooze_length(duration).map_err(|error| Invalid::new("duration", format!("invalid duration: {error}")))
+    snooze_length(duration).map_err(|error| Invalid::new("duration", phrase!("invalid duration: {error:tr}")))
 }
 
 /// Returns a silence of the configuration. It may have ended, so that it stops no restart.
@@ -125,7 +128,7 @@ fn checked(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Silence, 
     ) {
         (end, None) => end,
         (None, Some(Ok(length))) => Some(later(start.unwrap_or(now), length)),
-        (None, Some(Err(error))) => return Err(Invalid::new("duration", format!("invalid duration: {error}"))),
+        (None, Some(Err(error))) => return Err(Invalid::new("duration", phrase!("invalid duration: {error:tr}"))),
         (Some(_), Some(_)) => return Err(Invalid::new("duration", "set either the end or the duration")),
     };
     require(end.is_none() || start < end, "endsAt", "endsAt must be after startsAt")?;
@@ -151,7 +154,7 @@ fn time(field: &str, text: &Option<String>) -> Result<Option<Timestamp>, Invalid
         let zoned = text.parse::<Zoned>().or_else(|_| format!("{text}[UTC]").parse());
         zoned.ok().map(|it| it.timestamp())
     };
-    let message = format!("invalid {field}: expected a time such as 2026-09-23T22:00:00Z");
+    let message = phrase!("invalid {field}: expected a time such as {}", "2026-09-23T22:00:00Z");
     let invalid = || Invalid::new(field, message);
     (filled(text).map(|text| moment::parse(&text).or_else(|| in_zone(&text)).ok_or_else(invalid))).transpose()
 }

@@ -28,6 +28,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     access::Scope,
     notification::{ChannelState, ChannelStatus, DeliveryState, EventKind},
+    phrase,
     why::{
         NO_SETTING, WhyAnswer,
         WhyQuestion::{NotPaged, Paged, Paging},
@@ -136,9 +137,10 @@ impl Setup<'_> {
         };
         let answer = match call.state {
             DeliveryState::Pending if call.attempts == 0 => Paging.answer("The message waits to be sent.", ""),
-            DeliveryState::Pending | DeliveryState::Failed => {
-                NotPaged.answer(format!("The delivery has failed. {message}").trim_end(), CHECK_CHANNEL)
-            }
+            DeliveryState::Pending | DeliveryState::Failed => NotPaged.answer(
+                phrase!("The delivery has failed. {message:tr}").trim_end(),
+                CHECK_CHANNEL,
+            ),
             DeliveryState::Skipped if message.is_empty() => {
                 NotPaged.answer("The message was held back.", "A cluster-wide role shows the reason.")
             }
@@ -162,12 +164,12 @@ impl Setup<'_> {
             );
         }
         match call.batch {
-            Some(Batch::Installation(_)) => Paging.answer(&Reason::InInstallationSummary.to_string(), NO_SETTING),
+            Some(Batch::Installation(_)) => Paging.answer(Reason::InInstallationSummary.to_string(), NO_SETTING),
             _ if !self.is_page(call, issue) => NotPaged.answer(
                 "Only a message was sent, because the incident was not critical and the channel is no pager.",
                 "Select the incident for a pager in `rules` of a NotificationPolicy.",
             ),
-            Some(Batch::Storm(_)) => Paged.answer(&Reason::InStormSummary.to_string(), FEWER_SUMMARIES),
+            Some(Batch::Storm(_)) => Paged.answer(Reason::InStormSummary.to_string(), FEWER_SUMMARIES),
             None => Paged.answer("", ""),
         }
     }
@@ -191,7 +193,7 @@ impl Setup<'_> {
         };
         let answer = |route: &Route| {
             NotPaged
-                .answer(&nearest.to_string(), setting_of(nearest, route))
+                .answer(nearest.phrase(), setting_of(nearest, route))
                 .about(&route.id)
         };
         let equal = missed.iter().filter(|(_, reason)| reason.as_ref() == Some(nearest));

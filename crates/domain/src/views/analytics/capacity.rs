@@ -4,8 +4,9 @@
 use super::{Period, Scope};
 use k8s_openapi::{api::core::v1::ResourceRequirements, apimachinery::pkg::api::resource::Quantity};
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     analytics::{CapacityForecast, Compute, Forecast, IncidentCorrelation, Trend, UsagePercentage},
+    phrase,
 };
 use opsdeck_diagnosis::quantity;
 use opsdeck_resources::{Deployment, Issue, Typed as _};
@@ -114,13 +115,13 @@ fn percentage(request: i64, limit: i64) -> f64 {
     }
 }
 
-fn recommendation(cpu: f64, memory: f64, related: u64) -> String {
+fn recommendation(cpu: f64, memory: f64, related: u64) -> Phrase {
     if cpu > HIGH_PERCENTAGE {
-        format!("The first container requests {cpu:.0} % of its CPU limit: raise the limit or add replicas.")
+        phrase!("The first container requests {cpu:.0} % of its CPU limit: raise the limit or add replicas.")
     } else if memory > HIGH_PERCENTAGE {
-        format!("The first container requests {memory:.0} % of its memory limit: raise the limit or add replicas.")
+        phrase!("The first container requests {memory:.0} % of its memory limit: raise the limit or add replicas.")
     } else if related > BOTTLENECK_THRESHOLD {
-        format!("{related} incidents in the window are on this workload: find the cause before you add resources.")
+        phrase!("{related} incidents in the window are on this workload: find the cause before you add resources.")
     } else {
         "There is no history of the usage. The requests are within the limits.".into()
     }

@@ -13,7 +13,7 @@ use futures_util::future::join_all;
 use http::header;
 use jiff::Timestamp;
 use opsdeck_api::{
-    Single,
+    Single, phrase,
     workload::logs::{LogEntryLevel, LogSource, WorkloadLogs},
 };
 use opsdeck_diagnosis::{ContainerRef, WorkloadPod, workload_pods};
@@ -149,7 +149,7 @@ fn filter(request: &ApiRequest, now: Timestamp) -> Result<LogFilter, Error> {
     };
     let text = |name: &str| match params.get(name) {
         Some(text) if text.len() > MAX_SEARCH_BYTES => {
-            let message = format!("{name} is too long: use at most {MAX_SEARCH_BYTES} bytes");
+            let message = phrase!("{name} is too long: use at most {MAX_SEARCH_BYTES} bytes");
             Err(Error::invalid(name, message))
         }
         text => Ok(text.map(str::to_owned)),

@@ -4,7 +4,7 @@ use super::Target;
 use crate::rest::{Error, request::ApiRequest, response::json, routes::tracker::refused};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
-    Single,
+    Single, phrase,
     workload::source::{SourceCommits, SourceFile},
 };
 use opsdeck_controllers::source_code::{SourceCode, in_time, releases};
@@ -105,7 +105,7 @@ pub(crate) async fn list_workload_commits(Path(name): Path<String>, request: Api
 fn frame(request: &ApiRequest) -> Result<Option<&str>, Error> {
     let frame = request.params.get("path");
     if frame.is_some_and(|text| text.len() > MAX_FRAME_BYTES) {
-        let message = format!("pass one frame or path of at most {MAX_FRAME_BYTES} bytes");
+        let message = phrase!("pass one frame or path of at most {MAX_FRAME_BYTES} bytes");
         return Err(Error::invalid("path", message));
     }
     Ok(frame)
@@ -143,7 +143,7 @@ impl Source {
         let position = numbers().position(|number| number.is_some() && number == wanted.parse().ok());
         position.map(Some).ok_or_else(|| {
             let known: Vec<_> = numbers().flatten().collect();
-            Error::invalid(parameter, format!("the workload has only the revisions {known:?}"))
+            Error::invalid(parameter, phrase!("the workload has only the revisions {known:?}"))
         })
     }
 }

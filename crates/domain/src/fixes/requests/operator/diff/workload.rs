@@ -90,7 +90,7 @@ pub(super) fn apply(workload: &mut Value, action: &Action, revisions: &Revisions
     }
     match spec.edit(workload, action, RESTART_TIME) {
         // The other refusals depend on fields that are not known here.
-        Err(refusal) if sets_resources => Err(refusal.reason),
+        Err(refusal) if sets_resources => Err(refusal.reason.into()),
         _ => Ok(()),
     }
 }
