@@ -179,7 +179,15 @@ async fn csv_has_a_column_per_member() {
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));
         // The columns of a release stay in their places, so later members have none.
-        let later = ["paged", "postMortem", "shared", "title", "trackerIssue"];
+        let later = [
+            "paged",
+            "postMortem",
+            "reopened",
+            "resolvedBy",
+            "shared",
+            "title",
+            "trackerIssue",
+        ];
         members.retain(|member| *kind != "Issue" || !later.contains(member));
         members.retain(|member| (*kind, *member) != ("AuditEvent", "confirmsFinding"));
         // Exports are English.
