@@ -31,7 +31,8 @@ use opsdeck_domain::{
     incidents::{
         findings::status,
         from_alerts::evidence::AlertEvidence,
-        lifecycle::{IncidentTracker, Observation, OldProblems},
+        lifecycle::{IncidentTracker, OldProblems},
+        observation::Observation,
     },
     notifications::silences::Facts,
 };

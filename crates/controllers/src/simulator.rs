@@ -21,7 +21,8 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::log_rule::LogRule;
 use opsdeck_domain::{
     incidents::{
-        lifecycle::{IncidentTracker, Observation, update_graph},
+        lifecycle::{IncidentTracker, update_graph},
+        observation::Observation,
         origin,
         status::is_open,
     },

@@ -33,6 +33,7 @@ pub mod manifest;
 pub mod measure;
 pub mod members;
 pub mod numbers;
+pub mod observation;
 pub mod origin;
 pub mod owners;
 pub mod recovery;

@@ -13,9 +13,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_controllers::incidents::write_incidents;
 use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Diagnosis, Finding, Severity, diagnose};
 use opsdeck_domain::incidents::{
-    findings::find_problems,
-    lifecycle::{IncidentTracker, Observation},
-    triage::Triage,
+    findings::find_problems, lifecycle::IncidentTracker, observation::Observation, triage::Triage,
 };
 use opsdeck_resources::{
     AIInsight, AIInsightStatus, AuditEvent, Change, Issue, IssueState, Typed as _, issue::annotation,

@@ -10,7 +10,8 @@ use opsdeck_domain::{
     incidents::{
         findings::{find_problems, status},
         imports,
-        lifecycle::{IncidentTracker, Observation},
+        lifecycle::IncidentTracker,
+        observation::Observation,
     },
     storage::imported,
 };

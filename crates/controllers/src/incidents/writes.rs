@@ -15,8 +15,9 @@ use opsdeck_domain::{
     fixes,
     incidents::{
         ignored,
-        lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite},
         limits::needs_manual_resolution,
+        observation::{Observation, StoredIncidents},
         recovery, write_outage,
     },
 };

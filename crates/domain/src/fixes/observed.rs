@@ -2,9 +2,7 @@
 
 use super::{FixRecord, IncidentRef};
 use crate::incidents::{
-    from_alerts::evidence::AlertEvidence,
-    lifecycle::{Observation, SkippedFinding},
-    measure,
+    from_alerts::evidence::AlertEvidence, lifecycle::SkippedFinding, measure, observation::Observation,
 };
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Census, Cluster, Diagnosis, Finding, Remark, census};

@@ -3,9 +3,7 @@
 
 use super::{
     annotations::{self, Edit},
-    ending::Ending,
-    lifecycle::{IncidentWrite, problem_of_finding},
-    recovery::is_deleted,
+    observation::{is_deleted, problem_of_finding},
     signals,
     status::{self, is_open},
 };
@@ -13,7 +11,6 @@ use crate::{
     incidents::origin,
     storage::object::{MANAGED_BY_LABEL, MANAGER},
 };
-use jiff::Timestamp;
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Issue, IssueState, Typed as _};
@@ -46,14 +43,12 @@ impl<'a> Foreign<'a> {
         Some(self.issues.remove(position))
     }
 
-    /// Returns the writes that end the other Issues about the problem of an open incident.
-    pub(super) fn merge_into(&mut self, incident: &Issue, finding: &Finding, now: Timestamp) -> Vec<IncidentWrite> {
+    /// Removes and returns the Issues that end because the finding has an open incident.
+    pub(super) fn take_duplicates(&mut self, finding: &Finding) -> Vec<&'a Issue> {
         let duplicates = self.issues.extract_if(.., |issue| {
             is_about(issue, finding, self.cluster) && is_explained(issue, finding) && !is_held(issue)
         });
-        let text = format!("continues as {}", incident.name());
-        let end = |issue| IncidentWrite::resolve(issue, Ending::Superseded, &text, now);
-        duplicates.map(end).collect()
+        duplicates.collect()
     }
 
     /// Returns the remaining Issues that end when their object is healthy or gone.

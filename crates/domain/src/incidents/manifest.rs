@@ -2,8 +2,9 @@
 
 use super::{
     annotations::{self, Edit},
-    lifecycle::{StoredIncidents, problem_of_finding},
-    measure, origin, recovery,
+    measure,
+    observation::{StoredIncidents, problem_of_finding},
+    origin, recovery,
     signals::risk_score,
 };
 use crate::storage::object::{MANAGED_BY_LABEL, MANAGER};

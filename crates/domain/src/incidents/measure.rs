@@ -1,6 +1,10 @@
 //! The signal that has opened an incident. Only fresh and better values of it show a recovery.
 
-use super::{annotations, lifecycle::Observation, recovery::is_deleted, status::is_open};
+use super::{
+    annotations,
+    observation::{Observation, is_deleted},
+    status::is_open,
+};
 use crate::storage::object;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Finding, MetricsSource, ResourceRef, Series, Signal, Unit};

@@ -1,9 +1,11 @@
 //! The workloads of an incident that is shared: by a group, or with other namespaces. The report
 //! stores them, so that they outlast their recovery and a restart.
 
-use super::{lifecycle::Observation, owners::Owners, report};
-use crate::formats::text::{clean, shorten};
-use crate::incidents::annotations;
+use super::{observation::Observation, owners::Owners, report};
+use crate::{
+    formats::text::{clean, shorten},
+    incidents::annotations,
+};
 use jiff::Timestamp;
 use opsdeck_api::{
     WorkloadKind,

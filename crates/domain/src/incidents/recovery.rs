@@ -5,15 +5,14 @@ use super::{
     containment::is_contained,
     earlier,
     ending::{self, Ending},
-    lifecycle::Observation,
     measure::Measure,
+    observation::{Observation, find, is_deleted},
     report,
     responses::Response,
     status::{closed_at, is_open},
 };
 use crate::{incidents::origin, storage::object};
 use jiff::{SignedDuration, Timestamp};
-use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
 use opsdeck_api::WorkloadKind;
 use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{AIInsight, Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
@@ -179,20 +178,4 @@ pub(super) fn revision<'a>(cluster: &'a Cluster, resource: &ResourceRef) -> Opti
 
 fn annotation_of<'a>(cluster: &'a Cluster, resource: &ResourceRef, key: &str) -> Option<&'a str> {
     Some(find(cluster, resource)?.annotations.as_ref()?.get(key)?)
-}
-
-/// Returns false if the objects of the kind could not be read.
-pub(super) fn is_deleted(cluster: &Cluster, resource: &ResourceRef) -> bool {
-    let is_known = (cluster.metadata()).any(|list| list.kind == resource.kind && list.is_known);
-    is_known && find(cluster, resource).is_none()
-}
-
-fn find<'a>(cluster: &'a Cluster, resource: &ResourceRef) -> Option<&'a ObjectMeta> {
-    let dynamic = (cluster.dynamic_objects.iter()).filter(|object| object.kind == resource.kind);
-    let lists = (cluster.metadata()).filter(|list| list.kind == resource.kind && list.is_known);
-    let mut objects = (dynamic.map(|object| &object.metadata)).chain(lists.flat_map(|list| list.objects));
-    objects.find(|object| {
-        object.name.as_ref() == Some(&resource.name)
-            && object.namespace.as_deref().unwrap_or_default() == resource.namespace
-    })
 }

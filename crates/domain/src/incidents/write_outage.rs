@@ -4,13 +4,16 @@
 use super::{
     correction,
     ending::Ending,
-    lifecycle::{IncidentWrite, problem_of_finding},
+    lifecycle::IncidentWrite,
     manifest::issue_name,
+    observation::problem_of_finding,
     status::{detected_at_creation, is_open, resolved},
 };
-use crate::incidents::annotations::Edit;
 use crate::{
-    incidents::origin::{self, WRITE_OUTAGE_CAUSE},
+    incidents::{
+        annotations::Edit,
+        origin::{self, WRITE_OUTAGE_CAUSE},
+    },
     storage::object::{self, MANAGED_BY_LABEL, MANAGER},
 };
 use jiff::Timestamp;

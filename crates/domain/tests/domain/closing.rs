@@ -6,7 +6,8 @@ use opsdeck_domain::{
     incidents::{
         imported::awaits_confirmation,
         judgement,
-        lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite},
+        observation::{Observation, StoredIncidents},
         status::is_open,
         triage,
     },

@@ -21,7 +21,8 @@ use opsdeck_domain::{
     },
     incidents::{
         ending::{self, Ending},
-        lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite},
+        observation::{Observation, StoredIncidents},
         report::insight_name,
         status::is_open,
         triage::Triage,

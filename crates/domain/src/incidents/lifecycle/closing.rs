@@ -3,12 +3,19 @@
 //! One of two pods crashes, and Ana resolves the `high` incident. That counts only for the severity
 //! and the namespaces that she has seen, so the incident reopens when the second pod crashes.
 
-use super::{impacts::is_full, is_more_severe, severity_fields};
+use super::{
+    REOPEN_TIME,
+    faults::{self, Fault},
+    impacts::is_full,
+    table::Seen,
+    writes::{is_more_severe, severity_fields},
+};
 use crate::{
     incidents::{
         alerts::stored::has_room,
         annotations::{self, Edit},
-        impact::{Closing, Impact},
+        impact::{self, Closing, Impact},
+        observation::StoredIncidents,
         origin,
         state::State,
         status::closed_at,
@@ -27,25 +34,29 @@ const MAX_RECORD_DELAY: SignedDuration = SignedDuration::from_mins(1);
 /// The closing of a wider outage counts for all namespaces that the outage has reached.
 const MAX_RECORDED_NAMESPACES: usize = 40;
 
-/// Returns when the outage of a closed incident has ended, or None if `finding` is still that
-/// outage.
-pub(super) fn outage_ended_at(
-    issue: &Issue,
-    finding: &Finding,
-    own_namespace: &str,
-    now: Timestamp,
-) -> Option<Timestamp> {
-    let ended_at = State::of(issue).problem_ended_at();
+/// Compares a finding with the closed incident of the same problem.
+pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>, now: Timestamp) -> Seen {
     // A tenant cannot end the outage of others by closing its incident.
-    let is_of_tenant = issue.namespace() != own_namespace || origin::displaced_from(issue).is_some();
-    if is_of_tenant && finding.serving_since.is_none() && finding.foreign_objects().next().is_some() {
-        return Some(ended_at.unwrap_or(now).min(now));
+    let is_of_tenant = issue.namespace() != stored.own_namespace || origin::displaced_from(issue).is_some();
+    let harms_others = is_of_tenant && finding.serving_since.is_none() && finding.foreign_objects().next().is_some();
+    let seen = match State::of(issue).problem_ended_at() {
+        Some(ended_at) if now < ended_at && !harms_others => return Seen::Outdated,
+        Some(ended_at) if is_relapse(issue, ended_at, now) => Seen::Returned,
+        Some(_) => return Seen::ReturnedLate,
+        None if harms_others => Seen::HarmsOthers,
+        None if !is_outgrown(issue) && !outgrows(finding, issue, stored.own_namespace) => return Seen::Unchanged,
+        None if Some(now) < closed_at(issue) => return Seen::Outdated,
+        None => Seen::Worse,
+    };
+    if faults::compare(issue, finding, stored) == Fault::Other {
+        return Seen::OtherFault;
     }
-    if ended_at.is_none() && (is_outgrown(issue) || outgrows(finding, issue, own_namespace)) {
-        // An imported recording can be older than the closing.
-        return Some(closed_at(issue)?.max(now));
-    }
-    ended_at
+    seen
+}
+
+/// Returns whether a problem reopens its incident. It does as long as the alert is open.
+fn is_relapse(issue: &Issue, ended_at: Timestamp, now: Timestamp) -> bool {
+    now.duration_since(ended_at) <= REOPEN_TIME || Some(now) < impact::alert_ends_at(issue)
 }
 
 /// Returns whether a problem is worse than at the closing, and the incident does not say so yet.

@@ -1,9 +1,10 @@
 //! Keeps the [`Impact`] of each incident up to date.
 
 use super::{
-    IncidentWrite, Incidents, Observation, OldProblems, RECOVERY_TIME, StoredIncidents, closing, is_unverifiable,
-    problem_of_finding,
+    IncidentWrite, OldProblems, RECOVERY_TIME, closing,
+    matching::{Incidents, is_unverifiable},
 };
+use crate::incidents::observation::{Observation, StoredIncidents, is_deleted, problem_of_finding};
 use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
@@ -300,7 +301,7 @@ impl<'a> Roots<'a> {
         let (cluster, resource) = (self.observation.cluster, &issue.spec.resource);
         // The stored revision is that of the first outage.
         let broken = annotations::broken_revision(issue).filter(|_| annotations::served_periods(issue).is_empty());
-        recovery::is_deleted(cluster, resource)
+        is_deleted(cluster, resource)
             || (broken.zip(recovery::revision(cluster, resource))).is_some_and(|(broken, present)| broken != present)
             || earlier::last_change(issue, cluster, annotations::recovered_at(issue).unwrap_or(self.now())).is_some()
     }

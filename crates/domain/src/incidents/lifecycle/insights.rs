@@ -1,6 +1,7 @@
 //! The writes that create the AIInsight of an incident, and keep it up to date.
 
-use super::{Incidents, Observation, StoredIncidents};
+use super::matching::Incidents;
+use crate::incidents::observation::{Observation, StoredIncidents};
 use crate::{
     incidents::{annotations::cause_changed_at, graph, insight, measure::Measure, members, origin, report, status},
     storage::{
@@ -13,9 +14,28 @@ use opsdeck_diagnosis::{Finding, Trend, inspect};
 use opsdeck_resources::{AIInsight, Address, Change, Issue, Kind, Typed as _, Verb};
 use serde_json::{Value, json};
 
+/// Returns the writes of the replicas and the graphs of the incidents that have no finding.
+pub(super) fn update_reports(
+    absent: &Incidents<'_>,
+    stored: &StoredIncidents<'_>,
+    observation: Observation<'_>,
+) -> Vec<Change> {
+    let mut writes: Vec<_> = update_replicas(absent, stored, observation).collect();
+    for issue in absent.values().filter(|issue| graph::is_live(issue, observation.time)) {
+        // Two writes of one report would overwrite each other.
+        let address = insight_address(issue);
+        if writes.iter().all(|write| write.address != address)
+            && let Some(insight) = (stored.insight_at)(&address)
+        {
+            writes.extend(update_graph(issue, insight, &[], observation, stored.own_namespace));
+        }
+    }
+    writes
+}
+
 /// Returns the writes that keep the replicas in the reports true, while the outages last but no
 /// finding describes them.
-pub(super) fn update_replicas(
+fn update_replicas(
     absent: &Incidents<'_>,
     stored: &StoredIncidents<'_>,
     observation: Observation<'_>,

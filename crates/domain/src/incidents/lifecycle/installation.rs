@@ -1,8 +1,8 @@
 //! Tells which problems are older than the installation of Opsdeck.
 
-use super::Observation;
 use crate::incidents::{
     impact::{self, Impact, OldFault},
+    observation::Observation,
     origin, status,
 };
 use jiff::{SignedDuration, Timestamp};

@@ -7,7 +7,8 @@ use opsdeck_domain::{
     fixes::{Execution, FixState, FixSubject, Origin, incident::Incident, mirror},
     incidents::{
         ending::{self, Ending},
-        lifecycle::{IncidentTracker, IncidentWrite, Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite},
+        observation::{Observation, StoredIncidents},
         redaction,
         triage::Triage,
     },
