@@ -31,6 +31,9 @@ const MAX_QUORUM_BARS: i32 = 12;
 /// Returns the requested actions in one line, such as "Roll back web".
 pub(crate) fn title(item: &ApprovalItem) -> String {
     if item.actions.is_empty() && is_fix(item) {
+        if let Some(title) = &item.fix_title {
+            return title.clone();
+        }
         return tr_format!(
             "Undo the fix of {}",
             super::title::translate_title(item.issue_title.as_ref().unwrap_or(&item.resource))

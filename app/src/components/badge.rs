@@ -253,7 +253,7 @@ pub(crate) fn severity_class(severity: &str) -> &'static str {
 }
 
 /// The other inconclusive fixes that are `Completed` have changed nothing, or never started.
-pub(crate) fn has_contained(plan: &RemediationItem) -> bool {
+fn has_contained(plan: &RemediationItem) -> bool {
     plan.fix_state == Some(FixState::Inconclusive)
         && plan.state == "Completed"
         && plan.started_at.is_some()

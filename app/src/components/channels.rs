@@ -8,7 +8,6 @@ use crate::{
         icon::Icon,
         notice::settings_notice,
         time::{format_duration, parse_time},
-        timeline::{EventTone, TimelineBuilder},
     },
     tr, tr_format, view,
 };
@@ -74,25 +73,6 @@ pub(crate) fn warning(channel: &ChannelStatus) -> Option<String> {
     }
 }
 
-/// Adds the reminders and the deliveries of the `IncidentNotifications`.
-pub(crate) fn add_notifications(timeline: &mut TimelineBuilder, notifications: &IncidentNotifications) {
-    for reminder in &notifications.reminders {
-        let title = event_label(reminder.event);
-        timeline.add(Some(&reminder.at), EventTone::Bad, title, &reminder.text);
-    }
-    for delivery in &notifications.deliveries {
-        let channel = delivery.channel.as_str();
-        let (tone, title) = match delivery.state {
-            DeliveryState::Sent => (EventTone::Automation, tr_format!("Sent to {}", channel)),
-            DeliveryState::Summarized => (EventTone::Automation, tr_format!("Sent to {} in a summary", channel)),
-            DeliveryState::Skipped => (EventTone::Automation, tr_format!("Not sent to {}", channel)),
-            DeliveryState::Failed => (EventTone::Bad, tr_format!("Not delivered to {}", channel)),
-            DeliveryState::Pending => continue,
-        };
-        timeline.add(Some(&delivery.at), tone, title, delivery_detail(delivery));
-    }
-}
-
 /// Lists the deliveries that have no result. They still change, so they are not in the timeline.
 pub(crate) fn pending_deliveries(notifications: &IncidentNotifications) -> AnyView {
     let deliveries = notifications.deliveries.iter();
@@ -108,7 +88,7 @@ pub(crate) fn pending_deliveries(notifications: &IncidentNotifications) -> AnyVi
 }
 
 /// Returns a text such as "Incident opened · Slack · 2 attempts · 503 · next attempt after 4 s".
-fn delivery_detail(delivery: &Delivery) -> String {
+pub(crate) fn delivery_detail(delivery: &Delivery) -> String {
     let attempts = u64::from(delivery.attempts);
     let [at, next] = [Some(&delivery.at), delivery.next_attempt_at.as_ref()].map(|at| parse_time(at?));
     let wait = next.zip(at).map(|(next, at)| next - at).filter(|wait| *wait > 0);

@@ -48,7 +48,7 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
 }
 
 /// Only the fixes of Opsdeck have a title. The ChatCLI operator numbers its fixes.
-pub(crate) fn title(plan: &RemediationItem) -> String {
+fn title(plan: &RemediationItem) -> String {
     (plan.title.clone()).unwrap_or_else(|| tr_format!("Fix {}", plan.attempt))
 }
 

@@ -1,73 +1,32 @@
-//! A timeline of events from several objects, oldest first.
+//! Renders the events that the server has computed, oldest first.
 
-use crate::components::comment::comment_text;
-use crate::components::time::{Clock, format_date, format_rfc3339, format_time, format_utc, parse_time};
-use crate::{tr, view};
+use crate::{
+    client::{Api, ApiError},
+    components::{
+        channels::delivery_detail,
+        comment::comment_text,
+        link::{external_link, object_href, object_path},
+        panel::titled_panel,
+        time::{Clock, format_date, format_time, format_utc, parse_time},
+    },
+    tr, view,
+};
 use leptos::prelude::*;
+use opsdeck_api::{
+    List,
+    history::{FixStep, Happening, IncidentEvent},
+};
 
-/// The color of an event: its actor, or its outcome.
-#[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(crate) enum EventTone {
-    Automation,
-    Person,
-    Bad,
-    Good,
+pub(crate) async fn load_events_of_fix(api: &Api, namespace: &str, plan: &str) -> Result<Vec<IncidentEvent>, ApiError> {
+    let path = object_path("/remediations", namespace, plan, "/events") + "&pageSize=100";
+    Ok(api.get::<List<_>>(&path).await?.items)
 }
 
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub(crate) struct TimelineEvent {
-    at: i64,
-    tone: EventTone,
-    title: String,
-    detail: String,
+pub(crate) fn timeline_panel(events: Vec<IncidentEvent>) -> AnyView {
+    titled_panel(tr("Timeline"), view! { <div class="body">{timeline(events)}</div> })
 }
 
-#[derive(Clone, Debug, Default)]
-pub(crate) struct TimelineBuilder(Vec<TimelineEvent>);
-
-impl TimelineEvent {
-    pub(crate) fn at(&self) -> i64 {
-        self.at
-    }
-}
-
-// === impl TimelineBuilder ===
-
-impl TimelineBuilder {
-    /// Adds an event. Events without a valid time are left out.
-    pub(crate) fn add(
-        &mut self,
-        at: Option<&str>,
-        tone: EventTone,
-        title: impl Into<String>,
-        detail: impl Into<String>,
-    ) {
-        if let Some(at) = at.and_then(parse_time) {
-            self.add_at(at, tone, title.into(), detail.into());
-        }
-    }
-
-    pub(crate) fn add_at(&mut self, at: i64, tone: EventTone, title: String, detail: String) {
-        // Events of the same second keep the order in which they were added.
-        let index = self.0.partition_point(|event| event.at <= at);
-        self.0.insert(
-            index,
-            TimelineEvent {
-                at,
-                tone,
-                title,
-                detail,
-            },
-        );
-    }
-
-    pub(crate) fn build(self) -> Vec<TimelineEvent> {
-        self.0
-    }
-}
-
-#[component]
-pub(crate) fn Timeline(events: Vec<TimelineEvent>) -> impl IntoView {
+pub(crate) fn timeline(events: Vec<IncidentEvent>) -> AnyView {
     if events.is_empty() {
         return view! { <p class="faint">{tr("No events yet.")}</p> };
     }
@@ -76,33 +35,27 @@ pub(crate) fn Timeline(events: Vec<TimelineEvent>) -> impl IntoView {
 }
 
 /// Renders the events with a heading for each day in the time zone of the page.
-fn rows(events: &[TimelineEvent], clock: Clock) -> AnyView {
+fn rows(events: &[IncidentEvent], clock: Clock) -> AnyView {
     let mut previous_day = String::new();
-    let rows = events.iter().cloned().map(|event| {
-        let (at, zone) = clock.to_zone(event.at);
+    let rows = events.iter().map(|event| {
+        let utc = parse_time(&event.at).unwrap_or_default();
+        let (at, zone) = clock.to_zone(utc);
         let day = format!("{} {zone}", format_date(at));
         let heading = (day != previous_day).then(|| view! { <li class="day">{day.clone()}</li> });
         previous_day = day;
-        let class = match event.tone {
-            EventTone::Automation => "",
-            EventTone::Person => "person",
-            EventTone::Bad => "bad",
-            EventTone::Good => "good",
+        let detail = match &event.kind {
+            Happening::Message { delivery } => delivery_detail(delivery),
+            _ => event.detail.to_string(),
         };
-        let detail = (!event.detail.is_empty()).then(|| match event.tone {
-            EventTone::Person => comment_text(&event.detail),
-            _ => view! { <p>{event.detail}</p> },
-        });
         view! {
             {heading}
-            <li class=class>
-                <time datetime=format_rfc3339(event.at) title=format_utc(event.at)>
-                    {format_time(at)}
-                </time>
+            <li class=tone(event)>
+                <time datetime=event.at.clone() title=format_utc(utc)>{format_time(at)}</time>
                 <i aria-hidden="true"></i>
                 <div>
-                    {event.title}
-                    {detail}
+                    {event.text.to_string()} {link(event).map(|link| view! { " " {link} })}
+                    {(!detail.is_empty()).then(|| view! { <p>{detail}</p> })}
+                    {(!event.note.is_empty()).then(|| note(event))}
                 </div>
             </li>
         }
@@ -110,17 +63,41 @@ fn rows(events: &[TimelineEvent], clock: Clock) -> AnyView {
     rows.collect_view().into_any()
 }
 
-#[cfg(test)]
-mod tests {
-    use super::{EventTone, TimelineBuilder};
+fn note(event: &IncidentEvent) -> AnyView {
+    if event.is_by_person() {
+        return comment_text(&event.note);
+    }
+    view! { <p>{event.note.clone()}</p> }
+}
 
-    #[test]
-    fn events_are_sorted_by_time() {
-        let mut timeline = TimelineBuilder::default();
-        timeline.add(Some("2026-09-23T12:00:00Z"), EventTone::Person, "second", "");
-        timeline.add(None, EventTone::Automation, "without a time", "");
-        timeline.add(Some("2026-09-23T11:00:00Z"), EventTone::Automation, "first", "");
-        let titles: Vec<_> = timeline.build().into_iter().map(|event| event.title).collect();
-        assert_eq!(titles, ["first", "second"]);
+fn link(event: &IncidentEvent) -> Option<AnyView> {
+    let (href, label) = match (&event.kind, &event.joined) {
+        (Happening::IssueOpened { url, .. }, _) => return external_link(url, tr("View issue")),
+        (Happening::Joined, Some(joined)) => (
+            object_href("/incidents", &joined.namespace, &joined.name),
+            tr("View incident"),
+        ),
+        _ => return None,
+    };
+    Some(view! { <a class="go" href=href>{label}</a> })
+}
+
+/// Returns the class that colors an event by its outcome, or else by its actor.
+fn tone(event: &IncidentEvent) -> &'static str {
+    use Happening as H;
+    match &event.kind {
+        H::Recovered
+        | H::Resolved
+        | H::Fix {
+            step: FixStep::Completed,
+            ..
+        } => "good",
+        _ if event.is_by_person() => "person",
+        H::Started | H::Relapsed | H::Reopened | H::Failed | H::Escalated | H::SlaAtRisk | H::SlaBreached => "bad",
+        H::Fix {
+            step: FixStep::Failed, ..
+        } => "bad",
+        H::Message { .. } if !event.machinery => "bad",
+        _ => "",
     }
 }

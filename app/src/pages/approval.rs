@@ -13,14 +13,14 @@ use crate::{
         badge::CHAOS_SAFETY,
         badge::{Severity, State, StateLabel},
         fix::single_card,
-        format::{format_certainty, plural},
+        format::plural,
         link::{href, object_href, object_path, use_object_name},
-        panel::{panel, titled_panel},
+        panel::panel,
         plan::plan_panel,
-        related_objects::{add_plans, issue_query},
+        related_objects::issue_query,
         resource::{ApiResource, transition, use_api_with},
         time::Ago,
-        timeline::{EventTone, Timeline, TimelineBuilder, TimelineEvent},
+        timeline::{load_events_of_fix, timeline_panel},
         title::headline,
     },
     pages::object::{missing, use_title},
@@ -34,6 +34,7 @@ use opsdeck_api::{
     approval::{APPROVALS, ApprovalDiff, ApprovalItem},
     controller::{ControllerReport, ControllerState},
     fix::Fix,
+    history::IncidentEvent,
     incident::IncidentItem,
     insight::InsightItem,
     remediation::RemediationDetail,
@@ -41,7 +42,6 @@ use opsdeck_api::{
 use progress::progress;
 use reasons::reasons;
 use serde::{Deserialize, Serialize};
-use std::slice;
 
 /// An approval request with its related objects, if they still exist.
 #[derive(Default, Deserialize, Serialize)]
@@ -53,6 +53,7 @@ struct ApprovalDetails {
     plan: Option<RemediationDetail>,
     /// Present if Opsdeck runs the plan.
     fix: Option<Fix>,
+    events: Vec<IncidentEvent>,
     /// Neither the ChatCLI operator nor the simulator of the preview is there to run a plan.
     lacks_operator: bool,
 }
@@ -112,6 +113,9 @@ async fn load_details(api: Api, namespace: String, name: String) -> Result<Appro
     if let Some(plan) = &approval.plan {
         let path = |route: &str| object_path("/remediations", &namespace, plan, route);
         details.plan = api.spec(&path("")).await.ok();
+        if details.plan.is_some() {
+            details.events = load_events_of_fix(&api, &namespace, plan).await.unwrap_or_default();
+        }
         if approval.labels.get(MANAGED_BY).is_some_and(|it| it == MANAGER) {
             details.fix = api.spec(&path("/fix")).await.ok();
         }
@@ -142,7 +146,7 @@ fn page(mut details: ApprovalDetails) -> AnyView {
         <div class="two review">
             <div class="stack">
                 {request}
-                {titled_panel(tr("Timeline"), view! { <div class="body"><Timeline events=timeline(&details) /></div> })}
+                {(!details.events.is_empty()).then(|| timeline_panel(details.events.clone()))}
             </div>
             <aside>{decision(&details)}</aside>
         </div>
@@ -188,27 +192,4 @@ fn head(details: &ApprovalDetails) -> AnyView {
             <p class="dim">{tr("Requested by ")} {approval.requested_by.clone()} " " <Ago at=approval.creation_timestamp.clone() /> {issue}</p>
         </div>
     }
-}
-
-fn timeline(details: &ApprovalDetails) -> Vec<TimelineEvent> {
-    let mut timeline = TimelineBuilder::default();
-    if let Some(incident) = &details.incident {
-        timeline.add(
-            Some(&incident.status.began_at),
-            EventTone::Bad,
-            tr("Incident detected"),
-            "",
-        );
-    }
-    if let Some(insight) = &details.insight {
-        timeline.add(
-            insight.generated_at.as_deref(),
-            EventTone::Automation,
-            tr("Analysis finished"),
-            format_certainty(insight.certainty, insight.confidence.0),
-        );
-    }
-    let approvals = slice::from_ref(&details.approval);
-    add_plans(&mut timeline, details.plan.as_slice(), approvals);
-    timeline.build()
 }

@@ -6,11 +6,10 @@ use crate::{
         field::incident_link,
         fix::single_card,
         link::{href, object_href, object_path, use_object_name},
-        panel::titled_panel,
         plan::plan_panel,
-        related_objects::{add_plans, issue_query},
+        related_objects::issue_query,
         resource::{transition, use_api_with},
-        timeline::{Timeline, TimelineBuilder},
+        timeline::{load_events_of_fix, timeline_panel},
     },
     pages::object::{missing, use_title},
     shell::set_status,
@@ -22,11 +21,12 @@ use opsdeck_api::{
     List,
     approval::ApprovalItem,
     fix::Fix,
+    history::IncidentEvent,
     remediation::{REMEDIATIONS, RemediationDetail},
 };
 
-/// A plan, its fix if Opsdeck runs it, and the name of its approval request.
-type Details = (RemediationDetail, Option<Fix>, Option<String>);
+/// A plan, its fix if Opsdeck runs it, its events, and the name of its approval request.
+type Details = (RemediationDetail, Option<Fix>, Vec<IncidentEvent>, Option<String>);
 
 pub(crate) fn fix() -> AnyView {
     let object = use_object_name();
@@ -37,10 +37,10 @@ pub(crate) fn fix() -> AnyView {
         let (details, object): (Result<Details, _>, _) = (details.get().await, object.get_untracked());
         match details {
             Ok((.., Some(approval))) => redirect(object_href("/approvals", &object.0, &approval)),
-            Ok((plan, fix, None)) => {
+            Ok((plan, fix, events, None)) => {
                 let title = plan.item.title.clone().unwrap_or(object.1);
                 tab_title.set(title.clone());
-                page(title, plan, fix.as_ref())
+                page(title, plan, fix.as_ref(), events)
             }
             Err(error) => missing(&REMEDIATIONS, &object, tr("this fix"), tr("All fixes"), error),
         }
@@ -59,7 +59,10 @@ async fn load(api: Api, path: String) -> Result<Details, ApiError> {
         Some(_) => api.spec(&path).await.ok(),
         None => None,
     };
-    Ok((plan, fix, approval.map(|it| it.name)))
+    let events = load_events_of_fix(&api, &item.namespace, &item.name)
+        .await
+        .unwrap_or_default();
+    Ok((plan, fix, events, approval.map(|it| it.name)))
 }
 
 fn redirect(page: String) -> AnyView {
@@ -72,14 +75,12 @@ fn redirect(page: String) -> AnyView {
     view! { <Redirect path=page options=options /> }
 }
 
-fn page(title: String, plan: RemediationDetail, fix: Option<&Fix>) -> AnyView {
+fn page(title: String, plan: RemediationDetail, fix: Option<&Fix>, events: Vec<IncidentEvent>) -> AnyView {
     let incident = incident_link(
         &plan.item.namespace,
         &plan.item.issue_ref,
         plan.item.issue_title.as_deref(),
     );
-    let mut timeline = TimelineBuilder::default();
-    add_plans(&mut timeline, std::slice::from_ref(&plan), &[]);
     view! {
         <div class="head">
             <p class="crumbs"><a href=href(REMEDIATIONS.page)>{tr("Fixes")}</a></p>
@@ -88,7 +89,7 @@ fn page(title: String, plan: RemediationDetail, fix: Option<&Fix>) -> AnyView {
         </div>
         <div class="two">
             {fix.map_or_else(|| plan_panel(plan, None), single_card)}
-            {titled_panel(tr("Timeline"), view! { <div class="body"><Timeline events=timeline.build() /></div> })}
+            {timeline_panel(events)}
         </div>
     }
 }

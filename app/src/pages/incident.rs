@@ -40,8 +40,7 @@ use leptos::prelude::*;
 use opsdeck_api::{
     List, Query, Single,
     approval::ApprovalItem,
-    audit::AuditEventItem,
-    change::ChangeItem,
+    audit::{AuditEventItem, REPORTED_FIX},
     diagnosis::{Certainty, DiagnosisStatus, IncidentDiagnosis},
     explanation::IncidentExplanations,
     fix::IncidentFixes,
@@ -65,8 +64,8 @@ struct IncidentDetails {
     /// Empty unless the incident is shared.
     members: IncidentMembers,
     selection: Selection,
-    /// The changes of the workload since shortly before the problem. Only for the timeline.
-    deploys: Vec<ChangeItem>,
+    /// Empty unless the tab shows them.
+    events: outages::Events,
     incident: IncidentItem,
     diagnosis: IncidentDiagnosis,
     /// None after the problem, or if the object is no workload.
@@ -82,8 +81,8 @@ struct IncidentDetails {
     post_mortems: Vec<PostMortemItem>,
     calendars: Vec<OnCall>,
     history: Vec<StatePeriod>,
-    /// The audit events about the Issue.
-    audit: Vec<AuditEventItem>,
+    /// The latest report of `opsdeck fix`.
+    reported_fix: Option<String>,
     /// Number of unresolved incidents of the same resource, including this one.
     of_resource: u64,
     /// Parts that could not be loaded. The rest of the page is shown without them.
@@ -127,15 +126,9 @@ fn page(logs: Option<AnyView>) -> AnyView {
     // Ready pods change without an event.
     let is_shared = StoredValue::new(false);
     let members = members.reload_while(POLL_INTERVAL, move || is_shared.get_value());
-    let deploys: ApiResource<Vec<ChangeItem>> = use_api_with(
-        move || {
-            if tab.get() == Tab::Timeline {
-                route("")()
-            } else {
-                String::new()
-            }
-        },
-        |api, path, _| outages::load_deploys(api, path),
+    let events: ApiResource<outages::Events> = use_api_with(
+        move || format!("{} {}", route("")(), position.get()),
+        |api, key, _| outages::load_events(api, key),
     );
     let why = use_spec(route("/why"));
     let related =
@@ -147,8 +140,8 @@ fn page(logs: Option<AnyView>) -> AnyView {
         move || related("/remediations")() + "&sort=-attempt",
         |api, path, _| load_plans(api, path),
     );
-    let audit: ApiResource<List<AuditEventItem>> = use_api(move || {
-        object.with(|(namespace, name)| issue_query(namespace, name).with("resource", name).on("/audit"))
+    let reports: ApiResource<List<AuditEventItem>> = use_api(move || {
+        object.with(|(namespace, name)| issue_query(namespace, name).with("type", REPORTED_FIX).on("/audit"))
     });
     let calendars: ApiResource<List<OnCall>> = use_api(|| "/oncall".into());
     let diagnosis: ApiResource<Single<DiagnosisStatus>> = use_api(|| "/diagnosis".into());
@@ -165,7 +158,7 @@ fn page(logs: Option<AnyView>) -> AnyView {
         Ok(IncidentDetails {
             members: loaded(tr("the workloads"), members.get().await, &mut errors),
             selection,
-            deploys: deploys.get().await.unwrap_or_default(),
+            events: loaded(tr("the events"), events.get().await, &mut errors),
             incident,
             diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
             workload: workload.get().await.unwrap_or_default(),
@@ -188,7 +181,11 @@ fn page(logs: Option<AnyView>) -> AnyView {
             ),
             calendars: calendars.get().await.map(|list| list.items).unwrap_or_default(),
             history: history.get().await.map(|list| list.items).unwrap_or_default(),
-            audit: audit.get().await.map(|list| list.items).unwrap_or_default(),
+            reported_fix: reports
+                .get()
+                .await
+                .ok()
+                .and_then(|list| Some(list.items.first()?.note.clone())),
             of_resource: of_resource.get().await.unwrap_or_default(),
             errors,
             // Read last, because a change during one of the awaits starts no new render.

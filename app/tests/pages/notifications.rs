@@ -155,7 +155,6 @@ async fn incident_shows_deliveries_and_deadlines() {
     let notifications = json!({
         "deliveries": [{"event": "opened", "channel": "pager", "type": "pagerduty", "state": "pending", "at": at,
             "attempts": 2, "message": "503", "nextAttemptAt": "2026-09-23T11:50:04Z"}],
-        "reminders": [{"event": "sla_breached", "at": at, "text": "No response within 2m"}],
         "escalation": {"policy": policy, "level": 2, "levels": 3, "stopped": false, "name": "team", "nextAt": "2026-09-23T12:05:00Z"},
         "sla": {"policy": policy, "response": {"dueAt": at, "state": "breached"}, "resolution": {"dueAt": at, "state": "warning"}},
     });
@@ -163,7 +162,6 @@ async fn incident_shows_deliveries_and_deadlines() {
     for text in [
         "Not yet delivered to pager",
         "Incident opened · PagerDuty · 2 attempts · 503 · next attempt after 4 s",
-        "No response within 2m",
         "Level 2 of 3: team",
         "in 5 min",
         "Overdue",

@@ -11,7 +11,18 @@ async fn timeline(recoveries: &[(u8, u8)], report: Value) -> RenderedPage {
     (item.cause, item.status.began_at) = ("Crash".into(), at(10));
     item.status.recoveries = recoveries.iter().map(|&(end, start)| (at(end), at(start))).collect();
     item.status.relapsed_at = recoveries.last().map(|it| at(it.1));
+    let event = |minute: u8, outage: usize, kind: &str, text: &str| json!({"at": at(minute), "type": kind, "actor": {"type": "opsdeck"}, "outage": outage, "text": text});
+    let mut events = vec![event(10, 1, "started", "Problem started")];
+    for (outage, &(end, start)) in (1..).zip(recoveries) {
+        events.push(event(end, outage, "recovered", "Recovered"));
+        events.push(event(start, outage + 1, "relapsed", "Problem came back"));
+    }
+    events.reverse();
     let api = MockApi::signed_in()
+        .with(
+            "/incidents/web-oom-kill-1/events",
+            &list("IncidentEventList", 1, events),
+        )
         .with("/incidents/web", &json!({"spec": item}))
         .with("/incidents/web/diagnosis", &json!({"spec": report}));
     api.render("/incidents/shop/web?tab=timeline").await
@@ -24,12 +35,12 @@ async fn each_outage_has_its_own_events() {
         "2 outages",
         "<h2>Outage 1</h2>",
         "<b>5 min</b>",
-        ">Down<",
+        ">Problem started<",
         ">Recovered<",
         "<h2>Outage 2</h2>",
         "came back after 15 min",
         "<b>ongoing</b>",
-        ">Down<",
+        ">Problem came back<",
     ]);
     page.assert_lacks(FOLDED);
 }

@@ -257,7 +257,7 @@ pub struct IncidentDiagnosis {
     /// Failing pods come first. At most 10.
     pub pods: Vec<IncidentPod>,
     /// Newest first. At most 10.
-    pub events: Vec<IncidentEvent>,
+    pub events: Vec<KubernetesEvent>,
     pub log: Option<IncidentLog>,
     /// Firing alerts come first. At most 10.
     pub alerts: Vec<IncidentAlert>,
@@ -557,7 +557,7 @@ pub struct IncidentPod {
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-pub struct IncidentEvent {
+pub struct KubernetesEvent {
     /// Kind and name: `Pod checkout-7d4b`.
     pub object: String,
     pub reason: String,

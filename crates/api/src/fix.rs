@@ -109,6 +109,9 @@ pub struct Fix {
     #[serde(default)]
     pub reversible: bool,
     pub can_undo: bool,
+    /// Name of the plan that undoes this one, while that undo waits or runs.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub pending_undo: Option<String>,
     #[serde(default)]
     pub can_save_as_runbook: bool,
     /// Tells how the same fix of the same object ended before.

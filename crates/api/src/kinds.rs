@@ -49,6 +49,18 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("/incidents/{name}/logs", &["Issue", "AIInsight"]),
     ("/incidents/{name}/investigations", &["Issue", "AIInsight"]),
     ("/incidents/{name}/history", &["Issue", "RemediationPlan", "AuditEvent"]),
+    (
+        "/incidents/{name}/events",
+        &[
+            "Issue",
+            "AIInsight",
+            "RemediationPlan",
+            "ApprovalRequest",
+            "PostMortem",
+            "AuditEvent",
+        ],
+    ),
+    ("/remediations/{name}/events", &["RemediationPlan", "ApprovalRequest"]),
     // A freeze is an audit event.
     (
         "/incidents/{name}/fixes",

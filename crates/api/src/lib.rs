@@ -30,6 +30,7 @@ pub mod fix;
 pub mod fix_options;
 pub mod fleet;
 pub mod graph;
+pub mod history;
 pub mod incident;
 pub mod insight;
 pub mod instance;

@@ -4,6 +4,7 @@ use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SEVERIT
 use crate::{
     Number, ResourceRef,
     diagnosis::IncidentDiagnosis,
+    history::{Happening, IncidentEvent},
     incident::{IncidentItem, TimelineItem},
 };
 use serde::{Deserialize, Serialize};
@@ -149,6 +150,19 @@ pub struct PostMortemItem {
     /// The path and the graph, for the page. Only in the response to a GET of one post-mortem.
     #[schema(value_type = Option<Object>)]
     pub picture: Option<Box<IncidentPicture>>,
+    /// The events of the incident, without machinery. Only in the response to a GET of one
+    /// post-mortem.
+    pub events: Vec<IncidentEvent>,
+}
+
+impl PostMortemItem {
+    /// Returns the number and the page of the incident's latest issue in GitHub, GitLab or Gitea.
+    pub fn tracker_issue(&self) -> Option<(u64, &str)> {
+        self.events.iter().rev().find_map(|event| match &event.kind {
+            Happening::IssueOpened { number, url } => Some((*number, url.as_str())),
+            _ => None,
+        })
+    }
 }
 
 /// The path and the graph of an incident, limited to its namespace. Other members are empty.

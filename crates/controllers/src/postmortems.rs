@@ -6,14 +6,15 @@ use crate::{
     runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::access::Scope;
-use opsdeck_domain::incidents::annotations;
+use opsdeck_api::{access::Scope, member::is_share};
 use opsdeck_domain::{
     access::audit::Author,
+    fixes::{outline, parts},
     formats::duration::later,
-    incidents::{redaction, report::quoted_facts},
+    incidents::{annotations, redaction, report::quoted_facts},
     postmortem::{
         content::Facts,
+        tracker,
         writing::{self, PostMortemWrite},
     },
     storage::object::{is_managed, whole_second},
@@ -21,7 +22,7 @@ use opsdeck_domain::{
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Catalog, Snapshot},
-    fixes::of_incident,
+    history::{shared_incidents, sources},
     lock,
     source::WriteError,
     writer::Writer,
@@ -32,6 +33,8 @@ use std::sync::{Arc, Mutex};
 const MAX_WRITES: usize = 3;
 /// A tenant can write any end into an incident, but only the API server dates a post-mortem.
 const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
+/// The fix of a joined incident is stored under another name, so its end queues no root.
+const FIX_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 
 const NOT_WRITTEN: &str = "Some post-mortems cannot be stored. `opsdeck rbac` prints the permissions that \
     Opsdeck needs, and the log of the server has the reason.";
@@ -65,6 +68,17 @@ impl Reconciler for PostMortems {
                 .await;
         };
         queue.add_incidents(changed, Self::INPUTS, snapshot);
+        for address in changed.iter().filter(|address| address.kind == Kind::RemediationPlan) {
+            let record = snapshot
+                .object::<RemediationPlan>(address)
+                .and_then(|plan| outline(plan));
+            if let Some(root) = record.as_ref().and_then(|record| parts::root_uid(&record.incident)) {
+                let stored = shared_incidents(snapshot, root)
+                    .into_iter()
+                    .filter(|issue| !is_share(issue.name()));
+                stored.for_each(|issue| queue.add(issue.address()));
+            }
+        }
     }
 
     async fn reconcile(&self, context: &Context, address: &Address) -> Next {
@@ -75,6 +89,9 @@ impl Reconciler for PostMortems {
             let issue = snapshot.silences().capped(issue.clone(), context.now());
             let (cluster, now) = (&self.directory.cluster, context.now());
             write_postmortem(&context.catalog, &context.writer, &issue, cluster, since, now).await?;
+            if writing::resolved_at(&issue).is_some() && writing::waits_for_fix(&facts(&snapshot, &issue, cluster)) {
+                return Ok(Some(later(now, FIX_POLL_INTERVAL)));
+            }
         }
         Ok(None)
     }
@@ -84,9 +101,11 @@ impl Reconciler for PostMortems {
     }
 }
 
-/// A comment reaches a post-mortem of any age.
+/// A comment and a tracker issue reach a post-mortem of any age.
 fn is_due(issue: &Issue, since: Timestamp) -> bool {
-    writing::resolved_at(issue) >= Some(since) || annotations::has_comments(issue)
+    writing::resolved_at(issue) >= Some(since)
+        || annotations::has_comments(issue)
+        || tracker::of_incident(issue).is_some()
 }
 
 /// Returns the time from which ended incidents get a post-mortem. It goes back to the incident of
@@ -110,24 +129,10 @@ pub(crate) async fn write_postmortem(
     since: Timestamp,
     now: Timestamp,
 ) -> Result<(), WriteError> {
-    let namespace = issue.namespace();
-    let scope = Scope::Namespaces(vec![namespace.to_owned()]);
     for _ in 0..MAX_WRITES {
         let snapshot = catalog.snapshot();
-        let mut plans = of_incident::<RemediationPlan>(&snapshot, namespace, issue.name());
-        plans.reverse();
-        let insight = snapshot.insight_of(issue);
-        let report = redaction::report(issue, insight, &scope);
-        let facts = Facts {
-            issue,
-            insight,
-            plans,
-            events: of_incident(&snapshot, namespace, issue.name()),
-            cluster,
-            evidence: &quoted_facts(&report),
-        };
-        let stored = of_incident::<PostMortem>(&snapshot, namespace, issue.name());
-        let stored = stored.first().map(|stored| Arc::new(PostMortem::clone(stored)));
+        let facts = facts(&snapshot, issue, cluster);
+        let stored = facts.sources.postmortem.map(|stored| Arc::new(stored.clone()));
         match (writing::next_write(&facts, stored.as_deref(), since, now), stored) {
             (Some(PostMortemWrite::Plain(change)), _) => {
                 let is_last = change.address.kind == Kind::Issue;
@@ -144,4 +149,21 @@ pub(crate) async fn write_postmortem(
         }
     }
     Ok(())
+}
+
+/// The people of a namespace can read its post-mortems with kubectl. So only one in Opsdeck's own
+/// namespace tells of the fixes and the incidents in others.
+fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Facts<'a> {
+    let own = Scope::Namespaces(vec![issue.namespace().to_owned()]);
+    let evidence = quoted_facts(&redaction::report(issue, snapshot.insight_of(issue), &own));
+    let scope = match issue.spec.resource.namespace.as_str() {
+        _ if issue.namespace() != snapshot.own_namespace() => own,
+        "" => Scope::Cluster,
+        subject => Scope::Namespaces(vec![issue.namespace().to_owned(), subject.to_owned()]),
+    };
+    Facts {
+        sources: sources(snapshot, issue, scope),
+        cluster,
+        evidence,
+    }
 }

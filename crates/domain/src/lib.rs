@@ -7,6 +7,7 @@ pub mod drills;
 pub mod fixes;
 pub mod fleet;
 pub mod formats;
+pub mod history;
 pub mod incidents;
 pub mod instances;
 pub mod investigations;

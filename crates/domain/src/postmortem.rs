@@ -4,9 +4,10 @@ pub mod content;
 pub mod editing;
 pub mod follow_ups;
 pub mod markdown;
-mod own_change;
 pub mod picture;
 mod redaction;
+pub mod story;
+mod summary;
 pub mod tracker;
 pub mod writing;
 

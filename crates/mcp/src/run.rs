@@ -12,8 +12,9 @@ use serde_json::{Value, json};
 /// The run supplies these arguments.
 const BOUND: [&str; 2] = ["namespace", "problem"];
 /// The prompt of a run lists the actions that a model may use, and a model opens no page.
-/// An earlier finding is no evidence, but a quote of it would count as verified.
-const ONLY_FOR_AGENTS: [&str; 3] = ["availableActions", "url", "modelFinding"];
+/// An earlier finding is no evidence, but a quote of it would count as verified. The history has the
+/// names and the comments of people, which the provider of the model does not get.
+const ONLY_FOR_AGENTS: [&str; 4] = ["availableActions", "url", "modelFinding", "history"];
 /// The tools whose member `lines` is a log.
 const LOG_TOOLS: [&str; 2] = ["read_logs", "search_logs"];
 

@@ -8,6 +8,7 @@ pub mod document;
 pub mod explanations;
 pub mod fixes;
 pub mod fleet;
+pub mod history;
 pub mod json;
 pub mod log_rules;
 pub mod memory;

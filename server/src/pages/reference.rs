@@ -246,6 +246,7 @@ fn describe_schema(name: &str, schema: &Value) -> impl IntoView + use<> {
         }
         .into_any()
     });
+    let variants = list(&schema["oneOf"]).iter().filter_map(variant_row);
     let id = format!("schema-{name}");
     view! {
         <article id=id.clone()>
@@ -253,8 +254,21 @@ fn describe_schema(name: &str, schema: &Value) -> impl IntoView + use<> {
             {paragraph(&schema["description"])}
             {base.map(|base| view! { <p>"Includes the members of " {describe_type(base)} "."</p> })}
             {table(["Member", "Type", "Description"], members.collect())}
+            {table(["Type", "Members", "Description"], variants.collect())}
         </article>
     }
+}
+
+/// Renders one variant of a schema whose member `type` selects the other members.
+fn variant_row(variant: &Value) -> Option<AnyView> {
+    let tag = variant["properties"]["type"]["enum"][0].as_str()?.to_owned();
+    let others = members(&variant["properties"]).filter(|(name, _)| *name != "type");
+    let others =
+        others.map(|(name, member)| view! { <div><code>{name.clone()}</code> ": " {describe_type(member)}</div> });
+    let row = view! {
+        <tr><td><code>{tag}</code></td><td>{others.collect_view()}</td><td>{markdown(&variant["description"])}</td></tr>
+    };
+    Some(row.into_any())
 }
 
 /// Describes the type of a schema in a few words.

@@ -4,7 +4,6 @@
 use super::request::ApiRequest;
 use opsdeck_api::{
     approval::{ApprovalItem, IssueName},
-    incident::UNRESOLVED,
     member::is_share,
 };
 use opsdeck_domain::{
@@ -13,7 +12,7 @@ use opsdeck_domain::{
     storage::object::{is_managed, uid},
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};
-use opsdeck_store::{catalog::Selection, json};
+use opsdeck_store::{catalog::Selection, history::shared_incidents, json};
 
 impl ApiRequest {
     /// Reads the key of the fixes if a request needs it. Other lists must not wait for the cluster.
@@ -51,7 +50,7 @@ impl ApiRequest {
         }))
     }
 
-    /// Names the open incident, or the caller's share of it, if the fix is for one of its
+    /// Names the shared incident, or the caller's share of it, if the fix is for one of its
     /// workloads.
     fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
         let Some(root) = parts::root_uid(&plan.record.incident) else {
@@ -59,16 +58,13 @@ impl ApiRequest {
         };
         // The fixes of a namespace's shared incident continue after its merge into a wider one.
         let all = self.unrestricted_catalog().snapshot();
-        let own = Selection::default().filter("namespace", [&item.namespace]);
-        let former = all
-            .table::<Issue>()
-            .matching(&own)
-            .find(|row| uid(&*row.object) == root);
-        let wider = former.and_then(|row| responses::root_of(&row.object, all.believed_issues()));
-        let root = wider.map_or(root, uid);
-        let (snapshot, open) = (self.snapshot(), Selection::default().filter("state", UNRESOLVED));
-        let mut issues = snapshot.table::<Issue>().matching(&open).map(|row| &*row.object);
-        let is_root = |it: &&Issue| uid(*it) == root && (!is_share(it.name()) || it.namespace() == item.namespace);
+        let former = shared_incidents(&all, root)
+            .into_iter()
+            .find(|issue| issue.namespace() == item.namespace);
+        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues()));
+        let snapshot = self.snapshot();
+        let mut issues = shared_incidents(&snapshot, wider.map_or(root, uid)).into_iter();
+        let is_root = |issue: &&Issue| !is_share(issue.name()) || issue.namespace() == item.namespace;
         if let Some(issue) = issues.find(is_root) {
             item.severity = Some(issue.spec.severity.to_string());
             item.issue_title = Some(issue.spec.description.clone());

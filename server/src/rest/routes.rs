@@ -23,6 +23,7 @@ pub(super) mod fix_settings;
 pub(super) mod fixes;
 pub(super) mod fleet;
 pub(super) mod health;
+mod history;
 pub(super) mod incidents;
 pub(super) mod insights;
 pub(super) mod instances;
@@ -84,6 +85,8 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, || routes!(incidents::get_incident)),
         (VIEWER, || routes!(incidents::get_incident_timeline)),
         (VIEWER, || routes!(incidents::get_incident_history)),
+        (VIEWER, || routes!(history::list_incident_events)),
+        (VIEWER, || routes!(history::list_fix_events)),
         (VIEWER, || routes!(incidents::get_incident_notifications)),
         (VIEWER, || routes!(why::get_incident_why)),
         (VIEWER, || routes!(diagnosis::get_incident_diagnosis)),

@@ -25,6 +25,7 @@ use opsdeck_api::{
     change::ChangeItem,
     diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
+    history::IncidentEvent,
 };
 use opsdeck_app::Language;
 use opsdeck_domain::{
@@ -33,9 +34,11 @@ use opsdeck_domain::{
         view::{masked, masked_phrase},
     },
     formats::text::shorten,
+    history::wording,
     incidents::{redaction, report},
+    postmortem::story,
 };
-use opsdeck_resources::{AIInsight, Issue, Kind, RemediationPlan};
+use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem, RemediationPlan};
 use opsdeck_store::{catalog::Snapshot, json};
 use serde_json::Value;
 
@@ -153,7 +156,15 @@ impl ApiRequest {
         self.translate(texts.into_iter(), &fix.phrases);
     }
 
-    /// Translates the masked JSON of an incident or a plan. None if it stays as it is.
+    pub(super) fn translate_events(&self, events: &mut [IncidentEvent]) {
+        if self.wants_portuguese() {
+            events
+                .iter_mut()
+                .for_each(|event| wording::translate(event, &in_portuguese));
+        }
+    }
+
+    /// Translates the masked JSON of an incident, a plan or a post-mortem. None if it stays as it is.
     pub(super) fn translate_item(&self, kind: Kind, snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
         if !self.translates(kind) {
             return None;
@@ -163,6 +174,11 @@ impl ApiRequest {
         if kind == Kind::Issue {
             let cause = self.translated_cause(snapshot, namespace, name)?;
             *item.get_mut("causeSummary")? = shorten(&cause, MAX_SUMMARY_CHARS).into();
+        } else if kind == Kind::PostMortem {
+            let postmortem = snapshot.get::<PostMortem>(namespace, name)?;
+            let mut item = serde_json::from_value(item).ok()?;
+            story::translate_item(postmortem, &mut item, &in_portuguese);
+            return Some(json::to_masked_bytes(&item));
         } else {
             let phrases = plan_phrases(snapshot.table::<RemediationPlan>().get(namespace, name)?.stored())?;
             let steps = (0..item["evidence"].as_array().map_or(0, Vec::len)).map(|at| format!("/evidence/{at}/data"));
@@ -176,7 +192,7 @@ impl ApiRequest {
     }
 
     pub(super) fn translates(&self, kind: Kind) -> bool {
-        matches!(kind, Kind::Issue | Kind::RemediationPlan) && self.wants_portuguese()
+        matches!(kind, Kind::Issue | Kind::RemediationPlan | Kind::PostMortem) && self.wants_portuguese()
     }
 
     fn translated_cause(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
@@ -219,6 +235,13 @@ impl ApiRequest {
             texts.for_each(|text| *text = translate(&phrases.get(text), Language::Portuguese));
         }
     }
+}
+
+fn in_portuguese(phrase: &Phrase) -> String {
+    let translation = phrase
+        .try_translate(&look_up)
+        .or_else(|| Some(fields::title(phrase)).filter(|text| phrase != text));
+    translation.unwrap_or_else(|| sentences(phrase))
 }
 
 fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {

@@ -34,6 +34,9 @@ pub(super) fn buttons(fix: &Fix, is_current: bool, reason: Option<FormField>, de
         let href = api_href(&object_path("/remediations", namespace, name, "/patch"));
         view! { <a class=if is_reverted { "btn go" } else { "btn" } href=href rel="external" download>{tr("Download patch")}</a> }
     });
+    let undo = fix.pending_undo.as_ref().map(|undo| {
+        view! { <a class="btn go" href=object_href("/remediations", namespace, undo)>{tr("Review the undo")}</a> }
+    });
     let class = if is_reverted { "go" } else { "" };
     let operations = vec![
         Operation::with_values("pull-request", "Open pull request", class, Vec::new()).filter(|_| has_pull_request),
@@ -43,7 +46,7 @@ pub(super) fn buttons(fix: &Fix, is_current: bool, reason: Option<FormField>, de
     view! {
         <div class="buttons" id=(is_current && is_proposal).then_some("decision") tabindex="-1">
             {cluster_badge().filter(|_| fix.state == FixState::WaitingForApproval)}
-            {patch}
+            {patch} {undo}
             {operation_forms(ObjectRef::new("/remediations", namespace, name), "", operations)}
             {fix.approval.as_ref().map(|approval| vote_forms(fix, approval, is_reverted, reason))}
             {details}

@@ -87,6 +87,11 @@ pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
                 let link = link.map(
                     |text| view! { <a class="go" href=page.clone() rel="external" on:click=reload>{text}</a> " " },
                 );
+                // The server tells why a fix cannot be undone.
+                let error = ApiError {
+                    reason: if verb == "undo" { None } else { error.reason },
+                    ..error
+                };
                 view! { <b>{outcome}</b> {error_message(&error)} " " {link} }
             }
         });

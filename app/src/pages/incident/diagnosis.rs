@@ -14,7 +14,7 @@ use leptos::prelude::*;
 use opsdeck_api::{
     Query, ResourceRef,
     diagnosis::{
-        Blame, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentLog, IncidentPod, NoRevert, Origin,
+        Blame, IncidentDiagnosis, IncidentEvidence, IncidentLog, IncidentPod, KubernetesEvent, NoRevert, Origin,
     },
     incident::IncidentItem,
 };
@@ -198,7 +198,7 @@ pub(super) fn owner_of(
     workloads.filter(is_owner).max_by_key(|it| it.name.len())
 }
 
-fn event(event: &IncidentEvent) -> AnyView {
+fn event(event: &KubernetesEvent) -> AnyView {
     let note = view! { {format!("{} × {}", event.count, event.object.as_str())} {time_of_day(event.time.as_deref())} };
     row(event.warning, event.reason.as_str(), note, event.message.as_str())
 }

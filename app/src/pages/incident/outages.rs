@@ -1,28 +1,33 @@
-//! The timeline of an incident: its graph, and the main events of each outage.
+//! The timeline of an incident: its graph, and the events of each outage.
 
 use super::{IncidentDetails, diagnosis::panel, graph, tabs::Tab};
 use crate::{
     client::{Api, ApiError},
     components::{
-        approval, channels,
-        format::{person_name, resource_name},
-        link::is_workload,
+        channels,
+        link::object_path,
         object_actions::note_form,
-        related_objects::incident_timeline,
-        time::{MINUTE, format_age, format_rfc3339, parse_time, short_time_view},
-        timeline::{
-            EventTone::{Automation, Bad, Good, Person},
-            Timeline, TimelineBuilder, TimelineEvent,
-        },
+        time::{format_age, parse_time, short_time_view},
+        timeline,
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
     List, Query,
-    change::ChangeItem,
+    history::{FixStep, Happening, IncidentEvent},
     incident::{IncidentItem, IncidentStatus},
 };
+use serde::{Deserialize, Serialize};
+
+/// One page of the events of an incident. The first page has the latest ones.
+#[derive(Default, Deserialize, Serialize)]
+pub(super) struct Events {
+    /// Oldest first.
+    items: Vec<IncidentEvent>,
+    page: u64,
+    has_earlier: bool,
+}
 
 /// The start of an outage, and its end if it has one.
 pub(super) type Outage = (i64, Option<i64>);
@@ -39,157 +44,97 @@ pub(super) fn outages(status: &IncidentStatus) -> Vec<Outage> {
     Vec::from_iter(periods.filter_map(|(start, end)| Some((parse_time(start)?, end.and_then(|at| parse_time(at))))))
 }
 
-/// Returns the changes of the workload during the incident. `path` is empty if none are needed.
-pub(super) async fn load_deploys(api: Api, path: String) -> Result<Vec<ChangeItem>, ApiError> {
-    if path.is_empty() {
-        return Ok(Vec::new());
+/// `key` is the API path of the incident, followed by the query of the page.
+pub(super) async fn load_events(api: Api, key: String) -> Result<Events, ApiError> {
+    let (path, query) = key.split_once(' ').unwrap_or_default();
+    let (incident, query): (IncidentItem, _) = (api.spec(path).await?, Query::parse(query));
+    // Without a diagnosis, the overview has the events, too.
+    if Tab::of(&query) != Tab::Timeline && !incident.cause.is_empty() {
+        return Ok(Events::default());
     }
-    let IncidentItem { resource, status, .. } = api.spec(&path).await?;
-    let Some(start) = parse_time(&status.began_at).filter(|_| is_workload(&resource)) else {
-        return Ok(Vec::new());
-    };
-    let query = Query::default()
-        .with("namespace", &resource.namespace)
-        .with("kind", &resource.kind)
-        .with("name", &resource.name)
-        .with("since", &format_rfc3339(start))
-        .with("pageSize", "100");
-    let mut changes = api.get::<List<ChangeItem>>(&query.on("/changes")).await?.items;
-    // The fixes of Opsdeck and the work of autoscalers belong to no deploy.
-    changes
-        .retain(|it| it.deploy.is_some() && status.ended_at.as_ref().is_none_or(|end| it.time.as_ref() <= Some(end)));
-    changes.dedup_by_key(|it| it.deploy.as_ref().map(|deploy| deploy.start.clone()));
-    changes.iter_mut().for_each(|it| it.diff.clear());
-    Ok(changes)
+    let page = query
+        .first("page")
+        .and_then(|page| page.parse().ok())
+        .unwrap_or(1_u64)
+        .max(1);
+    let path = object_path("/incidents", &incident.namespace, &incident.name, "/events");
+    let machinery = shows_all(&incident, &query);
+    let target = format!("{path}&machinery={machinery}&sort=-at&pageSize=100&page={page}");
+    let List {
+        mut items, metadata, ..
+    } = api.get(&target).await?;
+    items.reverse();
+    let has_earlier = page.saturating_mul(metadata.page_size) < metadata.total_count;
+    Ok(Events {
+        items,
+        page,
+        has_earlier,
+    })
+}
+
+fn shows_all(incident: &IncidentItem, query: &Query) -> bool {
+    query.first("events").is_some() || incident.cause.is_empty()
 }
 
 pub(super) fn timeline(details: &IncidentDetails) -> AnyView {
-    let (incident, deploys) = (&details.incident, deploys(details));
-    let shows_all = details.query.first("events").is_some() || incident.cause.is_empty();
-    let page = details.href(Tab::Timeline);
+    let (incident, events) = (&details.incident, &details.events.items);
+    let (shows_all, page) = (shows_all(incident, &details.query), details.href(Tab::Timeline));
     let switch = if shows_all {
         view! { <a class="go" href=page>{tr("Show the main events")}</a> }
     } else {
         view! { <a class="go" href=page + "&events=all">{tr("Show all events")}</a> }
     };
-    let marks = deploys.iter().map(|(at, ..)| ("at-change", tr("Deploy"), *at));
-    let marks = marks.chain(applied_fixes(details).map(|(at, _)| ("at-fix", tr("Fix"), at)));
     let graph = details.diagnosis.graph.as_ref();
     view! {
         <div class="timeline-links">
             {(!incident.cause.is_empty()).then_some(switch)} {(!incident.is_share()).then(|| note_form(incident))}
         </div>
-        {graph.and_then(|it| graph::graph(it, Some(incident), marks.collect()))}
-        {if shows_all { all_events(details) } else { by_outage(&incident.status, main_events(details, deploys)) }}
+        {graph.and_then(|it| graph::graph(it, Some(incident), events.iter().filter_map(mark).collect()))}
+        {if shows_all { all_events(details) } else { view! { {pages(details)} {by_outage(&incident.status, events)} } }}
     }
 }
 
 pub(super) fn all_events(details: &IncidentDetails) -> AnyView {
-    let notifications = &details.notifications;
-    let events = incident_timeline(
-        &details.incident,
-        &details.audit,
-        &details.insights,
-        &details.plans,
-        &details.approvals,
-        &details.post_mortems,
-        notifications,
-    );
-    let body = view! { <Timeline events=events /> {channels::pending_deliveries(notifications)} };
+    let events = timeline::timeline(details.events.items.clone());
+    let body = view! { {pages(details)} {events} {channels::pending_deliveries(&details.notifications)} };
     panel(tr("Activity timeline"), ().into_any(), body)
 }
 
-/// Returns the time, the title and the change of each deploy. The writes of a minute count once.
-fn deploys(details: &IncidentDetails) -> Vec<(i64, String, String)> {
-    let suspects = details.diagnosis.changes.iter().filter(|it| it.is_suspect());
-    let suspects = suspects.map(|it| (&it.time, &it.resource, &it.manager, it.summary.as_str()));
-    let later = (details.deploys.iter()).map(|it| (&it.time, &it.resource, &it.manager, it.summary.as_str()));
-    let mut all: Vec<(i64, String, String)> = Vec::new();
-    for (time, resource, manager, summary) in suspects.chain(later) {
-        let time = time.as_deref().and_then(parse_time);
-        if let Some(at) = time.filter(|at| all.iter().all(|other| (other.0 - at).abs() >= MINUTE)) {
-            let by = manager
-                .as_ref()
-                .map(|name| tr_format!(", by {}", name))
-                .unwrap_or_default();
-            all.push((
-                at,
-                tr_format!("Deploy of {}", resource_name(resource)) + &by,
-                summary.to_owned(),
-            ));
-        }
-    }
-    all
+fn mark(event: &IncidentEvent) -> Option<graph::Mark> {
+    let (class, label) = match event.kind {
+        Happening::Changed { .. } => ("at-change", tr("Deploy")),
+        Happening::Fix {
+            step: FixStep::Applied, ..
+        } if !event.machinery => ("at-fix", tr("Fix")),
+        _ => return None,
+    };
+    Some((class, label, parse_time(&event.at)?))
 }
 
-fn applied_fixes(details: &IncidentDetails) -> impl Iterator<Item = (i64, &str)> {
-    let of_members = details.members.items.iter().flat_map(|it| &it.fix);
-    let all = details.fixes.items.iter().chain(of_members);
-    all.filter_map(|fix| Some((parse_time(fix.applied_at.as_ref()?)?, fix.title.as_str())))
+fn pages(details: &IncidentDetails) -> Option<AnyView> {
+    let Events { page, has_earlier, .. } = details.events;
+    let link = |page: u64, label: &'static str| {
+        let all = details.query.first("events").map_or("", |_| "&events=all");
+        view! { <a class="btn" href=format!("{}{all}&page={page}", details.href(Tab::Timeline))>{label}</a> }
+    };
+    let earlier = has_earlier.then(|| link(page + 1, tr("Earlier events")));
+    let later = (page > 1).then(|| link(page - 1, tr("Later events")));
+    (has_earlier || page > 1)
+        .then(|| view! { <div class="pager"><nav aria-label=tr("Pagination")>{earlier} {later}</nav></div> })
 }
 
-/// Events of the same second stay in this order: cause, page, decision, effect.
-fn main_events(details: &IncidentDetails, deploys: Vec<(i64, String, String)>) -> Vec<TimelineEvent> {
-    let (incident, mut events) = (&details.incident, TimelineBuilder::default());
-    let outages = outages(&incident.status);
-    for (at, title, change) in deploys {
-        events.add_at(at, Automation, title, change);
-    }
-    for (start, _) in &outages {
-        events.add_at(*start, Bad, tr("Down").into(), String::new());
-    }
-    for at in incident.paged.iter().flat_map(|it| &it.times) {
-        events.add(Some(at), Automation, tr("Paged"), "");
-    }
-    let audited = details.audit.iter().filter(|it| it.event_type == "issue_acknowledged");
-    let mut acknowledgements = Vec::from_iter(audited.map(|it| (&it.timestamp, &it.actor_name)));
-    if acknowledgements.is_empty() {
-        acknowledgements.extend(incident.acknowledged.iter().map(|it| (&it.at, &it.by)));
-    }
-    for (at, by) in acknowledgements {
-        events.add(Some(at), Person, tr_format!("Acknowledged by {}", person_name(by)), "");
-    }
-    for note in &incident.comments {
-        events.add(
-            Some(&note.at),
-            Person,
-            tr_format!("Comment by {}", note.by),
-            note.text.clone(),
-        );
-    }
-    for request in &details.approvals {
-        let fix = request.fix_title.clone().unwrap_or_else(|| approval::title(request));
-        for vote in &request.votes {
-            let title = match vote.decision.as_str() {
-                "rejected" => tr_format!("Fix rejected by {}: {}", vote.voter().name, fix),
-                _ => tr_format!("Fix approved by {}: {}", vote.voter().name, fix),
-            };
-            events.add(
-                vote.at.as_deref(),
-                Person,
-                title,
-                vote.reason.clone().unwrap_or_default(),
-            );
-        }
-    }
-    for (at, title) in applied_fixes(details) {
-        events.add_at(at, Automation, format!("{}: {title}", tr("Fix applied")), String::new());
-    }
-    let has_recovered = |end: &i64| incident.resolved_at.as_deref().and_then(parse_time) != Some(*end);
-    for end in outages.iter().filter_map(|it| it.1).filter(has_recovered) {
-        events.add_at(end, Good, tr("Recovered").into(), String::new());
-    }
-    events.add(incident.resolved_at.as_deref(), Good, tr("Resolved"), "");
-    events.build()
-}
-
-/// An outage has the events up to its recovery, and the last one also those after it.
-fn by_outage(status: &IncidentStatus, mut events: Vec<TimelineEvent>) -> AnyView {
+fn by_outage(status: &IncidentStatus, events: &[IncidentEvent]) -> AnyView {
     let outages = outages(status);
-    let panels = outages.iter().enumerate().map(|(index, &(start, end))| {
-        let is_last = index + 1 == outages.len();
-        let count = events.partition_point(|it| is_last || Some(it.at()) <= end);
-        let own = Vec::from_iter(events.drain(..count));
+    let panels = outages.iter().enumerate().filter_map(|(index, &(start, end))| {
+        let own = Vec::from_iter(
+            events
+                .iter()
+                .filter(|event| event.outage.min(outages.len()) == index + 1)
+                .cloned(),
+        );
+        if own.is_empty() {
+            return None;
+        }
         let title = if outages.len() > 1 {
             tr_format!("Outage {}", index + 1)
         } else {
@@ -204,11 +149,11 @@ fn by_outage(status: &IncidentStatus, mut events: Vec<TimelineEvent>) -> AnyView
             </span>
             <b>{end.map_or(tr("ongoing").to_owned(), |end| format_age(end - start))}</b>
         };
-        let body = view! { <div class="body"><Timeline events=own /></div> };
+        let body = view! { <div class="body">{timeline::timeline(own)}</div> };
         if index + MAX_UNFOLDED < outages.len() {
-            return view! { <details class="panel outage"><summary>{heading}</summary> {body}</details> };
+            return Some(view! { <details class="panel outage"><summary>{heading}</summary> {body}</details> });
         }
-        view! { <section class="panel outage" aria-label=title><header>{heading}</header> {body}</section> }
+        Some(view! { <section class="panel outage" aria-label=title><header>{heading}</header> {body}</section> })
     });
     view! { <div class="outages">{panels.collect_view()}</div> }
 }

@@ -23,7 +23,6 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Role,
-    audit::REPORTED_FIX,
     diagnosis::{Certainty, SuggestedFix},
     explanation::COPY_SUFFIX,
     fix::IncidentFixes,
@@ -34,7 +33,6 @@ use opsdeck_api::{
 
 pub(super) fn overview(details: &IncidentDetails) -> AnyView {
     let (incident, diagnosis, fixes) = (&details.incident, &details.diagnosis, &details.fixes);
-    let reported = details.audit.iter().find(|event| event.event_type == REPORTED_FIX);
     let (summary, analysis) = work_of_operator(details);
     let (lacks_cause, is_waiting) = (details.lacks_cause(), fix::waiting(fixes).is_some());
     let path = path::path(incident, diagnosis).filter(|_| workload::has_path(incident, diagnosis));
@@ -80,7 +78,7 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
         <div class="beside">
             {graph}
             {is_waiting.then(|| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
-            {fix::fix_card(incident, fixes, advice.as_ref(), reported.map(|event| &*event.note))}
+            {fix::fix_card(incident, fixes, advice.as_ref(), details.reported_fix.as_deref())}
         </div>
         {after} {analysis} {tabs::model(details).filter(|_| needs_model(details))}
         // Without a diagnosis, these parts are all that the page has.

@@ -5,11 +5,10 @@ use crate::{
     components::{
         badge::StateLabel,
         field::{date, mono, plain, severity, state},
-        format::{resource_label, resource_name, signal_label},
-        link::{api_href, object_path},
-        panel::panel,
+        format::{resource_label, resource_name},
+        link::{api_href, external_link, object_path},
         post_mortem::post_mortem_panel,
-        timeline::{EventTone, Timeline, TimelineBuilder, TimelineEvent},
+        timeline::timeline_panel,
         tree,
     },
     pages::incident::path::of_post_mortem,
@@ -18,7 +17,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     ResourceMeta,
-    postmortem::{COMMENT_ENTRY, POSTMORTEMS, PostMortemItem},
+    postmortem::{POSTMORTEMS, PostMortemItem},
 };
 
 pub(super) static VIEW: KindView = KindView {
@@ -31,7 +30,8 @@ pub(super) static VIEW: KindView = KindView {
 
 fn row(item: PostMortemItem) -> Vec<Cell> {
     let summary = item.translations.get("summary").unwrap_or(&item.summary);
-    let mut title = Cell::link("Post-mortem", plain(&item.title)).detail(plain(summary));
+    let mut title =
+        Cell::link("Post-mortem", plain(&item.title)).detail(plain(summary.lines().next().unwrap_or_default()));
     title.sort = "title";
     let label = StateLabel::post_mortem(&item.state, item.requires_human_action);
     vec![
@@ -53,6 +53,11 @@ fn page(item: PostMortemItem, meta: Option<&ResourceMeta>) -> ObjectView {
         body: Some(body(&item, meta)),
         facts: vec![
             ("Incident", incident(&item.namespace, &item.issue_ref, None)),
+            (
+                "Tracker issue",
+                item.tracker_issue()
+                    .and_then(|(_, url)| external_link(url, tr("View issue"))),
+            ),
             ("Cluster", plain(&item.cluster)),
             ("Resource", plain(resource_name(&item.resource))),
             ("Duration", plain(&item.duration)),
@@ -92,25 +97,9 @@ fn markdown_link(item: &PostMortemItem) -> AnyView {
 fn body(item: &PostMortemItem, meta: Option<&ResourceMeta>) -> AnyView {
     let annotation = |name: &str| Some(meta?.annotations.get(&format!("aiops.chatcli.io/{name}"))?.as_str());
     let notes = annotation("review-notes").unwrap_or_default();
-    let timeline = view! { <div class="body"><Timeline events=timeline(item) /></div> };
     view! {
         {post_mortem_panel(item.clone(), annotation("reviewed-by"), notes)}
         {item.feedback.as_ref().map(|feedback| tree::panel(tr("Feedback").into(), &serde_json::json!(feedback)))}
-        {panel(tr("Timeline"), "", timeline)}
+        {timeline_panel(item.events.clone())}
     }
-}
-
-fn timeline(item: &PostMortemItem) -> Vec<TimelineEvent> {
-    let mut timeline = TimelineBuilder::default();
-    for event in &item.timeline {
-        let tone = match event.kind.as_str() {
-            "detected" | "action_failed" | "remediation_failed" => EventTone::Bad,
-            "verified" | "resolved" | "remediation_completed" => EventTone::Good,
-            COMMENT_ENTRY => EventTone::Person,
-            _ => EventTone::Automation,
-        };
-        let title = signal_label(&event.kind);
-        timeline.add(Some(&event.timestamp), tone, title, event.detail.as_str());
-    }
-    timeline.build()
 }

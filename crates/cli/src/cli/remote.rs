@@ -13,6 +13,7 @@ mod logs;
 mod members;
 mod names;
 mod operations;
+mod postmortem;
 mod proof;
 mod show;
 mod silences;
@@ -51,7 +52,7 @@ pub enum RemoteCommand {
         after_help = "Examples:\n  opsdeck incidents --severity critical,high\n  opsdeck incidents --ended -n shop"
     )]
     Incidents(IncidentsArgs),
-    /// Show an incident with its cause, changes and fixes.
+    /// Show an incident with its cause, changes, fixes and history.
     #[command(after_help = "Examples:\n  opsdeck show 7\n  opsdeck show checkout -n shop")]
     Show(IncidentArgs),
     /// Print the masked logs of all pods of a workload, merged by time.
@@ -135,6 +136,9 @@ pub enum RemoteCommand {
     /// Compare this week with the last, and list the open follow-ups.
     #[command(after_help = "Example:\n  opsdeck week -n shop")]
     Week(team::TeamArgs),
+    /// Print the post-mortem of an incident as Markdown.
+    #[command(after_help = "Example:\n  opsdeck postmortem 7 > postmortem.md")]
+    Postmortem(IncidentArgs),
     /// Add a follow-up to a post-mortem, plan it, or mark it as done.
     #[command(
         after_help = "Examples:\n  opsdeck follow-up 7 --add 'Alert on the queue'\n  opsdeck follow-up 5f0c2a91 --done"
@@ -216,6 +220,7 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Declare(args) => silences::declare(args).await?,
         RemoteCommand::Oncall(args) => team::on_call(args).await?,
         RemoteCommand::Week(args) => team::week(args).await?,
+        RemoteCommand::Postmortem(args) => postmortem::run(args).await?,
         RemoteCommand::FollowUp(args) => team::follow_up(args).await?,
         RemoteCommand::Login(args) => login::log_in(args).await?,
         RemoteCommand::Logout(args) => login::log_out(args).await?,

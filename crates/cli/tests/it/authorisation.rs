@@ -21,6 +21,8 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/incidents/{name}", Role(Viewer)),
     ("GET", "/incidents/{name}/timeline", Role(Viewer)),
     ("GET", "/incidents/{name}/history", Role(Viewer)),
+    ("GET", "/incidents/{name}/events", Role(Viewer)),
+    ("GET", "/remediations/{name}/events", Role(Viewer)),
     ("GET", "/incidents/{name}/notifications", Role(Viewer)),
     ("GET", "/incidents/{name}/why", Role(Viewer)),
     ("GET", "/incidents/{name}/diagnosis", Role(Viewer)),

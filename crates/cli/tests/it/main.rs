@@ -38,6 +38,7 @@ mod fault_injection;
 mod finding_verdicts;
 mod full_disk;
 mod generated_docs;
+mod history;
 mod incident_writes;
 mod instance_writes;
 mod investigation_queue;

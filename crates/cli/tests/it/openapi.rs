@@ -191,7 +191,7 @@ async fn csv_has_a_column_per_member() {
         members.retain(|member| *kind != "Issue" || !later.contains(member));
         members.retain(|member| (*kind, *member) != ("AuditEvent", "confirmsFinding"));
         // Exports are English.
-        members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture")));
+        members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture" | "events")));
         members.sort_unstable();
         let response = app
             .get(&format!("/api/v1{list}?format=csv"))

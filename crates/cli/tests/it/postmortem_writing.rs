@@ -5,14 +5,14 @@ use crate::{
     test_app::{TestApp, VIEWER},
 };
 use jiff::SignedDuration;
+use opsdeck_api::access::Scope;
 use opsdeck_domain::fixes::reported;
+use opsdeck_domain::history::Sources;
 use opsdeck_domain::postmortem::{
     content::Facts,
     writing::{PostMortemWrite, next_write},
 };
-use opsdeck_resources::{
-    ActionType, Issue, PlanState, PostMortem, RemediationPlan, Verb, remediation_plan::PlanEvidence,
-};
+use opsdeck_resources::{ActionType, Issue, PlanState, PostMortem, RemediationPlan, Verb};
 use opsdeck_testkit::{
     client,
     fixtures::{action, incident, noon, plan, postmortem},
@@ -32,23 +32,18 @@ fn applied(kind: ActionType, state: PlanState) -> RemediationPlan {
     plan.spec.actions = vec![action(kind, &[("toRevision", "4")])];
     let status = plan.status.as_mut().unwrap();
     status.started_at = Some(noon() - SignedDuration::from_mins(3));
-    status.evidence = vec![PlanEvidence {
-        kind: "remediation_applied".into(),
-        data: "Roll back to revision 4".into(),
-        timestamp: status.started_at,
-    }];
     plan
 }
 
 fn write_for(issue: &Issue, plan: Option<&RemediationPlan>, stored: Option<&PostMortem>) -> Option<PostMortemWrite> {
     let plans = plan.into_iter().collect();
     let facts = Facts {
-        events: Vec::new(),
+        sources: Sources {
+            plans,
+            ..Sources::new(issue, Scope::Namespaces(vec!["shop".into()]))
+        },
         cluster: "prod",
-        evidence: "FATAL no heap",
-        issue,
-        insight: None,
-        plans,
+        evidence: "FATAL no heap".into(),
     };
     next_write(&facts, stored, noon(), noon())
 }
@@ -97,7 +92,8 @@ fn content_has_fix_and_times() {
     assert_eq!(status["logAnalysisSummary"], "FATAL no heap");
     assert_eq!(status["actionsExecuted"][0]["params"], json!({"toRevision": "4"}));
     assert_eq!(status["actionsExecuted"][0]["result"], "success");
-    assert_eq!(status["timeline"][1]["detail"], "Roll back to revision 4");
+    let applied = json!({"timestamp": "2026-09-23T11:57:00Z", "type": "remediation_applied", "detail": "Fix applied: RollbackDeployment"});
+    assert!(status["timeline"].as_array().unwrap().contains(&applied), "{status}");
 }
 
 #[test]
@@ -112,19 +108,19 @@ fn report_of_terminal_is_marked_unverified() {
         panic!("not a create");
     };
     event["metadata"]["creationTimestamp"] = json!(noon());
-    let event = serde_json::from_value(event).unwrap();
+    let (event, issue) = (serde_json::from_value(event).unwrap(), resolved(&incident()));
     let facts = Facts {
-        issue: &resolved(&incident()),
-        insight: None,
-        plans: Vec::new(),
-        events: vec![&event],
+        sources: Sources {
+            audit: vec![&event],
+            ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+        },
         cluster: "prod",
-        evidence: "",
+        evidence: String::new(),
     };
     let own = postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
     let write = format!("{:?}", next_write(&facts, Some(&own), noon(), noon()));
     assert!(
-        write.contains("Not verified: ana (opsdeck fix): Set password=***"),
+        write.contains("Fix reported, not verified: ana (opsdeck fix): Set password=***"),
         "{write}"
     );
     assert!(!write.contains("hunter2") && !write.contains(r"\nApproved"), "{write}");
@@ -228,7 +224,7 @@ async fn reopened_incident_updates_its_one_postmortem() {
         "# Post-mortem: INC-",
         "- Cluster: ",
         "## Cause\n\nA leak in the cache\n\n## Evidence",
-        "It began with the sale",
+        ": It began with the sale",
         "## Follow-ups\n\n- Bound the cache",
     ] {
         assert_eq!(markdown.matches(part).count(), 1, "{part} in {markdown}");
@@ -269,7 +265,7 @@ async fn markdown_keeps_cluster_text_as_text() {
 
 ## Timeline
 
-- 2026-09-23T12:00:00Z, problem started: one \#\# two
+- 2026-09-23 12:00:00 UTC · Problem started: one \#\# two
 ";
     assert_eq!(response.text, expected);
 }
@@ -310,4 +306,85 @@ async fn picture_omits_callers_of_other_namespaces() {
     let picture = || read(&format!("/postmortems/pm-{name}?namespace=travel"))["spec"]["picture"].to_string();
     wait_until("it has the picture", async || picture().contains("partner-api")).await;
     assert!(!picture().contains("checkout"), "{}", picture());
+}
+
+/// Returns the post-mortem after the write of its content.
+fn written(facts: &Facts<'_>, stored: &PostMortem) -> PostMortem {
+    let Some(PostMortemWrite::Content(_, write)) = next_write(facts, Some(stored), noon(), noon()) else {
+        panic!("the content is not written");
+    };
+    let Verb::PatchStatus(status) = write.verb else {
+        panic!("not a status");
+    };
+    let mut object = json!(stored);
+    object["status"] = status["status"].clone();
+    if let Some(Verb::Patch(patch)) = write.follow_up {
+        object["metadata"]["annotations"] = patch["metadata"]["annotations"].clone();
+    }
+    serde_json::from_value(object).unwrap()
+}
+
+fn facts(sources: Sources<'_>) -> Facts<'_> {
+    Facts {
+        sources,
+        cluster: "prod",
+        evidence: String::new(),
+    }
+}
+
+#[tokio::test]
+async fn postmortem_links_its_tracker_issue() {
+    let (issue, url) = (resolved(&incident()), "https://git.example/shop/checkout/issues/7");
+    let mut sources = Sources::new(&issue, Scope::Cluster);
+    sources.tracker_issue = Some(opsdeck_api::tracker::TrackerIssue {
+        number: 7,
+        url: url.into(),
+        opened_by: "ana".into(),
+        opened_at: noon().to_string(),
+        ..Default::default()
+    });
+    let own = postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
+    let app = TestApp::with_objects(vec![json!(written(&facts(sources), &own))]).await;
+    let read = async |path: &str| app.get(path).key(VIEWER).expect_ok().await.text;
+    let markdown = read("/api/v1/postmortems/pm-checkout-oom/markdown?namespace=shop").await;
+    assert!(markdown.contains(&format!("\n- Issue: <{url}>\n")), "{markdown}");
+    assert!(
+        read("/postmortems/shop/pm-checkout-oom")
+            .await
+            .contains(&format!(r#"href="{url}""#))
+    );
+}
+
+#[test]
+fn full_postmortem_counts_omitted_events() {
+    let issue = resolved(&incident());
+    let plans = vec![applied(ActionType::RollbackDeployment, PlanState::Completed); 600];
+    let mut sources = Sources::new(&issue, Scope::Cluster);
+    sources.plans = plans.iter().collect();
+    let all = opsdeck_domain::history::events(&sources).len();
+    let own = postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
+    let events = opsdeck_domain::postmortem::story::events(&written(&facts(sources), &own));
+    let omitted = events.iter().find_map(|event| json!(event)["count"].as_u64()).unwrap();
+    assert_eq!(events.len() - 1 + omitted as usize, all);
+    assert_eq!(events.last().unwrap().text, "Resolved");
+}
+
+#[test]
+fn comment_keeps_timeline_of_earlier_release() {
+    let comments = json!([
+        {"by": "ana", "at": "2026-09-23T11:00:00Z", "text": "Old"},
+        {"by": "bo", "at": "2026-09-23T13:00:00Z", "text": "New"},
+    ]);
+    let issue = incident().annotated(opsdeck_resources::issue::annotation::COMMENTS, &comments.to_string());
+    let mut timeline = vec![
+        json!({"timestamp": "2026-09-23T11:00:00Z", "type": "commented", "detail": "ana: Old"}),
+        json!({"timestamp": noon(), "type": "remediation_applied", "detail": "Roll back"}),
+    ];
+    let mut old = json!(*postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck"));
+    old["status"] = json!({"state": "Open", "timeline": timeline});
+    let facts = facts(Sources::new(&issue, Scope::Cluster));
+    let updated = written(&facts, &serde_json::from_value(old).unwrap());
+    timeline.push(json!({"timestamp": "2026-09-23T13:00:00Z", "type": "commented", "detail": "bo: New"}));
+    assert_eq!(json!(updated)["status"]["timeline"], json!(timeline));
+    assert!(next_write(&facts, Some(&updated), noon(), noon()).is_none());
 }

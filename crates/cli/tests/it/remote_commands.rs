@@ -304,7 +304,7 @@ async fn numbers_and_workloads_name_incidents() {
         ("show 3", 0, "INC-20260923-003"),
         ("undo 3 --yes", 2, "INC-20260923-003-shop has no fix"),
         ("comment api Restarted -n shop", 0, "Note added."),
-        ("show 7", 0, "Note: Restarted"),
+        ("show 7", 0, "ago: Comment by mira: Restarted"),
         (
             "incidents --severity critical,high",
             0,

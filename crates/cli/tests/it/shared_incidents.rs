@@ -354,3 +354,123 @@ async fn terminal_approves_only_the_named_workload() {
     preview.run(ADMIN, "approve inbox -n messaging --yes");
     assert_eq!(preview.unapproved(), ["clickstream", "digest"]);
 }
+
+/// Returns the lines of the short history of an incident.
+fn history(preview: &Preview, key: &str, incident: &Value) -> Vec<String> {
+    let events = preview
+        .get(key, &(route(incident, "/events") + "&machinery=false&pageSize=100"))
+        .body;
+    items(&events)
+        .iter()
+        .map(|event| text(&event["text"]).to_owned())
+        .collect()
+}
+
+#[tokio::test]
+async fn history_and_postmortem_have_member_fixes() {
+    const WORKLOADS: [&str; 4] = ["clickstream", "statements", "digest", "inbox"];
+    let preview = Preview::with_fixes().await;
+    let (whole, share) = (preview.incident(ADMIN), preview.incident(TEAM));
+    preview.send(
+        ADMIN,
+        "POST",
+        &route(&whole, "/comment"),
+        r#"{"text": "Ask messaging"}"#,
+    );
+    wait_until("all are approved", async || {
+        let waiting = preview.unapproved();
+        preview.approve(ADMIN, &Vec::from_iter(waiting.iter().map(|name| preview.vote(name))));
+        waiting.is_empty()
+    })
+    .await;
+    let count = |lines: &[String], start: &str| lines.iter().filter(|line| line.starts_with(start)).count();
+    let is_done = async || count(&history(&preview, ADMIN, &whole), "Fix completed: Roll back logship") == 4;
+    wait_until("all fixes have worked", is_done).await;
+    let of_team = history(&preview, TEAM, &share);
+    for step in ["Fix proposed: ", "Fix applied: ", "Fix completed: "] {
+        assert_eq!(count(&of_team, step), 2, "{step} in {of_team:#?}");
+    }
+    assert_only_own(
+        "events",
+        &preview.get(TEAM, &(route(&share, "/events") + "&pageSize=100")).text,
+    );
+
+    preview.send(ADMIN, "POST", &route(&whole, "/resolve"), "{}");
+    let path = format!("/api/v1/postmortems/pm-{}?namespace=default", text(&whole["name"]));
+    let summary = || preview.send(ADMIN, "GET", &path, "").body["spec"]["events"].is_array();
+    wait_until("the post-mortem is written", async || summary()).await;
+    let markdown = preview.run(ADMIN, &format!("postmortem {}", text(&whole["number"])));
+    let shown = preview.run(ADMIN, &format!("show {}", text(&whole["number"])));
+    let problem = preview.call(
+        ADMIN,
+        "get_problem",
+        &json!({"problem": whole["name"], "namespace": "default"}),
+    );
+    assert!(
+        markdown.contains("It began after kubectl-set changed 4 workloads: container logship"),
+        "{markdown}"
+    );
+    assert!(
+        markdown.contains("Affected workloads (4): Deployment analytics/clickstream, "),
+        "{markdown}"
+    );
+    for name in WORKLOADS {
+        let title = format!("Roll back logship in {name} to 1.9");
+        for part in [
+            format!("Fix: {title}. Approved by preview."),
+            format!("Fix approved by preview: {title}"),
+        ] {
+            assert!(markdown.contains(&part), "{part} in {markdown}");
+        }
+        for view in [&markdown, &shown, &problem["history"].to_string()] {
+            assert!(view.contains(&format!("Fix completed: {title}")), "{title} in {view}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn undo_after_resolution_names_its_incident() {
+    let preview = Preview::with_fixes().await;
+    let (whole, vote) = (preview.incident(ADMIN), preview.vote("digest"));
+    // The request of a fix is stored a moment after its record.
+    let is_approved = async || preview.approve(ADMIN, std::slice::from_ref(&vote)).status == 200;
+    wait_until("the vote is stored", is_approved).await;
+    let fix = || {
+        let members = preview.get(ADMIN, &route(&whole, "/members")).body["spec"].take();
+        items(&members)
+            .iter()
+            .find(|member| member["resource"]["name"] == "digest")
+            .unwrap()["fix"]
+            .clone()
+    };
+    wait_until("the fix has worked", async || fix()["state"] == "Fixed").await;
+    let path =
+        |part: &str, fix: &Value| format!("/api/v1/remediations/{}{part}?namespace=messaging", text(&fix["name"]));
+    let applied = fix();
+    let resolved = preview.send(ADMIN, "POST", &route(&whole, "/resolve"), "{}").body;
+    let is_later = async || jiff::Timestamp::now().to_string()[..19] > text(&resolved["spec"]["resolvedAt"])[..19];
+    wait_until("the next second", is_later).await;
+
+    let undo = preview.send(ADMIN, "POST", &path("/undo", &applied), "{}").body["spec"].take();
+    let applied = preview.get(ADMIN, &path("/fix", &applied)).body["spec"].take();
+    assert_eq!(
+        (&applied["canUndo"], &applied["pendingUndo"]),
+        (&json!(false), &undo["name"])
+    );
+    assert_eq!(fix()["name"], undo["name"], "the table offers the undo");
+    let approval = format!(
+        "/api/v1/approvals/{}?namespace=messaging",
+        text(&undo["approval"]["name"])
+    );
+    assert_eq!(
+        preview.get(ADMIN, &approval).body["spec"]["issue"]["name"],
+        whole["name"]
+    );
+    let list = preview.get(ADMIN, "/approvals").text;
+    assert!(
+        list.contains(text(&undo["title"])) && !list.contains("of part."),
+        "{list}"
+    );
+    let proposed = format!("Fix proposed by preview: {}", text(&undo["title"]));
+    assert!(history(&preview, ADMIN, &whole).contains(&proposed));
+}

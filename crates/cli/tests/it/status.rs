@@ -166,7 +166,9 @@ impl Test {
             .await;
         let list = &page[page.find(r#"<ol class="events""#).unwrap()..];
         let list = list[..list.find("</ol>").unwrap()].replace("<time datetime=\"", "<entry>");
-        let entries = texts(&list, "<entry", "</li>");
+        let mut entries = texts(&list, "<entry", "</li>");
+        // Opsdeck dates a recovery and a relapse afterwards, and a short recovery is none.
+        entries.retain(|entry| !entry.contains("Recovered") && !entry.contains("Problem came back"));
         let shown = self.timelines.insert(incident.name.clone(), entries.clone());
         let shown = shown.unwrap_or_default();
         // Entries of the same second have the order of cause and effect.
@@ -302,7 +304,7 @@ async fn outage_ends_when_pods_serve() {
     assert_eq!(incident.status.duration_seconds, Some(6 * 7 + 7));
     let timeline = test.timelines[&incident.name].join("\n");
     for entry in [
-        "Fix rejected: Change 1",
+        "Fix rejected by ines: Change 1",
         "Fix completed: Change 2",
         "Fix undone: Change 2",
     ] {

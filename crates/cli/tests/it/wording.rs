@@ -140,14 +140,20 @@ async fn persons_text_stays(server: SocketAddr, incident: &str) {
     client::send(server, "POST", &path, &[("x-api-key", "preview")], body).unwrap();
     let item = || get(server, &format!("/api/v1/postmortems?issue={incident}&lang=pt-BR")).body["items"][0].clone();
     wait_until("the post-mortem is written", async || item()["generatedAt"].is_string()).await;
-    assert_eq!(item()["summary"], format!("{TITLE}. Resolution: A disk is full."));
+    let summary = item()["summary"].as_str().unwrap().to_owned();
+    assert!(
+        summary.starts_with(TITLE) && summary.ends_with("\nResolved by preview: A disk is full."),
+        "{summary}"
+    );
     let page = shown(
         server,
         &format!("/postmortems/travel/{}", item()["name"].as_str().unwrap()),
     )
     .concat();
     for text in [
-        "booking-api: falta de memória. Resolução: A disk is full.",
+        "booking-api: falta de memória. Começou em ",
+        "Começou depois que kubectl-set alterou Deployment booking-api: contêiner api",
+        "Resolvido por preview: A disk is full.",
         "Alterado: Deployment booking-api, contêiner api: limite de memória",
         "Deployment booking-api foi afetado.",
     ] {

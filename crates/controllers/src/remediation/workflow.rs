@@ -26,7 +26,7 @@ use opsdeck_domain::{
     fixes::{
         FixRecord, FixState, FixSubject, Plan, Proposed, approval,
         incident::Incident,
-        mirror,
+        mirror, outline,
         parts::{self, Part},
         proposal,
         remarks::{Opinion, QuoteRights},
@@ -146,11 +146,15 @@ impl Workflow<'_> {
     pub async fn add_fixes(&self, members: &mut [IncidentMember], closed_at: Option<Timestamp>) {
         self.store.try_refresh().await;
         let plans = self.store.plans(&self.snapshot());
-        let plans = plans
+        // A later fix belongs to another incident, unless it undoes one of this incident.
+        let is_in_time = |plan: &Plan| closed_at.is_none_or(|end| plan.record.proposed_at <= end);
+        let undoes_own = |undo: &Plan| plans.iter().any(|plan| undo.undoes(plan) && is_in_time(plan));
+        let plans: Vec<_> = plans
             .iter()
-            .filter(|it| closed_at.is_none_or(|end| it.record.proposed_at <= end));
+            .filter(|plan| is_in_time(plan) || (plan.record.proposal.undoes.is_some() && undoes_own(plan)))
+            .collect();
         for member in members {
-            let own = plans.clone().filter(|plan| is_for(plan, member));
+            let own = plans.iter().filter(|plan| is_for(plan, member));
             let leading = own.max_by_key(|it| (it.record.is_running(), !it.record.has_ended(), it.record.proposed_at));
             member.fix = leading.map(|plan| self.show(plan));
         }
@@ -167,11 +171,26 @@ impl Workflow<'_> {
         if let Some(gitops) = &mut fix.gitops {
             self.describe_gitops(gitops, &mut fix.phrases, plan);
         }
+        if fix.can_undo {
+            fix.pending_undo = self.pending_undo(plan);
+            fix.can_undo = fix.pending_undo.is_none();
+        }
         let is_refused = self.scope != Scope::Cluster && plan.record.is_waiting() && plan.record.changes_quota();
         if let Some(approval) = fix.approval.as_mut().filter(|_| is_refused) {
             approval.vote_refusal = Some(QUOTA.into());
         }
         redaction::fix(fix, &self.scope)
+    }
+
+    fn pending_undo(&self, plan: &Plan) -> Option<String> {
+        let snapshot = self.snapshot();
+        let others = of_incident::<RemediationPlan>(&snapshot, plan.object.namespace(), &plan.record.incident.name);
+        let is_open_undo =
+            |record: FixRecord| record.proposal.undoes.as_deref() == Some(plan.object.name()) && !record.has_ended();
+        let undo = others
+            .into_iter()
+            .find(|other| outline(other).is_some_and(is_open_undo))?;
+        Some(undo.name().to_owned())
     }
 
     /// Returns the plan with its record, if that is valid.

@@ -3,6 +3,7 @@
 
 use super::{
     cluster::Write,
+    history_judge::View,
     judge::Incident,
     pager::Pagers,
     player,
@@ -10,7 +11,11 @@ use super::{
     timeline::{Action, Timeline},
 };
 use jiff::Timestamp;
-use opsdeck_api::fix::{Fix, FixState};
+use opsdeck_api::{
+    fix::{Fix, FixState},
+    history::{EventActor, FixStep, Happening, IncidentEvent},
+    incident::Stage,
+};
 use serde::Deserialize;
 use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
@@ -46,6 +51,19 @@ pub(super) enum Defect {
     ForgottenPage,
     /// "Why" says that every pager was paged.
     InventedPage,
+    /// The history has no snooze.
+    LostAction,
+    RepeatedAction,
+    /// The history of a shared incident has no fixes.
+    LostMemberFixes,
+    /// The post-mortem has the votes, but no write.
+    LostWriteInPostMortem,
+    /// A share does not tell that a person has resolved its incident.
+    AnonymousResolution,
+    /// The history has a recovery at each resolution.
+    FalseRecovery,
+    /// An open incident is called broken, whatever its workload does.
+    AlwaysBroken,
 }
 
 #[derive(Default)]
@@ -131,6 +149,48 @@ impl Defects {
     pub(super) fn change_fix(&self, fix: &mut Fix) {
         if self.has(Defect::EarlyFixed) && fix.state == FixState::Verifying {
             fix.state = FixState::Fixed;
+        }
+    }
+
+    pub(super) fn change_view(&self, View { item, events, .. }: &mut View) {
+        events.retain(|event| match event.kind {
+            Happening::Snoozed { .. } => !self.has(Defect::LostAction),
+            Happening::Fix { .. } => !(self.has(Defect::LostMemberFixes) && item.resource.is_group()),
+            _ => true,
+        });
+        if self.has(Defect::RepeatedAction) {
+            events.extend_from_within(..);
+        }
+        if let Some(resolved) = events.iter_mut().find(|event| event.kind == Happening::Resolved) {
+            if self.has(Defect::AnonymousResolution) && item.is_share() {
+                resolved.actor = EventActor::OPSDECK;
+            }
+            if self.has(Defect::FalseRecovery) {
+                let (kind, actor) = (Happening::Recovered, EventActor::OPSDECK);
+                let recovery = IncidentEvent {
+                    kind,
+                    actor,
+                    ..resolved.clone()
+                };
+                events.push(recovery);
+            }
+        }
+        if self.has(Defect::AlwaysBroken) && item.is_open() {
+            item.status.stage = Stage::Broken;
+        }
+    }
+
+    pub(super) fn change_postmortem(&self, events: &mut Vec<IncidentEvent>) {
+        if self.has(Defect::LostWriteInPostMortem) {
+            events.retain(|event| {
+                !matches!(
+                    event.kind,
+                    Happening::Fix {
+                        step: FixStep::Applied,
+                        ..
+                    }
+                )
+            });
         }
     }
 

@@ -173,3 +173,46 @@ cases:
     error: "invariant 10: about shop/cart and pager"
     at 5s: [*partial, {plant: invented-page}]
     end: 30s
+  history without a snooze:
+    error: "invariant 11: the history of cart"
+    at 5s: [*crash]
+    at 30s: [{person: shop/cart, does: snooze}, {plant: lost-action}]
+    end: 35s
+  history with an action twice:
+    error: "has Comment at 2026-09-23T12:00:30Z 2 times"
+    at 5s: [*crash]
+    at 30s: [{person: shop/cart, does: comment}, {plant: repeated-action}]
+    end: 35s
+  shared incident without the votes of its workloads:
+    error: "has Approve at 2026-09-23T12:01:00Z 0 times"
+    at 5s: &push
+      - {rollout: "shop/cart, bank/ledger", image: "registry.example.com/app:2.0"}
+    at 20s: &pushed
+      - {crash: "shop/cart, bank/ledger", revision: 2, lines: ["error while loading shared libraries: libz.so.1"]}
+    at 1m: [{approve: shop/cart}, {plant: lost-member-fixes}]
+    end: 1m5s
+  post-mortem without the rollbacks:
+    error: "invariant 11: the post-mortem lacks the write to"
+    at 5s: *push
+    at 20s: *pushed
+    at 1m: [{approve: "shop/cart, bank/ledger"}, {plant: lost-write-in-post-mortem}]
+    end: 8m
+  share that a person has resolved without a name:
+    error: "invariant 12: the share of"
+    at 5s: *push
+    at 20s: *pushed
+    at 1m30s: [{person: group, does: resolve}, {plant: anonymous-resolution}]
+    end: 1m35s
+  recovery at a resolution by a person:
+    error: "is called recovered at 2026-09-23T12:01:00Z, without a ready pod"
+    at 5s: [*crash]
+    at 1m: [{person: shop/cart, does: resolve}, {plant: false-recovery}]
+    end: 1m5s
+  reopened incident is broken after its fix:
+    error: "is called broken, and all pods are ready"
+    at 5s: [{rollout: shop/cart, env: {PLAN: gold}}]
+    at 20s: [{crash: shop/cart, revision: 2, lines: ["panic: PLAN is invalid"]}]
+    at 35s: [{person: shop/cart, does: resolve}]
+    at 36s: [{person: shop/cart, does: reopen}]
+    at 1m: [{approve: shop/cart}, {plant: always-broken}]
+    end: 7m30s

@@ -11,6 +11,7 @@ mod diffs;
 mod expect;
 mod fix_judge;
 mod history;
+mod history_judge;
 mod judge;
 mod logs;
 mod metrics;

@@ -2,7 +2,7 @@
 
 use super::{defects::Defect, outcome::object_name, player::Player};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::access::Scope;
+use opsdeck_api::{ResourceRef, access::Scope};
 use opsdeck_channels::{Acknowledgement, Channel};
 use opsdeck_domain::{
     access::{audit::Author, principal::Principal},
@@ -12,14 +12,20 @@ use opsdeck_domain::{
     notifications::texts::replies::why_not_acknowledged,
 };
 use opsdeck_resources::{AuditEvent, Change, ChannelType, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};
-use opsdeck_store::{fixes::of_incident, source::Source as _, writer::Writer};
+use opsdeck_store::{
+    fixes::of_incident,
+    source::{Source as _, WriteError},
+    writer::Writer,
+};
 use serde::Deserialize;
 use serde_json::json;
 use std::sync::Arc;
 
 pub(super) const SNOOZE_TIME: SignedDuration = SignedDuration::from_mins(4);
 pub(super) const NOTE: &str = "The cache was converted";
-const PERSON: &str = "on-call";
+/// Stands for the object of a shared change or error, whose name has a hash.
+const GROUP: &str = "group";
+pub(super) const PERSON: &str = "on-call";
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq)]
 #[serde(rename_all = "kebab-case")]
@@ -50,7 +56,9 @@ impl Player {
         let snapshot = self.harness.catalog.snapshot();
         let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
         let newest = issues
-            .filter(|it| object_of(it) == object)
+            .filter(|issue| {
+                object_of(issue) == object || (object == GROUP && ResourceRef::is_group_kind(&issue.spec.resource.kind))
+            })
             .max_by_key(|it| it.created());
         let issue = newest.filter(|it| rights.contains(it.namespace()) && is_open(it) != (does == Does::Reopen))?;
         self.change(issue, does, rights, now).await
@@ -87,11 +95,17 @@ impl Player {
             let target = &record.proposal.target;
             record.state() == FixState::WaitingForApproval && object_name(&target.namespace, &target.name) == object
         };
-        let plans = self.fixes.plans(&self.harness.catalog.snapshot());
+        let snapshot = self.harness.catalog.snapshot();
+        let plans = self.fixes.plans(&snapshot);
         let plan = plans
             .iter()
             .find(waits)
             .ok_or_else(|| format!("no fix of {object} waits for an approval"))?;
+        let does = if choice == VoteChoice::Approved {
+            Does::Approve
+        } else {
+            Does::Reject
+        };
         let vote = NewVote {
             choice,
             approver: PERSON.into(),
@@ -103,6 +117,7 @@ impl Player {
         if !self.defects.has(Defect::LostRejection) {
             let stored = self.fixes.store(&self.writer(), &plan.object, record).await;
             stored.map_err(|error| error.to_string())?;
+            self.history_judge.add_vote(&snapshot, object, does, now);
         }
         if !self.defects.has(Defect::ForgedVote) {
             self.fix_judge.add_vote(&view::fix(plan, &voter), &vote.choice, now);
@@ -143,11 +158,23 @@ impl Player {
                 return self.harness.store.write(deletion).await.ok().map(|_| deed);
             }
         };
-        let (by, audit_action) = (Author::User(Principal::key(PERSON)), action.audit_action());
-        let rights = deed.rights.clone();
-        let rule = move |issue: &Issue, _| action.decide(issue, PERSON, &rights, now);
-        let written = self.writer().update(issue.clone(), by, audit_action, rule).await;
-        written.ok().map(|_| deed)
+        // `Writer::update` would take the time of the audit event from the real clock.
+        let mut current = issue.clone();
+        loop {
+            let write = action.decide(&current, PERSON, &deed.rights, now).ok()?;
+            let by = Author::User(Principal::key(PERSON));
+            match self
+                .writer()
+                .apply(current, by, action.audit_action(), write, now)
+                .await
+            {
+                Ok(_) => break,
+                Err(WriteError::Conflict(_, stored)) => current = Arc::new(serde_json::from_value(*stored).ok()?),
+                Err(_) => return None,
+            }
+        }
+        self.history_judge.add_action(issue, does, now);
+        Some(deed)
     }
 
     fn writer(&self) -> Writer {

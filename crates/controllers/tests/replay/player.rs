@@ -5,6 +5,7 @@ use super::{
     cluster::Shared,
     defects::{Defect, Defects},
     fix_judge::FixJudge,
+    history_judge::HistoryJudge,
     judge::{Incident, Judge, Moment},
     objects::text,
     outcome::{Outcome, STEP},
@@ -61,6 +62,7 @@ pub(super) struct Player {
     pub outcome: Outcome,
     judge: Judge,
     pub fix_judge: FixJudge,
+    pub history_judge: HistoryJudge,
     pub defects: Defects,
     /// The last time at which the server was stopped, or could not write.
     hindered_at: Option<Timestamp>,
@@ -101,6 +103,7 @@ pub(super) fn with_player<T>(
                 latest: watch::channel(None).1,
                 judge: Judge::new(timeline.judged_pagers.clone().unwrap_or_default()),
                 fix_judge: FixJudge::default(),
+                history_judge: HistoryJudge::default(),
                 hindered_at: None,
                 defects: Defects::default(),
                 unwritable_since: None,
@@ -200,6 +203,8 @@ impl Player {
             let pagers = &self.outcome.pagers;
             check_why(&snapshot, &routes, pagers, &self.unrecorded, &self.defects, now)
                 .map_err(|error| format!("at the end: {error}"))?;
+            let judged = self.history_judge.check_end(&self.harness, &self.defects, now).await;
+            judged.map_err(|error| format!("at the end: {error}"))?;
         }
         check_verdicts(&self.journal, &snapshot)
     }
@@ -234,6 +239,9 @@ impl Player {
         if self.hindered_at == Some(now) {
             self.fix_judge.disturb(now);
         }
+        let (catalog, is_hindered) = (&self.harness.catalog, self.hindered_at == Some(now));
+        self.history_judge
+            .check(catalog, &lock(&self.cluster), is_hindered, &self.defects, now)?;
         let plans = self.fixes.plans(&snapshot);
         self.fix_judge
             .check(&plans, &mut lock(&self.cluster), &self.defects, now)?;

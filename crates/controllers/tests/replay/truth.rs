@@ -7,7 +7,6 @@ use super::{
     objects::text,
     outcome::{object_name, shown_name},
     pager::Pagers,
-    people::object_of,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -320,9 +319,13 @@ pub(super) fn check_why(
         now,
     };
     for issue in snapshot.table::<Issue>().iter().map(|row| &row.object) {
-        let (object, answers) = (object_of(issue), setup.answers(issue.clone()));
+        let (object, answers) = (name_in_messages(&issue.spec.resource), setup.answers(issue.clone()));
         // The pager does not tell which of several incidents of an object it has got.
-        let is_only = snapshot.objects::<Issue>().filter(|it| object_of(it) == object).count() == 1;
+        let is_only = snapshot
+            .objects::<Issue>()
+            .filter(|other| name_in_messages(&other.spec.resource) == object)
+            .count()
+            == 1;
         for route in routes
             .iter()
             .filter(|route| matches!(route.kind, ChannelType::Pagerduty | ChannelType::Opsgenie))

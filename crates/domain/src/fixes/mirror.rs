@@ -10,7 +10,7 @@ use super::{
 use crate::incidents::origin;
 use crate::{
     access::{
-        audit::{self, Author},
+        audit::{self, AuditAction, Author},
         principal::Principal,
     },
     approvals::conditions::{condition, decided},
@@ -207,7 +207,7 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
         let resolution = resolve_in(&mut status, issue, Ending::Fixed, &title, incident.now);
         writes.push(issue_event(
             issue,
-            "issue_resolved",
+            AuditAction::IssueResolved,
             ("resolution", resolution),
             incident,
         ));
@@ -216,11 +216,16 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
             1 => "a fix had no lasting effect".to_owned(),
             _ => format!("{max} fixes had no lasting effect"),
         };
-        writes.push(issue_event(issue, "issue_escalated", ("reason", reason), incident));
+        writes.push(issue_event(
+            issue,
+            AuditAction::IssueEscalated,
+            ("reason", reason),
+            incident,
+        ));
     } else if let Some(action) = status["requiredAction"].as_str() {
         writes.push(issue_event(
             issue,
-            "issue_contained",
+            AuditAction::IssueContained,
             ("required_action", action.into()),
             incident,
         ));
@@ -348,7 +353,8 @@ impl Entry {
 }
 
 /// The name derives from the time of the last fix, so that a repetition creates no second event.
-fn issue_event(issue: &Issue, event_type: &'static str, detail: (&str, String), incident: &Incident<'_>) -> Change {
+fn issue_event(issue: &Issue, action: AuditAction, detail: (&str, String), incident: &Incident<'_>) -> Change {
+    let event_type = action.event_type();
     let entry = Entry {
         event_type,
         by: Author::Controller(CONTROLLER),

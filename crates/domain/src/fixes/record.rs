@@ -19,7 +19,7 @@ use opsdeck_remediation::{
     proof::{Proof, Sightings},
 };
 use opsdeck_resources::{
-    ApprovalState, RemediationPlan, StringMap, approval_request::ApprovalDecision, shared::is_default,
+    ApprovalState, RemediationPlan, StringMap, Typed as _, approval_request::ApprovalDecision, shared::is_default,
 };
 use serde::{Deserialize, Serialize};
 use std::sync::Arc;
@@ -167,6 +167,15 @@ pub enum StepKind {
     /// One operation of the automatic undo.
     Reverted,
     Ended(FixState),
+}
+
+// === impl Plan ===
+
+impl Plan {
+    pub fn undoes(&self, other: &Self) -> bool {
+        self.record.proposal.undoes.as_deref() == Some(other.object.name())
+            && self.object.namespace() == other.object.namespace()
+    }
 }
 
 // === impl FixRecord ===

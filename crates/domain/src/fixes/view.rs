@@ -118,7 +118,7 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
     })
 }
 
-fn phrases(record: &FixRecord) -> Phrases {
+pub(crate) fn phrases(record: &FixRecord) -> Phrases {
     let mut phrases = record.phrases.clone();
     phrases.merge(&record.proposal.phrases);
     phrases.merge(record.remarks.phrases());

@@ -36,8 +36,8 @@ use opsdeck_api::{
     ResourceRef,
     dependency::PathStep,
     diagnosis::{
-        Blame, Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence,
-        IncidentPod, ReplicaCount, SuggestedFix,
+        Blame, Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence, IncidentPod,
+        KubernetesEvent, ReplicaCount, SuggestedFix,
     },
     graph::IncidentGraph,
     insight::QuotedEvidence,
@@ -421,8 +421,8 @@ pub(crate) fn pod(pod: &PodState) -> IncidentPod {
     }
 }
 
-fn event(event: &EventSummary) -> IncidentEvent {
-    IncidentEvent {
+fn event(event: &EventSummary) -> KubernetesEvent {
+    KubernetesEvent {
         object: line(&event.object),
         reason: line(&event.reason),
         message: line(&event.message),

@@ -22,7 +22,7 @@ use opsdeck_api::{Phrased, access::Scope, incident::Comment};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 
 /// Default text of a resolution.
-const DEFAULT_RESOLUTION: &str = "Manually resolved via dashboard";
+pub(crate) const DEFAULT_RESOLUTION: &str = "Manually resolved via dashboard";
 
 /// An action on an incident.
 #[derive(Clone, Debug, Eq, PartialEq)]

@@ -41,15 +41,27 @@ pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
 /// Returns None unless a message has woken somebody.
 pub fn paged(issue: &Issue) -> Option<Paged> {
     let record = DeliveryRecord::of(issue);
-    let pages: Vec<_> = record.deliveries.iter().filter(|it| it.has_paged(issue)).collect();
-    let mut times: Vec<_> = pages.iter().map(|it| it.attempted_at.unwrap_or(it.at)).collect();
-    times.sort();
-    times.dedup_by(|later, first| later.duration_since(*first) < SAME_PAGE);
-    let latest = pages.iter().max_by_key(|it| (it.at, is_pager(&it.kind)))?;
+    let pages = record.deliveries.iter().filter(|entry| entry.has_paged(issue));
+    let latest = pages.max_by_key(|entry| (entry.at, is_pager(&entry.kind)))?;
     Some(Paged {
-        times: times.into_iter().map(moment::format).collect(),
+        times: self::pages(issue)
+            .into_iter()
+            .map(|(at, _)| moment::format(at))
+            .collect(),
         kind: latest.kind.to_string(),
     })
+}
+
+/// Returns the time and the channel of each page, oldest first. Those of one minute count once.
+pub(crate) fn pages(issue: &Issue) -> Vec<(Timestamp, ChannelType)> {
+    let record = DeliveryRecord::of(issue);
+    let pages = record.deliveries.iter().filter(|entry| entry.has_paged(issue));
+    let mut pages: Vec<_> = pages
+        .map(|entry| (entry.attempted_at.unwrap_or(entry.at), entry.kind.clone()))
+        .collect();
+    pages.sort_by_key(|(at, kind)| (*at, !is_pager(kind)));
+    pages.dedup_by(|(later, _), (first, _)| later.duration_since(*first) < SAME_PAGE);
+    pages
 }
 
 /// Returns the deliveries of an incident as entries of its timeline.

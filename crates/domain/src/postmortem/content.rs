@@ -1,35 +1,24 @@
 //! The content of a post-mortem: cause, change, fix and times of an incident.
 
-use super::{
-    editing::FIELDS,
-    own_change::{OwnChange, label},
-};
-use crate::incidents::annotations;
+use super::{editing::FIELDS, story, summary};
 use crate::{
-    fixes::{self, FixRecord, FixState, StepKind, approval::counted_approvals},
+    fixes::{self, FixRecord, FixState, StepKind},
     formats::{
         duration,
         text::{clean, shorten},
     },
-    incidents::{
-        correction,
-        ending::{self, Ending},
-        history::is_only_proposed,
-        origin, report,
-        status::{self, Outage},
-    },
+    history::Sources,
+    incidents::{incident::Incident, members, redaction, report},
     masking,
-    storage::object::whole_second,
+    storage::wire,
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    approval::voter, audit::REPORTED_FIX, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL,
-    postmortem::COMMENT_ENTRY,
+    Phrase, Phrases, ResourceRef, diagnosis::IncidentDiagnosis, history::IncidentEvent, incident::NUMBER_LABEL, phrase,
 };
 use opsdeck_diagnosis::{Cause, Signal};
 use opsdeck_resources::{
-    AIInsight, AuditEvent, Issue, RemediationPlan, Typed as _, moment,
-    post_mortem::{ExecutedAction, TimelineEntry},
+    Issue, PostMortem, RemediationPlan, Typed as _, moment, post_mortem::ExecutedAction,
     remediation_plan::RemediationPlanStatus,
 };
 use serde_json::{Value, json};
@@ -38,33 +27,28 @@ use serde_json::{Value, json};
 pub const TITLE: &str = "opsdeck.io/title";
 pub const CLUSTER: &str = "opsdeck.io/cluster";
 const MAX_TITLE_CHARS: usize = 200;
-const MAX_REPORTS: usize = 20;
+const MAX_NAMED_WORKLOADS: usize = 20;
 
 /// Starts each change in the root cause.
 pub(crate) const CHANGED: &str = "\nChanged: ";
 /// Starts the list of objects in the impact.
 pub(crate) const ALSO_AFFECTED: &str = " Also affected: ";
-/// The type of a change in the timeline.
-pub(crate) const CHANGE_ENTRY: &str = "changed";
 
 /// An incident with its related objects.
 #[derive(Clone, Debug)]
 pub struct Facts<'a> {
-    pub issue: &'a Issue,
-    pub insight: Option<&'a AIInsight>,
-    /// Oldest first.
-    pub plans: Vec<&'a RemediationPlan>,
-    /// The audit events of the incident, newest first.
-    pub events: Vec<&'a AuditEvent>,
+    /// Limited to what every reader of the post-mortem may see.
+    pub sources: Sources<'a>,
     pub cluster: &'a str,
     /// The deciding line, as callers of the incident's namespace may see it.
-    pub evidence: &'a str,
+    pub evidence: String,
 }
 
 impl<'a> Facts<'a> {
     /// Returns the plans that have started to change the cluster.
     pub(super) fn applied_plans(&self) -> impl Iterator<Item = (&'a RemediationPlan, &'a RemediationPlanStatus)> {
         let plans = self
+            .sources
             .plans
             .iter()
             .filter_map(|plan| Some((*plan, plan.status.as_ref()?)));
@@ -80,43 +64,54 @@ impl<'a> Facts<'a> {
         self.applied_records().filter(is_proven).last()
     }
 
-    fn applied_records(&self) -> impl Iterator<Item = FixRecord> {
+    pub(super) fn applied_records(&self) -> impl Iterator<Item = FixRecord> {
         self.applied_plans().filter_map(|(plan, _)| fixes::outline(plan))
-    }
-
-    fn resolution(&self) -> &str {
-        self.issue.status.as_ref().map_or("", |status| &status.resolution)
     }
 }
 
-/// Returns the fields of the status that follow from the incident. Credentials are masked. The
-/// texts that `stored` marks as a person's are left out.
-pub(super) fn status(facts: &Facts<'_>, stored: &[TimelineEntry], resolved_at: Timestamp, now: Timestamp) -> Value {
-    let report = report::of(facts.issue, facts.insight);
-    let outage = status::outage(facts.issue);
-    let mut timeline = timeline(facts, &report, &outage, resolved_at);
+/// Returns the fields of the status that follow from the incident, and their sentences. Credentials
+/// are masked. The texts that a person has edited in `stored` are left out.
+pub(super) fn status(
+    facts: &Facts<'_>,
+    events: &[IncidentEvent],
+    stored: &PostMortem,
+    now: Timestamp,
+) -> (Value, Vec<Phrase>) {
+    let Sources {
+        issue, report: insight, ..
+    } = facts.sources;
+    let (incident, report) = (Incident::of(issue, now), report::of(issue, insight));
+    let summary = summary::paragraphs(facts, &incident, events);
+    let cause = root_cause(issue, &incident, &report, &report::phrases(issue, insight));
+    let impact = impact(facts, &incident, &report);
+    let join =
+        |sentences: &Vec<Phrase>, separator| Vec::from_iter(sentences.iter().map(Phrase::as_str)).join(separator);
     let mut status = json!({
-        "summary": summary(facts),
-        "rootCause": root_cause(facts.issue, &report),
-        "impact": impact(facts.issue, &report),
+        "summary": Vec::from_iter(summary.iter().map(|sentences| join(sentences, " "))).join("\n"),
+        "rootCause": join(&cause, "\n"),
+        "impact": join(&impact, " "),
         "logAnalysisSummary": facts.evidence,
-        "duration": outage.duration().map(duration::format),
+        "duration": incident.outage.duration().map(duration::format),
         "actionsExecuted": facts.applied_plans().flat_map(executed_actions).collect::<Vec<_>>(),
         "generatedAt": moment::format(now),
     });
     masking::json_value(&mut status);
+    let mut sentences: Vec<_> = summary.into_iter().flatten().chain(cause).chain(impact).collect();
+    sentences.push(issue.spec.description.trim_end_matches('.').into());
+    for record in facts.applied_records() {
+        let phrases = fixes::view::phrases(&record);
+        sentences.extend([phrases.get(&record.title()), phrases.get(&record.message)]);
+    }
+    // A sentence that the masking has changed would keep its credential in the record.
+    sentences.retain(|sentence| !sentence.is_empty() && masking::text(sentence) == sentence.as_str());
     for (field, mark) in FIELDS {
-        if let Some((mark, status)) = stored
-            .iter()
-            .find(|entry| Some(&*entry.kind) == mark)
-            .zip(status.as_object_mut())
+        if story::timeline(stored).iter().any(|entry| Some(&*entry.kind) == mark)
+            && let Some(status) = status.as_object_mut()
         {
             status.remove(field);
-            timeline.push(mark.clone());
         }
     }
-    status["timeline"] = json!(with_comments(timeline, facts.issue));
-    status
+    (status, sentences)
 }
 
 /// Returns a title such as `INC-20260923-001 · checkout: Out of memory`.
@@ -129,86 +124,91 @@ pub fn title(issue: &Issue) -> String {
     shorten(&clean(&parts.collect::<Vec<_>>().join(" · ")), MAX_TITLE_CHARS)
 }
 
-/// Returns a timeline in order, with the present comments on the incident.
-pub(super) fn with_comments(mut timeline: Vec<TimelineEntry>, issue: &Issue) -> Vec<TimelineEntry> {
-    timeline.retain(|entry| entry.kind != COMMENT_ENTRY);
-    let comments = annotations::comments(issue).into_iter().filter_map(|comment| {
-        Some(TimelineEntry {
-            timestamp: Some(moment::parse(&comment.at)?),
-            kind: COMMENT_ENTRY.into(),
-            detail: clean(&format!("{}: {}", comment.by, comment.text)),
-        })
-    });
-    timeline.extend(comments);
-    timeline.sort_by_key(|entry| entry.timestamp);
-    timeline
-}
-
-fn summary(facts: &Facts<'_>) -> String {
-    let problem = facts.issue.spec.description.trim_end_matches('.');
-    let resolution = facts.resolution();
-    let is_fixed = ending::of(facts.issue) == Some(Ending::Fixed);
-    let named_fix = is_fixed.then(|| resolution.trim_start_matches(ending::prefix(Ending::Fixed)));
-    let fix = facts.proven_fix().map(|record| describe_fix(&record));
-    let fix = fix.or_else(|| named_fix.map(|title| format!("Fix: {title}.")));
-    let has_own_text = named_fix.is_none() && !resolution.is_empty();
-    let resolution = has_own_text.then(|| format!("Resolution: {resolution}"));
-    let sentences = [Some(format!("{problem}.")), fix, resolution];
-    sentences.into_iter().flatten().collect::<Vec<_>>().join(" ")
-}
-
-fn describe_fix(record: &FixRecord) -> String {
-    let approvers = Some(record.approved_by()).filter(|names| !names.is_empty());
-    let approval = approvers
-        .map(|names| format!(" Approved by {names}."))
-        .unwrap_or_default();
-    match record.state() {
-        FixState::Undone => format!("Undone fix: {}.{approval} {}", record.title(), record.message),
-        _ => format!("Fix: {}.{approval}", record.title()),
+/// Returns `OBJECT, SUMMARY (by MANAGER)`.
+pub(super) fn describe_change(
+    subject: &opsdeck_resources::ResourceRef,
+    object: &ResourceRef,
+    summary: &Phrase,
+    manager: Option<&str>,
+) -> Phrase {
+    let object = label(&wire::resource(subject), object);
+    match manager {
+        Some(manager) => phrase!("{}, {} (by {})", object, summary, manager),
+        None => phrase!("{}, {}", object, summary),
     }
 }
 
-fn root_cause(issue: &Issue, report: &IncidentDiagnosis) -> String {
-    let found = Some(report.cause.as_str()).filter(|cause| !cause.is_empty());
-    let stated = correction::of(issue).and_then(|it| Some(format!("{} (stated by {})", it.cause?, it.by)));
-    // The title of a team's rule is the cause in the words of its author.
-    let is_of_team = origin::cause(issue) == Some(Cause::TeamRuleMatched.name());
-    let cause = match (
-        stated.or_else(|| is_of_team.then(|| issue.spec.description.clone())),
-        found,
-    ) {
-        (Some(stated), Some(found)) => format!("{stated}\nOpsdeck saw: {found}"),
-        (Some(stated), None) => stated,
-        (None, found) => found.unwrap_or("The cause is unknown.").to_owned(),
-    };
-    let changes = OwnChange::all(issue, report)
-        .filter(OwnChange::is_suspect)
-        .map(|change| format!("{CHANGED}{change}"))
-        .chain(report.unread.iter().map(|kind| format!("\n{}", kind.line())));
-    let commits = report.commits.iter().map(|commit| format!("\n{}", commit.summary()));
-    format!("{cause}{}{}", commits.collect::<String>(), changes.collect::<String>())
+/// Adds the namespace to all objects but that of the incident. It tells who may see them.
+fn label(subject: &ResourceRef, object: &ResourceRef) -> String {
+    object.label(if object == subject { &object.namespace } else { "" })
 }
 
-fn impact(issue: &Issue, report: &IncidentDiagnosis) -> String {
-    let resource = crate::storage::wire::resource(&issue.spec.resource);
-    let mut text = format!("{} was affected.", label(issue, &resource));
-    if let Some(length) = status::outage(issue).duration().filter(|length| length.is_positive()) {
-        text += &format!(" The outage lasted {}.", duration::format(length));
+/// Returns the lines of the cause. A report also lists changes that were only near in time.
+fn root_cause(issue: &Issue, incident: &Incident, report: &IncidentDiagnosis, phrases: &Phrases) -> Vec<Phrase> {
+    let correction = incident.responses.correction.as_ref();
+    let mut stated =
+        correction.and_then(|correction| Some(phrase!("{} (stated by {})", correction.cause.as_ref()?, correction.by)));
+    // The title of a team's rule is the cause in the words of its author.
+    if stated.is_none() && incident.cause.as_deref() == Some(Cause::TeamRuleMatched.name()) {
+        stated = Some(Phrase::verbatim(&issue.spec.description));
+    }
+    let mut lines = match (stated, report.cause.as_str()) {
+        (Some(stated), "") => vec![stated],
+        (Some(stated), found) => vec![stated, phrase!("Opsdeck saw: {}", phrases.get(found))],
+        (None, "") => vec![phrase!("The cause is unknown.")],
+        (None, found) => vec![phrases.get(found)],
+    };
+    lines.extend(report.commits.iter().map(|commit| Phrase::from(commit.summary())));
+    for change in report.changes.iter().filter(|change| change.is_suspect()) {
+        let (summary, manager) = (phrases.get(&change.summary), change.manager.as_deref());
+        lines.push(phrase!(
+            "Changed: {}",
+            describe_change(&issue.spec.resource, &change.resource, &summary, manager)
+        ));
+    }
+    lines.extend(report.unread.iter().map(|kind| Phrase::from(kind.line())));
+    lines
+}
+
+fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) -> Vec<Phrase> {
+    let subject = &incident.subject;
+    let members = redaction::members(members::stored(facts.sources.report), &facts.sources.scope);
+    let is_group = subject.is_group() && !members.is_empty();
+    let mut sentences = vec![if is_group {
+        let names = members
+            .iter()
+            .take(MAX_NAMED_WORKLOADS)
+            .map(|member| member.resource.label(""));
+        let more = (members.len() > MAX_NAMED_WORKLOADS).then(|| "…".to_owned());
+        phrase!(
+            "Affected workloads ({}): {}.",
+            members.len(),
+            Vec::from_iter(names.chain(more)).join(", ")
+        )
+    } else {
+        phrase!("{} was affected.", label(subject, subject))
+    }];
+    if let Some(length) = incident.outage.duration().filter(|length| length.is_positive()) {
+        sentences.push(phrase!("The outage lasted {}.", duration::format(length)));
     }
     if let Some(replicas) = report.replicas.filter(|replicas| replicas.ready < replicas.desired) {
-        text += &format!(" {} of {} replicas were ready.", replicas.ready, replicas.desired);
+        sentences.push(phrase!(
+            "{} of {} replicas were ready.",
+            replicas.ready,
+            replicas.desired
+        ));
     }
-    text.extend(worst_figures(issue, report));
-    let others: Vec<_> = report.affected.iter().map(|other| label(issue, other)).collect();
-    if !others.is_empty() {
-        text += &format!("{ALSO_AFFECTED}{}.", others.join(", "));
+    sentences.extend(worst_figures(facts.sources.issue, report));
+    let others: Vec<_> = report.affected.iter().map(|other| label(subject, other)).collect();
+    if !is_group && !others.is_empty() {
+        sentences.push(phrase!("Also affected: {}.", others.join(", ")));
     }
-    text
+    sentences
 }
 
 /// Returns a sentence for each signal that tells what users have lost. The graph of an incident
 /// has only the objects of its namespace.
-fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl Iterator<Item = String> + 'a {
+fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl Iterator<Item = Phrase> + 'a {
     let all = report.graph.iter().flat_map(|graph| &graph.series);
     let own = all.filter(|series| series.resource.namespace == issue.spec.resource.namespace);
     own.filter_map(|series| {
@@ -221,104 +221,29 @@ fn worst_figures<'a>(issue: &'a Issue, report: &'a IncidentDiagnosis) -> impl It
                 if worst < before
                     && let Some(overall) = overall =>
             {
-                Some(format!(
-                    " {} of the requests to {name} failed, and {} at worst.",
+                Some(phrase!(
+                    "{} of the requests to {name} failed, and {} at worst.",
                     format(overall),
                     format(1.0 - worst)
                 ))
             }
-            Signal::SuccessRatio if worst < before => Some(format!(
-                " Up to {} of the requests to {name} failed.",
+            Signal::SuccessRatio if worst < before => Some(phrase!(
+                "Up to {} of the requests to {name} failed.",
                 format(1.0 - worst)
             )),
-            Signal::ReadyReplicas if worst < before => Some(format!(
-                " The ready replicas of {name} fell from {} to {}.",
+            Signal::ReadyReplicas if worst < before => Some(phrase!(
+                "The ready replicas of {name} fell from {} to {}.",
                 format(before),
                 format(worst)
             )),
-            Signal::LatencyP90 | Signal::LatencyMean if worst > 2.0 * before => Some(format!(
-                " The latency of {name} rose from {} to {}.",
+            Signal::LatencyP90 | Signal::LatencyMean if worst > 2.0 * before => Some(phrase!(
+                "The latency of {name} rose from {} to {}.",
                 format(before),
                 format(worst)
             )),
             _ => None,
         }
     })
-}
-
-fn timeline(
-    facts: &Facts<'_>,
-    report: &IncidentDiagnosis,
-    outage: &Outage,
-    resolved_at: Timestamp,
-) -> Vec<TimelineEntry> {
-    let issue = facts.issue;
-    let mut entries = Vec::new();
-    let mut add = |timestamp: Option<Timestamp>, kind: &str, detail: String| {
-        let kind = kind.to_owned();
-        entries.extend(timestamp.map(|_| TimelineEntry {
-            timestamp,
-            kind,
-            detail: masking::text(&detail).into_owned(),
-        }));
-    };
-    let by = |name: Option<String>| name.map(|name| format!("By {name}. ")).unwrap_or_default();
-    for change in OwnChange::all(issue, report) {
-        add(change.time(), CHANGE_ENTRY, change.to_string());
-    }
-    let problem_started_at = Some(outage.began_at).filter(|at| Some(*at) < issue.created());
-    add(problem_started_at, "problem_started", String::new());
-    add(issue.created(), "detected", issue.spec.description.clone());
-    if let Some(act) = annotations::acknowledgement(issue) {
-        add(act.at, "acknowledged", by(act.by));
-    }
-    if let Some(reopening) = annotations::reopening(issue) {
-        add(reopening.at, "reopened", by(Some(reopening.by)) + &reopening.reason);
-    }
-    for record in facts.applied_records() {
-        for vote in counted_approvals(&record) {
-            let at = vote.timestamp.as_ref().and_then(|at| moment::parse(at.as_str()));
-            add(at, "approval_voted", format!("Approved by {}.", voter(&vote.approver)));
-        }
-    }
-    for step in facts.applied_plans().flat_map(|(_, status)| &status.evidence) {
-        add(step.timestamp, &step.kind, step.data.clone());
-    }
-    let reports = facts
-        .events
-        .iter()
-        .filter_map(|event| Some((event.created(), fixes::reported::describe(event)?)));
-    for (at, report) in reports.take(MAX_REPORTS) {
-        add(at, REPORTED_FIX, format!("Not verified: {report}"));
-    }
-    let proposals = facts.plans.iter().filter(|plan| is_only_proposed(plan));
-    for fix in proposals.filter_map(|plan| fixes::outline(plan)) {
-        let result = if fix.state() == FixState::Rejected {
-            &fix.message
-        } else {
-            "It was not applied."
-        };
-        add(
-            Some(whole_second(fix.proposed_at)),
-            "fix_proposed",
-            format!("{}. {result}", fix.title()),
-        );
-    }
-    for (recovered_at, relapsed_at) in &outage.served {
-        add(Some(*recovered_at), "recovered", String::new());
-        add(Some(*relapsed_at), "problem_started", String::new());
-    }
-    add(
-        outage.ended_at.filter(|at| *at < resolved_at),
-        "recovered",
-        String::new(),
-    );
-    add(
-        Some(resolved_at),
-        "resolved",
-        by(annotations::resolver(issue).map(|resolver| resolver.by)) + facts.resolution(),
-    );
-    entries
 }
 
 fn executed_actions((plan, status): (&RemediationPlan, &RemediationPlanStatus)) -> Vec<ExecutedAction> {
@@ -369,8 +294,11 @@ mod tests {
             ..IncidentDiagnosis::default()
         };
         assert_eq!(
-            worst_figures(&incident(), &report).collect::<String>(),
-            " The ready replicas of checkout fell from 3 to 0. Up to 91 % of the requests to web failed."
+            worst_figures(&incident(), &report).collect::<Vec<_>>(),
+            [
+                "The ready replicas of checkout fell from 3 to 0.",
+                "Up to 91 % of the requests to web failed."
+            ]
         );
     }
 }

@@ -1,7 +1,8 @@
 //! A post-mortem as a Markdown document.
 
 use crate::masking;
-use opsdeck_api::postmortem::{COMMENT_ENTRY, PostMortemItem};
+use opsdeck_api::{history::IncidentEvent, postmortem::PostMortemItem};
+use opsdeck_resources::moment;
 use regex::Regex;
 use std::sync::LazyLock;
 
@@ -11,7 +12,11 @@ static INLINE_MARKUP: LazyLock<Regex> =
 /// The start of a list, or the underline of a heading.
 static BLOCK_MARKUP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^[-+=]|^[0-9]+[.)]").expect("a valid pattern"));
 
-/// Returns the document. Texts from the cluster are masked, and never become markup.
+/// An address that needs no escape in a code span or an automatic link.
+static PLAIN_URL: LazyLock<Regex> =
+    LazyLock::new(|| Regex::new(r"^https?://[A-Za-z0-9._~:/?#@!$&+,;=%-]+$").expect("a valid pattern"));
+
+/// Returns the document for an item with its events. Texts from the cluster are masked, and never become markup.
 pub fn markdown(item: &PostMortemItem) -> String {
     let resource = &item.resource;
     let facts = [
@@ -22,19 +27,6 @@ pub fn markdown(item: &PostMortemItem) -> String {
         ("Duration", item.duration.clone()),
     ];
     let facts = facts.iter().filter(|(_, value)| !value.is_empty());
-    let (comments, events): (Vec<_>, Vec<_>) = item.timeline.iter().partition(|entry| entry.kind == COMMENT_ENTRY);
-    let comments = comments
-        .iter()
-        .map(|entry| format!("{}, {}", entry.timestamp, entry.detail));
-    let timeline = events.iter().map(|entry| {
-        let event = format!(
-            "{}, {}: {}",
-            entry.timestamp,
-            entry.kind.replace("remediation_", "fix_").replace('_', " "),
-            entry.detail
-        );
-        event.trim_end_matches([':', ' ']).to_owned()
-    });
     let fixes = (item.actions_executed.iter()).map(|fix| format!("{}: {}", fix.result, fix.description()));
     let corrected_cause = item
         .feedback
@@ -56,18 +48,23 @@ pub fn markdown(item: &PostMortemItem) -> String {
         ("Cause according to the review", paragraphs(corrected_cause)),
         ("Fixes", bullets(fixes)),
         ("Required action", paragraphs(&item.required_action)),
-        ("Timeline", bullets(timeline)),
-        ("Comments", bullets(comments)),
+        ("Timeline", bullets(item.events.iter().map(event_line))),
         ("Lessons learned", bullets(item.lessons_learned.iter().cloned())),
         ("Follow-ups", bullets(follow_ups)),
     ];
     let sections = sections.iter().filter(|(_, body)| !body.is_empty());
-    let mut blocks = vec![
-        format!("# Post-mortem: {}", escape(&item.title)),
-        bullets(facts.map(|(label, value)| format!("{label}: {value}"))),
-    ];
+    let mut facts = bullets(facts.map(|(label, value)| format!("{label}: {value}")));
+    if let Some((_, url)) = item.tracker_issue().filter(|(_, url)| PLAIN_URL.is_match(url)) {
+        facts += &format!("\n- Issue: <{}>", masking::text(url));
+    }
+    let mut blocks = vec![format!("# Post-mortem: {}", escape(&item.title)), facts];
     blocks.extend(sections.map(|(title, body)| format!("## {title}\n\n{body}")));
     blocks.join("\n\n") + "\n"
+}
+
+fn event_line(event: &IncidentEvent) -> String {
+    let time = moment::parse(&event.at).unwrap_or_default().strftime("%F %T UTC");
+    format!("{time} · {}", event.line())
 }
 
 fn paragraphs(text: &str) -> String {
@@ -89,6 +86,14 @@ fn escape(text: &str) -> String {
         let (start, last) = found[0].split_at(found[0].len() - 1);
         format!("{start}\\{last}")
     };
-    let text = INLINE_MARKUP.replace_all(text.trim(), escape_last);
-    BLOCK_MARKUP.replace(&text, escape_last).into_owned()
+    // An address stays readable in a code span, where it is no link.
+    let words = text.trim().split(' ').map(|word| {
+        if PLAIN_URL.is_match(word) {
+            return format!("`{word}`");
+        }
+        INLINE_MARKUP.replace_all(word, escape_last).into_owned()
+    });
+    BLOCK_MARKUP
+        .replace(&words.collect::<Vec<_>>().join(" "), escape_last)
+        .into_owned()
 }

@@ -22,8 +22,12 @@ pub const RECORD: RecordKind<IncidentPicture> = RecordKind::new(keys::PICTURE, 1
 
 /// Leaves out other namespaces, because every reader of the post-mortem gets the picture.
 pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
-    let issue = facts.issue;
-    let report = redaction::report(issue, facts.insight, &Scope::Namespaces(vec![issue.namespace().into()]));
+    let issue = facts.sources.issue;
+    let report = redaction::report(
+        issue,
+        facts.sources.report,
+        &Scope::Namespaces(vec![issue.namespace().into()]),
+    );
     Some(IncidentPicture {
         incident: IncidentItem {
             cause: origin::cause(issue)?.into(),

@@ -1,7 +1,10 @@
 //! A post-mortem for a limited key. It outlives its incident, so only its content tells what is
 //! foreign.
 
-use super::content::{ALSO_AFFECTED, CHANGE_ENTRY, CHANGED};
+use super::{
+    content::{ALSO_AFFECTED, CHANGED},
+    story::{self, CHANGE_ENTRY},
+};
 use crate::{
     incidents::{
         redaction::{contains, mask, scope_of},
@@ -25,10 +28,22 @@ pub fn redacted(postmortem: &PostMortem) -> Option<PostMortem> {
     if is_managed(postmortem) {
         limit_texts(&mut status, &postmortem.spec.resource, &scope);
     }
-    (status != *stored).then(|| PostMortem {
-        status: Some(status),
-        ..postmortem.clone()
-    })
+    if status == *stored {
+        return None;
+    }
+    let mut copy = postmortem.clone();
+    let results = status.actions_executed.iter().map(|action| &action.detail);
+    let texts: Vec<_> = results
+        .chain([&status.summary, &status.root_cause, &status.impact])
+        .collect();
+    if let Some(record) = story::limited(postmortem, |sentence| texts.iter().any(|text| text.contains(sentence))) {
+        copy.metadata
+            .annotations
+            .get_or_insert_default()
+            .insert(story::RECORD.key.into(), record);
+    }
+    copy.status = Some(status);
+    Some(copy)
 }
 
 fn limit_texts(status: &mut PostMortemStatus, subject: &ResourceRef, scope: &Scope) {

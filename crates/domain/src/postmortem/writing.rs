@@ -2,11 +2,12 @@
 
 use super::{
     content::{self, Facts},
-    picture, status_write,
+    picture, status_write, story,
 };
 use crate::{
     access::audit::AuditAction,
     fixes::{self, FixState},
+    history,
     incidents::{
         correction,
         ending::{self, is_discarded},
@@ -18,10 +19,8 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_resources::{
-    ActionType, Address, Change, Issue, Kind, PostMortem, Severity, Typed as _, Verb, moment,
-    post_mortem::TimelineEntry,
-};
+use opsdeck_api::history::{Happening, IncidentEvent};
+use opsdeck_resources::{ActionType, Address, Change, Issue, Kind, PostMortem, Severity, Typed as _, Verb, moment};
 use serde_json::json;
 
 /// Annotation with the [`edition`] that a post-mortem describes. On the Issue, it keeps a deleted
@@ -59,20 +58,46 @@ pub fn next_write(
     since: Timestamp,
     now: Timestamp,
 ) -> Option<PostMortemWrite> {
-    next_edition(facts, stored, since, now).or_else(|| add_comments(facts.issue, stored.filter(|it| is_managed(*it))?))
+    next_edition(facts, stored, since, now)
+        .or_else(|| add_later_actions(facts, stored.filter(|stored| is_managed(*stored))?))
 }
 
-/// Changes only the timeline, so that a comment replaces no text.
-fn add_comments(issue: &Issue, postmortem: &PostMortem) -> Option<PostMortemWrite> {
-    let stored = timeline(postmortem);
-    let timeline = content::with_comments(stored.to_vec(), issue);
-    let has_news = timeline.iter().any(|entry| !stored.contains(entry));
-    let write = || status_write(postmortem, json!({ "timeline": timeline }));
-    has_news.then(|| PostMortemWrite::Content(AuditAction::PostMortemUpdated, write()))
+/// Returns whether a fix runs. The problem is often gone before the verification of its fix ends.
+pub fn waits_for_fix(facts: &Facts<'_>) -> bool {
+    let mut states = facts.applied_plans().map(|(plan, _)| fixes::state(plan));
+    states.any(|state| matches!(state, FixState::Applying | FixState::Verifying | FixState::Undoing))
 }
 
-fn timeline(postmortem: &PostMortem) -> &[TimelineEntry] {
-    postmortem.status.as_ref().map_or(&[], |status| &status.timeline)
+/// Adds what people have done since the last edition, such as a comment. It replaces no text.
+fn add_later_actions(facts: &Facts<'_>, postmortem: &PostMortem) -> Option<PostMortemWrite> {
+    let events = story::events(postmortem);
+    // The actions that a full record has left out would count as new ones.
+    let is_full = events
+        .iter()
+        .any(|event| matches!(event.kind, Happening::Omitted { .. }));
+    let last = events.last().map(|event| &event.at);
+    let mut news = history::events(&facts.sources);
+    news.retain(|event| {
+        let is_known =
+            events.iter().any(|stored| story::is_same(stored, event)) || (is_full && Some(&event.at) <= last);
+        story::is_told(event) && event.is_by_person() && !is_known
+    });
+    if news.is_empty() {
+        return None;
+    }
+    let write = story::append(postmortem, news).ok()?;
+    Some(PostMortemWrite::Content(AuditAction::PostMortemUpdated, write))
+}
+
+/// Returns the present events, and the stored ones of people whose audit events are pruned.
+fn all_events(facts: &Facts<'_>, postmortem: &PostMortem) -> Vec<IncidentEvent> {
+    let mut events = history::events(&facts.sources);
+    events.retain(story::is_told);
+    let mut earlier = story::events(postmortem);
+    earlier.retain(|stored| stored.is_by_person() && !events.iter().any(|event| story::is_same(stored, event)));
+    events.append(&mut earlier);
+    events.sort_by(|a, b| a.at.cmp(&b.at));
+    events
 }
 
 fn next_edition(
@@ -81,22 +106,15 @@ fn next_edition(
     since: Timestamp,
     now: Timestamp,
 ) -> Option<PostMortemWrite> {
-    let issue = facts.issue;
+    let issue = facts.sources.issue;
     let resolved_at = resolved_at(issue).filter(|at| *at >= since && !is_discarded(issue))?;
-    // The problem is often gone before the verification of its fix has ended.
-    let is_fix_running = (facts.applied_plans()).any(|(plan, _)| {
-        matches!(
-            fixes::state(plan),
-            FixState::Applying | FixState::Verifying | FixState::Undoing
-        )
-    });
     let is_repaired = facts.applied_plans().any(|(plan, _)| {
         let changes_something = (plan.spec.actions.iter()).any(|action| action.action != ActionType::ExecDiagnostic);
         fixes::state(plan) == FixState::Fixed && changes_something
     });
     let is_needed = issue.spec.severity == Severity::Critical || is_repaired || stored.is_some();
     let edition = edition(facts, resolved_at);
-    if is_fix_running || !is_needed || issue.annotation(EDITION) == Some(&edition) {
+    if waits_for_fix(facts) || !is_needed || issue.annotation(EDITION) == Some(&edition) {
         return None;
     }
     let Some(postmortem) = stored else {
@@ -111,10 +129,12 @@ fn next_edition(
         return Some(PostMortemWrite::Plain(annotate(issue, annotations)));
     }
     // The review, the feedback and the edits of people stay.
-    let write = status_write(
-        postmortem,
-        content::status(facts, timeline(postmortem), resolved_at, now),
-    );
+    let events = all_events(facts, postmortem);
+    let (mut status, sentences) = content::status(facts, &events, postmortem, now);
+    if let Ok((record, timeline)) = story::store(postmortem, events, &sentences) {
+        (annotations[story::RECORD.key], status["timeline"]) = (record.into(), json!(timeline));
+    }
+    let write = status_write(postmortem, status);
     (annotations[content::TITLE], annotations[content::CLUSTER]) = (content::title(issue).into(), facts.cluster.into());
     if let Some(text) = picture::of(facts).and_then(|it| picture::RECORD.write(postmortem, &it).ok()) {
         annotations[picture::RECORD.key] = text.into();
@@ -130,10 +150,12 @@ fn next_edition(
 /// its cause afterwards.
 fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
     // The plan of an undo ends before its fix is marked as undone.
-    let is_undone = facts.proven_fix().is_some_and(|fix| fix.state() == FixState::Undone);
-    let undone = if is_undone { "/undone" } else { "" };
-    let stated =
-        correction::of(facts.issue).filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));
+    let undone_fixes = facts
+        .applied_records()
+        .filter(|fix| fix.is_attempt() && fix.state() == FixState::Undone);
+    let undone = "/undone".repeat(undone_fixes.count());
+    let stated = correction::of(facts.sources.issue)
+        .filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));
     let stated = stated.map(|it| format!("/{}", it.at)).unwrap_or_default();
     format!(
         "{}/{}{undone}{stated}",

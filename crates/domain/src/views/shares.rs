@@ -32,6 +32,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     ResourceRef,
     diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
+    history::OUTSIDER,
     incident::NUMBER_LABEL,
     insight::RULES_PROVIDER,
     member::IncidentMember,
@@ -45,9 +46,6 @@ use opsdeck_resources::{
 };
 use serde_json::json;
 use std::collections::BTreeSet;
-
-/// Stands for the name of a person who has rights in other namespaces, too.
-const OUTSIDER: &str = "an admin";
 
 /// Returns the object of a namespace's share in the incident about `root`.
 pub fn subject(root: &opsdeck_diagnosis::ResourceRef, namespace: &str) -> opsdeck_resources::ResourceRef {

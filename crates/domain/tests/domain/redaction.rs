@@ -10,6 +10,7 @@ use opsdeck_api::{
 use opsdeck_diagnosis::{
     CheckResult, Clue, Cluster, Command, ContainerRef, Evidence, Finding, ResourceRef, Verb as CommandVerb, diagnose,
 };
+use opsdeck_domain::history::Sources;
 use opsdeck_domain::{
     incidents::{findings::sanitized, redaction, report},
     postmortem::{
@@ -502,12 +503,12 @@ fn written_postmortem_keeps_own_objects() {
     let changes = annotations.get_mut(keys::CHANGES).unwrap();
     *changes = changes.replace(r#""field""#, r#""blame":"time","field""#);
     let facts = Facts {
-        events: Vec::new(),
+        sources: Sources {
+            report: Some(&insight),
+            ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+        },
         cluster: "prod",
-        evidence: "FATAL no heap",
-        issue: &issue,
-        insight: Some(&insight),
-        plans: Vec::new(),
+        evidence: "FATAL no heap".into(),
     };
     let write = next_write(&facts, Some(&own_postmortem(Value::Null)), noon(), noon());
     let Some(PostMortemWrite::Content(_, write)) = write else {

@@ -13,11 +13,12 @@ use crate::{
     text::{self, DATA_NOTE, first_lines},
 };
 use opsdeck_api::{
-    List, StringMap,
+    List, Query, StringMap,
     clue::{IncidentCheck, IncidentClue},
-    diagnosis::{Certainty, IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentPod},
+    diagnosis::{Certainty, IncidentChange, IncidentDiagnosis, IncidentPod, KubernetesEvent},
     fix::{ActionInfo, ActionParam, Fix, FixSettings, IncidentFixes},
     graph::IncidentGraph,
+    history::IncidentEvent,
     incident::IncidentItem,
     investigation::IncidentInvestigations,
     member::{IncidentMember, IncidentMembers},
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 /// Applies to each list of facts, and to the fixes.
 const MAX_ITEMS: usize = 5;
 const MAX_CHECKS: usize = 10;
+const MAX_EVENTS: &str = "10";
 
 #[derive(Debug, Deserialize, JsonSchema)]
 #[serde(deny_unknown_fields)]
@@ -55,6 +57,8 @@ pub(crate) struct Details {
     /// The first workloads of a shared problem, each with its state and its fix.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     workloads: Vec<String>,
+    /// The latest events, such as deploys and what people did. Newest first.
+    history: Vec<String>,
     /// Newest first.
     fixes: Vec<FixSummary>,
     /// The actions for propose_fix, with examples of their parameters. `?` marks optional ones.
@@ -142,6 +146,8 @@ impl Tool for GetProblem {
             Some(_) => client.spec(&object.target("/members")).await?,
             None => IncidentMembers::default(),
         };
+        let latest = Query::parse("machinery=false&sort=-at").with("pageSize", MAX_EVENTS);
+        let history: List<IncidentEvent> = client.get(&object.target_with("/events", latest)).await?;
         let mut warnings = Coverage::read(client, None).await?.gaps();
         let total = incident.shared.as_ref().map_or(0, |it| it.count);
         if total > members.items.len() {
@@ -170,6 +176,11 @@ impl Tool for GetProblem {
             model_finding,
             facts: Facts::from(&diagnosis),
             workloads: members.items.iter().map(member).collect(),
+            history: history
+                .items
+                .iter()
+                .map(|event| text::short(&format!("{}: {}", event.at, event.line())))
+                .collect(),
             fixes: fixes.items.iter().take(MAX_ITEMS).map(FixSummary::from).collect(),
             available_actions,
         })
@@ -271,7 +282,7 @@ pub(super) fn pod(pod: &IncidentPod) -> String {
     format!("{}: {}, {readiness}, {} restarts", pod.name, pod.status, pod.restarts)
 }
 
-fn event(event: &IncidentEvent) -> String {
+fn event(event: &KubernetesEvent) -> String {
     format!(
         "{}: {} ({}×): {}",
         event.object, event.reason, event.count, event.message

@@ -6,7 +6,7 @@ use opsdeck_api::{
     ResourceRef,
     alert::IncidentAlert,
     clue::IncidentClue,
-    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvent, IncidentEvidence, IncidentLog, IncidentPod},
+    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvidence, IncidentLog, IncidentPod, KubernetesEvent},
     fix::Fix,
     graph::{IncidentGraph, SeriesView},
 };
@@ -172,7 +172,7 @@ fn pod(pod: &IncidentPod) -> String {
     )
 }
 
-fn event(event: &IncidentEvent) -> String {
+fn event(event: &KubernetesEvent) -> String {
     let text = format!(
         "{} {} ({}x): {}",
         event.object, event.reason, event.count, event.message

@@ -4,7 +4,7 @@ use crate::{IMAGE_FIELD, change, facts, resource};
 use opsdeck_api::{
     Action,
     alert::IncidentAlert,
-    diagnosis::{IncidentEvent, IncidentEvidence},
+    diagnosis::{IncidentEvidence, KubernetesEvent},
     fix::{Fix, FixState},
 };
 use opsdeck_model::{Facts, Question};
@@ -27,8 +27,8 @@ fn fix(state: FixState, message: &str) -> Fix {
     }
 }
 
-fn event(message: &str) -> IncidentEvent {
-    IncidentEvent {
+fn event(message: &str) -> KubernetesEvent {
+    KubernetesEvent {
         object: "Pod checkout-1".into(),
         reason: "BackOff".into(),
         message: message.into(),

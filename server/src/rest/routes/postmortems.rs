@@ -14,7 +14,9 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     access::audit::AuditAction,
-    postmortem::{acknowledge, change_state, check_feedback, editing, follow_ups, markdown::markdown, picture, rate},
+    postmortem::{
+        acknowledge, change_state, check_feedback, editing, follow_ups, markdown::markdown, picture, rate, story,
+    },
 };
 use opsdeck_resources::{Issue, Kind, PostMortem, PostMortemState, Typed as _};
 use opsdeck_store::{catalog::project::postmortem_item, json::to_masked_bytes};
@@ -31,6 +33,8 @@ pub(crate) async fn get_postmortem(Path(name): Path<String>, request: ApiRequest
     request.object_with::<PostMortem, _>(&name, |row| {
         let mut item: PostMortemItem = serde_json::from_slice(&row.item).map_err(Error::internal)?;
         item.picture = picture::RECORD.read(&*row.object).ok().flatten().map(Box::new);
+        item.events = story::events(&row.object);
+        request.translate_events(&mut item.events);
         Ok((to_masked_bytes(&item), row.item.to_vec()))
     })
 }
@@ -45,7 +49,10 @@ pub(crate) async fn get_postmortem_markdown(Path(name): Path<String>, request: A
     request.conditional(&[Kind::PostMortem, Kind::Issue], |snapshot| {
         let postmortem = &request.find::<PostMortem>(snapshot, &name)?.object;
         let issue = (snapshot.table::<Issue>()).get(postmortem.namespace(), &postmortem.spec.issue_ref.name);
-        let text = markdown(&postmortem_item(postmortem, issue.map(|row| &*row.object)));
+        let text = markdown(&PostMortemItem {
+            events: story::events(postmortem),
+            ..postmortem_item(postmortem, issue.map(|row| &*row.object))
+        });
         Ok(([(header::CONTENT_TYPE, "text/markdown; charset=utf-8")], text).into_response())
     })
 }

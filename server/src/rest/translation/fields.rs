@@ -2,9 +2,7 @@
 //! stay as they are. A text that its handler translates must not be selected again.
 
 use super::catalog::{look_up, sentences};
-use opsdeck_api::{
-    incident::IncidentEnding, insight::QuotedEvidence, investigation::RUN_PROVIDER, postmortem::COMMENT_ENTRY,
-};
+use opsdeck_api::{incident::IncidentEnding, insight::QuotedEvidence, investigation::RUN_PROVIDER};
 use serde_json::Value;
 
 /// `path` has the segments after `/api/v1`.
@@ -72,7 +70,7 @@ pub(super) fn translate_item(path: &[&str], item: &mut Value) {
             replace(item, "result", sentences);
         }
         ["instances", _] => key_references(item),
-        ["postmortems", ..] => post_mortem(item),
+        ["postmortems", ..] => replace(item, "title", title),
         _ => {}
     }
 }
@@ -129,71 +127,8 @@ fn audit_event(event: &mut Value) {
     });
 }
 
-/// The editable texts stay beside their translations: the redaction needs their English form, so
-/// the editor must not store another one.
-fn post_mortem(item: &mut Value) {
-    let timeline = item["timeline"].as_array().cloned().unwrap_or_default();
-    let entry = |kind: &str| timeline.iter().find(|entry| entry["type"] == kind);
-    let impact = format!("{} was affected.", text(&item["resource"], "name"));
-    if !text(item, "impact").contains(&impact) && entry("impact_edited").is_none() {
-        // A model of the ChatCLI operator has written the post-mortem.
-        return;
-    }
-    let is_manual = entry("resolved").is_some_and(|entry| text(entry, "detail").starts_with("By "));
-    for (member, mark, translation) in [
-        ("summary", "summary_edited", summary(text(item, "summary"), is_manual)),
-        ("rootCause", "root_cause_edited", root_cause(text(item, "rootCause"))),
-        ("impact", "impact_edited", sentences(text(item, "impact"))),
-    ] {
-        if entry(mark).is_none() {
-            item["translations"][member] = translation.into();
-        }
-    }
-    replace(item, "title", title);
-    replace(item, "actionsExecuted.detail", sentences);
-    visit(item, "timeline", &mut |entry| match text(entry, "type") {
-        COMMENT_ENTRY => {}
-        "detected" => replace(entry, "detail", title),
-        "changed" => replace(entry, "detail", change),
-        _ => replace(entry, "detail", |detail| match detail.split_once(". ") {
-            Some((by, note)) if by.starts_with("By ") => format!("{}. {note}", sentences(by)),
-            _ => sentences(detail),
-        }),
-    });
-}
-
-fn summary(text: &str, is_manual: bool) -> String {
-    if let Some((start, end)) = text.split_once(" Resolution: ") {
-        let end = if is_manual { end.to_owned() } else { sentences(end) };
-        return format!("{} {}: {end}", summary(start, is_manual), sentences("Resolution"));
-    }
-    match text.find(". Fix: ").or_else(|| text.find(". Undone fix: ")) {
-        Some(end) => format!("{}. {}", title(&text[..end]), sentences(&text[end + 2..])),
-        None => format!("{}.", title(text.trim_end_matches('.'))),
-    }
-}
-
-fn root_cause(text: &str) -> String {
-    let text = sentences(text);
-    let lines = text.lines().map(|line| match line.strip_prefix("Changed: ") {
-        Some(rest) => format!("{}: {}", sentences("Changed"), change(rest)),
-        None if line.starts_with("Commit ") => sentences(line),
-        None => line.to_owned(),
-    });
-    Vec::from_iter(lines).join("\n")
-}
-
-/// Translates `OBJECT, SUMMARY (by MANAGER)`.
-fn change(text: &str) -> String {
-    let Some((object, rest)) = text.split_once(", ") else {
-        return text.to_owned();
-    };
-    let (summary, manager) = rest.split_at(rest.rfind(" (by ").unwrap_or(rest.len()));
-    format!("{object}, {}{}", sentences(summary), sentences(manager))
-}
-
 /// Translates `NAME: PROBLEM` and `NAME: PROBLEM (WINDOWS)`. An alert's name has no space.
-fn title(text: &str) -> String {
+pub(super) fn title(text: &str) -> String {
     let translation = text.split_once(": ").and_then(|(name, rest)| {
         let (problem, windows) = rest.split_at(rest.find(" (").unwrap_or(rest.len()));
         look_up(problem).filter(|_| problem.contains(' ') || problem.starts_with(char::is_lowercase))?;

@@ -51,7 +51,7 @@ pub struct IncidentsArgs {
 #[derive(Debug, Args)]
 pub struct IncidentArgs {
     /// Number, such as 7 or INC-20260923-007, or the name of the workload or of the incident.
-    incident: String,
+    pub(super) incident: String,
     #[command(flatten)]
     pub(super) common: CommonArgs,
 }

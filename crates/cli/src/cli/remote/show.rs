@@ -13,15 +13,17 @@ use crate::cli::{
 use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::{
+    List, Query,
     diagnosis::{Certainty, IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
     fix::{Fix, IncidentFixes},
+    history::IncidentEvent,
     investigation::IncidentInvestigations,
     why::{Why, WhyAnswer},
 };
 use opsdeck_domain::incidents::report::{Additions, deciding_line};
 use serde_json::json;
 
-const MAX_NOTES: usize = 3;
+const MAX_EVENTS: &str = "12";
 const MAX_AFFECTED: usize = 5;
 
 pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
@@ -35,9 +37,15 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let runs: IncidentInvestigations = client.get(&target("investigations")).await.unwrap_or_default();
     let why: Why = client.get(&target("why")).await.unwrap_or_default();
     let members = members::list(&client, &incident).await?;
+    let latest = Query::parse("machinery=false&sort=-at")
+        .with("pageSize", MAX_EVENTS)
+        .with("namespace", &namespace);
+    let mut history: List<IncidentEvent> = client.page(&format!("/incidents/{name}/events"), latest).await?;
+    history.items.reverse();
     let run = runs.leading(&fixes.items);
     let mut report =
         json!({"incident": incident, "diagnosis": diagnosis, "fixes": fixes, "investigation": run, "why": why});
+    report["events"] = json!(history.items);
     if !members.is_empty() {
         report["members"] = json!(members);
     }
@@ -78,10 +86,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
             .iter()
             .filter(|fix| !is_listed(fix) || args.names(&fix.target));
         own.for_each(|fix| write_fix(text, fix));
-        for note in &incident.comments[incident.comments.len().saturating_sub(MAX_NOTES)..] {
-            let author = note.by.replace('\n', " ") + &age(Some(note.at.as_str()));
-            text.entry("Note: ", [&note.text, &format!("({author})")]);
-        }
+        write_history(text, &history);
         why.answers.iter().for_each(|answer| write_answer(text, answer));
         let is_new = |notice: &&String| why.answers.iter().all(|answer| answer.text != **notice);
         text.entry("Warning: ", fixes.notice.iter().filter(is_new));
@@ -108,6 +113,20 @@ fn write_changes(text: &mut Text, diagnosis: &IncidentDiagnosis, home: &str) {
     let commits = diagnosis.commits.iter().map(IncidentCommit::summary);
     text.entry("Changed: ", commits.chain(suspects.into_iter().map(describe)));
     text.entry("Also changed: ", others.into_iter().map(describe));
+}
+
+fn write_history(text: &mut Text, history: &List<IncidentEvent>) {
+    let earlier = history.metadata.total_count.saturating_sub(history.items.len() as u64);
+    let earlier = (earlier > 0).then(|| format!("({earlier} earlier events are in the Timeline tab)"));
+    let lines = history.items.iter().map(|event| {
+        let at = event.at.parse::<Timestamp>().unwrap_or_default();
+        format!(
+            "{} ago: {}",
+            format_age(Timestamp::now().duration_since(at)),
+            event.line()
+        )
+    });
+    text.entry("History: ", earlier.into_iter().chain(lines));
 }
 
 fn write_answer(text: &mut Text, answer: &WhyAnswer) {

@@ -485,14 +485,10 @@ impl World {
 
     fn write_postmortem(&mut self, issue: &Issue) {
         let (snapshot, name) = (self.snapshot(), writing::name(issue));
-        let insight = self.app.object::<AIInsight>("shop", &insight_name(issue));
         let facts = Facts {
-            issue,
-            insight: insight.as_deref(),
-            plans: of_incident(&snapshot, "shop", issue.name()).into_iter().rev().collect(),
-            events: Vec::new(),
+            sources: opsdeck_store::history::sources(&snapshot, issue, opsdeck_api::access::Scope::Cluster),
             cluster: "prod",
-            evidence: "",
+            evidence: String::new(),
         };
         let stored = self.app.object::<PostMortem>("shop", &name);
         match writing::next_write(&facts, stored.as_deref(), self.start, self.now) {

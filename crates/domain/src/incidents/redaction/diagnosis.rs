@@ -8,7 +8,7 @@ use crate::{
 use opsdeck_api::{
     ResourceRef,
     access::Scope,
-    diagnosis::{EvidenceOrigin, IncidentDiagnosis, IncidentEvent},
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis, KubernetesEvent},
     insight::{QuotedEvidence, RULES_PROVIDER},
     member::IncidentMember,
 };
@@ -95,7 +95,7 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     let (own_pods, foreign_pods): (Vec<_>, Vec<_>) =
         (report.pods.into_iter()).partition(|pod| scope.contains(&pod.namespace));
     report.pods = own_pods;
-    let is_foreign = |event: &IncidentEvent| {
+    let is_foreign = |event: &KubernetesEvent| {
         let pod = event.object.strip_prefix("Pod ");
         foreign_pods.iter().any(|foreign| Some(foreign.name.as_str()) == pod)
     };

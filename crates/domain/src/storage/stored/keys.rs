@@ -29,6 +29,8 @@ pub const TRACKER_ISSUE: &str = "opsdeck.io/tracker-issue";
 pub const FOLLOW_UPS: &str = "opsdeck.io/follow-ups";
 /// Annotation of a PostMortem with the path and the graph of its incident.
 pub const PICTURE: &str = "opsdeck.io/picture";
+/// Annotation of a PostMortem with the events of its incident.
+pub const STORY: &str = "opsdeck.io/story";
 /// Annotation of a RemediationPlan with its record.
 pub const FIX: &str = "opsdeck.io/fix";
 /// Annotation of an AIInsight with the encrypted record of an investigation.
@@ -79,6 +81,7 @@ pub(crate) fn is_internal(key: &str) -> bool {
             FOLLOW_UPS,
             TRACKER_ISSUE,
             PICTURE,
+            STORY,
             APPROVED_HASH,
         ]
         .contains(&key)

@@ -2,7 +2,9 @@
 
 use super::{approved, fix, mira, opened_at_noon, record, stored, with_incident};
 use jiff::SignedDuration;
+use opsdeck_api::access::Scope;
 use opsdeck_api::phrase;
+use opsdeck_domain::history::Sources;
 use opsdeck_domain::{
     fixes::{
         FixRecord, FixState, Origin, mirror,
@@ -93,12 +95,12 @@ fn postmortem_names_approvers_and_undo() {
             .started_at
             .take_if(|_| record.state() == FixState::Withdrawn);
         let facts = Facts {
-            events: Vec::new(),
+            sources: Sources {
+                plans: vec![&plan],
+                ..Sources::new(&issue, Scope::Namespaces(vec!["shop".into()]))
+            },
             cluster: "prod",
-            evidence: "FATAL no heap",
-            issue: &issue,
-            insight: None,
-            plans: vec![&plan],
+            evidence: "FATAL no heap".into(),
         };
         let Some(PostMortemWrite::Content(_, write)) = next_write(&facts, Some(&postmortem), noon(), noon()) else {
             panic!("the content is not written");
@@ -121,24 +123,29 @@ fn postmortem_names_approvers_and_undo() {
         assert!(
             never_run["timeline"]
                 .to_string()
-                .contains("Restart. It was not applied.")
+                .contains("Fix withdrawn: Restart. The problem is gone.")
         );
 
         record.change.as_mut().unwrap().results.push(None);
         fixtures::force_state(&mut record, FixState::Fixed);
         record.end(FixState::Fixed, "It has helped.", noon());
         let fixed = content(&record);
-        assert_eq!(
-            fixed["summary"],
-            "checkout: hangs. Fix: Restart. Approved by ines, tomasz."
+        let last_line =
+            |status: &serde_json::Value| status["summary"].as_str().unwrap().lines().last().unwrap().to_owned();
+        assert!(
+            fixed["summary"]
+                .as_str()
+                .unwrap()
+                .starts_with("checkout: hangs. The outage lasted ")
         );
+        assert_eq!(last_line(&fixed), "Fix: Restart. Approved by ines, tomasz.");
         assert_eq!(fixed["actionsExecuted"][0]["result"], "success");
 
         record.end(FixState::Undone, "Undone at the request of mira.", noon());
         let undone = content(&record);
         assert_eq!(
-            undone["summary"],
-            "checkout: hangs. Undone fix: Restart. Approved by ines, tomasz. Undone at the request of mira."
+            last_line(&undone),
+            "Undone fix: Restart. Approved by ines, tomasz. Undone at the request of mira."
         );
         assert_eq!(undone["actionsExecuted"][0]["result"], "undone");
         let detail = &undone["actionsExecuted"][0]["detail"];

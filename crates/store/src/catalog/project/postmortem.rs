@@ -84,6 +84,7 @@ pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMo
         chaos_experiment: chaos_experiment.unwrap_or_default().to_owned(),
         reopened: is_managed(postmortem) && issue.is_some_and(is_open),
         picture: None,
+        events: Vec::new(),
     }
 }
 

@@ -1,0 +1,43 @@
+//! The pages, reminders and messages about an incident.
+
+use super::{Draft, end_of_second};
+use crate::notifications::{reminder, view};
+use opsdeck_api::{
+    access::Scope,
+    history::{EventActor, Happening},
+    notification::{DeliveryState, EventKind},
+};
+use opsdeck_resources::{Issue, moment};
+
+pub(super) fn add_pages(draft: &mut Draft, issue: &Issue) {
+    for (at, channel) in view::pages(issue) {
+        let channel = channel.to_string();
+        draft.add(at, EventActor::OPSDECK, Happening::Paged { channel });
+    }
+}
+
+pub(super) fn add_deliveries(draft: &mut Draft, issue: &Issue, scope: &Scope) {
+    for reminder in reminder::progress(issue).reminders {
+        let kind = match reminder.event {
+            EventKind::SlaWarning => Happening::SlaAtRisk,
+            EventKind::SlaBreached => Happening::SlaBreached,
+            _ => Happening::Escalated,
+        };
+        if let Some(at) = moment::parse(&reminder.at) {
+            draft.add(end_of_second(at), EventActor::OPSDECK, kind).detail = reminder.text.into();
+        }
+    }
+    // A pending delivery still changes.
+    for delivery in view::deliveries(issue, scope) {
+        if let Some(at) = moment::parse(&delivery.at)
+            && delivery.state != DeliveryState::Pending
+        {
+            let (is_lost, detail) = (
+                delivery.state == DeliveryState::Failed,
+                delivery.message.as_str().into(),
+            );
+            let event = draft.add(end_of_second(at), EventActor::OPSDECK, Happening::Message { delivery });
+            (event.machinery, event.detail) = (!is_lost, detail);
+        }
+    }
+}

@@ -1,0 +1,105 @@
+//! The events of an incident or a fix.
+
+use crate::rest::{Error, request::ApiRequest, response::json};
+use axum::{extract::Path, response::Response};
+use http::StatusCode;
+use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent};
+use opsdeck_domain::{history, incidents::status};
+use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
+use opsdeck_store::{fixes::of_incident, history::sources};
+
+/// The latest changes of the workload that count for an incident.
+const MAX_CHANGES: usize = 100;
+
+/// List the events of an incident
+///
+/// Returns its history, oldest first: changes, outages, pages, the actions of people, and each step
+/// of its fixes. A shared incident includes the fixes of its workloads, and a root cause the
+/// incidents that have joined it.
+#[utoipa::path(
+    get,
+    path = "/incidents/{name}/events",
+    params(
+        ("machinery" = Option<bool>, Query, description = "`false` leaves out routine steps, such as messages to chats."),
+        ("sort" = Option<String>, Query, pattern = "^-?at$", description = "`-at` returns the newest event first."),
+        ("page" = Option<u32>, Query, minimum = 1, description = "Starts at 1."),
+        ("pageSize" = Option<u32>, Query, minimum = 1, description = "The default is 20."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
+    responses((status = 200, body = List<IncidentEvent>)),
+)]
+pub(crate) async fn list_incident_events(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.require_synced::<Issue>()?;
+    let respond = move |request: &ApiRequest| {
+        let snapshot = request.snapshot();
+        let issue = match request.find::<Issue>(&snapshot, &name) {
+            // Only released routes have to call an incident an issue.
+            Err(error) if error.status() == StatusCode::NOT_FOUND => {
+                return Err(Error::not_found(format!("incident not found: {name}")));
+            }
+            found => &found?.object,
+        };
+        let mut sources = sources(&snapshot, issue, request.scope());
+        sources.deploys = deploys(request, issue);
+        page(request, history::events(&sources))
+    };
+    request.run_blocking(respond).await
+}
+
+/// List the events of a fix
+///
+/// Returns its steps and votes, oldest first, in the form of the events of an incident.
+#[utoipa::path(
+    get,
+    path = "/remediations/{name}/events",
+    params(
+        ("machinery" = Option<bool>, Query, description = "`false` leaves out routine steps."),
+        ("sort" = Option<String>, Query, pattern = "^-?at$", description = "`-at` returns the newest event first."),
+        ("page" = Option<u32>, Query, minimum = 1, description = "Starts at 1."),
+        ("pageSize" = Option<u32>, Query, minimum = 1, description = "The default is 20."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates the sentences."),
+    ),
+    responses((status = 200, body = List<IncidentEvent>)),
+)]
+pub(crate) async fn list_fix_events(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    request.require_synced::<RemediationPlan>()?;
+    let snapshot = request.snapshot();
+    let plan = &request.find::<RemediationPlan>(&snapshot, &name)?.object;
+    let requests = of_incident(&snapshot, plan.namespace(), &plan.spec.issue_ref.name);
+    page(&request, history::events_of_fix(plan, &requests, &request.scope()))
+}
+
+/// Returns the changes of the incident's object during its outages, oldest first.
+fn deploys(request: &ApiRequest, issue: &Issue) -> Vec<ChangeItem> {
+    let (outage, subject) = (status::outage(issue), &issue.spec.resource);
+    let mut entries = request.journal_entries(|change| {
+        change.resource.key() == (&*subject.kind, &*subject.namespace, &*subject.name)
+            && change.time >= Some(outage.began_at)
+            && outage.ended_at.is_none_or(|end| change.time <= Some(end))
+    });
+    entries.truncate(MAX_CHANGES);
+    entries.reverse();
+    if entries.is_empty() {
+        return Vec::new();
+    }
+    request.masked_changes(&entries)
+}
+
+fn page(request: &ApiRequest, mut events: Vec<IncidentEvent>) -> Result<Response, Error> {
+    match request.params.get("machinery") {
+        None | Some("true") => {}
+        Some("false") => events.retain(|event| !event.machinery),
+        Some(_) => return Err(Error::invalid("machinery", "machinery must be true or false")),
+    }
+    match request.params.get("sort") {
+        None | Some("at") => {}
+        Some("-at") => events.reverse(),
+        Some(_) => return Err(Error::invalid("sort", "sort must be at or -at")),
+    }
+    let (metadata, mut items) = request.params.page_of(events)?;
+    request.translate_events(&mut items);
+    json(&List {
+        metadata,
+        ..List::whole("IncidentEventList", items)
+    })
+}
