@@ -35,7 +35,7 @@ const KINDS: [(&str, &str); 22] = [
     ("incidents/imports.rs", "namespace-counts.json"),
     ("incidents/report.rs", "objects/insight.json"),
     ("incidents/report/phrases.rs", "objects/insight.json"),
-    ("incidents/triage.rs", "comments.json"),
+    ("incidents/annotations.rs", "comments.json"),
     ("investigations/record.rs", "objects/run.json"),
     ("notifications/record.rs", "notifications.json"),
     ("postmortem/follow_ups.rs", "follow-ups.json"),
