@@ -140,7 +140,7 @@ async fn measure_fleet() {
                 let changes = json!([{"resource": issue.spec.resource, "field": field, "to": format!("{name}:2")}]);
                 let issue = (issue.annotated(keys::CHANGES, &changes.to_string()))
                     .labelled(CAUSE_LABEL, "ImageNotFound")
-                    .with(|issue| issue.spec.description = format!("{name}: Image not found"));
+                    .with(|issue| issue.spec.description = format!("{name}: Image not found").into());
                 member.incidents.insert(Some(&issue));
             }
             member.set_current(Timestamp::now());

@@ -113,7 +113,7 @@ fn update_incident(bencher: Bencher<'_, '_>, size: usize) {
                 unreachable!("not an incident")
             };
             let mut issue = Arc::unwrap_or_clone(issue);
-            issue.spec.description = format!("Version {version}");
+            issue.spec.description = format!("Version {version}").into();
             Object::Issue(Arc::new(issue))
         })
         .bench_values(|changed| catalog.apply(vec![changed], now()));

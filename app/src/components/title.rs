@@ -7,7 +7,7 @@ use opsdeck_api::incident::IncidentItem;
 /// Returns a title such as "checkout-api: image not found" or "OOM kill on checkout-api".
 pub(crate) fn headline(incident: &IncidentItem) -> String {
     if incident.is_symptom() {
-        incident.description.clone()
+        incident.description.to_string()
     } else if !incident.cause.is_empty() {
         translate_title(&incident.description)
     } else if incident.signal_type.is_empty() {

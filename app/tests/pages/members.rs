@@ -47,7 +47,7 @@ async fn render(api: MockApi, items: Vec<IncidentMember>, total: usize) -> Rende
     let item = IncidentItem {
         name: "logship".into(),
         cause: "SharedChange".into(),
-        description: format!("logship 2.0 broke {total} workloads"),
+        description: format!("logship 2.0 broke {total} workloads").into(),
         resource: ResourceRef::new(ResourceRef::SHARED_CHANGE, "", "logship"),
         shared: Some(SharedExtent {
             count: total,

@@ -1,6 +1,9 @@
 //! Audit events.
 
-use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
+use crate::{
+    Phrase,
+    kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -176,7 +179,8 @@ pub struct AuditEventItem {
     pub resource_name: String,
     pub resource_namespace: String,
     /// Details as `key=value` pairs, separated by `; `. Secrets are masked as `***`.
-    pub detail: String,
+    #[schema(value_type = String)]
+    pub detail: Phrase,
     /// The resolution, reason or assignee that a person has entered for an incident, or the report
     /// of `opsdeck fix`.
     pub note: String,

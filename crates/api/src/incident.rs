@@ -1,6 +1,9 @@
 //! Incidents: the `Issue` resource as the API shows it.
 
-use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SEVERITY, SearchFields};
+use crate::{
+    Phrase,
+    kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SEVERITY, SearchFields},
+};
 use crate::{Query, ResourceRef, WorkloadKind};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -169,8 +172,9 @@ pub struct IncidentItem {
     pub number: Option<String>,
     pub namespace: String,
     /// One line that names the problem, such as `checkout: out of memory`.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub title: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub title: Phrase,
     pub severity: String,
     pub source: String,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -185,7 +189,8 @@ pub struct IncidentItem {
     /// The start of the explanation of the cause. `/incidents/{name}/diagnosis` has all of it.
     #[serde(default, skip_serializing_if = "String::is_empty")]
     pub cause_summary: String,
-    pub description: String,
+    #[schema(value_type = String)]
+    pub description: Phrase,
     pub risk_score: i32,
     /// Empty until the operator has processed the incident.
     pub state: String,
@@ -197,8 +202,9 @@ pub struct IncidentItem {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub resolved_at: Option<String>,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub resolution: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub resolution: Phrase,
     /// Absent unless the incident is resolved.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ending: Option<IncidentEnding>,
@@ -222,8 +228,9 @@ pub struct IncidentItem {
     pub chaos_experiment: String,
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub requires_human_action: bool,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub required_action: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub required_action: Phrase,
     pub acknowledged: Option<Acknowledged>,
     pub snoozed: Option<Snoozed>,
     #[serde(default, skip_serializing_if = "Option::is_none")]

@@ -1,18 +1,19 @@
 //! English text that knows the places of its values, so that it can be translated later.
 
+mod json;
+mod table;
+
+pub use json::translating;
 pub use opsdeck_macros::Phrased;
 #[doc(hidden)]
 pub use opsdeck_macros::split_template;
 use serde::{Deserialize, Serialize};
 use std::{
-    collections::BTreeMap,
+    cmp::Ordering,
     fmt,
     ops::{Deref, Range},
 };
-
-/// These limits bound the size and the nesting of a stored record.
-const MAX_PHRASES: usize = 24;
-const MAX_PHRASE_BYTES: usize = 768;
+pub use table::Phrases;
 
 /// Like `format!`. An argument that is a [`Phrase`] is translated, too, and so is a constant text
 /// at `{name:tr}`. All other arguments stay as they are.
@@ -25,9 +26,9 @@ macro_rules! phrase {
     }};
 }
 
-/// A text with the places of its values. Its JSON is only the text.
-#[derive(Clone, Default, Deserialize, Eq, Serialize)]
-#[serde(from = "String", into = "String")]
+/// A text with the places of its values. The words around them are its template, by which it is
+/// translated. Its JSON is only the text.
+#[derive(Clone, Default, Eq)]
 pub struct Phrase {
     text: String,
     slots: Vec<Slot>,
@@ -40,11 +41,6 @@ struct Slot(usize, usize, Option<Vec<Self>>);
 /// The slots of a phrase, without its text.
 #[derive(Debug, Default, Deserialize, Serialize)]
 pub struct Slots(Vec<Slot>);
-
-/// The slots of the texts of a record, which stores the texts themselves as strings. A text that
-/// was masked or cut is not found, so its translation reveals nothing.
-#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
-pub struct Phrases(BTreeMap<String, Vec<Slot>>);
 
 /// Makes a value an argument of [`phrase!`]. The inherent method of [`Phrase`] takes precedence.
 pub trait Verbatim: fmt::Display {
@@ -118,6 +114,12 @@ impl Phrase {
         }
     }
 
+    /// Like [`Self::with_text`], for a function that masks or shortens the text.
+    #[must_use]
+    pub fn edited<T: Into<String>>(&self, edit: impl FnOnce(&str) -> T) -> Self {
+        self.with_text(edit(&self.text).into())
+    }
+
     /// Finds the words of the templates in an edited text, and returns the lengths between them.
     fn value_lengths_in(&self, edited: &str) -> Option<Vec<usize>> {
         let mut ranges = Vec::new();
@@ -186,12 +188,14 @@ impl Phrase {
         self
     }
 
-    /// Puts the values into the templates that `lookup` returns for the English ones. The whole
-    /// text stays English if a part has no translation.
+    /// Puts the values into the templates that `lookup` returns for the English ones. A part
+    /// without a translation stays English.
     pub fn translate(&self, lookup: &dyn Fn(&str) -> Option<String>) -> String {
-        self.try_translate(lookup).unwrap_or_else(|| self.text.clone())
+        let or_english = |template: &str| lookup(template).or_else(|| Some(template.to_owned()));
+        self.try_translate(&or_english).unwrap_or_else(|| self.text.clone())
     }
 
+    /// Returns None if a part has no translation.
     pub fn try_translate(&self, lookup: &dyn Fn(&str) -> Option<String>) -> Option<String> {
         translate(&self.text, &self.slots, lookup)
     }
@@ -264,6 +268,18 @@ impl PartialEq for Phrase {
     }
 }
 
+impl PartialOrd for Phrase {
+    fn partial_cmp(&self, other: &Self) -> Option<Ordering> {
+        Some(self.cmp(other))
+    }
+}
+
+impl Ord for Phrase {
+    fn cmp(&self, other: &Self) -> Ordering {
+        self.text.cmp(&other.text)
+    }
+}
+
 impl PartialEq<&str> for Phrase {
     fn eq(&self, other: &&str) -> bool {
         self.text == *other
@@ -320,46 +336,6 @@ impl From<Phrase> for String {
 impl Slots {
     pub fn of(self, text: String) -> Phrase {
         Phrase { text, slots: self.0 }
-    }
-}
-
-// === impl Phrases ===
-
-/// Collects phrases without limits, so the result must not be stored.
-impl FromIterator<Phrase> for Phrases {
-    fn from_iter<T: IntoIterator<Item = Phrase>>(phrases: T) -> Self {
-        Self(phrases.into_iter().map(|it| (it.text, it.slots)).collect())
-    }
-}
-
-impl Phrases {
-    /// Notes the slots of a phrase, and returns its text.
-    pub fn add(&mut self, Phrase { text, slots }: Phrase) -> String {
-        if !slots.is_empty() && text.len() <= MAX_PHRASE_BYTES {
-            self.0.insert(text.clone(), slots);
-        }
-        text
-    }
-
-    pub fn get(&self, text: &str) -> Phrase {
-        Phrase {
-            text: text.to_owned(),
-            slots: self.0.get(text).cloned().unwrap_or_default(),
-        }
-    }
-
-    pub fn merge(&mut self, other: &Self) {
-        self.0.extend(other.0.clone());
-    }
-
-    /// Keeps only the slots of these texts, which come in the order of their importance.
-    pub fn retain<'a>(&mut self, texts: impl IntoIterator<Item = &'a String>) {
-        let kept = texts.into_iter().filter_map(|text| self.0.remove_entry(text));
-        self.0 = kept.take(MAX_PHRASES).collect();
-    }
-
-    pub fn is_empty(&self) -> bool {
-        self.0.is_empty()
     }
 }
 

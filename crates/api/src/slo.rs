@@ -1,7 +1,7 @@
 //! Service level objectives and their error budgets.
 
-use crate::Number;
 use crate::kind_info::{KindInfo, NAMESPACE, SearchFields};
+use crate::{Number, Phrase};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -94,11 +94,13 @@ pub struct SloItem {
     /// `Healthy`, `AtRisk` or `Breached`. Empty while the objective has no value.
     pub state: String,
     /// Reason why the objective has no value, and what to do.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub message: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub message: Phrase,
     /// A sentence that tells whether Opsdeck has computed the values from Prometheus or incidents.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub source: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub source: Phrase,
     #[schema(format = DateTime)]
     pub creation_timestamp: String,
 }

@@ -10,7 +10,7 @@ mod fixes;
 mod messages;
 mod outages;
 pub mod relatives;
-pub mod wording;
+pub(crate) mod wording;
 
 pub(crate) use self::outages::number_outages;
 use crate::{
@@ -101,7 +101,7 @@ pub(crate) fn event(at: Timestamp, actor: EventActor, kind: Happening) -> Incide
 }
 
 /// Returns the texts of Opsdeck from which the line of an event is made, and its detail.
-pub(crate) fn phrases_mut(event: &mut IncidentEvent) -> impl Iterator<Item = &mut Phrase> {
+fn phrases_mut(event: &mut IncidentEvent) -> impl Iterator<Item = &mut Phrase> {
     let title = match &mut event.kind {
         Happening::Fix { fix, .. } => Some(&mut fix.title),
         _ => None,
@@ -165,10 +165,7 @@ impl Draft {
         let mut events: Vec<_> = self.0.into_iter().map(|(_, event)| event).collect();
         for event in &mut events {
             for phrase in phrases_mut(event) {
-                let masked = clean(&redaction::text(&masking::text(phrase), scope));
-                if *phrase != masked {
-                    *phrase = masked.into();
-                }
+                *phrase = phrase.edited(|text| clean(&redaction::text(&masking::text(text), scope)));
             }
             event.note = clean(&masking::text(&event.note));
             event.machinery &= !event.is_by_person();

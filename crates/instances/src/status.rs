@@ -272,7 +272,7 @@ impl State {
             observed_generation: generation,
             last_transition_time: since.or(Some(whole_seconds(now))),
             reason: self.reason,
-            message: self.message,
+            message: self.message.into(),
         }
     }
 }

@@ -38,7 +38,7 @@ impl Facts {
         Self {
             name: issue.name().to_owned(),
             resource: wire::resource(&issue.spec.resource),
-            title: issue.spec.description.clone(),
+            title: issue.spec.description.to_string(),
             signal: issue.spec.signal_type.clone(),
             severity: issue.spec.severity.as_str().to_owned(),
             risk_score: issue.spec.risk_score.clamp(0, 100),

@@ -6,6 +6,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use kube::CustomResource;
+use opsdeck_api::Phrase;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -101,7 +102,8 @@ pub struct IssueSpec {
     /// The affected object.
     pub resource: ResourceRef,
     /// Short description.
-    pub description: String,
+    #[schemars(with = "String")]
+    pub description: Phrase,
     /// Groups related incidents.
     #[serde(skip_serializing_if = "is_default")]
     pub correlation_id: String,
@@ -122,7 +124,8 @@ pub struct IssueStatus {
     pub detected_at: Option<Timestamp>,
     /// Resolution. Starts with `CONTAINED` if only the symptoms were removed.
     #[serde(skip_serializing_if = "is_default")]
-    pub resolution: String,
+    #[schemars(with = "String")]
+    pub resolution: Phrase,
     /// Time of the resolution.
     #[serde(skip_serializing_if = "is_default")]
     pub resolved_at: Option<Timestamp>,
@@ -136,7 +139,8 @@ pub struct IssueStatus {
     pub requires_human_action: bool,
     /// Required action.
     #[serde(skip_serializing_if = "is_default")]
-    pub required_action: String,
+    #[schemars(with = "String")]
+    pub required_action: Phrase,
     /// Conditions of the incident.
     #[serde(skip_serializing_if = "is_default")]
     pub conditions: Vec<Condition>,

@@ -36,6 +36,7 @@ pub mod manifest;
 pub mod moment;
 pub mod notification_policy;
 mod parsing;
+pub mod phrases;
 pub mod post_mortem;
 pub mod remediation_plan;
 pub mod replica_set;
@@ -211,11 +212,12 @@ macro_rules! kinds {
         impl Object {
             /// Parses an object. Missing status fields, unknown fields and unknown enum values are
             /// accepted.
-            pub fn parse(kind: Kind, value: Value) -> Result<Object, Invalid> {
+            pub fn parse(kind: Kind, mut value: Value) -> Result<Object, Invalid> {
+                let phrases = phrases::take(&mut value);
                 let stored = kind.is_policy().then(|| Stored::of(&value));
-                let mut object = match kind {
+                let mut object = phrases.restore(|| match kind {
                     $(Kind::$kind => parsing::parse(value).map(|object| Object::$kind(Arc::new(object))),)+
-                }?;
+                })?;
                 // A copy has no spare capacity, which is a third of these many objects.
                 match &mut object {
                     Object::Deployment(it) => *it = Arc::new(Deployment::clone(it)),

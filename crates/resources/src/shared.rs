@@ -5,6 +5,7 @@ use crate::{
     vocabulary::{ActionType, ConditionStatus},
 };
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 use schemars::{JsonSchema, Schema, SchemaGenerator};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
@@ -162,8 +163,8 @@ pub struct Condition {
     )]
     pub reason: String,
     /// Message for people.
-    #[schemars(length(max = 32768))]
-    pub message: String,
+    #[schemars(with = "String", length(max = 32768))]
+    pub message: Phrase,
 }
 
 const CONDITION_TYPE: &str =

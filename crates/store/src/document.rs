@@ -12,8 +12,9 @@ use kube::{
     Api, Client,
     api::{Patch, PatchParams, PostParams},
 };
+use opsdeck_api::Phrases;
 use opsdeck_cluster::files::{self, Access};
-use opsdeck_domain::storage::stored::keep_unknown;
+use opsdeck_domain::storage::stored::{keep_unknown, set_slots, slots_of};
 use serde::{Serialize, de::DeserializeOwned};
 use serde_json::json;
 use std::{
@@ -136,7 +137,7 @@ async fn update_secret<D: Document>(
     loop {
         let Reading { secret, is_copy } = in_time(copies.read(api, name)).await??;
         let entry = secret.as_ref().and_then(|secret| secret.data.as_ref()?.get(D::ENTRY));
-        let old: D = entry.map_or(Ok(D::default()), |json| serde_json::from_slice(&json.0))?;
+        let old: D = entry.map_or(Ok(D::default()), |json| decode(&json.0))?;
         let mut new = old.clone();
         change(&mut new);
         if new == old {
@@ -207,19 +208,24 @@ async fn update_local<D: Document>(
 
 fn read_file<D: Document>(path: &Path) -> Result<D, BoxError> {
     match fs::read(path) {
-        Ok(json) => Ok(serde_json::from_slice(&json)?),
+        Ok(json) => Ok(decode(&json)?),
         Err(error) if error.kind() == io::ErrorKind::NotFound => Ok(D::default()),
         Err(error) => Err(error.into()),
     }
 }
 
+fn decode<D: Document>(json: &[u8]) -> serde_json::Result<D> {
+    slots_of(&String::from_utf8_lossy(json)).restore(|| serde_json::from_slice(json))
+}
+
 /// Returns the JSON of a document, with the members of `previous` that only a later release knows.
 fn encode<D: Document>(document: &D, previous: Option<&[u8]>) -> serde_json::Result<Vec<u8>> {
-    let mut next = json!(document);
+    let (mut next, phrases) = Phrases::record(|| json!(document));
     if let Some(previous) = previous {
         let known: D = serde_json::from_slice(previous)?;
         keep_unknown(&serde_json::from_slice(previous)?, &json!(known), &mut next);
     }
+    set_slots(&mut next, &phrases);
     serde_json::to_vec(&next)
 }
 

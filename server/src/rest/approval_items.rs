@@ -67,7 +67,7 @@ impl ApiRequest {
         let is_root = |issue: &&Issue| !is_share(issue.name()) || issue.namespace() == item.namespace;
         if let Some(issue) = issues.find(is_root) {
             item.severity = Some(issue.spec.severity.to_string());
-            item.issue_title = Some(issue.spec.description.clone());
+            item.issue_title = Some(issue.spec.description.to_string());
             item.issue = Some(IssueName {
                 namespace: issue.namespace().into(),
                 name: issue.name().into(),

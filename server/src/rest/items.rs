@@ -117,18 +117,14 @@ pub(super) fn join(items: &[Bytes], sent: usize) -> Vec<u8> {
     joined
 }
 
-/// Translates and abbreviates an item of a streamed list, which no layer can read as a whole.
+/// Abbreviates an item of a streamed list, which no layer can read as a whole.
 fn adapt(request: &ApiRequest, item: Bytes) -> Bytes {
-    let is_abbreviated = request.is_in_process && item.len() > abbreviation::MAX_ITEM_BYTES;
-    if !is_abbreviated && !request.wants_portuguese() {
+    if !request.is_in_process || item.len() <= abbreviation::MAX_ITEM_BYTES {
         return item;
     }
     let Ok(mut value) = serde_json::from_slice::<Value>(&item) else {
         return item;
     };
-    if is_abbreviated {
-        abbreviation::abbreviate(&mut value, request.path_segments() == ["approvals"]);
-    }
-    request.translate_listed(&mut value);
+    abbreviation::abbreviate(&mut value, request.path_segments() == ["approvals"]);
     json::to_bytes(&value).into()
 }

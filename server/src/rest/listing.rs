@@ -69,13 +69,14 @@ impl ApiRequest {
                 return Ok(json_bytes(body));
             }
             let items = Items::new(&rows.rows, move |request, snapshot, row: &Row<K>| {
-                let changed = if K::KIND == Kind::ApprovalRequest {
-                    let approval = snapshot.get::<ApprovalRequest>(row.namespace(), row.object.name());
-                    approval.and_then(|approval| request.item_with_fix(approval, &row.item, &plans))
-                } else {
-                    request.translate_item(K::KIND, snapshot, &row.item)
-                };
-                changed.map_or_else(|| row.item.clone(), Into::into)
+                let item = request.listed_item(snapshot, row);
+                if K::KIND == Kind::ApprovalRequest
+                    && let Some(approval) = snapshot.get::<ApprovalRequest>(row.namespace(), row.name())
+                    && let Some(with_fix) = request.item_with_fix(approval, &item, &plans)
+                {
+                    return with_fix.into();
+                }
+                item
             });
             Ok(items.into_list(self, snapshot, body))
         })
@@ -119,19 +120,19 @@ impl ApiRequest {
 
     /// Responds with one object whose `spec` and `status` are its list item.
     pub(super) fn object<K: Indexed>(&self, name: &str) -> Result<Response, Error> {
-        self.object_with::<K, _>(name, |row| Ok((row.item.to_vec(), row.item.to_vec())))
+        self.object_with::<K, _>(name, |_, item| Ok((item.to_vec(), item.to_vec())))
     }
 
-    /// Responds with one object whose `spec` and optional `status` are returned by `render`.
+    /// Responds with one object whose `spec` and optional `status` are returned by `render`,
+    /// which gets its row and its translated list item.
     pub(super) fn object_with<K: Indexed, S: Into<Option<Vec<u8>>>>(
         &self,
         name: &str,
-        render: impl FnOnce(&Row<K>) -> Result<(Vec<u8>, S), Error>,
+        render: impl FnOnce(&Row<K>, &[u8]) -> Result<(Vec<u8>, S), Error>,
     ) -> Result<Response, Error> {
         self.conditional(&[K::KIND], |snapshot| {
             let row = self.find::<K>(snapshot, name)?;
-            let (spec, status) = render(row)?;
-            let spec = self.translate_item(K::KIND, snapshot, &spec).unwrap_or(spec);
+            let (spec, status) = render(row, &self.listed_item(snapshot, row))?;
             let meta = resource_meta(row.object.meta());
             Ok(json_bytes(object_body::<K>(
                 &spec,

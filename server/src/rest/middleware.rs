@@ -1,12 +1,7 @@
 //! The layers around the API routes. Each route checks its required role itself, and reads the
 //! request body after that (`route.rs`).
 
-use super::{
-    Error,
-    request::InProcess,
-    response::json,
-    translation::{language_of, translate_response},
-};
+use super::{Error, request::InProcess, response::untranslated_json, translation::language_of};
 use crate::{
     auth::{
         authentication::{AuthResult, sends_alerts},
@@ -63,7 +58,6 @@ pub fn with_public_layers(routes: Router, app: &AppState) -> Router {
             .layer(from_fn_with_state((app.clone(), refusal_log), log_request))
             // Before the rate limit, because preflight requests have no API key.
             .layer(option_layer(cors_layer))
-            .layer(from_fn_with_state(app.clone(), translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app)))
             .layer(from_fn_with_state(app.clone(), check_rate_limit)),
@@ -77,7 +71,6 @@ pub fn with_internal_layers(routes: Router, app: &AppState) -> Router {
         ServiceBuilder::new()
             .layer(SetRequestIdLayer::x_request_id(MakeRequestUuid))
             .layer(Extension(InProcess))
-            .layer(from_fn_with_state(app.clone(), translate_response))
             .layer(from_fn(write_error_body))
             .layer(CatchPanicLayer::custom(panic_handler(app))),
     )
@@ -137,7 +130,7 @@ async fn write_error_body(request: Request, next: Next) -> Response {
     if let Some(error) = response.extensions_mut().remove::<Error>() {
         error.log(&request_id);
         let (mut parts, _) = response.into_parts();
-        let (json_parts, body) = json(&error.body(&request_id, language))
+        let (json_parts, body) = untranslated_json(&error.body(&request_id, language))
             .unwrap_or_default()
             .into_parts();
         parts.headers.extend(json_parts.headers);

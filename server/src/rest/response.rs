@@ -19,6 +19,11 @@ const JSON: HeaderValue = HeaderValue::from_static("application/json; charset=ut
 // === impl ApiRequest ===
 
 impl ApiRequest {
+    /// Returns the value as one line of JSON, translated and with credentials masked.
+    pub(super) fn json<T: Serialize>(&self, value: &T) -> Result<Response, Error> {
+        self.translated(|| untranslated_json(value))
+    }
+
     /// Returns 304 if the client has the current response, otherwise the result of `render`.
     ///
     /// The entity tag depends on the revisions of `kinds`, the URL and the caller's roles. Changes
@@ -83,8 +88,8 @@ pub(super) fn matches_entity_tag(if_none_match: Option<&HeaderValue>, tag: &Head
     tags.trim() == "*" || tags.split(',').any(|candidate| candidate.trim() == *tag)
 }
 
-/// Returns the value as one line of JSON, with credentials masked.
-pub(super) fn json<T: Serialize>(value: &T) -> Result<Response, Error> {
+/// Like [`ApiRequest::json`], for the routes of other programs.
+pub(super) fn untranslated_json<T: Serialize>(value: &T) -> Result<Response, Error> {
     let mut body = json::to_masked_bytes(value);
     body.push(b'\n');
     Ok(json_bytes(body))

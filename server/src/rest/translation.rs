@@ -1,45 +1,35 @@
 //! Translates the sentences of responses, so that browsers need not load the texts.
 //!
-//! Handlers translate the texts whose records know the places of the values. A layer recognizes the
-//! others in the finished response.
+//! Each [`Phrase`] of a response is translated while it is serialized. Reports and fixes have plain
+//! strings with their slots beside them, so their handlers call a function of this module first.
 
 mod catalog;
-mod fields;
 
-use self::catalog::{look_up, sentences};
-use super::{request::ApiRequest, route::PREFIX};
-use crate::{
-    auth::authentication::AuthResult,
-    http::load_limits::{Team, is_costly_to_parse},
-    state::AppState,
-};
-use axum::{
-    body::{HttpBody as _, to_bytes},
-    extract::{Request, State},
-    middleware::Next,
-    response::Response,
-};
-use http::{Uri, header};
+use self::catalog::look_up;
+use super::request::ApiRequest;
+use bytes::Bytes;
+use http::Uri;
 use opsdeck_api::{
     Phrase, Phrases, Query,
-    change::ChangeItem,
     diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
-    history::IncidentEvent,
+    insight::{InsightItem, QuotedEvidence, RULES_PROVIDER},
+    phrases::translating,
+    postmortem::PostMortemItem,
 };
 use opsdeck_app::Language;
 use opsdeck_domain::{
-    fixes::{
-        outline,
-        view::{masked, masked_phrase},
-    },
+    fixes::view::{masked, masked_phrase},
     formats::text::shorten,
-    history::wording,
-    incidents::{redaction, report},
+    incidents::{measure::NO_DATA, redaction, report},
     postmortem::story,
 };
-use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem, RemediationPlan};
-use opsdeck_store::{catalog::Snapshot, json};
+use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem};
+use opsdeck_store::{
+    catalog::{Indexed, Row, Snapshot},
+    json,
+};
+use serde::Serialize;
 use serde_json::Value;
 
 const MAX_SUMMARY_CHARS: usize = 140;
@@ -51,51 +41,63 @@ pub(super) fn language_of(uri: &Uri) -> Language {
     language.unwrap_or(Language::English)
 }
 
-/// Returns a phrase in a language. Its values are those of the masked English text, because the
-/// masking recognizes some credentials by the English words before them.
 pub(crate) fn translate(phrase: &Phrase, language: Language) -> String {
-    if language == Language::English {
-        return phrase.to_string();
+    match language {
+        Language::English => phrase.to_string(),
+        Language::Portuguese => in_portuguese(phrase),
     }
-    let phrase = masked_phrase(phrase);
-    phrase.try_translate(&look_up).unwrap_or_else(|| sentences(&phrase))
 }
 
-/// Translates a JSON response if the query has `lang=pt-BR`. It is masked and redacted already.
-pub(super) async fn translate_response(State(app): State<AppState>, request: Request, next: Next) -> Response {
-    let auth = request.extensions().get::<AuthResult>().cloned().unwrap_or_default();
-    let uri = request.uri().clone();
-    let response = next.run(request).await;
-    // Exports and event streams have no known size. A streamed list translates its own items.
-    let has_size = response.body().size_hint().exact().is_some();
-    if language_of(&uri) == Language::English || !response.status().is_success() || !has_size {
-        return response;
-    }
-    let (mut parts, body) = response.into_parts();
-    let english = to_bytes(body, usize::MAX).await.unwrap_or_default();
-    let mut thread = None;
-    if let Ok(caller) = auth.caller()
-        && is_costly_to_parse(&english)
-    {
-        thread = app.load_limits.threads.acquire(&Team::of(caller)).await;
-        if thread.is_none() {
-            return Response::from_parts(parts, english.into());
-        }
-    }
-    let bytes = english.clone();
-    let translation = tokio::task::spawn_blocking(move || {
-        let _thread = thread;
-        let mut body: Value = serde_json::from_slice(&bytes).ok()?;
-        let path = Vec::from_iter(uri.path().strip_prefix(PREFIX)?.split('/').skip(1));
-        fields::translate_response(&path, &mut body);
-        Some(json::to_bytes(&body))
-    });
-    parts.headers.remove(header::CONTENT_LENGTH);
-    let body = translation.await.ok().flatten().map_or(english, Into::into);
-    Response::from_parts(parts, body.into())
+/// Takes the values from the masked English text, because the masking recognizes some credentials
+/// by the English words before them.
+fn in_portuguese(phrase: &Phrase) -> String {
+    masked_phrase(phrase).translate(&look_up)
 }
 
 impl ApiRequest {
+    pub(super) fn language(&self) -> Language {
+        let language = self.params.get("lang").and_then(Language::parse);
+        language.unwrap_or(Language::English)
+    }
+
+    pub(super) fn wants_portuguese(&self) -> bool {
+        self.language() == Language::Portuguese
+    }
+
+    /// Runs a function that serializes parts of the response, in the language of the request.
+    pub(super) fn translated<T>(&self, serialize: impl FnOnce() -> T) -> T {
+        if self.wants_portuguese() {
+            return translating(in_portuguese, serialize);
+        }
+        serialize()
+    }
+
+    /// Returns the masked JSON of a part of the response, in the language of the request.
+    pub(super) fn to_json(&self, value: &impl Serialize) -> Vec<u8> {
+        self.translated(|| json::to_masked_bytes(value))
+    }
+
+    /// Returns whether the items of this kind differ from the English ones in the catalog.
+    pub(super) fn translates(&self, kind: Kind) -> bool {
+        self.wants_portuguese() && !matches!(kind, Kind::Runbook | Kind::ApprovalPolicy)
+    }
+
+    /// Returns the masked JSON of a list item, in the language of the request.
+    pub(super) fn listed_item<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>) -> Bytes {
+        if !self.translates(K::KIND) {
+            return row.item.clone();
+        }
+        let item = self.translated(|| snapshot.item(&**row.stored(), self.now));
+        let (namespace, name) = (row.namespace(), row.name());
+        let completed = match K::KIND {
+            Kind::Issue => self.translate_cause(snapshot, namespace, name, &item),
+            Kind::AIInsight => translate_insight(snapshot, &item),
+            Kind::PostMortem => translate_postmortem(snapshot.get(namespace, name), &item),
+            _ => None,
+        };
+        completed.map_or(item, Into::into)
+    }
+
     /// Must follow the redaction. A redacted text has no phrase, so it regains no values.
     pub(super) fn translate_report(&self, report: &mut IncidentDiagnosis, phrases: impl FnOnce() -> Phrases) {
         if !self.wants_portuguese() {
@@ -107,32 +109,18 @@ impl ApiRequest {
         texts.extend(report.changes.iter_mut().map(|change| &mut change.summary));
         for fact in &mut report.evidence {
             texts.push(&mut fact.source);
-            // A fact without values is a quote from the cluster.
-            texts.extend(phrases.get(&fact.text).has_values().then_some(&mut fact.text));
+            // Other facts are quotes from the cluster.
+            if phrases.get(&fact.text).has_values() || NO_DATA.contains(&fact.text.as_str()) {
+                texts.push(&mut fact.text);
+            }
         }
         for clue in &mut report.clues {
             texts.push(&mut clue.source);
             texts.extend(phrases.get(&clue.text).has_values().then_some(&mut clue.text));
         }
-        texts.extend(
-            report
-                .ruled_out
-                .iter_mut()
-                .chain(&mut report.inconclusive)
-                .map(|check| &mut check.text),
-        );
+        let checks = report.ruled_out.iter_mut().chain(&mut report.inconclusive);
+        texts.extend(checks.map(|check| &mut check.text));
         self.translate(texts.into_iter(), &phrases);
-    }
-
-    pub(super) fn translate_changes(&self, changes: &mut [ChangeItem]) {
-        if self.wants_portuguese() {
-            for change in changes {
-                change.summary = change.summary.translate(&look_up).into();
-                if let Some(failure) = &mut change.failed_before {
-                    failure.text = failure.text.translate(&look_up).into();
-                }
-            }
-        }
     }
 
     pub(super) fn translate_fixes(&self, fixes: &mut IncidentFixes) {
@@ -156,100 +144,62 @@ impl ApiRequest {
         self.translate(texts.into_iter(), &fix.phrases);
     }
 
-    pub(super) fn translate_events(&self, events: &mut [IncidentEvent]) {
-        if self.wants_portuguese() {
-            events
-                .iter_mut()
-                .for_each(|event| wording::translate(event, &in_portuguese));
-        }
-    }
-
-    /// Translates the masked JSON of an incident, a plan or a post-mortem. None if it stays as it is.
-    pub(super) fn translate_item(&self, kind: Kind, snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
-        if !self.translates(kind) {
-            return None;
-        }
-        let mut item: Value = serde_json::from_slice(item).ok()?;
-        let (namespace, name) = (item["namespace"].as_str()?, item["name"].as_str()?);
-        if kind == Kind::Issue {
-            let cause = self.translated_cause(snapshot, namespace, name)?;
-            *item.get_mut("causeSummary")? = shorten(&cause, MAX_SUMMARY_CHARS).into();
-        } else if kind == Kind::PostMortem {
-            let postmortem = snapshot.get::<PostMortem>(namespace, name)?;
-            let mut item = serde_json::from_value(item).ok()?;
-            story::translate_item(postmortem, &mut item, &in_portuguese);
-            return Some(json::to_masked_bytes(&item));
-        } else {
-            let phrases = plan_phrases(snapshot.table::<RemediationPlan>().get(namespace, name)?.stored())?;
-            let steps = (0..item["evidence"].as_array().map_or(0, Vec::len)).map(|at| format!("/evidence/{at}/data"));
-            for pointer in steps.chain(["/title", "/strategy", "/result"].map(String::from)) {
-                if let Some(Value::String(text)) = item.pointer_mut(&pointer) {
-                    *text = translate(&phrases.get(text), Language::Portuguese);
-                }
-            }
-        }
-        Some(json::to_masked_bytes(&item))
-    }
-
-    pub(super) fn translates(&self, kind: Kind) -> bool {
-        matches!(kind, Kind::Issue | Kind::RemediationPlan | Kind::PostMortem) && self.wants_portuguese()
-    }
-
-    fn translated_cause(&self, snapshot: &Snapshot, namespace: &str, name: &str) -> Option<String> {
+    /// The slots of a report are read only here, because the rows of all incidents would need them.
+    fn translate_cause(&self, snapshot: &Snapshot, namespace: &str, name: &str, item: &[u8]) -> Option<Vec<u8>> {
         let issue = snapshot.table::<Issue>().get(namespace, name)?.stored();
-        let insight = snapshot
-            .table::<AIInsight>()
-            .get(namespace, &report::insight_name(issue))?;
-        let insight = Some(&**insight.stored());
+        let insights = snapshot.table::<AIInsight>();
+        let insight = Some(&**insights.get(namespace, &report::insight_name(issue))?.stored());
         let cause = masked(&redaction::report(issue, insight, &self.scope()).cause);
-        let translation = report::phrases(issue, insight).get(&cause).try_translate(&look_up);
-        translation.or_else(|| Some(sentences(&cause)).filter(|text| *text != cause))
-    }
-
-    /// Translates an item of a streamed list, as the layer does for other responses.
-    pub(super) fn translate_listed(&self, item: &mut Value) {
-        if self.wants_portuguese() {
-            fields::translate_item(&self.path_segments(), item);
-        }
-    }
-
-    pub(super) fn language(&self) -> Language {
-        self.params
-            .get("lang")
-            .and_then(Language::parse)
-            .unwrap_or(Language::English)
-    }
-
-    pub(super) fn wants_portuguese(&self) -> bool {
-        self.language() == Language::Portuguese
-    }
-
-    pub(super) fn translate_phrases<'a>(&self, phrases: impl IntoIterator<Item = &'a mut Phrase>) {
-        for phrase in phrases {
-            *phrase = translate(phrase, self.language()).into();
-        }
+        let cause = in_portuguese(&report::phrases(issue, insight).get(&cause));
+        let mut item: Value = serde_json::from_slice(item).ok()?;
+        *item.get_mut("causeSummary")? = shorten(&cause, MAX_SUMMARY_CHARS).into();
+        Some(json::to_masked_bytes(&item))
     }
 
     fn translate<'a>(&self, texts: impl Iterator<Item = &'a mut String>, phrases: &Phrases) {
         if self.wants_portuguese() {
-            texts.for_each(|text| *text = translate(&phrases.get(text), Language::Portuguese));
+            texts.for_each(|text| *text = in_portuguese(&phrases.get(text)));
         }
     }
 }
 
-fn in_portuguese(phrase: &Phrase) -> String {
-    let translation = phrase
-        .try_translate(&look_up)
-        .or_else(|| Some(fields::title(phrase)).filter(|text| phrase != text));
-    translation.unwrap_or_else(|| sentences(phrase))
+/// Translates the status of an insight that repeats the report of the rules.
+fn translate_insight(snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
+    let mut item: InsightItem = serde_json::from_slice(item).ok()?;
+    if item.provider != RULES_PROVIDER {
+        // Only the analysis of an investigation is a text of Opsdeck.
+        item.analysis = look_up(&item.analysis)?;
+        return Some(json::to_masked_bytes(&item));
+    }
+    let issue = snapshot.table::<Issue>().get(&item.namespace, &item.issue_ref)?;
+    let insight = snapshot.table::<AIInsight>().get(&item.namespace, &item.name)?;
+    let phrases = report::phrases(issue.stored(), Some(&**insight.stored()));
+    let translate = |text: &str| in_portuguese(&phrases.get(text));
+    for analysis in [&mut item.analysis, &mut item.log_analysis] {
+        let (conclusion, facts) = QuotedEvidence::split(analysis);
+        let mut parts = Vec::new();
+        if !conclusion.is_empty() {
+            parts.push(translate(&conclusion));
+        }
+        for fact in facts {
+            let source = translate(&fact.source);
+            parts.push(QuotedEvidence { source, ..fact }.to_string());
+        }
+        *analysis = parts.join("\n\n");
+    }
+    for recommendation in &mut item.recommendations {
+        // The later lines are a command.
+        let end = recommendation.find('\n').unwrap_or(recommendation.len());
+        *recommendation = translate(&recommendation[..end]) + &recommendation[end..];
+    }
+    for action in &mut item.suggested_actions {
+        (action.name, action.description) = (translate(&action.name), translate(&action.description));
+    }
+    Some(json::to_masked_bytes(&item))
 }
 
-fn plan_phrases(plan: &RemediationPlan) -> Option<Phrases> {
-    let record = outline(plan)?;
-    let mut phrases = record.proposal.phrases.clone();
-    phrases.merge(&record.phrases);
-    for execution in record.change.iter().chain(&record.undo) {
-        phrases.merge(&execution.fix.phrases);
-    }
-    Some(phrases)
+fn translate_postmortem(postmortem: Option<&PostMortem>, item: &[u8]) -> Option<Vec<u8>> {
+    let mut item: PostMortemItem = serde_json::from_slice(item).ok()?;
+    story::translate_item(postmortem?, &mut item, &in_portuguese);
+    Some(json::to_masked_bytes(&item))
 }

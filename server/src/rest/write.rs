@@ -115,7 +115,7 @@ impl ApiRequest {
 
     /// Returns the API item of this version of the object.
     pub(super) fn item<K: Indexed>(&self, object: &K) -> Bytes {
-        self.snapshot().item(object, Timestamp::now())
+        self.translated(|| self.snapshot().item(object, Timestamp::now()))
     }
 }
 

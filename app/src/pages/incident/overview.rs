@@ -118,7 +118,7 @@ fn work_of_operator(details: &IncidentDetails) -> (Option<AnyView>, Vec<AnyView>
 fn lead(details: &IncidentDetails, has_path: bool) -> Option<AnyView> {
     let incident = &details.incident;
     if incident.cause.is_empty() {
-        return Some(view! { <p class="lead">{incident.description.clone()}</p> });
+        return Some(view! { <p class="lead">{incident.description.to_string()}</p> });
     }
     let is_applied = details.plans.iter().any(|plan| plan.item.state == "Verifying");
     let is_corrected = incident.correction.as_ref().is_some_and(|it| it.cause.is_some());

@@ -54,7 +54,7 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
 fn closed(incident: &IncidentItem) -> AnyView {
     let is_manual = incident.ending == Some(IncidentEnding::Manual);
     let note =
-        (is_manual && !incident.resolution.is_empty()).then(|| view! { " " <q>{incident.resolution.clone()}</q> });
+        (is_manual && !incident.resolution.is_empty()).then(|| view! { " " <q>{incident.resolution.to_string()}</q> });
     let is_watched = incident.ending != Some(IncidentEnding::Unwatched);
     let problem = (incident.status.problem_persists && is_watched)
         .then(|| tr(" The problem was still present at the last check."));

@@ -6,7 +6,7 @@ use super::{pasted::excerpt, *};
 #[track_caller]
 fn summaries(text: &str) -> Vec<String> {
     let findings = excerpt(try_read(text)).findings;
-    findings.into_iter().map(|finding| finding.summary).collect()
+    findings.into_iter().map(|finding| finding.summary.into()).collect()
 }
 
 #[test]

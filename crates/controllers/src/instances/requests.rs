@@ -4,6 +4,7 @@ use crate::{
     Name,
     runtime::{Context, is_outdated},
 };
+use opsdeck_api::Phrases;
 use opsdeck_cluster::instances::{InstanceCluster, ObjectKey, RequestError, Watches, Write};
 use opsdeck_domain::{
     access::audit::{AuditAction, AuditEntry, Author},
@@ -123,6 +124,7 @@ impl<'a> Requests<'a> {
         let detail =
             |(change, objects): (&str, BTreeSet<String>)| (change.to_owned(), Vec::from_iter(objects).join(", "));
         let entry = AuditEntry {
+            phrases: Phrases::default(),
             action: AuditAction::InstanceApplied,
             by: Author::Controller(Name::Instances.as_str()),
             at: self.context.now(),

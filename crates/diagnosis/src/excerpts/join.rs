@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use opsdeck_api::{WorkloadKind, diagnosis::EvidenceOrigin};
+use opsdeck_api::{WorkloadKind, diagnosis::EvidenceOrigin, phrase};
 
 use crate::{
     model::{Cause, ResourceRef},
@@ -100,7 +100,7 @@ fn explain(finding: &mut Finding, mut other: Finding) {
     other.evidence.append(&mut finding.evidence);
     other.clues.append(&mut finding.clues);
     if finding.cause == Cause::UnknownCause || other.cause != Cause::UnknownCause {
-        finding.summary = format!("{}: {}", finding.resource, other.title);
+        finding.summary = phrase!("{}: {}", finding.resource, other.title);
         (finding.cause, finding.title, finding.detail) = (other.cause, other.title, other.detail);
         (finding.certainty, finding.link) = (other.certainty, other.link);
     }

@@ -17,7 +17,7 @@ pub(crate) struct Symptom {
     pub resource: ResourceRef,
     pub severity: Severity,
     /// The problem without its object: "image not found".
-    pub title: String,
+    pub title: Phrase,
     pub detail: Phrase,
     pub since: Option<Timestamp>,
     /// From 0 to 1. Below [`MIN_CONFIDENCE`], the evidence is weak.
@@ -72,7 +72,7 @@ impl Symptom {
     }
 
     /// Replaces the title of the cause by one that fits the case better.
-    pub(crate) fn titled(mut self, title: &str) -> Self {
+    pub(crate) fn titled(mut self, title: impl Into<Phrase>) -> Self {
         self.title = title.into();
         self
     }

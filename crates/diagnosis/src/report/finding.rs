@@ -39,9 +39,9 @@ pub struct Finding {
     pub resource: ResourceRef,
     pub severity: Severity,
     /// Object and cause in one line: "Deployment shop/checkout: image not found".
-    pub summary: String,
+    pub summary: Phrase,
     #[serde(skip)]
-    pub(crate) title: String,
+    pub(crate) title: Phrase,
     pub detail: Phrase,
     pub since: Option<Timestamp>,
     /// The current revision, if the resource is a Deployment.
@@ -299,8 +299,8 @@ impl Finding {
     /// Replaces the title of the cause by one that fits the case better.
     #[must_use]
     pub fn titled(mut self, title: &str) -> Self {
-        self.summary = summary(&self.resource, title);
         self.title = title.into();
+        self.summary = summary(&self.resource, &self.title);
         self
     }
 
@@ -312,6 +312,10 @@ impl Finding {
 
     /// Returns the summary without the object: "image not found".
     pub fn title(&self) -> &str {
+        &self.title
+    }
+
+    pub fn title_phrase(&self) -> &Phrase {
         &self.title
     }
 
@@ -330,9 +334,9 @@ fn unscheduled(effect: &Effect) -> Option<(ResourceRef, Timestamp)> {
 }
 
 /// The title of a shared change or error has its own subject.
-fn summary(resource: &ResourceRef, title: &str) -> String {
+fn summary(resource: &ResourceRef, title: &Phrase) -> Phrase {
     if resource.has_parts() {
-        return title.into();
+        return title.clone();
     }
-    format!("{resource}: {title}")
+    phrase!("{resource}: {title}")
 }

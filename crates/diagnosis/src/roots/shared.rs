@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use opsdeck_api::{Phrase, phrase};
+use opsdeck_api::{Phrase, phrase, phrases::Verbatim as _};
 
 use super::{
     Exclusions, Root,
@@ -72,7 +72,7 @@ fn symptom(context: &Context<'_, '_>, row: &Row, group: &Group<'_>) -> Symptom {
         Severity::Medium
     };
     let mut symptom = Symptom::new(row.cause, root.clone(), severity, (row.detail)(context, group))
-        .titled(&title(row, group))
+        .titled(title(row, group))
         .since(Some(group.witnesses.since))
         .confidence(if group.witnesses.most_fail() { 0.8 } else { 0.6 })
         .evidence(quotes.take(MAX_QUOTES).cloned())
@@ -89,28 +89,27 @@ fn symptom(context: &Context<'_, '_>, row: &Row, group: &Group<'_>) -> Symptom {
 }
 
 /// Returns the title. That of a change or an error has a subject, because its name is for storage.
-fn title(row: &Row, group: &Group<'_>) -> String {
+fn title(row: &Row, group: &Group<'_>) -> Phrase {
     if !group.root.has_parts() {
         return row.title.unwrap_or(row.cause.title()).into();
     }
     if let Some(culprit) = (row.culprit)(group) {
         return match group.size() {
-            1 => phrase!("{culprit} broke 1 workload").into(),
-            count => phrase!("{culprit} broke {count} workloads").into(),
+            1 => phrase!("{culprit} broke 1 workload"),
+            count => phrase!("{culprit} broke {count} workloads"),
         };
     }
     // "Database unreachable" tells more than "health check fails".
     let names_error = |cause: Cause| cause.info().basis == Basis::RepeatedError || cause == Cause::DNSResolutionFailed;
     let causes = group.members.iter().map(|it| it.failure.cause);
     let cause = causes.min_by_key(|it| !names_error(*it)).unwrap_or(row.cause);
-    let (subject, problem) = (
-        row.subject.replace("{}", &group.factor.name),
-        row.title.unwrap_or(cause.title()),
-    );
+    let names = row.subject.matches("{}").map(|_| group.factor.name.to_argument());
+    let subject = Phrase::fill(row.subject, names.collect());
+    let problem = row.title.unwrap_or(cause.title());
     let all = namespaces(group.failing());
     match all.first() {
-        Some(only) if all.len() == 1 => format!("{subject} in {only}: {problem}"),
-        _ => format!("{subject} in {} namespaces: {problem}", all.len()),
+        Some(only) if all.len() == 1 => phrase!("{subject} in {only}: {problem:tr}"),
+        _ => phrase!("{subject} in {} namespaces: {problem:tr}", all.len()),
     }
 }
 

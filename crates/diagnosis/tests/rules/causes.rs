@@ -46,7 +46,7 @@ pub(crate) fn recording(yaml: &str) -> Cluster {
 fn render(out: &mut String, finding: &Finding, cluster: &Cluster) {
     let mut line = |label: &str, text: String| writeln!(out, "{label:<9} {text}").unwrap();
     let Finding { cause, severity, .. } = finding;
-    line("Finding", finding.summary.clone());
+    line("Finding", finding.summary.clone().into());
     line("Cause", format!("{cause:?}, {severity:?}, {}", finding.confidence));
     finding.since.inspect(|since| line("Since", since.to_string()));
     line("Detail", finding.detail.to_string());

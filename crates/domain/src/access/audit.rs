@@ -2,11 +2,11 @@
 
 use crate::{access::principal::Principal, masking};
 use jiff::Timestamp;
-use opsdeck_api::access::Person;
+use opsdeck_api::{Phrases, access::Person};
 use opsdeck_resources::{
     Address, AuditEvent, AuditEventSpec, Change, StringMap, Typed as _, Verb,
     audit_event::{Actor, AuditedResource},
-    moment,
+    moment, phrases,
 };
 use serde_json::json;
 
@@ -85,6 +85,7 @@ pub struct AuditEntry {
     /// Name of the related incident.
     pub incident: Option<String>,
     pub details: StringMap,
+    pub phrases: Phrases,
 }
 
 // === impl AuditAction ===
@@ -189,7 +190,7 @@ impl AuditEntry {
         if let Author::User(principal) = &self.by {
             details.extend(principal.audit_detail());
         }
-        self.by.create_event(
+        let change = self.by.create_event(
             format!("audit-{}-{suffix}", self.at.as_nanosecond()),
             AuditEventSpec {
                 event_type: self.action.event_type().into(),
@@ -205,7 +206,8 @@ impl AuditEntry {
                 correlation_id: self.incident.clone().unwrap_or_default(),
                 timestamp: Some(moment::format(self.at).as_str().into()),
             },
-        )
+        );
+        with_phrases(change, &self.phrases)
     }
 }
 
@@ -214,6 +216,14 @@ impl AuditEntry {
 /// An event of a caller needs [`Author::create_event`], which also records the person.
 pub fn create_event(name: String, spec: AuditEventSpec) -> Change {
     event_write(&name, spec, None)
+}
+
+/// Adds the slots of its details to the write that creates an audit event.
+pub fn with_phrases(mut change: Change, slots: &Phrases) -> Change {
+    if let Verb::Create(event) = &mut change.verb {
+        phrases::annotate(event, slots);
+    }
+    change
 }
 
 /// Returns the person who caused an event. None for an API key or a controller.
@@ -258,6 +268,7 @@ mod tests {
 
     fn entry(action: AuditAction) -> AuditEntry {
         AuditEntry {
+            phrases: opsdeck_api::Phrases::default(),
             action,
             by: Author::User(Principal::key("sre-mira")),
             at: noon(),

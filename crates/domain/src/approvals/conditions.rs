@@ -27,7 +27,7 @@ pub(crate) fn condition(type_: &str, is_true: bool, reason: &str, message: &str,
             false => ConditionStatus::False,
         },
         reason: reason.to_owned(),
-        message: message.to_owned(),
+        message: message.into(),
         last_transition_time: Some(whole_second(now)),
         ..Condition::default()
     }

@@ -20,7 +20,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::Time;
-use opsdeck_api::{fix::Freeze, policy::REQUIRE_SIGN_IN};
+use opsdeck_api::{Phrase, fix::Freeze, phrase, policy::REQUIRE_SIGN_IN};
 use opsdeck_resources::{
     API_VERSION, Action, ActionType, ApprovalRequest, ApprovalRequestSpec, ApprovalRequestStatus, ApprovalState,
     AuditEventSpec, Change, Issue, IssueRef, IssueState, Kind, PlanState, RemediationPlan, RemediationPlanStatus,
@@ -203,8 +203,8 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
     (status["remediationAttempts"], status["maxRemediationAttempts"]) = (attempts.into(), max.into());
     let mut writes = Vec::new();
     if let Some(plan) = proven {
-        let title = view::masked(&plan.record.title());
-        let resolution = resolve_in(&mut status, issue, Ending::Fixed, &title, incident.now);
+        let title = view::masked_phrase(&view::phrases(&plan.record).get(&plan.record.title()));
+        let resolution = resolve_in(&mut status, issue, Ending::Fixed, title, incident.now);
         writes.push(issue_event(
             issue,
             AuditAction::IssueResolved,
@@ -213,8 +213,8 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
         ));
     } else if state == IssueState::Escalated && old.state != state {
         let reason = match max {
-            1 => "a fix had no lasting effect".to_owned(),
-            _ => format!("{max} fixes had no lasting effect"),
+            1 => phrase!("a fix had no lasting effect"),
+            _ => phrase!("{max} fixes had no lasting effect"),
         };
         writes.push(issue_event(
             issue,
@@ -222,11 +222,13 @@ pub fn issue_writes(incident: &Incident<'_>) -> Vec<Change> {
             ("reason", reason),
             incident,
         ));
-    } else if let Some(action) = status["requiredAction"].as_str() {
+    } else if let Some(workload) = &stopped
+        && !containment::is_contained(issue)
+    {
         writes.push(issue_event(
             issue,
             AuditAction::IssueContained,
-            ("required_action", action.into()),
+            ("required_action", containment::required_action(workload)),
             incident,
         ));
     }
@@ -353,13 +355,13 @@ impl Entry {
 }
 
 /// The name derives from the time of the last fix, so that a repetition creates no second event.
-fn issue_event(issue: &Issue, action: AuditAction, detail: (&str, String), incident: &Incident<'_>) -> Change {
+fn issue_event(issue: &Issue, action: AuditAction, (key, text): (&str, Phrase), incident: &Incident<'_>) -> Change {
     let event_type = action.event_type();
     let entry = Entry {
         event_type,
         by: Author::Controller(CONTROLLER),
         resource: AuditedResource::of(issue),
-        details: [(detail.0.to_owned(), detail.1)].into(),
+        details: [(key.to_owned(), text.to_string())].into(),
     };
     let attempts = incident.plans().filter(|plan| plan.record.is_attempt());
     let last_end = attempts
@@ -368,7 +370,10 @@ fn issue_event(issue: &Issue, action: AuditAction, detail: (&str, String), incid
     // The offset sorts the event after those of the fix.
     let nanosecond = last_end.unwrap_or(issue.created_or_zero()).as_nanosecond() + 1000;
     let name = format!("audit-{nanosecond}-{}-{}", event_type.replace('_', "-"), uid(issue));
-    entry.change(name, issue.name(), incident.now)
+    audit::with_phrases(
+        entry.change(name, issue.name(), incident.now),
+        &[text].into_iter().collect(),
+    )
 }
 
 /// Lets a merge patch remove the members that only `old` has.

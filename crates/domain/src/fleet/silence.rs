@@ -1,7 +1,7 @@
 //! The incident that a hub opens for a member that it cannot read.
 
 use super::{Member, registration::disconnected_at};
-use crate::incidents::origin;
+use crate::{incidents::manifest::set_title, incidents::origin};
 use crate::{
     incidents::{
         ending::Ending,
@@ -17,7 +17,7 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::incident::SILENT_CLUSTER_CAUSE;
+use opsdeck_api::{incident::SILENT_CLUSTER_CAUSE, phrase};
 use opsdeck_resources::{
     Address, Change, ClusterRegistration, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL, moment, vocabulary::Tier,
 };
@@ -70,13 +70,16 @@ fn create(registration: &ClusterRegistration, name: String) -> Change {
     let resource = object::resource("Cluster", "", registration.name());
     let labels =
         json!({MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: SILENT_CLUSTER_CAUSE, "platform.chatcli.io/signal": SIGNAL});
-    let manifest = json!({
+    let mut manifest = json!({
         "metadata": {"labels": labels},
         "spec": {
             "severity": severity, "source": "watcher", "signalType": SIGNAL, "resource": resource,
-            "description": format!("{}: Cluster cannot be read", registration.name()),
         },
     });
+    set_title(
+        &mut manifest,
+        &phrase!("{}: Cluster cannot be read", registration.name()),
+    );
     let address = Address::new(Kind::Issue, registration.namespace(), name);
     Change::unconditional(address, Verb::Create(manifest))
 }

@@ -14,10 +14,11 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
+    Phrase,
     approval::voter,
     history::{EventActor, Happening, IncidentEvent, JoinedIncident, ModelStep, PostMortemStep},
 };
-use opsdeck_resources::{AuditEvent, Issue, Kind, StringMap, Typed as _, moment};
+use opsdeck_resources::{AuditEvent, Issue, Kind, StringMap, Typed as _, moment, phrases};
 use std::mem::discriminant;
 
 pub(super) fn add_own(draft: &mut Draft, issue: &Issue, incident: &Incident, audit: &[&AuditEvent]) {
@@ -72,7 +73,7 @@ fn add_audited(draft: &mut Draft, at: Timestamp, event: &AuditEvent) {
         _ if spec.actor.controller == MANAGER => EventActor::OPSDECK,
         _ => EventActor::external(""),
     };
-    let words = details.get(words).map_or("", String::as_str);
+    let words = phrases::of(event).get(details.get(words).map_or("", String::as_str));
     let is_routine = matches!(kind, Happening::Model { .. } | Happening::PostMortem { .. });
     add_with_words(draft, at, actor, kind, words).machinery = is_routine;
 }
@@ -161,7 +162,7 @@ fn add_unaudited(draft: &mut Draft, issue: &Issue, incident: &Incident) {
                 at,
                 EventActor::person(voter(by.unwrap_or_default())),
                 kind,
-                words,
+                words.into(),
             );
         }
     };
@@ -234,8 +235,14 @@ fn add_closure(draft: &mut Draft, issue: &Issue, closure: &Closure) {
         }
         Some(_) => (EventActor::OPSDECK, Happening::Resolved),
     };
-    let resolution = issue.status.as_ref().map_or("", |status| &status.resolution);
-    add_with_words(draft, end_of_second(closure.at), actor, kind, resolution);
+    let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
+    add_with_words(
+        draft,
+        end_of_second(closure.at),
+        actor,
+        kind,
+        resolution.unwrap_or_default(),
+    );
 }
 
 /// Only the words of a controller are translated, and limited to the reader's namespaces.
@@ -244,13 +251,13 @@ fn add_with_words<'a>(
     at: Timestamp,
     actor: EventActor,
     kind: Happening,
-    words: &str,
+    words: Phrase,
 ) -> &'a mut IncidentEvent {
     let event = draft.add(at, actor, kind);
     if !event.is_by_person() {
-        event.detail = words.into();
+        event.detail = words;
     } else if words != DEFAULT_RESOLUTION {
-        words.clone_into(&mut event.note);
+        event.note = words.into();
     }
     event
 }

@@ -1,6 +1,5 @@
-//! The line of each event, and its translation.
+//! The line of each event.
 
-use super::phrases_mut;
 use opsdeck_api::{
     Phrase,
     history::{EventActor, FixStep, Happening, IncidentEvent, ModelStep, OUTSIDER, PostMortemStep},
@@ -9,15 +8,6 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::Cause;
 use opsdeck_resources::moment;
-
-/// Translates the texts of an event, apart from a person's words. The parts of the line come first,
-/// so that a title without a translation leaves the rest of the line translated.
-pub fn translate(event: &mut IncidentEvent, translate: &dyn Fn(&Phrase) -> String) {
-    for phrase in phrases_mut(event).filter(|phrase| !phrase.is_empty()) {
-        *phrase = Phrase::verbatim(translate(phrase));
-    }
-    event.text = translate(&line(event)).into();
-}
 
 pub(crate) fn line(event: &IncidentEvent) -> Phrase {
     let line = match &event.kind {

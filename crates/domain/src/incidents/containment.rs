@@ -4,8 +4,9 @@
 use super::status;
 use crate::storage::object::{self, Conditions};
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_resources::{ConditionStatus, Issue, IssueState};
+use opsdeck_resources::{ConditionStatus, Issue, IssueState, phrases};
 use serde_json::{Value, json};
 
 /// The ChatCLI operator sets both conditions.
@@ -39,11 +40,17 @@ pub(crate) fn status_fields(issue: &Issue, stopped: Option<&ResourceRef>, now: T
             "The workload is no longer stopped.",
         ),
     }
-    json!({
+    let mut fields = json!({
         "conditions": list,
         "requiresHumanAction": stopped.map(|_| true),
-        "requiredAction": stopped.map(|workload| format!("Repair {workload}, and scale it up again.")),
+        "requiredAction": stopped.map(required_action),
         // The operator describes a containment in this field.
         "resolution": null,
-    })
+    });
+    phrases::add_condition(&mut fields, &stopped.map(required_action).into_iter().collect());
+    fields
+}
+
+pub(crate) fn required_action(stopped: &ResourceRef) -> Phrase {
+    phrase!("Repair {stopped}, and scale it up again.")
 }

@@ -4,7 +4,7 @@ use super::{changes, ending, findings::mask_changes, status::closed_at};
 use crate::incidents::annotations;
 use crate::{formats::text, incidents::origin, masking};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::EarlierIncident;
+use opsdeck_api::{Phrase, diagnosis::EarlierIncident, phrase};
 use opsdeck_diagnosis::{Change, Cluster, FIELD_MANAGER, ResourceRef};
 use opsdeck_resources::{Issue, Typed as _, moment};
 use std::cmp::Reverse;
@@ -41,7 +41,7 @@ pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> 
 
 /// Describes the last related change during an outage, unless Opsdeck has made it. The order of
 /// the events is all that is known, so the text claims no effect.
-pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> Option<String> {
+pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> Option<Phrase> {
     let relapse = annotations::served_periods(issue).pop().map(|(_, end)| end);
     let began = relapse.or(issue.status.as_ref()?.detected_at)?;
     let is_timely =
@@ -76,12 +76,10 @@ pub(super) fn last_change(issue: &Issue, cluster: &Cluster, recovered_at: Timest
         (change.from, change.to) = (None, None);
     }
     let credentials = mask_changes(&mut update, cluster.credentials(&last.resource.namespace));
-    let fields = Vec::from_iter(update.iter().map(Change::summary).map(String::from)).join("; ");
-    let by = last.manager.as_ref().map(|manager| format!(" by {manager}"));
-    let sentence = format!(
-        ", after a change of {}{}: {fields}",
-        last.resource,
-        by.unwrap_or_default()
-    );
-    Some(text::shorten(&credentials.mask(&sentence), MAX_TEXT_CHARS))
+    let (object, fields) = (&last.resource, Phrase::join(update.iter().map(Change::summary), "; "));
+    let clause = match &last.manager {
+        Some(manager) => phrase!("after a change of {object} by {manager}: {fields}"),
+        None => phrase!("after a change of {object}: {fields}"),
+    };
+    Some(clause.edited(|text| text::shorten(&credentials.mask(text), MAX_TEXT_CHARS)))
 }

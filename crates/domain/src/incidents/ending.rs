@@ -11,13 +11,14 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 pub use opsdeck_api::incident::IncidentEnding as Ending;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{Condition, ConditionStatus, Issue, IssueState, Verb};
 use serde::Deserialize as _;
 use serde_json::{Value, json};
 
 /// False from the opening of an incident, so that only those of earlier releases lack it.
 const ENDED: &str = "opsdeck.io/Ended";
-/// The first words of the notes that Opsdeck writes.
+/// The first words of the notes of releases without that condition.
 const PREFIXES: [(Ending, &str); 4] = [
     (Ending::Recovered, "recovered: "),
     (Ending::Fixed, "fixed: "),
@@ -62,10 +63,15 @@ fn of_earlier_release(note: &str) -> Ending {
     found.map_or(Ending::External, |(ending, _)| *ending)
 }
 
-/// Returns the first words of a note, or an empty text.
-pub(crate) fn prefix(ending: Ending) -> &'static str {
-    let found = PREFIXES.iter().find(|(other, _)| *other == ending);
-    found.map_or("", |(_, prefix)| prefix)
+/// Returns the note of a resolution, which names the ending unless a person has written it.
+pub(crate) fn note(ending: Ending, text: Phrase) -> Phrase {
+    match ending {
+        Ending::Recovered => phrase!("recovered: {text}"),
+        Ending::Fixed => phrase!("fixed: {text}"),
+        Ending::Superseded => phrase!("superseded: {text}"),
+        Ending::Expired => phrase!("expired: {text}"),
+        _ => text,
+    }
 }
 
 /// Adds the condition to the fields of a status. `ending` is None for an open incident.

@@ -44,6 +44,7 @@ use crate::{
     storage::planned_write::PlannedWrite,
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Finding, IGNORE_ANNOTATION};
 use opsdeck_resources::{Address, Change, Issue, Typed as _};
 use std::{
@@ -86,7 +87,7 @@ pub struct IncidentTracker {
 }
 
 impl IncidentWrite {
-    pub(super) fn resolve(issue: &Issue, ending: Ending, text: &str, now: Timestamp) -> Self {
+    pub(super) fn resolve(issue: &Issue, ending: Ending, text: Phrase, now: Timestamp) -> Self {
         Self::Resolution(
             Arc::new(issue.clone()),
             ending,
@@ -174,7 +175,7 @@ impl IncidentTracker {
             Transition::Relapse => relapse(),
             Transition::Resolve => {
                 let text = recovery::describe(issue, observation.cluster, recovered_at(issue)?);
-                Some(IncidentWrite::resolve(issue, Ending::Recovered, &text, now))
+                Some(IncidentWrite::resolve(issue, Ending::Recovered, text, now))
             }
             Transition::Reopen => {
                 let mark = closing::mark_outgrown(finding, issue, stored.own_namespace);
@@ -218,11 +219,11 @@ impl IncidentTracker {
             (Transition::Supersede, Health::Superseded(text)) => (Ending::Superseded, text),
             (Transition::Unwatch, _) => (
                 Ending::Unwatched,
-                format!("excluded by the annotation {IGNORE_ANNOTATION}"),
+                phrase!("excluded by the annotation {IGNORE_ANNOTATION}"),
             ),
             _ => return None,
         };
-        Some(IncidentWrite::resolve(issue, ending, &text, now))
+        Some(IncidentWrite::resolve(issue, ending, text, now))
     }
 
     /// Puts the confirmation of an imported incident after the writes of its status and severity,
@@ -244,7 +245,7 @@ fn end_duplicates(matched: &Match<'_>, now: Timestamp) -> Vec<IncidentWrite> {
         IncidentWrite::resolve(
             issue,
             Ending::Superseded,
-            &format!("continues as {}", incident.name()),
+            phrase!("continues as {}", incident.name()),
             now,
         )
     };

@@ -8,8 +8,9 @@ use super::{
     signals::risk_score,
 };
 use crate::storage::object::{MANAGED_BY_LABEL, MANAGER};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, Finding};
-use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Change, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL, phrases};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 
@@ -66,8 +67,9 @@ pub(super) fn cause_fields(finding: &Finding) -> Value {
     let signal = finding.cause.signal();
     let mut fields = json!({
         "metadata": {"labels": {CAUSE_LABEL: finding.cause.name(), "platform.chatcli.io/signal": signal}},
-        "spec": {"signalType": signal, "description": description(finding)},
+        "spec": {"signalType": signal},
     });
+    set_title(&mut fields, &description(finding));
     if CRASHES.contains(&finding.cause) {
         let is_explained = finding.title() != finding.cause.title();
         Edit::new().crash_explained(is_explained).add_to(&mut fields);
@@ -85,11 +87,17 @@ pub(super) fn is_unexplained_crash(issue: &Issue) -> bool {
 }
 
 /// Returns the title of an incident. That of a shared change or error is complete without a name.
-pub(super) fn description(finding: &Finding) -> String {
+pub(super) fn description(finding: &Finding) -> Phrase {
     if finding.resource.has_parts() {
-        return finding.title().to_owned();
+        return finding.title_phrase().clone();
     }
-    format!("{}: {}", finding.resource.name, finding.title())
+    phrase!("{}: {}", finding.resource.name, finding.title_phrase())
+}
+
+/// Sets the title in the manifest or the merge patch of an Issue.
+pub(crate) fn set_title(fields: &mut Value, title: &Phrase) {
+    fields["spec"]["description"] = title.as_str().into();
+    phrases::annotate(fields, &[title.clone()].into_iter().collect());
 }
 
 /// Returns a name that all replicas derive from the problem and its previous incident.

@@ -13,7 +13,7 @@ use super::{
 };
 use crate::{incidents::origin, storage::object};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::WorkloadKind;
+use opsdeck_api::{Phrase, WorkloadKind, phrase};
 use opsdeck_diagnosis::{Cause, Cluster, IGNORE_ANNOTATION, REVISION_ANNOTATION, Recoveries};
 use opsdeck_resources::{AIInsight, Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};
 
@@ -27,7 +27,7 @@ pub(super) enum Health {
     /// Or its signal does not show a recovery.
     Failing,
     /// Another finding covers the object. Contains the text for the note.
-    Superseded(String),
+    Superseded(Phrase),
     Serving,
 }
 
@@ -128,9 +128,9 @@ pub(super) fn health(issue: &Issue, observation: Observation<'_>) -> Health {
     };
     match other.filter(|_| !is_excluded(issue, cluster)) {
         Some(other) if is_object(&other.resource) => {
-            Health::Superseded(format!("another problem remains ({})", other.title()))
+            Health::Superseded(phrase!("another problem remains ({})", other.title_phrase()))
         }
-        Some(other) => Health::Superseded(format!("caused by another problem ({})", other.summary)),
+        Some(other) => Health::Superseded(phrase!("caused by another problem ({})", other.summary)),
         // After the recovery, a rollout or a further replica is no relapse.
         None if recovered_at(issue).is_none() && (starting.any(is_object) || is_unproven()) => Health::Failing,
         None => Health::Serving,
@@ -150,16 +150,18 @@ pub(super) fn ending(issue: &Issue, cluster: &Cluster) -> Ending {
 }
 
 /// Returns a text such as "new revision 49 at 14:20 UTC".
-pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> String {
+pub(super) fn describe(issue: &Issue, cluster: &Cluster, recovered_at: Timestamp) -> Phrase {
     let resource = &issue.spec.resource;
     let how = match (annotations::broken_revision(issue), revision(cluster, resource)) {
-        _ if is_deleted(cluster, resource) => "deleted".to_owned(),
-        (Some(broken), Some(revision)) if broken != revision => format!("new revision {revision}"),
-        _ => "healthy again".to_owned(),
+        _ if is_deleted(cluster, resource) => phrase!("deleted"),
+        (Some(broken), Some(revision)) if broken != revision => phrase!("new revision {revision}"),
+        _ => phrase!("healthy again"),
     };
-    let change = earlier::last_change(issue, cluster, recovered_at).filter(|_| !is_deleted(cluster, resource));
-    let time = recovered_at.strftime("%H:%M UTC");
-    format!("{how} at {time}{}", change.unwrap_or_default())
+    let recovery = phrase!("{how} at {} UTC", recovered_at.strftime("%H:%M"));
+    match earlier::last_change(issue, cluster, recovered_at) {
+        Some(change) if !is_deleted(cluster, resource) => phrase!("{recovery}, {change}"),
+        _ => recovery,
+    }
 }
 
 /// Returns whether [`IGNORE_ANNOTATION`] of the object or its namespace has the incident's cause.

@@ -55,7 +55,7 @@ pub fn issue(issue: &Issue) -> Option<Issue> {
     let scope = scope_of(issue);
     names_foreign_object(resolution, &scope).then(|| {
         let mut copy = issue.clone();
-        mask(copy.status.iter_mut().map(|status| &mut status.resolution), &scope);
+        copy.status.get_or_insert_default().resolution = resolution.edited(|note| text(note, &scope).into_owned());
         copy
     })
 }

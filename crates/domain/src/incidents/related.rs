@@ -22,6 +22,6 @@ pub fn incident_of<'a>(finding: &Finding, mut issues: impl Iterator<Item = &'a I
         namespace: issue.namespace().to_owned(),
         name: issue.name().to_owned(),
         number: issue.label(NUMBER_LABEL).unwrap_or(issue.name()).to_owned(),
-        title: issue.spec.description.clone(),
+        title: issue.spec.description.to_string(),
     })
 }

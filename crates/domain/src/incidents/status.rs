@@ -7,7 +7,8 @@ use super::{
 };
 use crate::storage::planned_write::PlannedWrite;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
+use opsdeck_api::Phrase;
+use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment, phrases};
 use serde_json::{Value, json};
 
 /// The states of closed incidents.
@@ -116,22 +117,23 @@ fn first_fields(since: Timestamp) -> Value {
 }
 
 /// Adds a resolution to the fields of a status, and returns its note.
-pub(crate) fn resolve_in(status: &mut Value, issue: &Issue, ending: Ending, text: &str, at: Timestamp) -> String {
-    let note = format!("{}{text}", ending::prefix(ending));
+pub(crate) fn resolve_in(status: &mut Value, issue: &Issue, ending: Ending, text: Phrase, at: Timestamp) -> Phrase {
+    let note = ending::note(ending, text);
     status["state"] = json!(IssueState::Resolved);
     (status["resolvedAt"], status["resolution"]) = (moment::format(at).into(), note.as_str().into());
     ending::store(status, issue, Some(ending), at);
+    phrases::add_condition(status, &[note.clone()].into_iter().collect());
     note
 }
 
-pub(crate) fn resolved(issue: &Issue, ending: Ending, text: &str, at: Timestamp) -> PlannedWrite {
+pub(crate) fn resolved(issue: &Issue, ending: Ending, text: impl Into<Phrase>, at: Timestamp) -> PlannedWrite {
     let mut status = match issue.status {
         Some(_) => json!({}),
         // The schema requires these fields.
         None => json!({"remediationAttempts": 0, "maxRemediationAttempts": 0}),
     };
-    let note = resolve_in(&mut status, issue, ending, text, at);
-    PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_detail("resolution", note)
+    let note = resolve_in(&mut status, issue, ending, text.into(), at);
+    PlannedWrite::new(Verb::PatchStatus(json!({ "status": status }))).with_audit_phrase("resolution", note)
 }
 
 pub(crate) fn reopened(issue: &Issue, state: &IssueState, reason: &str, now: Timestamp) -> PlannedWrite {

@@ -10,6 +10,7 @@ use super::{
     status::{detected_at_creation, is_open, resolved},
 };
 use crate::{
+    incidents::manifest::set_title,
     incidents::{
         annotations::Edit,
         origin::{self, WRITE_OUTAGE_CAUSE},
@@ -84,7 +85,7 @@ impl WriteOutage {
     }
 
     pub fn manifest(self, cluster: &str) -> Value {
-        json!({
+        let mut manifest = json!({
             "metadata": {
                 "labels": {MANAGED_BY_LABEL: MANAGER, CAUSE_LABEL: WRITE_OUTAGE_CAUSE},
                 "annotations": Value::from(Edit::new().first_cause(&self.explanation())),
@@ -92,9 +93,10 @@ impl WriteOutage {
             "spec": {
                 "severity": "critical", "source": "watcher", "signalType": "cluster_not_writable",
                 "resource": object::resource("Cluster", "", cluster),
-                "description": format!("Opsdeck cannot write: {self}"),
             },
-        })
+        });
+        set_title(&mut manifest, &phrase!("Opsdeck cannot write: {self}"));
+        manifest
     }
 
     /// Returns the writes that open the incident. `issues` are those of `namespace`, newest first.

@@ -13,6 +13,7 @@ use crate::{
     storage::{planned_write::PlannedWrite, stored::keys},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
 use opsdeck_resources::{Address, AuditEvent, Issue, Typed, Verb, moment};
 use serde::Serialize;
 use serde_json::{Map, Value, json};
@@ -59,8 +60,8 @@ pub fn close(issue: &Issue, own_namespace: &str, now: Timestamp) -> PlannedWrite
     // After a rollback, the earlier release would otherwise resolve the page of the moved incident.
     let after_end = later(now, SignedDuration::from_secs(1));
     removed.insert(keys::IMPORTED_AT.into(), moment::format(after_end).into());
-    let text = format!("continues as {own_namespace}/{}", issue.name());
-    status::resolved(issue, Ending::Superseded, &text, now).with_annotations(removed.into())
+    let text = phrase!("continues as {}", format!("{own_namespace}/{}", issue.name()));
+    status::resolved(issue, Ending::Superseded, text, now).with_annotations(removed.into())
 }
 
 fn records(issue: &Issue) -> impl Iterator<Item = (&String, &String)> {

@@ -19,7 +19,10 @@ use crate::{
     storage::object::whole_second,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{Attempt, ChannelState, ChannelStatus, DeliveryState};
+use opsdeck_api::{
+    Phrases,
+    notification::{Attempt, ChannelState, ChannelStatus, DeliveryState},
+};
 use opsdeck_resources::{
     Change, ChannelType, Issue, NotificationPolicy, Severity, StringMap, Typed as _,
     notification_policy::{NotificationChannel, NotificationRule},
@@ -418,6 +421,7 @@ pub fn warnings(policy: &NotificationPolicy) -> Vec<String> {
 pub fn enabling_event(policy: &NotificationPolicy, is_enabled: bool, by: Author, now: Timestamp) -> Change {
     let names: Vec<_> = Definition::of_policy(policy).map(Definition::name).collect();
     let entry = AuditEntry {
+        phrases: Phrases::default(),
         action: match is_enabled {
             true => AuditAction::NotificationPolicyEnabled,
             false => AuditAction::NotificationPolicyDisabled,

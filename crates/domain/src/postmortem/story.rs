@@ -5,16 +5,15 @@
 
 use super::{editing::FIELDS, status_write};
 use crate::{
-    history::{self, number_outages, phrases_mut, wording},
+    history::{self, number_outages, wording},
     storage::{
         planned_write::PlannedWrite,
         stored::{RecordKind, WriteError, keys},
     },
 };
 use opsdeck_api::{
-    Phrase, Phrases,
+    Phrase,
     history::{EventActor, FixStep, Happening, IncidentEvent},
-    phrases::Slots,
     postmortem::{COMMENT_ENTRY, PostMortemItem},
 };
 use opsdeck_resources::{PostMortem, moment, post_mortem::TimelineEntry};
@@ -31,20 +30,18 @@ pub(super) const CHANGE_ENTRY: &str = "changed";
 pub(super) struct Story {
     /// Without their lines, which follow from the other members.
     events: Vec<IncidentEvent>,
-    /// The texts of Opsdeck in the events and in the post-mortem, with the places of their values.
-    sentences: Vec<(String, Slots)>,
+    /// The sentences of Opsdeck in the texts of the post-mortem.
+    sentences: Vec<Phrase>,
 }
 
 /// Returns the events of a post-mortem, oldest first. Those of the ChatCLI operator and of earlier
 /// releases have only a timeline, whose entries become events.
 pub fn events(postmortem: &PostMortem) -> Vec<IncidentEvent> {
-    let Story { mut events, sentences } = RECORD.read_or_default(postmortem);
+    let mut events = RECORD.read_or_default(postmortem).events;
     if events.is_empty() {
         events = timeline(postmortem).iter().filter_map(event_of_entry).collect();
     }
-    let phrases: Phrases = sentences.into_iter().map(|(text, slots)| slots.of(text)).collect();
     for event in &mut events {
-        phrases_mut(event).for_each(|phrase| *phrase = phrases.get(phrase));
         event.text = wording::line(event);
     }
     events
@@ -76,7 +73,7 @@ pub fn translate_item(postmortem: &PostMortem, item: &mut PostMortemItem, transl
     let mut lines = BTreeMap::new();
     for event in &mut events(postmortem) {
         let english = entry(event, postmortem).detail;
-        wording::translate(event, translate);
+        (event.text, event.detail) = (translate(&event.text).into(), translate(&event.detail).into());
         lines.insert(english, entry(event, postmortem).detail);
     }
     for entry in &mut item.timeline {
@@ -87,8 +84,7 @@ pub fn translate_item(postmortem: &PostMortem, item: &mut PostMortemItem, transl
 }
 
 fn sentences(postmortem: &PostMortem) -> Vec<Phrase> {
-    let stored = RECORD.read_or_default(postmortem).sentences.into_iter();
-    stored.map(|(text, slots)| slots.of(text)).collect()
+    RECORD.read_or_default(postmortem).sentences
 }
 
 /// Returns whether a post-mortem tells of an event. It does not tell of itself.
@@ -149,7 +145,7 @@ pub(super) fn append(postmortem: &PostMortem, news: Vec<IncidentEvent>) -> Resul
     Ok(write.with_annotations(json!({ RECORD.key: record })))
 }
 
-/// Returns the record with only those sentences that `is_shown` accepts, or that its events have.
+/// Returns the record with only those sentences that `is_shown` accepts.
 pub(super) fn limited(postmortem: &PostMortem, is_shown: impl Fn(&str) -> bool) -> Option<String> {
     RECORD.read(postmortem).ok()??;
     let mut sentences = sentences(postmortem);
@@ -159,18 +155,10 @@ pub(super) fn limited(postmortem: &PostMortem, is_shown: impl Fn(&str) -> bool) 
 
 impl Story {
     fn new(mut events: Vec<IncidentEvent>, sentences: &[Phrase]) -> Self {
-        let mut all = sentences.to_vec();
         for event in &mut events {
             event.text = Phrase::default();
-            all.extend(
-                phrases_mut(event)
-                    .filter(|phrase| phrase.has_values())
-                    .map(|phrase| phrase.clone()),
-            );
         }
-        all.sort_by(|a, b| a.as_str().cmp(b));
-        all.dedup();
-        let sentences = all.iter().map(|phrase| (phrase.to_string(), phrase.slots())).collect();
+        let sentences = sentences.to_vec();
         Self { events, sentences }
     }
 }

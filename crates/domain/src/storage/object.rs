@@ -3,7 +3,8 @@
 use crate::storage::planned_write::annotations_patch;
 use crate::{formats::text::shorten, masking};
 use jiff::Timestamp;
-use opsdeck_resources::{Change, Condition, ConditionStatus, ResourceRef, Typed, Verb};
+use opsdeck_api::{Phrase, Phrases};
+use opsdeck_resources::{Change, Condition, ConditionStatus, ResourceRef, Typed, Verb, phrases};
 use serde::Serialize;
 use serde_json::{Value, json};
 
@@ -37,7 +38,7 @@ impl<'a> Conditions<'a> {
     }
 
     /// Keeps the time of the transition if the status is the same. Masks the message.
-    pub(crate) fn set(&mut self, type_: &str, is_true: bool, reason: &str, message: &str) {
+    pub(crate) fn set(&mut self, type_: &str, is_true: bool, reason: &str, message: impl Into<Phrase>) {
         let status = match is_true {
             true => ConditionStatus::True,
             false => ConditionStatus::False,
@@ -45,14 +46,22 @@ impl<'a> Conditions<'a> {
         self.set_status(type_, status, reason, message);
     }
 
-    pub(crate) fn set_status(&mut self, type_: &str, status: ConditionStatus, reason: &str, message: &str) {
+    pub(crate) fn set_status(
+        &mut self,
+        type_: &str,
+        status: ConditionStatus,
+        reason: &str,
+        message: impl Into<Phrase>,
+    ) {
         let mut new = Condition {
             type_: type_.to_owned(),
             status,
             observed_generation: self.generation,
             last_transition_time: Some(self.now),
             reason: reason.to_owned(),
-            message: shorten(&masking::text(message), MAX_MESSAGE_CHARS),
+            message: message
+                .into()
+                .edited(|text| shorten(&masking::text(text), MAX_MESSAGE_CHARS)),
         };
         match self.list.iter_mut().find(|old| old.type_ == type_) {
             Some(old) => {
@@ -79,7 +88,7 @@ pub fn replace<S: PartialEq + Serialize>(object: &impl Typed, old: Option<&S>, n
     if old == Some(new) {
         return None;
     }
-    let mut status = json!(new);
+    let mut status = status_json(new);
     // Empty fields are not serialized, and a merge patch would keep their old values.
     for field in json!(old).as_object().into_iter().flat_map(serde_json::Map::keys) {
         if status.get(field).is_none() {
@@ -87,6 +96,13 @@ pub fn replace<S: PartialEq + Serialize>(object: &impl Typed, old: Option<&S>, n
         }
     }
     Some(conditional(object, Verb::PatchStatus(json!({ "status": status }))))
+}
+
+/// Returns the JSON of a whole status, with the slots of its phrases.
+pub fn status_json(status: &impl Serialize) -> Value {
+    let (mut json, slots) = Phrases::record(|| json!(status));
+    phrases::add_condition(&mut json, &slots);
+    json
 }
 
 /// Returns a write that fails if the object has changed.

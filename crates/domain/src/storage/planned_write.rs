@@ -2,6 +2,7 @@
 //! event.
 
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, Phrases};
 use opsdeck_resources::{StringMap, Verb};
 use serde_json::{Value, json};
 
@@ -14,6 +15,8 @@ pub struct PlannedWrite {
     pub follow_up: Option<Verb>,
     /// Details of the audit event.
     pub details: StringMap,
+    /// The slots of the details that are texts of Opsdeck.
+    pub phrases: Phrases,
 }
 
 /// The person who last changed an object, and the time.
@@ -31,6 +34,7 @@ impl PlannedWrite {
             verb,
             follow_up: None,
             details: StringMap::new(),
+            phrases: Phrases::default(),
         }
     }
 
@@ -44,6 +48,13 @@ impl PlannedWrite {
     pub fn followed_by(mut self, verb: Verb) -> Self {
         self.follow_up = Some(verb);
         self
+    }
+
+    /// Like [`Self::with_audit_detail`], for a text that is translated.
+    #[must_use]
+    pub fn with_audit_phrase(mut self, key: &str, phrase: impl Into<Phrase>) -> Self {
+        let text = self.phrases.add(phrase.into());
+        self.with_audit_detail(key, text)
     }
 
     /// Adds a detail to the audit event, unless it is empty.

@@ -10,7 +10,7 @@ mod tests;
 
 pub use list::TolerantList;
 
-use opsdeck_api::Phrased;
+use opsdeck_api::{Phrased, Phrases};
 use opsdeck_resources::Typed;
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
@@ -20,6 +20,8 @@ use std::marker::PhantomData;
 pub const MAX_ANNOTATIONS_BYTES: usize = 256 * 1024;
 /// The member with the version. Version 1 omits it, so only version 1 can be an array.
 const VERSION: &str = "recordVersion";
+/// The member with the slots of the record's phrases. An array has no place for them.
+const SLOTS: &str = "phraseSlots";
 
 /// A kind of record, whose content is a `T`.
 #[derive(Debug)]
@@ -52,6 +54,28 @@ pub enum WriteError {
         bytes: usize,
         max_bytes: usize,
     },
+}
+
+#[derive(Default, Deserialize)]
+#[serde(default, rename_all = "camelCase")]
+struct Header {
+    record_version: u64,
+    /// Not parsed yet, so that damaged slots cannot hide the version.
+    phrase_slots: Value,
+}
+
+impl Header {
+    fn of(text: &str) -> Self {
+        // Most records have neither member, and are parsed only once.
+        if !text.contains(VERSION) && !text.contains(SLOTS) {
+            return Self::default();
+        }
+        serde_json::from_str(text).unwrap_or_default()
+    }
+
+    fn slots(&self) -> Phrases {
+        Phrases::deserialize(&self.phrase_slots).unwrap_or_default()
+    }
 }
 
 impl<T> RecordKind<T> {
@@ -101,24 +125,18 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
     }
 
     pub fn decode(&self, text: &str) -> Result<T, Unreadable> {
-        #[derive(Deserialize)]
-        #[serde(rename_all = "camelCase")]
-        struct Header {
-            record_version: u64,
+        let (key, header) = (self.key, Header::of(text));
+        if header.record_version > self.version {
+            let version = header.record_version;
+            return Err(Unreadable::Newer { key, version });
         }
-
-        let key = self.key;
-        // Most records have no version, and are parsed only once.
-        let header = text.contains(VERSION).then(|| serde_json::from_str(text).ok());
-        match header.flatten().map(|header: Header| header.record_version) {
-            Some(version) if version > self.version => Err(Unreadable::Newer { key, version }),
-            _ => serde_json::from_str(text).map_err(|_| Unreadable::Damaged { key }),
-        }
+        let record = header.slots().restore(|| serde_json::from_str(text));
+        record.map_err(|_| Unreadable::Damaged { key })
     }
 
     /// Returns the text that replaces `previous`, with the unknown members of `previous`.
     pub fn encode(&self, previous: Option<&str>, record: &T) -> Result<String, WriteError> {
-        let mut next = json!(record);
+        let (mut next, phrases) = Phrases::record(|| json!(record));
         if let Some(previous) = previous {
             let known = json!(self.decode(previous)?);
             let all = serde_json::from_str(previous).map_err(|_| Unreadable::Damaged { key: self.key })?;
@@ -127,8 +145,15 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
         if let Some(members) = next.as_object_mut().filter(|_| self.version > 1) {
             members.insert(VERSION.to_owned(), self.version.into());
         }
-        let text = next.to_string();
-        if text.len() > self.max_bytes.max(previous.map_or(0, str::len)) {
+        let max_bytes = self.max_bytes.max(previous.map_or(0, str::len));
+        set_slots(&mut next, &phrases);
+        let mut text = next.to_string();
+        // A translation is less important than the content.
+        if text.len() > max_bytes && !phrases.is_empty() {
+            set_slots(&mut next, &Phrases::default());
+            text = next.to_string();
+        }
+        if text.len() > max_bytes {
             return Err(WriteError::TooLarge {
                 key: self.key,
                 bytes: text.len(),
@@ -136,6 +161,20 @@ impl<T: DeserializeOwned + Serialize> RecordKind<T> {
             });
         }
         Ok(text)
+    }
+}
+
+/// Returns the slots that [`set_slots`] has stored in a record.
+pub fn slots_of(text: &str) -> Phrases {
+    Header::of(text).slots()
+}
+
+/// Replaces the slots in a record or a document.
+pub fn set_slots(record: &mut Value, phrases: &Phrases) {
+    let Some(members) = record.as_object_mut() else { return };
+    members.remove(SLOTS);
+    if !phrases.is_empty() {
+        members.insert(SLOTS.to_owned(), json!(phrases));
     }
 }
 

@@ -30,7 +30,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
     history::OUTSIDER,
     incident::NUMBER_LABEL,
@@ -118,7 +118,7 @@ pub fn why(share: &Issue) -> Vec<WhyAnswer> {
     vec![paging, WhyQuestion::PartOf.answer(part, "")]
 }
 
-pub fn no_page() -> opsdeck_api::Phrase {
+pub fn no_page() -> Phrase {
     phrase!("No page for your namespace is on record. An admin can see who else was told.")
 }
 
@@ -285,12 +285,12 @@ fn cause(members: &[IncidentMember]) -> Cause {
         .unwrap_or(Cause::DependencyUnavailable)
 }
 
-fn title(members: &[IncidentMember], cause: Cause, namespace: &str) -> String {
+fn title(members: &[IncidentMember], cause: Cause, namespace: &str) -> Phrase {
     match (members::common_image(members), members) {
-        (Some(image), [only]) => phrase!("{image} broke {} in {namespace}", only.resource.name).into(),
-        (Some(image), all) => phrase!("{image} broke {} workloads in {namespace}", all.len()).into(),
-        (None, [only]) => format!("{}: {}", only.resource.name, cause.title()),
-        (None, all) => format!("{} workloads in {namespace}: {}", all.len(), cause.title()),
+        (Some(image), [only]) => phrase!("{image} broke {} in {namespace}", only.resource.name),
+        (Some(image), all) => phrase!("{image} broke {} workloads in {namespace}", all.len()),
+        (None, [only]) => phrase!("{}: {:tr}", only.resource.name, cause.title()),
+        (None, all) => phrase!("{} workloads in {namespace}: {:tr}", all.len(), cause.title()),
     }
 }
 

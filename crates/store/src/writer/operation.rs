@@ -116,6 +116,7 @@ impl Operation {
             uid: before.and_then(|object| object.meta().uid.clone()).unwrap_or_default(),
             incident: before.and_then(K::incident).map(str::to_owned),
             details: plan.details,
+            phrases: plan.phrases,
         };
         // Fixed for all attempts, so that the event is stored once.
         let suffix = format!("{:06x}", getrandom::u32().unwrap_or_default() >> 8);

@@ -127,7 +127,7 @@ fn member_data_is_bounded_and_masked() {
         incident()
             .named("../../settings")
             .critical()
-            .with(|issue| issue.spec.description = text),
+            .with(|issue| issue.spec.description = text.into()),
     );
     let fleet = Fleet::new("hub");
     add(&fleet, "east", &issues);

@@ -2,7 +2,7 @@
 
 use crate::{
     auth::keys::Key,
-    rest::{Error, request::ApiRequest, response::json},
+    rest::{Error, request::ApiRequest},
 };
 use axum::response::Response;
 use opsdeck_api::{Single, access::AccessSettings};
@@ -22,5 +22,5 @@ pub(crate) async fn get_access(request: ApiRequest) -> Result<Response, Error> {
         keys: access.keys.load().iter().map(Key::describe).collect(),
         problems: access.problems().into_iter().map(String::from).collect(),
     };
-    json(&Single::<_, ()>::report("AccessSettings", settings))
+    request.json(&Single::<_, ()>::report("AccessSettings", settings))
 }

@@ -6,7 +6,7 @@ mod admission;
 
 use self::admission::Admitted;
 use crate::{
-    rest::{Error, freshness::Freshness, response::json},
+    rest::{Error, freshness::Freshness, response::untranslated_json},
     state::{App, AppState},
 };
 use axum::{
@@ -77,7 +77,7 @@ pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request
         return Ok(([(header::CONNECTION, "close")], not_stored(error)).into_response());
     }
     let receipt = receipt(&app, stored, payload.warnings);
-    json(&Single::<_, ()>::report("AlertReceipt", receipt))
+    untranslated_json(&Single::<_, ()>::report("AlertReceipt", receipt))
 }
 
 /// With outdated incidents, the end of an alert could seem to belong to none.

@@ -1,6 +1,6 @@
 //! Statistics.
 
-use crate::rest::{Error, freshness::Freshness, request::ApiRequest, response::json};
+use crate::rest::{Error, freshness::Freshness, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{
     List, Single,
@@ -49,7 +49,7 @@ pub(crate) async fn get_summary(request: ApiRequest) -> Result<Response, Error> 
                 approvals: snapshot.objects::<ApprovalRequest>(),
             };
             let figures = analytics::summary(objects, find_by_name::<Issue>(snapshot), &scope(request));
-            json(&Single::<_, ()>::report("AnalyticsSummary", figures))
+            request.json(&Single::<_, ()>::report("AnalyticsSummary", figures))
         })
         .await
 }
@@ -60,7 +60,7 @@ pub(crate) async fn get_mttd(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
             let points = analytics::mttd(snapshot.objects(), &scope(request));
-            json(&List::whole("MTTDMetrics", points))
+            request.json(&List::whole("MTTDMetrics", points))
         })
         .await
 }
@@ -71,7 +71,7 @@ pub(crate) async fn get_mttr(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
             let points = analytics::mttr(snapshot.objects(), &scope(request));
-            json(&List::whole("MTTRMetrics", points))
+            request.json(&List::whole("MTTRMetrics", points))
         })
         .await
 }
@@ -91,7 +91,7 @@ pub(crate) async fn get_trends(request: ApiRequest) -> Result<Response, Error> {
                 _ => Bucket::Day,
             };
             let points = analytics::trends(snapshot.objects::<Issue>(), bucket, &scope(request));
-            json(&List::whole("IssueTrends", points))
+            request.json(&List::whole("IssueTrends", points))
         })
         .await
 }
@@ -109,7 +109,7 @@ pub(crate) async fn get_top_resources(request: ApiRequest) -> Result<Response, E
             let limit = request.params.positive_integer("limit");
             let limit = limit.unwrap_or(DEFAULT_TOP_RESOURCES);
             let rows = analytics::top_resources(snapshot.objects(), limit, &scope(request));
-            json(&List::whole("TopResources", rows))
+            request.json(&List::whole("TopResources", rows))
         })
         .await
 }
@@ -120,7 +120,7 @@ pub(crate) async fn get_remediation_stats(request: ApiRequest) -> Result<Respons
     request
         .report(&[Kind::RemediationPlan, Kind::Issue], |request, snapshot| {
             let rows = analytics::remediation_stats(snapshot.objects(), find_by_name(snapshot), &scope(request));
-            json(&List::whole("RemediationStats", rows))
+            request.json(&List::whole("RemediationStats", rows))
         })
         .await
 }
@@ -133,7 +133,7 @@ pub(crate) async fn get_runbook_stats(request: ApiRequest) -> Result<Response, E
     request
         .report(&[Kind::RemediationPlan], |request, snapshot| {
             let rows = analytics::runbook_stats(snapshot.objects(), &scope(request));
-            json(&List::whole("RunbookStats", rows))
+            request.json(&List::whole("RunbookStats", rows))
         })
         .await
 }
@@ -146,7 +146,7 @@ pub(crate) async fn get_fix_stats(request: ApiRequest) -> Result<Response, Error
     request
         .report(&[Kind::RemediationPlan], |request, snapshot| {
             let rows = analytics::fix_stats(snapshot.objects(), &scope(request));
-            json(&List::whole("FixStats", rows))
+            request.json(&List::whole("FixStats", rows))
         })
         .await
 }
@@ -172,7 +172,7 @@ pub(crate) async fn get_week(request: ApiRequest) -> Result<Response, Error> {
             (&scope, &owners),
             &now,
         );
-        json(&Single::<_, ()>::report("WeekReview", review))
+        request.json(&Single::<_, ()>::report("WeekReview", review))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))
 }
@@ -218,7 +218,7 @@ pub(crate) async fn get_review(request: ApiRequest) -> Result<Response, Error> {
         let now = request.now.to_zoned(request.app.notifications.time_zone.clone());
         let is_unknown = |issue: &Issue| certainty(&snapshot, issue) == Some(Certainty::Unknown);
         let review = analytics::review(objects, is_unknown, (&scope, &wanted), days, &now);
-        json(&Single::<_, ()>::report("Review", review))
+        request.json(&Single::<_, ()>::report("Review", review))
     };
     Ok(freshness.add_headers(request.run_blocking(respond).await?))
 }
@@ -268,7 +268,7 @@ pub(crate) async fn get_compliance(request: ApiRequest) -> Result<Response, Erro
                     slas: snapshot.objects::<IncidentSLA>(),
                 };
                 let report = analytics::compliance(objects, &scope, &period);
-                json(&Single::<_, ()>::report("ComplianceReport", report))
+                request.json(&Single::<_, ()>::report("ComplianceReport", report))
             })
         })
         .await
@@ -284,14 +284,13 @@ pub(crate) async fn get_capacity(request: ApiRequest) -> Result<Response, Error>
             // A resource may be in another namespace than its incident.
             let until = |snapshot: &Snapshot| period.next_change(snapshot.objects::<Issue>(), &Scope::default());
             request.conditional_until(&[Kind::Issue, Kind::Deployment], until, |snapshot| {
-                let mut forecasts = analytics::capacity(
+                let forecasts = analytics::capacity(
                     snapshot.objects(),
                     find_by_name::<Deployment>(snapshot),
                     &scope,
                     &period,
                 );
-                request.translate_phrases(forecasts.iter_mut().map(|item| &mut item.forecast.recommendation));
-                json(&List::whole("CapacityForecastList", forecasts))
+                request.json(&List::whole("CapacityForecastList", forecasts))
             })
         })
         .await
@@ -316,7 +315,7 @@ pub(crate) async fn get_cost(request: ApiRequest) -> Result<Response, Error> {
                     &scope,
                     &period,
                 );
-                json(&Single::<_, ()>::report("CostSummary", summary))
+                request.json(&Single::<_, ()>::report("CostSummary", summary))
             })
         })
         .await

@@ -6,7 +6,6 @@ use crate::rest::{
     Error,
     json::{Json, reason},
     request::ApiRequest,
-    response::json,
 };
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
@@ -47,8 +46,8 @@ pub(crate) async fn list_approvals(request: ApiRequest) -> Result<Response, Erro
 #[utoipa::path(get, path = "/approvals/{name}", responses((status = 200, body = Single<ApprovalItem>)))]
 pub(crate) async fn get_approval(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.load_key_for_approvals().await;
-    request.object_with::<ApprovalRequest, _>(&name, |row| {
-        let item = complete_item(&request, &row.object, &row.item);
+    request.object_with::<ApprovalRequest, _>(&name, |row, item| {
+        let item = complete_item(&request, &row.object, item);
         Ok((item.clone(), item))
     })
 }
@@ -91,7 +90,7 @@ pub(crate) async fn get_approval_diff(Path(name): Path<String>, request: ApiRequ
                 diff
             }
         };
-        json(&Single::<_, ()>::report("ApprovalDiff", diff))
+        request.json(&Single::<_, ()>::report("ApprovalDiff", diff))
     })
 }
 

@@ -6,7 +6,6 @@ use crate::rest::{
     listing::find,
     params::Params,
     request::ApiRequest,
-    response::json,
     route::Attempt,
     routes::{approvals::vote, incidents::triage_issue},
     translation::translate,
@@ -69,7 +68,7 @@ pub(crate) async fn update_incidents(
         }
     });
     let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
-    respond(attempt, items)
+    respond(&request, attempt, items)
 }
 
 /// Approve several requests
@@ -108,11 +107,11 @@ pub(crate) async fn approve_several(
         bulk_item(request, attempt, item.namespace, item.name, result.map(drop))
     });
     let items = results.buffered(MAX_CONCURRENT_VOTES).collect().await;
-    respond(attempt, items)
+    respond(&request, attempt, items)
 }
 
 /// Logs one line for all unknown names, because a request can have hundreds.
-fn respond(attempt: &Attempt, items: Vec<BulkItem>) -> Result<Response, Error> {
+fn respond(request: &ApiRequest, attempt: &Attempt, items: Vec<BulkItem>) -> Result<Response, Error> {
     let unknown = items
         .iter()
         .filter(|it| it.code == StatusCode::NOT_FOUND.as_u16())
@@ -121,7 +120,7 @@ fn respond(attempt: &Attempt, items: Vec<BulkItem>) -> Result<Response, Error> {
         let error = Error::not_found(phrase!("{unknown} of {} items not found", items.len()));
         attempt.log_refusal(None, &error);
     }
-    json(&BulkResult::of(items))
+    request.json(&BulkResult::of(items))
 }
 
 fn parse_action(body: &BulkBody) -> Result<Triage, Error> {

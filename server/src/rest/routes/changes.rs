@@ -3,7 +3,7 @@
 mod revealed;
 
 use self::revealed::Revealed;
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -79,7 +79,7 @@ pub(crate) async fn list_changes(request: ApiRequest) -> Result<Response, Error>
         for (item, entry) in items.iter_mut().zip(&page) {
             item.incident = incident(entry);
         }
-        json(&ChangeList {
+        request.json(&ChangeList {
             api_version: API_VERSION.into(),
             kind: "ChangeList".into(),
             metadata,
@@ -172,7 +172,6 @@ impl ApiRequest {
             item.deploy = deploy;
             item.verdict = entry.verdict.as_deref().cloned();
         }
-        self.translate_changes(&mut items);
         items
     }
 

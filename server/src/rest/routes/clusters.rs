@@ -1,6 +1,6 @@
 //! Registered clusters.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     List, Single,
@@ -30,7 +30,7 @@ pub(crate) async fn get_global_status(request: ApiRequest) -> Result<Response, E
             offline_clusters: counts.offline,
             clusters: clusters().map(cluster_item).collect(),
         };
-        json(&Single::<_, ()>::report("GlobalClusterStatus", status))
+        request.json(&Single::<_, ()>::report("GlobalClusterStatus", status))
     })
 }
 

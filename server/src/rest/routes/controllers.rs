@@ -1,6 +1,6 @@
 //! The state of the controllers.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{Single, controller::ControllerReport};
 
@@ -14,5 +14,5 @@ pub(crate) async fn get_controllers(request: ApiRequest) -> Result<Response, Err
     for controller in &mut report.controllers {
         controller.namespaces.retain(|namespace| scope.contains(namespace));
     }
-    json(&Single::<_, ()>::report("ControllerReport", report))
+    request.json(&Single::<_, ()>::report("ControllerReport", report))
 }

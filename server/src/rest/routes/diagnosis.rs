@@ -2,7 +2,7 @@
 
 use super::fleet::with_members;
 use crate::{
-    rest::{Error, request::ApiRequest, response::json},
+    rest::{Error, request::ApiRequest},
     state::DIAGNOSIS_STALE_AFTER,
 };
 use axum::{extract::Path, response::Response};
@@ -43,7 +43,7 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
         None => request.scope(),
     };
     let status = redaction::diagnosis_status(current_status(&request), &scope);
-    json(&Single::<_, ()>::report("DiagnosisStatus", status))
+    request.json(&Single::<_, ()>::report("DiagnosisStatus", status))
 }
 
 /// Get the cause of an incident with its evidence
@@ -99,7 +99,7 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         }
         report.failed_elsewhere = fleet.map_or(Vec::new(), |fleet| fleet.failed_in_members(&Summary::of(issue)));
         report.links = request.incident_links(issue, &report);
-        json(&Single::<_, ()>::report("IncidentDiagnosis", report))
+        request.json(&Single::<_, ()>::report("IncidentDiagnosis", report))
     })
 }
 

@@ -1,7 +1,7 @@
 //! The check of the whole installation.
 
 use super::{diagnosis::current_status, retention::rooms, warnings::warnings};
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::response::Response;
 use futures_util::future::join_all;
 use opsdeck_api::{
@@ -40,8 +40,7 @@ pub(crate) async fn check_installation(request: ApiRequest, Json(body): Json<Doc
     );
     let mut checks = [latest_results(&request), rights, git, model, channels].concat();
     checks.sort_by_key(|check| check.part);
-    request.translate_phrases(checks.iter_mut().map(|check| &mut check.message));
-    json(&Single::<_, ()>::report("DoctorReport", DoctorReport { checks }))
+    request.json(&Single::<_, ()>::report("DoctorReport", DoctorReport { checks }))
 }
 
 async fn in_time(part: CheckedPart, checks: impl Future<Output = Vec<PartCheck>>) -> Vec<PartCheck> {

@@ -1,6 +1,6 @@
 //! The answers of a language model about incidents. The controller `explanations` asks it.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -50,7 +50,7 @@ pub(crate) async fn list_explanations(Path(name): Path<String>, request: ApiRequ
     } else if request.app.about.source == "preview" {
         list.notice = Some(PREVIEW.to_owned());
     }
-    json(&Single::<_, ()>::report("IncidentExplanations", list))
+    request.json(&Single::<_, ()>::report("IncidentExplanations", list))
 }
 
 /// Ask the language model about an incident
@@ -81,7 +81,7 @@ pub(crate) async fn request_explanation(Path(name): Path<String>, request: ApiRe
             explanations::existing(&stored, &id, request.now).unwrap_or(new)
         }
     };
-    json(&Single::<_, ()>::report("Explanation", record.into_item(request.now)))
+    request.json(&Single::<_, ()>::report("Explanation", record.into_item(request.now)))
 }
 
 /// Get the language model and its budget
@@ -105,7 +105,7 @@ pub(crate) async fn get_model(request: ApiRequest) -> Result<Response, Error> {
         },
         None => ModelSettings::default(),
     };
-    json(&Single::<_, ()>::report("ModelSettings", settings))
+    request.json(&Single::<_, ()>::report("ModelSettings", settings))
 }
 
 impl ApiRequest {

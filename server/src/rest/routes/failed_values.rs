@@ -1,6 +1,6 @@
 //! The values that have caused an incident.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{API_VERSION, List, failed_value::FailedValue};
 use opsdeck_domain::fixes::failed_values::has_secret;
@@ -27,7 +27,7 @@ pub(crate) async fn list_failed_values(request: ApiRequest) -> Result<Response, 
             values.retain(|(object, it)| !has_secret(object, &it.fields, &cluster.credentials(&object.namespace)));
         }
         let (metadata, page) = request.params.page_of(values)?;
-        json(&List {
+        request.json(&List {
             api_version: API_VERSION.into(),
             kind: "FailedValueList".into(),
             metadata,

@@ -1,7 +1,7 @@
 //! Status and incidents across clusters. Like upstream, these routes ignore `namespace`.
 
 use super::fleet::with_members;
-use crate::rest::{Error, csv, items::Items, listing::page_start, request::ApiRequest, response::json};
+use crate::rest::{Error, csv, items::Items, listing::page_start, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{
     List, Single,
@@ -51,7 +51,7 @@ fn status(request: &ApiRequest) -> Result<Response, Error> {
             disconnected_clusters: counts.offline,
             total_active_issues: (issues.len() - ended) as u64,
         };
-        json(&Single::<_, ()>::report("FederationStatus", status))
+        request.json(&Single::<_, ()>::report("FederationStatus", status))
     })
 }
 
@@ -104,7 +104,7 @@ fn correlations(request: &ApiRequest) -> Result<Response, Error> {
         let of_operator = federation::correlations(snapshot.objects::<Issue>());
         let groups = fleet.into_iter().flat_map(|fleet| fleet.status().groups);
         let items = of_operator.iter().map(item).chain(groups.map(group_item)).collect();
-        json(&List::whole("FederationCorrelations", items))
+        request.json(&List::whole("FederationCorrelations", items))
     })
 }
 

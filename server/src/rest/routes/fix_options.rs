@@ -1,6 +1,6 @@
 //! The choices of the form that proposes a fix.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Single, fix_options::FixOptions};
 use opsdeck_cluster::executor::FixCluster as _;
@@ -45,7 +45,7 @@ pub(crate) async fn get_fix_options(Path(name): Path<String>, request: ApiReques
             config_map.files = options::files(&found.unwrap_or_default(), &object);
         }
     }
-    json(&Single::<_, ()>::report("FixOptions", options))
+    request.json(&Single::<_, ()>::report("FixOptions", options))
 }
 
 /// Returns None after an error, because the form also works without present values.

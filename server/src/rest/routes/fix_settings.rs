@@ -1,6 +1,6 @@
 //! The settings of fixes, and the freeze.
 
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{
     Single,
@@ -73,5 +73,5 @@ fn freeze_of(request: &ApiRequest, body: FreezeBody) -> Result<Freeze, Error> {
 }
 
 fn settings_response(request: &ApiRequest) -> Result<Response, Error> {
-    json(&Single::<_, ()>::report("FixSettings", request.fixes().settings()))
+    request.json(&Single::<_, ()>::report("FixSettings", request.fixes().settings()))
 }

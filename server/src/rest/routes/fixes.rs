@@ -1,6 +1,6 @@
 //! The fixes of incidents: proposals and the undo.
 
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
@@ -21,7 +21,7 @@ pub(crate) async fn list_fixes(Path(name): Path<String>, request: ApiRequest) ->
     let issue = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
     let mut fixes = request.fixes().list(&issue).await;
     request.translate_fixes(&mut fixes);
-    json(&Single::<_, ()>::report("IncidentFixes", fixes))
+    request.json(&Single::<_, ()>::report("IncidentFixes", fixes))
 }
 
 /// Propose a fix
@@ -82,6 +82,6 @@ impl ApiRequest {
     pub(super) fn fix_response(&self, plan: &Plan) -> Result<Response, Error> {
         let mut fix = self.fixes().show(plan);
         self.translate_fix(&mut fix);
-        json(&Single::<_, ()>::report("Fix", fix))
+        self.json(&Single::<_, ()>::report("Fix", fix))
     }
 }

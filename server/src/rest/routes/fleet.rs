@@ -1,12 +1,6 @@
 //! The incidents of this cluster and its members. Only for callers with a cluster-wide role.
 
-use crate::rest::{
-    Error,
-    listing::list_start,
-    params::Params,
-    request::ApiRequest,
-    response::{json, json_bytes},
-};
+use crate::rest::{Error, listing::list_start, params::Params, request::ApiRequest, response::json_bytes};
 use axum::response::Response;
 use opsdeck_api::{
     List, Single,
@@ -35,7 +29,8 @@ pub(super) const FILTERS: [(&str, FilterValue); 7] = [
 /// Get the state of the watched clusters, and the causes that they share
 #[utoipa::path(get, path = "/fleet", responses((status = 200, body = Single<FleetStatus>)))]
 pub(crate) async fn get_fleet(request: ApiRequest) -> Result<Response, Error> {
-    let render = |_: &ApiRequest, view: &View| json(&Single::<_, ()>::report("FleetStatus", view.status()));
+    let render =
+        |request: &ApiRequest, view: &View| request.json(&Single::<_, ()>::report("FleetStatus", view.status()));
     request.run_blocking(move |request| with_view(request, render)).await
 }
 

@@ -2,7 +2,7 @@
 
 use crate::{
     http::metrics_key::{MetricsKey, require_key},
-    rest::response::json,
+    rest::response::untranslated_json,
     state::{App, AppState},
     telemetry::metrics::Metrics,
 };
@@ -116,7 +116,7 @@ fn report(status: StatusCode, text: &str) -> Response {
         status: text,
         timestamp,
     };
-    (status, json(&report).unwrap_or_default()).into_response()
+    (status, untranslated_json(&report).unwrap_or_default()).into_response()
 }
 
 #[cfg(test)]

@@ -1,6 +1,6 @@
 //! The events of an incident or a fix.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
 use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent};
@@ -96,9 +96,8 @@ fn page(request: &ApiRequest, mut events: Vec<IncidentEvent>) -> Result<Response
         Some("-at") => events.reverse(),
         Some(_) => return Err(Error::invalid("sort", "sort must be at or -at")),
     }
-    let (metadata, mut items) = request.params.page_of(events)?;
-    request.translate_events(&mut items);
-    json(&List {
+    let (metadata, items) = request.params.page_of(events)?;
+    request.json(&List {
         metadata,
         ..List::whole("IncidentEventList", items)
     })

@@ -5,7 +5,6 @@ use crate::rest::{
     freshness::Freshness,
     json::{Json, check_length, reason},
     request::ApiRequest,
-    response::json,
 };
 use axum::{extract::Path, response::Response};
 use jiff::{SignedDuration, Timestamp};
@@ -72,7 +71,7 @@ pub(crate) async fn get_incident_timeline(Path(name): Path<String>, request: Api
             let position = items.iter().rposition(|other| other.timestamp <= item.timestamp);
             items.insert(position.map_or(0, |position| position + 1), item);
         }
-        json(&List::whole("IncidentTimeline", items))
+        request.json(&List::whole("IncidentTimeline", items))
     })
 }
 
@@ -100,7 +99,7 @@ pub(crate) async fn get_incident_notifications(
         notice: notice.unwrap_or_default(),
         ..reminder::progress(issue)
     };
-    let response = json(&Single::<_, ()>::report("IncidentNotifications", notifications))?;
+    let response = request.json(&Single::<_, ()>::report("IncidentNotifications", notifications))?;
     Ok(freshness.add_headers(response))
 }
 
@@ -117,7 +116,7 @@ pub(crate) async fn get_incident_history(Path(name): Path<String>, request: ApiR
         let plans = snapshot.table::<RemediationPlan>().matching(&related);
         let events = snapshot.table::<AuditEvent>().matching(&related);
         let periods = state_history(issue, plans.map(|row| &*row.object), events.map(|row| &*row.object));
-        json(&List::whole("IncidentHistory", periods))
+        request.json(&List::whole("IncidentHistory", periods))
     })
 }
 

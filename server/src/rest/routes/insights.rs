@@ -18,7 +18,7 @@ pub(crate) async fn list_insights(request: ApiRequest) -> Result<Response, Error
 /// `status` is the status of the custom resource.
 #[utoipa::path(get, path = "/aiinsights/{name}", responses((status = 200, body = Single<InsightItem, Value>)))]
 pub(crate) async fn get_insight(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object_with::<AIInsight, _>(&name, |row| {
-        Ok((row.item.to_vec(), to_masked_bytes(&insight_status(&row.object))))
+    request.object_with::<AIInsight, _>(&name, |row, item| {
+        Ok((item.to_vec(), to_masked_bytes(&insight_status(&row.object))))
     })
 }

@@ -1,6 +1,6 @@
 //! The runs of a model. The controller `investigations` takes their steps.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -44,7 +44,7 @@ pub(crate) async fn list_investigations(Path(name): Path<String>, request: ApiRe
         list.notice = prepare(issue, &snapshot, &request.fixes(), request.now).await.err();
         list.accepts_requests = list.notice.is_none();
     }
-    json(&Single::<_, ()>::report("IncidentInvestigations", list))
+    request.json(&Single::<_, ()>::report("IncidentInvestigations", list))
 }
 
 /// Let the language model investigate an incident
@@ -126,7 +126,7 @@ impl ApiRequest {
     }
 
     fn run_response(&self, stored: &StoredRun) -> Result<Response, Error> {
-        json(&Single::<_, ()>::report("Investigation", self.show_run(stored)))
+        self.json(&Single::<_, ()>::report("Investigation", self.show_run(stored)))
     }
 
     fn show_run(&self, StoredRun { object, run }: &StoredRun) -> Investigation {

@@ -7,12 +7,7 @@ use crate::{
         keys::{GeneratedKey, Key, KeySet},
         namespaces::check_patterns,
     },
-    rest::{
-        Error,
-        json::Json,
-        request::ApiRequest,
-        response::{json, json_bytes},
-    },
+    rest::{Error, json::Json, request::ApiRequest, response::json_bytes},
 };
 use axum::{
     BoxError,
@@ -44,7 +39,7 @@ pub(crate) async fn list_keys(request: ApiRequest) -> Result<Response, Error> {
     let (keys, scope) = (request.app.access.keys.load(), request.caller.grants.scope(Role::Admin));
     let own = keys.iter().filter(|key| is_within(key.namespaces(), &scope));
     let list = List::whole("KeyList", own.map(Key::describe).collect());
-    json(&KeyList {
+    request.json(&KeyList {
         api_version: list.api_version,
         kind: list.kind,
         metadata: list.metadata,
@@ -92,8 +87,10 @@ pub(crate) async fn revoke_key(Path(name): Path<String>, request: ApiRequest) ->
             "the keys are managed outside Opsdeck: remove the entry with the name {name} from {place}"
         )));
     }
-    let revoked = tokio::spawn(revoke(request, name)).await.map_err(Error::internal)??;
-    json(&List::whole("KeyList", revoked))
+    let revoked = tokio::spawn(revoke(request.detached(), name))
+        .await
+        .map_err(Error::internal)??;
+    request.json(&List::whole("KeyList", revoked))
 }
 
 fn generate(request: &ApiRequest, body: KeyBody) -> Result<(KeyAccess, GeneratedKey), Error> {

@@ -2,7 +2,7 @@
 //! sees only the rules of these.
 
 use super::judgements::line;
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{BoxError, extract::Path, response::Response};
 use opsdeck_api::{
     List, Single,
@@ -38,7 +38,7 @@ const MAX_TEXT_CHARS: usize = 200;
 pub(crate) async fn list_log_rules(request: ApiRequest) -> Result<Response, Error> {
     let (mut items, wanted) = (visible(&request), request.params.get_all("namespace"));
     items.retain(|it| wanted.is_empty() || wanted.contains(it.namespace()));
-    Ok(request.with_warnings(json(&List::whole("LogRuleList", items))?))
+    Ok(request.with_warnings(request.json(&List::whole("LogRuleList", items))?))
 }
 
 /// Delete a saved log rule
@@ -55,7 +55,7 @@ pub(crate) async fn delete_log_rule(Path(id): Path<String>, request: ApiRequest)
         Ok(())
     };
     store(&request, &rule, DELETED_EVENT, delete).await?;
-    json(&Single::<_, ()>::report("LogRule", rule))
+    request.json(&Single::<_, ()>::report("LogRule", rule))
 }
 
 /// Get the log patterns of an incident
@@ -79,7 +79,7 @@ pub(crate) async fn get_incident_patterns(Path(name): Path<String>, request: Api
         return Err(Error::invalid("text", "the text is too long: use up to 200 characters"));
     }
     let found = patterns::of(&report, text);
-    Ok(request.with_warnings(json(&Single::<_, ()>::report("IncidentPatterns", found))?))
+    Ok(request.with_warnings(request.json(&Single::<_, ()>::report("IncidentPatterns", found))?))
 }
 
 /// Name the cause of an incident

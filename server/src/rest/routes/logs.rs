@@ -1,6 +1,6 @@
 //! The logs of the pods of an incident.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Phrase, Single, log::PodLog, phrase};
 use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
@@ -91,7 +91,7 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
         if !gaps.is_empty() {
             log.notice = Some(gaps.join(" "));
         }
-        Ok(request.with_warnings(json(&Single::<_, ()>::report("PodLog", log))?))
+        Ok(request.with_warnings(request.json(&Single::<_, ()>::report("PodLog", log))?))
     };
     request.run_blocking(respond).await
 }

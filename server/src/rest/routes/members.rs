@@ -1,6 +1,6 @@
 //! The workloads of a shared incident.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
 use opsdeck_api::{
@@ -66,7 +66,7 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
             if is_open {
                 add_replicas(request, &mut items);
             }
-            json(&Single::<_, ()>::report(
+            request.json(&Single::<_, ()>::report(
                 "IncidentMembers",
                 IncidentMembers {
                     metadata,

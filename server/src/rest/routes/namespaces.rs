@@ -1,6 +1,6 @@
 //! Namespaces.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{List, search::NamespaceItem};
 use opsdeck_resources::Kind;
@@ -14,5 +14,5 @@ pub(crate) async fn list_namespaces(request: ApiRequest) -> Result<Response, Err
     let snapshot = request.snapshot();
     let names: BTreeSet<_> = Kind::listed().flat_map(|(kind, _)| snapshot.namespaces(kind)).collect();
     let items = names.iter().map(|name| NamespaceItem { name: name.to_string() });
-    json(&List::whole("NamespaceList", items.collect()))
+    request.json(&List::whole("NamespaceList", items.collect()))
 }

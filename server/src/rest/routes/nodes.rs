@@ -1,6 +1,6 @@
 //! The nodes of the latest diagnosis.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Single, node::NodeDetail, phrase};
 use opsdeck_domain::views::workloads::View;
@@ -14,7 +14,7 @@ pub(crate) async fn get_node(Path(name): Path<String>, request: ApiRequest) -> R
         let found = request.with_workloads(|view| find(request, view, &name)).flatten();
         let detail =
             found.ok_or_else(|| Error::not_found(phrase!("node not found: the latest diagnosis has no {name}")))?;
-        json(&Single::<_, ()>::report("Node", detail))
+        request.json(&Single::<_, ()>::report("Node", detail))
     };
     request.run_blocking(respond).await
 }

@@ -2,7 +2,7 @@
 
 use crate::{
     auth::slack_users::SlackUsers,
-    rest::{Error, freshness::Freshness, json::Json, request::ApiRequest, response::json},
+    rest::{Error, freshness::Freshness, json::Json, request::ApiRequest},
 };
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
@@ -55,7 +55,7 @@ pub(crate) async fn test_channel(request: ApiRequest, Json(body): Json<TestBody>
     let covered = request.app.notifications.scope_of(&request.snapshot(), &body.channel)?;
     request.require_role_in(&covered.unwrap_or_default())?;
     let attempt = request.send_test(body.channel).await?;
-    json(&Single::<_, ()>::report("Attempt", attempt))
+    request.json(&Single::<_, ()>::report("Attempt", attempt))
 }
 
 /// Enable an imported NotificationPolicy
@@ -157,7 +157,7 @@ impl ApiRequest {
 
     async fn channels_response(&self) -> Result<Response, Error> {
         let settings = self.channel_settings().await;
-        json(&Single::<_, ()>::report("NotificationSettings", settings))
+        self.json(&Single::<_, ()>::report("NotificationSettings", settings))
     }
 
     pub(super) async fn channel_settings(&self) -> NotificationSettings {

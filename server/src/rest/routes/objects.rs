@@ -2,7 +2,7 @@
 
 mod live;
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Role, Single, incident::UNRESOLVED, investigation::IncidentObjects, phrase};
 use opsdeck_domain::{
@@ -36,16 +36,16 @@ const BUSY: &str = "too many objects are being read; try again in a few seconds"
 pub(crate) async fn list_objects(request: ApiRequest) -> Result<Response, Error> {
     let mut search = search(&request, request.params.get("namespace"), "name");
     let Some(observed) = request.app.observed() else {
-        return respond(none(NO_CLUSTER));
+        return respond(&request, none(NO_CLUSTER));
     };
     if let Some(reason) = refusal(&request, &search)? {
-        return respond(none(&reason));
+        return respond(&request, none(&reason));
     }
     let reader = match &request.app.logs {
         Some(reader) if search.reads_all => reader.objects(),
         _ => {
             return request
-                .run_blocking(move |_| respond(search.in_memory(&observed.cluster)))
+                .run_blocking(move |request| respond(request, search.in_memory(&observed.cluster)))
                 .await;
         }
     };
@@ -69,22 +69,22 @@ pub(crate) async fn list_objects(request: ApiRequest) -> Result<Response, Error>
     let (request, (namespaces, search)) = request.prepare_blocking(prepare).await?;
     // Secrets are never requested, and the watch of the events has all that is shown of them.
     if search.kind.is_none() || search.selects_core_kind("Secret") || search.selects_core_kind("Event") {
-        let show = move |_: &ApiRequest| {
+        let show = move |request: &ApiRequest| {
             let mut found = search.in_memory(&observed.cluster);
             if search.kind.is_none() {
                 add_notice(&mut found, ONLY_WATCHED);
             }
-            respond(found)
+            respond(request, found)
         };
         return request.run_blocking(show).await;
     }
     let _turn = request.take_turn_to_read().await?;
     let read = live::read(&reader, &search, &namespaces).await;
     let read = read.map_err(|error| Error::unavailable(phrase!("the objects cannot be read: {error}")))?;
-    let show = move |_: &ApiRequest| {
+    let show = move |request: &ApiRequest| {
         let mut found = search.show(&observed.cluster, read.objects, read.only);
         read.gaps.iter().for_each(|gap| add_notice(&mut found, gap));
-        respond(found)
+        respond(request, found)
     };
     request.run_blocking(show).await
 }
@@ -110,12 +110,15 @@ pub(crate) async fn get_incident_objects(Path(name): Path<String>, request: ApiR
             reads_all: false,
             ..search(request, Some(issue.namespace()), "object")
         };
-        respond(match request.app.observed() {
-            _ if !request.may_read_manifests(issue.namespace()) => none(NO_ROLE),
-            _ if !is_open(&issue) => none("Objects are shown only for open incidents."),
-            None => none(NO_CLUSTER),
-            Some(observed) => search.in_memory(&observed.cluster),
-        })
+        respond(
+            &request,
+            match request.app.observed() {
+                _ if !request.may_read_manifests(issue.namespace()) => none(NO_ROLE),
+                _ if !is_open(&issue) => none("Objects are shown only for open incidents."),
+                None => none(NO_CLUSTER),
+                Some(observed) => search.in_memory(&observed.cluster),
+            },
+        )
     };
     request.run_blocking(show).await
 }
@@ -180,6 +183,6 @@ fn none(notice: &str) -> IncidentObjects {
     }
 }
 
-fn respond(found: IncidentObjects) -> Result<Response, Error> {
-    json(&Single::<_, ()>::report("IncidentObjects", found))
+fn respond(request: &ApiRequest, found: IncidentObjects) -> Result<Response, Error> {
+    request.json(&Single::<_, ()>::report("IncidentObjects", found))
 }

@@ -1,6 +1,6 @@
 //! The people on call.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{List, on_call::OnCall};
 
@@ -10,5 +10,5 @@ use opsdeck_api::{List, on_call::OnCall};
 #[utoipa::path(get, path = "/oncall", responses((status = 200, body = List<OnCall>)))]
 pub(crate) async fn list_on_call(request: ApiRequest) -> Result<Response, Error> {
     let calendars = request.app.notifications.on_call.list(&request.scope(), request.now);
-    json(&List::whole("OnCallList", calendars))
+    request.json(&List::whole("OnCallList", calendars))
 }

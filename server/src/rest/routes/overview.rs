@@ -2,7 +2,7 @@
 
 use crate::{
     auth::key_changes::is_within,
-    rest::{Error, request::ApiRequest, response::json},
+    rest::{Error, request::ApiRequest},
 };
 use axum::response::Response;
 use jiff::{SignedDuration, Timestamp};
@@ -41,7 +41,7 @@ const EXPIRY_NOTICE: SignedDuration = SignedDuration::from_hours(14 * 24);
 )]
 pub(crate) async fn get_overview(request: ApiRequest) -> Result<Response, Error> {
     request
-        .run_blocking(|request| json(&Single::<_, ()>::report("Overview", overview(request)?)))
+        .run_blocking(|request| request.json(&Single::<_, ()>::report("Overview", overview(request)?)))
         .await
 }
 
@@ -109,7 +109,7 @@ impl ApiRequest {
         let stored = changes::stored(&row.object);
         let spec = &row.object.spec;
         Some(IncidentBrief {
-            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.clone()),
+            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.to_string()),
             change: marks(stored.first().into_iter().filter(is_blamed), SignedDuration::ZERO).pop(),
             ..serde_json::from_slice(&row.item).ok()?
         })

@@ -53,8 +53,8 @@ pub(crate) async fn get_policy(
 }
 
 fn policy_response<P: Policy + Indexed>(request: &ApiRequest, name: &str) -> Result<Response, Error> {
-    request.object_with::<P, _>(name, |row| {
-        let item = policy_item(&*row.object);
+    request.object_with::<P, _>(name, |row, _| {
+        let item = request.translated(|| policy_item(&*row.object));
         Ok((to_masked_bytes(&item.spec), to_masked_bytes(&item.status)))
     })
 }

@@ -19,7 +19,7 @@ use opsdeck_domain::{
     },
 };
 use opsdeck_resources::{Issue, Kind, PostMortem, PostMortemState, Typed as _};
-use opsdeck_store::{catalog::project::postmortem_item, json::to_masked_bytes};
+use opsdeck_store::catalog::project::postmortem_item;
 
 /// List post-mortems
 #[utoipa::path(get, path = "/postmortems", responses((status = 200, body = List<PostMortemItem>)))]
@@ -30,12 +30,11 @@ pub(crate) async fn list_postmortems(request: ApiRequest) -> Result<Response, Er
 /// Get a post-mortem
 #[utoipa::path(get, path = "/postmortems/{name}", responses((status = 200, body = Single<PostMortemItem>)))]
 pub(crate) async fn get_postmortem(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object_with::<PostMortem, _>(&name, |row| {
-        let mut item: PostMortemItem = serde_json::from_slice(&row.item).map_err(Error::internal)?;
+    request.object_with::<PostMortem, _>(&name, |row, listed| {
+        let mut item: PostMortemItem = serde_json::from_slice(listed).map_err(Error::internal)?;
         item.picture = picture::RECORD.read(&*row.object).ok().flatten().map(Box::new);
         item.events = story::events(&row.object);
-        request.translate_events(&mut item.events);
-        Ok((to_masked_bytes(&item), row.item.to_vec()))
+        Ok((request.to_json(&item), row.item.to_vec()))
     })
 }
 

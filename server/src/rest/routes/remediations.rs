@@ -38,9 +38,9 @@ pub(crate) async fn list_remediations(request: ApiRequest) -> Result<Response, E
     responses((status = 200, body = Single<RemediationDetail, Value>)),
 )]
 pub(crate) async fn get_remediation(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object_with::<RemediationPlan, _>(&name, |row| {
+    request.object_with::<RemediationPlan, _>(&name, |row, _| {
         Ok((
-            to_masked_bytes(&remediation_detail(&row.object)),
+            request.to_json(&remediation_detail(&row.object)),
             to_masked_bytes(&remediation_status(&row.object)),
         ))
     })

@@ -1,6 +1,6 @@
 //! The settings of the retention.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{
     Single,
@@ -22,8 +22,7 @@ use opsdeck_domain::maintenance::retention::Periods;
 pub(crate) async fn get_retention(request: ApiRequest) -> Result<Response, Error> {
     let settings = request.app.retention;
     let stored = usage(&request.snapshot()).map(|(kind, usage)| (kind.to_string(), usage));
-    let mut rooms = rooms(&request);
-    request.translate_phrases(rooms.iter_mut().flatten().map(|room| &mut room.message));
+    let rooms = rooms(&request);
     let [object_room, change_room] = rooms;
     let report = RetentionSettings {
         keep_incidents_seconds: settings.periods.incidents.map(|period| period.as_secs()),
@@ -33,7 +32,7 @@ pub(crate) async fn get_retention(request: ApiRequest) -> Result<Response, Error
         object_room,
         change_room,
     };
-    json(&Single::<_, ()>::report("RetentionSettings", report))
+    request.json(&Single::<_, ()>::report("RetentionSettings", report))
 }
 
 /// Returns the room for stored objects and for changes. Both tell about all namespaces, so a caller

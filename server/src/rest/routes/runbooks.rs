@@ -1,12 +1,6 @@
 //! Runbooks.
 
-use crate::rest::{
-    Error,
-    json::Json,
-    listing::object_body,
-    request::ApiRequest,
-    response::{json, json_bytes},
-};
+use crate::rest::{Error, json::Json, listing::object_body, request::ApiRequest, response::json_bytes};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
 use opsdeck_api::{
@@ -40,7 +34,7 @@ pub(crate) async fn list_runbooks(request: ApiRequest) -> Result<Response, Error
 /// Get a runbook
 #[utoipa::path(get, path = "/runbooks/{name}", responses((status = 200, body = Single<RunbookItem>)))]
 pub(crate) async fn get_runbook(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.object_with::<Runbook, _>(&name, |row| Ok((row.item.to_vec(), None::<Vec<u8>>)))
+    request.object_with::<Runbook, _>(&name, |_, item| Ok((item.to_vec(), None::<Vec<u8>>)))
 }
 
 /// Create a runbook
@@ -97,7 +91,7 @@ pub(crate) async fn update_runbook(
 pub(crate) async fn delete_runbook(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let rule = |runbook: &Runbook, _| Ok(runbook_edits::delete(runbook));
     let deleted = request.update(&name, AuditAction::RunbookDeleted, rule).await?;
-    json(&Status::deleted(deleted.name()))
+    request.json(&Status::deleted(deleted.name()))
 }
 
 fn authorize(request: &ApiRequest, actions: &[Action]) -> Result<(), Error> {

@@ -1,6 +1,6 @@
 //! Search across all kinds that have a list, and across the workloads and nodes.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use bytes::Bytes;
 use opsdeck_api::{
@@ -72,7 +72,7 @@ fn find(request: &ApiRequest) -> Result<Response, Error> {
     let has_workloads = request.params.flag("workloads") == Some(true);
     // The health changes with each diagnosis, without a write.
     let observed = if has_workloads { request.app.observed() } else { None };
-    let render = |snapshot: &Snapshot| json(&list(request, snapshot, &kinds, limit, has_workloads));
+    let render = |snapshot: &Snapshot| request.json(&list(request, snapshot, &kinds, limit, has_workloads));
     request.conditional_until(&sources, |_| observed.map(|it| it.time), render)
 }
 

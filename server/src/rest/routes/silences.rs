@@ -1,6 +1,6 @@
 //! Silences. A caller that is limited to namespaces sees only the silences of these.
 
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{
     BoxError,
     extract::Path,
@@ -53,7 +53,7 @@ pub(crate) async fn list_silences(request: ApiRequest) -> Result<Response, Error
                 &scope,
             );
         }
-        Ok(request.with_warnings(json(&List::whole("SilenceList", items))?))
+        Ok(request.with_warnings(request.json(&List::whole("SilenceList", items))?))
     };
     request.run_blocking(respond).await
 }
@@ -86,7 +86,7 @@ pub(crate) async fn get_silence_matches(request: ApiRequest) -> Result<Response,
         let (snapshot, observed, scope) = (request.snapshot(), request.app.observed(), request.scope());
         let (existing, issues) = (snapshot.silences(), snapshot.believed_issues());
         let found = silences::matches(&silence, existing, issues, observed.as_deref(), &scope, request.now);
-        json(&Single::<_, ()>::report("SilenceMatches", found))
+        request.json(&Single::<_, ()>::report("SilenceMatches", found))
     };
     request.run_blocking(respond).await
 }
@@ -122,7 +122,7 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
         Ok(())
     };
     store(&request, &silence, create).await?;
-    Ok((StatusCode::CREATED, respond(silence)?).into_response())
+    Ok((StatusCode::CREATED, respond(&request, silence)?).into_response())
 }
 
 /// Returns None without a list of the namespaces. A role for the whole cluster is believed.
@@ -148,7 +148,7 @@ pub(crate) async fn end_silence(Path(id): Path<String>, request: ApiRequest) -> 
         Ok(())
     };
     store(&request, &silence, end).await?;
-    respond(silence)
+    respond(&request, silence)
 }
 
 /// Extend a silence
@@ -170,7 +170,7 @@ pub(crate) async fn extend_silence(
     let stored = store(&request, &silence, extend).await?;
     let extended = stored.silences.into_iter().find(|it| it.id == id);
     silence.ends_at = extended.and_then(|it| it.ends_at);
-    respond(silence)
+    respond(&request, silence)
 }
 
 /// Returns a silence that the caller may change through the API.
@@ -224,8 +224,8 @@ async fn store(
     Ok(stored)
 }
 
-fn respond(silence: Silence) -> Result<Response, Error> {
-    json(&Single::<_, ()>::report("Silence", silence))
+fn respond(request: &ApiRequest, silence: Silence) -> Result<Response, Error> {
+    request.json(&Single::<_, ()>::report("Silence", silence))
 }
 
 pub(super) fn visible(request: &ApiRequest) -> Vec<Silence> {

@@ -1,6 +1,6 @@
 //! Service level objectives.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     List, Single,
@@ -26,6 +26,6 @@ pub(crate) async fn get_slo(Path(name): Path<String>, request: ApiRequest) -> Re
 pub(crate) async fn get_slo_budget(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.conditional(&[Kind::ServiceLevelObjective], |snapshot| {
         let row = request.find::<ServiceLevelObjective>(snapshot, &name)?;
-        json(&Single::<_, ()>::report("SLOBudget", slo_budget(&row.object)))
+        request.json(&Single::<_, ()>::report("SLOBudget", slo_budget(&row.object)))
     })
 }

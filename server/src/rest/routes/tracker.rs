@@ -1,6 +1,6 @@
 //! Issues in GitHub, GitLab and Gitea about an incident or a follow-up.
 
-use crate::rest::{Error, json::Json, request::ApiRequest, response::json};
+use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
@@ -162,7 +162,7 @@ async fn respond_with_draft<K: Subject>(
             Err(notice) => result.notice = Some(notice),
         }
     }
-    json(&Single::<_, ()>::report("IssueDraft", result))
+    request.json(&Single::<_, ()>::report("IssueDraft", result))
 }
 
 /// The error is the notice of the draft.
@@ -205,7 +205,7 @@ async fn open<K: Subject + Writable>(
         Opened::Now(issue) => (StatusCode::CREATED, issue),
         Opened::Earlier(issue) => (StatusCode::OK, issue),
     };
-    Ok((status, json(&Single::<_, ()>::report("TrackerIssue", issue))?).into_response())
+    Ok((status, request.json(&Single::<_, ()>::report("TrackerIssue", issue))?).into_response())
 }
 
 impl<K: Subject + Writable> Requester<K> for ApiRequest {

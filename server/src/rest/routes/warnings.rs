@@ -1,6 +1,6 @@
 //! The problems of the installation.
 
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
 use opsdeck_api::{List, warning::Warning};
 use opsdeck_controllers::warnings::{self, Replica};
@@ -12,9 +12,8 @@ use std::env;
 /// empty for callers without a cluster-wide role.
 #[utoipa::path(get, path = "/warnings", responses((status = 200, body = List<Warning>)))]
 pub(crate) async fn list_warnings(request: ApiRequest) -> Result<Response, Error> {
-    let mut warnings = warnings(&request);
-    request.translate_phrases(warnings.iter_mut().map(|warning| &mut warning.message));
-    json(&List::whole("WarningList", warnings))
+    let warnings = warnings(&request);
+    request.json(&List::whole("WarningList", warnings))
 }
 
 pub(super) fn warnings(request: &ApiRequest) -> Vec<Warning> {

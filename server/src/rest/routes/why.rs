@@ -4,7 +4,7 @@ use super::{
     diagnosis::current_status,
     workloads::{find, no_diagnosis},
 };
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single,
@@ -96,11 +96,6 @@ fn continuation(request: &ApiRequest, merged: &Issue) -> Option<WhyAnswer> {
 }
 
 fn respond(request: &ApiRequest, answers: Vec<WhyAnswer>) -> Result<Response, Error> {
-    let mut why = Why::from_iter(answers);
-    let texts = why
-        .answers
-        .iter_mut()
-        .flat_map(|answer| [&mut answer.text, &mut answer.setting]);
-    request.translate_phrases(texts);
-    json(&Single::<_, ()>::report("Why", why))
+    let why = Why::from_iter(answers);
+    request.json(&Single::<_, ()>::report("Why", why))
 }

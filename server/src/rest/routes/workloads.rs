@@ -7,7 +7,7 @@ pub(in crate::rest) mod objects;
 pub(in crate::rest) mod source;
 
 use super::diagnosis::current_status;
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -55,7 +55,7 @@ const INVALID_SORT: &str = "it is not health, namespace, name, owner, memory or 
 pub(crate) async fn list_workloads(request: ApiRequest) -> Result<Response, Error> {
     let respond = |request: &ApiRequest| {
         let known = request.with_workloads(|view| list(request, Some(view)));
-        Ok(request.with_warnings(json(&known.unwrap_or_else(|| list(request, None))?)?))
+        Ok(request.with_warnings(request.json(&known.unwrap_or_else(|| list(request, None))?)?))
     };
     request.run_blocking(respond).await
 }
@@ -176,7 +176,7 @@ pub(crate) async fn get_workload(Path(name): Path<String>, request: ApiRequest) 
         detail.coverage = request.change_coverage(Some(&detail.resource.namespace), Timestamp::MIN);
         detail.mentioned_by = mentioned_by;
         detail.links = request.workload_links(&detail.resource, &detail.pods);
-        json(&Single::<_, ()>::report("Workload", detail))
+        request.json(&Single::<_, ()>::report("Workload", detail))
     };
     request.run_blocking(respond).await
 }

@@ -88,7 +88,11 @@ impl Report {
         let is_nearby = |it: &&Finding| it.is_relevant() && scope.namespace.as_ref() == Some(&it.resource.namespace);
         Self {
             object: scope.object().cloned(),
-            others: others.iter().filter(is_nearby).map(|it| it.summary.clone()).collect(),
+            others: others
+                .iter()
+                .filter(is_nearby)
+                .map(|it| it.summary.to_string())
+                .collect(),
             fixable,
             findings,
             unsettled: unsettled.len(),

@@ -81,7 +81,7 @@ impl Report {
         let watched = judgements().flat_map(|it| &it.watched);
         let watched: BTreeMap<_, _> = watched.map(|it| (&it.resource, it)).collect();
         let mut remarks: BTreeSet<_> = judgements().flat_map(|it| it.remarks.clone()).collect();
-        remarks.retain(|remark| findings.iter().all(|it| !remark.starts_with(&it.summary)));
+        remarks.retain(|remark| findings.iter().all(|it| !remark.starts_with(it.summary.as_str())));
         remarks.extend(gaps(verification));
         let describe = |it: &&Verified| Item {
             resource: it.trial.write.object.clone(),

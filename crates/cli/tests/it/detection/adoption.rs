@@ -40,7 +40,7 @@ impl Test {
             .get::<Issue>("shop", name)
             .unwrap()
             .status
-            .clone()
+            .to_string()
             .unwrap()
             .resolution
     }

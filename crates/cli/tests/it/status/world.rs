@@ -510,6 +510,7 @@ impl World {
             self.write(on.clone(), verb);
         }
         let entry = audit.map(|(action, by)| AuditEntry {
+            phrases: Default::default(),
             action,
             by,
             at: self.now,

@@ -132,7 +132,7 @@ fn request_without_controller_fails_after_hour() {
 fn only_unexplained_recent_problems_lack_cause() {
     let found = |cause: &str, title: &str| {
         let issue = incident().labelled("app.kubernetes.io/managed-by", "opsdeck");
-        (issue.labelled(CAUSE_LABEL, cause)).with(|issue| issue.spec.description = format!("web: {title}"))
+        (issue.labelled(CAUSE_LABEL, cause)).with(|issue| issue.spec.description = format!("web: {title}").into())
     };
     let crash = || found("ApplicationCrash", "application crashes");
     assert!(lacks_cause(&crash(), noon()));

@@ -18,7 +18,7 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::incident::NUMBER_LABEL;
+use opsdeck_api::{incident::NUMBER_LABEL, phrase};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb};
 
 /// After the end of its most severe alerts, an incident waits this long for the end of the others.
@@ -167,16 +167,16 @@ fn reopen(issue: &Issue, now: Timestamp) -> Next {
 }
 
 fn resolve(issue: &Issue, record: &AlertRecord, ended_at: Timestamp, now: Timestamp) -> Next {
-    let ended = format!("the alert resolved at {}", ended_at.strftime("%H:%M UTC"));
+    let ended = phrase!("the alert resolved at {}", ended_at.strftime("%H:%M UTC"));
     let (ending, text) = if record.expired {
         (
             Ending::Expired,
-            format!("no news of the alert for {} hours", EXPIRY.as_hours()),
+            phrase!("no news of the alert for {} hours", EXPIRY.as_hours()),
         )
     } else if record.firing.is_empty() {
         (Ending::Recovered, ended)
     } else {
-        (Ending::Recovered, format!("{ended}; less severe alerts still fire"))
+        (Ending::Recovered, phrase!("{ended}; less severe alerts still fire"))
     };
-    Next::Transition(AuditAction::IssueResolved, status::resolved(issue, ending, &text, now))
+    Next::Transition(AuditAction::IssueResolved, status::resolved(issue, ending, text, now))
 }

@@ -21,6 +21,7 @@ use crate::{
     storage::{object::conditional, planned_write::PlannedWrite},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::Phrase;
 use opsdeck_diagnosis::{Cluster, Finding};
 use opsdeck_resources::{Change, Issue, IssueState, Severity, Typed as _, Verb, issue::CAUSE_LABEL};
 use serde_json::{Value, json};
@@ -92,7 +93,9 @@ pub(super) fn update(
         return Some(conditional(issue, Verb::Patch(json!({ "spec": spec }))));
     }
     if let Some(title) = new_title(issue, finding, stored) {
-        return Some(conditional(issue, Verb::Patch(json!({"spec": {"description": title}}))));
+        let mut patch = json!({});
+        manifest::set_title(&mut patch, &title);
+        return Some(conditional(issue, Verb::Patch(patch)));
     }
     if let Some(changes) = changes::updated(issue, &finding.changes) {
         return Some(Edit::new().record(&changes::RECORD, Some(changes)).write(issue));
@@ -110,7 +113,7 @@ pub(super) fn update(
 
 /// Returns the next title of a shared incident. It follows the spread of the outage but not the
 /// recovery, so that a resolved incident tells its whole extent.
-fn new_title(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Option<String> {
+fn new_title(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Option<Phrase> {
     let title = manifest::description(finding);
     if !finding.resource.has_parts() || title == issue.spec.description {
         return None;

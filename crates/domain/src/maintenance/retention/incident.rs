@@ -127,7 +127,7 @@ impl Incident<'_> {
         Some(ClosedIncident {
             namespace: self.namespace.to_owned(),
             name: self.name.to_owned(),
-            description: self.issue?.spec.description.clone(),
+            description: self.issue?.spec.description.to_string(),
             ended_at,
         })
     }

@@ -9,7 +9,6 @@ use super::{
     report::{self, description},
     status::{BUDGET_EXHAUSTED, UNMEASURED},
 };
-use crate::incidents::origin;
 use crate::{
     access::audit::{self, Author},
     incidents::{
@@ -26,7 +25,9 @@ use crate::{
         planned_write::PlannedWrite,
     },
 };
+use crate::{incidents::manifest::set_title, incidents::origin};
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_resources::{
     Address, AuditEventSpec, Change, Issue, IssueState, Kind, ResourceRef, ServiceLevelObjective, Typed as _, Verb,
     audit_event::AuditedResource, issue::CAUSE_LABEL, moment, service_level_objective::BurnRateAlert,
@@ -147,15 +148,15 @@ pub fn resolve(issue: &Issue, objective: Option<&ServiceLevelObjective>, now: Ti
     }
     let at = now.strftime("%H:%M UTC");
     let (ending, text) = match objective {
-        None => (Ending::Unwatched, "The objective was deleted".to_owned()),
-        Some(objective) if !objective.spec.enabled => (Ending::Unwatched, "The objective was disabled".to_owned()),
-        Some(_) if window == UNMEASURED => (Ending::Recovered, "the objective is measured again".to_owned()),
+        None => (Ending::Unwatched, phrase!("The objective was deleted")),
+        Some(objective) if !objective.spec.enabled => (Ending::Unwatched, phrase!("The objective was disabled")),
+        Some(_) if window == UNMEASURED => (Ending::Recovered, phrase!("the objective is measured again")),
         Some(_) if window == BUDGET_EXHAUSTED => {
-            (Ending::Recovered, format!("the error budget alert resolved at {at}"))
+            (Ending::Recovered, phrase!("the error budget alert resolved at {at}"))
         }
-        Some(_) => (Ending::Recovered, format!("the burn rate alert resolved at {at}")),
+        Some(_) => (Ending::Recovered, phrase!("the burn rate alert resolved at {at}")),
     };
-    Some(resolved(issue, ending, &text, now))
+    Some(resolved(issue, ending, text, now))
 }
 
 fn create(objective: &ServiceLevelObjective, alert: &BurnRateAlert, measurement: &Measurement, name: String) -> Change {
@@ -178,9 +179,9 @@ fn create(objective: &ServiceLevelObjective, alert: &BurnRateAlert, measurement:
         "spec": {
             "severity": alert.severity, "source": if measurement.plan.uses_query { "prometheus" } else { "watcher" },
             "signalType": SIGNAL, "resource": resource(objective), "riskScore": risk_score,
-            "description": description(objective, alert),
         },
     });
+    set_title(&mut manifest, &description(objective, alert));
     if object::is_label_value(service) {
         manifest["metadata"]["labels"][SERVICE_LABEL] = service.as_str().into();
     }

@@ -10,7 +10,11 @@ use crate::{
     storage::stored::keys::REPORT,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::{IncidentDiagnosis, IncidentEvidence};
+use opsdeck_api::{
+    Phrase,
+    diagnosis::{IncidentDiagnosis, IncidentEvidence},
+    phrase,
+};
 use opsdeck_resources::{ServiceLevelObjective, Typed as _, moment, service_level_objective::BurnRateAlert};
 use serde_json::{Value, json};
 
@@ -22,13 +26,14 @@ pub(super) struct Insight {
     pub status: Value,
 }
 
-pub(super) fn description(objective: &ServiceLevelObjective, alert: &BurnRateAlert) -> String {
+pub(super) fn description(objective: &ServiceLevelObjective, alert: &BurnRateAlert) -> Phrase {
     let service = &objective.spec.service_name;
-    clean(&match alert.window.as_str() {
-        BUDGET_EXHAUSTED => format!("{service}: Error budget used up"),
-        UNMEASURED => format!("{service}: Objective is no longer measured"),
-        windows => format!("{service}: Error budget burns too fast ({windows})"),
-    })
+    let title = match alert.window.as_str() {
+        BUDGET_EXHAUSTED => phrase!("{service}: Error budget used up"),
+        UNMEASURED => phrase!("{service}: Objective is no longer measured"),
+        windows => phrase!("{service}: Error budget burns too fast ({windows})"),
+    };
+    title.edited(clean)
 }
 
 pub(super) fn new(

@@ -47,7 +47,7 @@ pub fn matches<'a>(
     }
     SilenceMatches {
         incidents: (issues.iter().take(MAX_LISTED_MATCHES))
-            .map(|it| it.spec.description.clone())
+            .map(|it| it.spec.description.to_string())
             .collect(),
         incident_count: issues.len(),
         workloads: workloads.iter().take(MAX_LISTED_MATCHES).map(wire::resource).collect(),

@@ -423,7 +423,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
             Some("The cause is outside this namespace, and has an incident there.".into())
         }
         E::Resolved => {
-            let resolution = issue.status.as_ref().map(|status| status.resolution.clone());
+            let resolution = issue.status.as_ref().map(|status| status.resolution.to_string());
             let verb = if ending::is_discarded(issue) {
                 "Dismissed"
             } else {
@@ -446,7 +446,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
             })
         }
         E::Escalated if entry.subject.is_incident() => {
-            let action = issue.status.as_ref().map(|status| status.required_action.clone());
+            let action = issue.status.as_ref().map(|status| status.required_action.to_string());
             sentences([
                 Some("The automatic repair has ended, and a person must act.".into()),
                 action,

@@ -82,6 +82,7 @@ pub(crate) fn is_internal(key: &str) -> bool {
             TRACKER_ISSUE,
             PICTURE,
             STORY,
+            opsdeck_resources::phrases::ANNOTATION,
             APPROVED_HASH,
         ]
         .contains(&key)

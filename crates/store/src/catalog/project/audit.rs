@@ -2,7 +2,7 @@
 
 use super::{Context, Project, Projection};
 use jiff::Timestamp;
-use opsdeck_api::audit::AuditEventItem;
+use opsdeck_api::{Phrase, audit::AuditEventItem, phrase};
 use opsdeck_domain::{
     access::{audit::person_of, principal::person_id},
     fixes::reported,
@@ -10,7 +10,7 @@ use opsdeck_domain::{
     masking,
     storage::wire,
 };
-use opsdeck_resources::{AuditEvent, Kind, Typed as _};
+use opsdeck_resources::{AuditEvent, Kind, StringMap, Typed as _, phrases};
 
 pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
     let (meta, spec) = (&event.metadata, &event.spec);
@@ -18,7 +18,6 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
     let actor_id = person.as_ref().map(person_id).unwrap_or_default();
     let person = person.unwrap_or_default();
     let details = masking::details(&spec.details, &spec.actor);
-    let pairs: Vec<_> = details.iter().map(|(key, value)| format!("{key}={value}")).collect();
     let note = match spec.event_type.as_str() {
         _ if spec.actor.kind != "user" => None,
         "issue_resolved" | "issue_dismissed" => details.get("resolution"),
@@ -43,7 +42,7 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         resource_kind: spec.resource.kind.clone(),
         resource_name: spec.resource.name.clone(),
         resource_namespace: spec.resource.namespace.clone(),
-        detail: pairs.join("; "),
+        detail: detail(event, &details),
         note: note.cloned().or_else(|| reported::describe(event)).unwrap_or_default(),
         confirms_finding: details.get("confirmsFinding").is_some_and(|value| value == "true"),
         timestamp: match &spec.timestamp {
@@ -52,6 +51,31 @@ pub fn audit_item(event: &AuditEvent) -> AuditEventItem {
         },
         creation_timestamp: wire::created(meta),
     }
+}
+
+/// Returns the details in one line. The words of people are not translated.
+fn detail(event: &AuditEvent, details: &StringMap) -> Phrase {
+    let own: &[&str] = match (&*event.spec.event_type, &*event.spec.actor.kind) {
+        ("approval_voted", _) => &["before", "after", "decision", "message"],
+        (_, "user") if event.spec.resource.kind == Kind::RemediationPlan.as_str() => &["message"],
+        (_, "user") => &[],
+        _ => &[
+            "message",
+            "reason",
+            "resolution",
+            "result",
+            "decision",
+            "required_action",
+        ],
+    };
+    let slots = phrases::of(event);
+    let pair = |(key, value): (&String, &String)| {
+        if own.contains(&key.as_str()) {
+            return phrase!("{key}={}", slots.get(value));
+        }
+        phrase!("{key}={value}")
+    };
+    Phrase::join(details.iter().map(pair), "; ")
 }
 
 impl Project for AuditEvent {

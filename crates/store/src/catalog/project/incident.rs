@@ -4,6 +4,7 @@ use super::{Context, Project, Projection};
 use crate::catalog::context::MAX_TITLE_CHARS;
 use jiff::Timestamp;
 use opsdeck_api::{
+    Phrase,
     diagnosis::IncidentDiagnosis,
     fix::FixState,
     incident::{Acknowledged, Assigned, IncidentItem, NO_STATE, Reopened, Snoozed},
@@ -33,6 +34,7 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
     let status = issue.status.clone().unwrap_or_default();
     let (requires_human_action, required_action) = human_action(issue);
     let chaos_experiment = chaos_experiment(issue);
+    let is_resolved_by_person = closure.is_some_and(|closure| closure.by.is_some());
     IncidentItem {
         status: incident.status(fixes),
         name: incident.name,
@@ -51,7 +53,11 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
         state: status.state.to_string(),
         detected_at: status.detected_at.map(moment::format),
         resolved_at: status.resolved_at.map(moment::format),
-        resolution: status.resolution,
+        resolution: if is_resolved_by_person {
+            Phrase::verbatim(status.resolution)
+        } else {
+            status.resolution
+        },
         ending: closure.and_then(|closure| closure.ending),
         resolved_by: closure.and_then(|closure| closure.by.clone()),
         reopened: incident.responses.reopening.map(|reopening| Reopened {
@@ -95,10 +101,12 @@ fn incident_item(incident: Incident, issue: &Issue, fixes: impl IntoIterator<Ite
 }
 
 /// Returns the first line of the description, or the name of an incident that has none.
-fn title(issue: &Issue) -> String {
-    // A credential is not recognized after a cut.
-    let description = masking::text(issue.spec.description.trim());
-    text::shorten(description.lines().next().unwrap_or(issue.name()), MAX_TITLE_CHARS)
+fn title(issue: &Issue) -> Phrase {
+    issue.spec.description.edited(|description| {
+        // A credential is not recognized after a cut.
+        let description = masking::text(description.trim());
+        text::shorten(description.lines().next().unwrap_or(issue.name()), MAX_TITLE_CHARS)
+    })
 }
 
 /// Returns the name of the chaos experiment that caused the object. The name may be empty.
@@ -118,9 +126,9 @@ pub(super) fn urgency(closed: bool, severity: &Severity) -> u8 {
 
 /// Returns whether a person has to act, and the required action. Older operators set only a
 /// condition.
-fn human_action(issue: &Issue) -> (bool, String) {
+fn human_action(issue: &Issue) -> (bool, Phrase) {
     let Some(status) = &issue.status else {
-        return (false, String::new());
+        return (false, Phrase::default());
     };
     let required_action = status.required_action.clone();
     if status.requires_human_action || status.state == IssueState::Contained {
@@ -264,7 +272,7 @@ mod tests {
     fn human_action_comes_from_status_or_condition() {
         let asks = |text: &str| {
             let text = text.to_owned();
-            incident().with(move |issue| issue.status.get_or_insert_default().required_action = text)
+            incident().with(move |issue| issue.status.get_or_insert_default().required_action = text.into())
         };
         let type_ = "RequiresHumanAction";
         let flagged =

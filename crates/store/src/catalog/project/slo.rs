@@ -27,8 +27,12 @@ pub fn slo_item(objective: &ServiceLevelObjective) -> SloItem {
         budget_history: slo::budget_history(objective),
         active_alerts: status.active_alerts.len() as u64,
         state: slo::state(objective).to_owned(),
-        message: slo::missing_value(objective).map_or_else(String::new, |condition| condition.message.clone()),
-        source: slo::status::source(objective).map_or_else(String::new, |condition| condition.message.clone()),
+        message: slo::missing_value(objective)
+            .map(|condition| condition.message.clone())
+            .unwrap_or_default(),
+        source: slo::status::source(objective)
+            .map(|condition| condition.message.clone())
+            .unwrap_or_default(),
         creation_timestamp: wire::created(meta),
     }
 }

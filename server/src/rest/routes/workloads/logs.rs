@@ -4,7 +4,7 @@ mod access;
 mod live;
 
 use super::Target;
-use crate::rest::{Error, request::ApiRequest, response::json, routes::changes::parse_time};
+use crate::rest::{Error, request::ApiRequest, routes::changes::parse_time};
 use axum::{
     extract::Path,
     response::{IntoResponse as _, Response},
@@ -129,7 +129,7 @@ pub(crate) async fn get_workload_logs(Path(name): Path<String>, request: ApiRequ
             live: is_live || request.app.log_simulator.is_some(),
             ..logs.page(&filter)
         };
-        Ok(request.with_warnings(json(&Single::<_, ()>::report("WorkloadLogs", page))?))
+        Ok(request.with_warnings(request.json(&Single::<_, ()>::report("WorkloadLogs", page))?))
     };
     request.run_blocking(respond).await
 }

@@ -1,7 +1,7 @@
 //! The events, revisions and objects of a workload.
 
 use super::Target;
-use crate::rest::{Error, request::ApiRequest, response::json};
+use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Role, Single,
@@ -40,7 +40,7 @@ pub(crate) async fn list_workload_events(Path(name): Path<String>, request: ApiR
             skip: params.positive_integer("skip").unwrap_or_default(),
         };
         let events = events(&target.observed, &target.resource, &request.scope(), filter);
-        Ok(request.with_warnings(json(&Single::<_, ()>::report("WorkloadEvents", events))?))
+        Ok(request.with_warnings(request.json(&Single::<_, ()>::report("WorkloadEvents", events))?))
     };
     request.run_blocking(respond).await
 }
@@ -68,10 +68,9 @@ pub(crate) async fn list_workload_revisions(Path(name): Path<String>, request: A
         let repository = repository(request, &target);
         for revision in &mut revisions {
             revision.commit = repository.as_ref().and_then(|url| commit_link(url, &revision.images));
-            request.translate_changes(&mut revision.changes);
         }
         let list = WorkloadRevisions { revisions };
-        json(&Single::<_, ()>::report("WorkloadRevisions", list))
+        request.json(&Single::<_, ()>::report("WorkloadRevisions", list))
     };
     request.run_blocking(respond).await
 }
@@ -119,7 +118,7 @@ pub(crate) async fn get_workload_manifest(Path(name): Path<String>, request: Api
         if let (Some(limit), Some(_)) = (exceeded, &manifest.yaml) {
             manifest.notice = Some(format!("The object is too large to read in full: {limit}."));
         }
-        json(&Single::<_, ()>::report("WorkloadManifest", manifest))
+        request.json(&Single::<_, ()>::report("WorkloadManifest", manifest))
     };
     request.run_blocking(respond).await
 }

@@ -1,7 +1,7 @@
 //! The source code of a workload, and its commits.
 
 use super::Target;
-use crate::rest::{Error, request::ApiRequest, response::json, routes::tracker::refused};
+use crate::rest::{Error, request::ApiRequest, routes::tracker::refused};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
     Single, phrase,
@@ -58,7 +58,7 @@ pub(crate) async fn get_workload_source(Path(name): Path<String>, request: ApiRe
     let respond = move |request: &ApiRequest| {
         let _permits = permits;
         let file = file.mask(source.credentials);
-        Ok(request.with_warnings(json(&Single::<_, ()>::report("SourceFile", file))?))
+        Ok(request.with_warnings(request.json(&Single::<_, ()>::report("SourceFile", file))?))
     };
     request.run_blocking(respond).await
 }
@@ -97,7 +97,7 @@ pub(crate) async fn list_workload_commits(Path(name): Path<String>, request: Api
     let respond = move |request: &ApiRequest| {
         let _permits = permits;
         let commits = commits.mask(&source.credentials);
-        Ok(request.with_warnings(json(&Single::<_, ()>::report("SourceCommits", commits))?))
+        Ok(request.with_warnings(request.json(&Single::<_, ()>::report("SourceCommits", commits))?))
     };
     request.run_blocking(respond).await
 }
