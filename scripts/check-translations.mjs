@@ -8,7 +8,7 @@ const FILE = "app/locales/pt-BR.json";
 const translations = JSON.parse(readFileSync(FILE, "utf8"));
 const sources = readdirSync("app", { recursive: true }).filter((name) => /\.(rs|js)$/.test(name));
 const calls = sources.flatMap((name) => [...readFileSync(`app/${name}`, "utf8").matchAll(/\btr(?:_format!)?\(\s*"([^"]*)"/g)]);
-const placeholders = (text) => text.split(/\{(?:tr|quote)?\}/).length;
+const placeholders = (text) => text.split("{}").length;
 
 for (const text of new Set(calls.map((call) => call[1]))) {
   if (text in translations && placeholders(text) === placeholders(translations[text])) continue;
@@ -31,16 +31,12 @@ const HAS_SENTENCES = /^crates\/diagnosis\/|^crates\/(api|domain)\/.*\/(why|no_f
 const TERMINAL_ONLY = /^crates\/diagnosis\/src\/excerpts\/(ends|log|rows)\.rs$/;
 
 const capitalized = (text) => text.replace(/^./, (first) => first.toUpperCase());
-const keyOf = (literal) => capitalized(literal.replace(/\\\n\s*|\\(?=")/g, "").replace(/\{[^}]*\}/g, "{}"));
-// A text that is stored as a plain string is translated sentence by sentence.
-const sentencesOf = (text) => text.split(/\. |\\n/).map((part) => capitalized(part.trim().replace(/\.$/, "")));
+const keyOf = (literal) => capitalized(literal.replace(/\\\n\s*|\\(?=")/g, "").replaceAll("\\n", "\n").replace(/\{[^}]*\}/g, "{}"));
 const paths = ["crates", "server/src"].flatMap((root) => readdirSync(root, { recursive: true }).map((name) => `${root}/${name}`));
 const used = new Set();
 for (const path of paths.filter((path) => /\/src\/.*\.rs$/.test(path) && !/\/tests(\/|\.rs$)/.test(path))) {
   const [code] = readFileSync(path, "utf8").replace(/^ *\/\/.*/gm, "").split("mod tests {");
-  for (const [, , raw, literal] of code.matchAll(LITERALS)) {
-    for (const sentence of sentencesOf(keyOf(raw ?? literal ?? ""))) used.add(sentence);
-  }
+  for (const [, , raw, literal] of code.matchAll(LITERALS)) used.add(keyOf(raw ?? literal ?? ""));
   if (TERMINAL_ONLY.test(path)) continue;
   const errors = (code.match(PHRASED_TYPES) ?? []).join("").matchAll(ERRORS);
   const sentences = HAS_SENTENCES.test(path) ? code.matchAll(SENTENCES) : [];
@@ -52,7 +48,7 @@ for (const path of paths.filter((path) => /\/src\/.*\.rs$/.test(path) && !/\/tes
   }
 }
 for (const key of Object.keys(ofServer)) {
-  if (sentencesOf(key).every((sentence) => used.has(sentence))) continue;
+  if (used.has(key)) continue;
   console.error(`${SERVER_FILE}: no code has "${key}". Delete it, or move it to ${STORED_FILE} if objects store it`);
   process.exitCode = 1;
 }

@@ -40,9 +40,10 @@ impl Test {
             .get::<Issue>("shop", name)
             .unwrap()
             .status
-            .to_string()
+            .clone()
             .unwrap()
             .resolution
+            .into()
     }
 }
 
