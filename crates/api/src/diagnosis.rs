@@ -1,6 +1,6 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
-use crate::{
+use crate::{Phrase, 
     Number, ResourceRef,
     alert::IncidentAlert,
     clue::{IncidentCheck, IncidentClue},
@@ -28,8 +28,9 @@ pub struct DiagnosisStatus {
     #[serde(default)]
     pub stale: bool,
     /// Reason why the cluster cannot be checked at present, and what to do.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub notice: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub notice: Phrase,
     pub healthy_workloads: usize,
     pub problems: usize,
     /// The ready workloads that repeat an error without a visible effect. At most 10.
@@ -428,7 +429,8 @@ pub struct EarlierIncident {
     #[schema(format = DateTime)]
     pub resolved_at: String,
     /// Names the fix, the last change before the recovery, or has the note of a person.
-    pub resolution: String,
+    #[schema(value_type = String)]
+    pub resolution: Phrase,
     /// Absent if the ChatCLI operator has given up.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub ending: Option<crate::incident::IncidentEnding>,
@@ -444,7 +446,8 @@ pub struct ReplicaCount {
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 pub struct IncidentChange {
     /// For example `container app: memory limit 128Mi → 20Mi`.
-    pub summary: String,
+    #[schema(value_type = String)]
+    pub summary: Phrase,
     pub resource: ResourceRef,
     /// Path of the field, for example `spec.template.spec.containers[app].image`.
     pub field: String,

@@ -1,6 +1,6 @@
 //! The runs in which a language model investigates an incident step by step.
 
-use crate::{
+use crate::{Phrase, 
     explanation::TokenUsage,
     finding::{FixStance, ModelFinding},
     fix::Fix,
@@ -154,5 +154,6 @@ pub struct IncidentObjects {
     /// The masked object as JSON text, if only one is selected.
     pub manifest: Option<String>,
     /// Tells why objects are missing.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }

@@ -1,5 +1,6 @@
 //! The logs of the pods of an incident.
 
+use crate::{Phrase};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -16,5 +17,6 @@ pub struct PodLog {
     /// Oldest first. At most 200 lines and 16 KiB.
     pub lines: Vec<String>,
     /// Tells why lines are missing, or are not current.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }

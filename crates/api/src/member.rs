@@ -1,6 +1,6 @@
 //! The workloads of a shared incident.
 
-use crate::{
+use crate::{Phrase, 
     ListMeta, ResourceRef,
     diagnosis::{IncidentChange, ReplicaCount},
     fix::Fix,
@@ -42,7 +42,8 @@ pub struct IncidentMember {
     /// The cause of its own failure, such as `ApplicationCrash`.
     pub cause: Option<String>,
     /// Explains that failure. Only one workload of each namespace has this.
-    pub detail: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub detail: Option<Phrase>,
     /// The log line or the event that shows the failure. Among hundreds of workloads, some lack it.
     pub error: Option<String>,
     /// The suspected change of the workload itself.

@@ -1,6 +1,6 @@
 //! The cluster at a glance. The size of these types does not grow with that of the cluster.
 
-use crate::{
+use crate::{Phrase, 
     ResourceRef,
     incident::{IncidentEnding, IncidentStatus},
     workload::{HealthCounts, WorkloadHealth, WorkloadItem},
@@ -79,7 +79,8 @@ pub struct IncidentBrief {
     pub resource: ResourceRef,
     /// Present if `resource` stands for a group of workloads, whose name is only an identifier.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub title: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub title: Option<Phrase>,
     pub severity: String,
     pub status: IncidentStatus,
     pub ending: Option<IncidentEnding>,

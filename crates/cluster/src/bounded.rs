@@ -2,6 +2,7 @@
 //!
 //! The bytes are counted while they arrive, and the values and levels before anything is parsed.
 
+use opsdeck_api::{Phrased};
 use crate::{
     blocking,
     client::{MAX_PAGE_BYTES, with_small_pages},
@@ -23,7 +24,7 @@ pub(crate) const MAX_LIST_VALUES: usize = 2_000_000;
 /// Applies to a list without pages. Usual JSON reaches [`MAX_LIST_VALUES`] with fewer bytes.
 pub(crate) const MAX_LIST_BYTES: usize = 32 << 20;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum ReadError {
     #[error("the name of the namespace is invalid")]
     InvalidNamespace,

@@ -9,6 +9,7 @@ pub use self::{
     scan::{LogScan, LogWindow},
     timed::{LogPeriod, RunLog, TimedLog},
 };
+use opsdeck_api::{Phrase, phrase, Phrased};
 use crate::{
     ClusterAccess, ClusterConfigError, blocking,
     bounded::{self, ReadError},
@@ -54,13 +55,13 @@ pub struct RawLog {
     pub credentials: Credentials,
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum LogError {
     /// The pod, the container or the run does not exist, or has not started.
     #[error("{0}")]
-    Missing(String),
+    Missing(Phrase),
     #[error("{0}")]
-    Unavailable(String),
+    Unavailable(Phrase),
 }
 
 impl LogReader {
@@ -146,7 +147,7 @@ fn unread_log() -> LogError {
 
 fn unread_pod(error: &ReadError) -> LogError {
     if let ReadError::TooLarge(limit) = error {
-        return LogError::Missing(format!("the pod is too large to mask its log: {limit}"));
+        return LogError::Missing(phrase!("the pod is too large to mask its log: {limit}"));
     }
     LogError::Unavailable("the pod cannot be read, so its log cannot be masked".into())
 }
@@ -166,9 +167,9 @@ pub(crate) fn is_name(name: &str) -> bool {
     name.starts_with(|c: char| c.is_ascii_alphanumeric()) && name.chars().all(is_allowed)
 }
 
-fn message(status: StatusCode, body: &[u8]) -> String {
+fn message(status: StatusCode, body: &[u8]) -> Phrase {
     let body: Value = serde_json::from_slice(body).unwrap_or_default();
-    (body["message"].as_str()).map_or_else(|| format!("the API server responds with {status}"), str::to_owned)
+    (body["message"].as_str()).map_or_else(|| phrase!("the API server responds with {status}"), Phrase::verbatim)
 }
 
 /// Returns the number of lines as the kubelet counts them.

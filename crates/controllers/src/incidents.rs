@@ -260,7 +260,7 @@ impl Detector {
     }
 
     fn set_notice(&self, notice: &str) {
-        self.status.send_modify(|status| notice.clone_into(&mut status.notice));
+        self.status.send_modify(|status| status.notice = notice.into());
     }
 }
 

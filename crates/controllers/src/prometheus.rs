@@ -8,7 +8,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, Uri, header};
 use jiff::SignedDuration;
-use opsdeck_api::access::Scope;
+use opsdeck_api::{Phrase, phrase, access::Scope};
 use opsdeck_domain::monitoring::slo::{
     plan::{Failure, Measurement, Plan, Readings},
     query, tenant,
@@ -122,7 +122,7 @@ impl Prometheus {
         query::read(indicator, window, response.status().as_u16(), response.body())
     }
 
-    async fn get(&self, path: &str, limits: Limits) -> Result<Response<Bytes>, String> {
+    async fn get(&self, path: &str, limits: Limits) -> Result<Response<Bytes>, Phrase> {
         let response = self.send(path, limits).await?;
         // Google's service refuses the parameters that it does not know.
         if response.status() == 400 && String::from_utf8_lossy(response.body()).contains("partial_response") {
@@ -133,7 +133,7 @@ impl Prometheus {
         Ok(response)
     }
 
-    async fn send(&self, path: &str, limits: Limits) -> Result<Response<Bytes>, String> {
+    async fn send(&self, path: &str, limits: Limits) -> Result<Response<Bytes>, Phrase> {
         let mut request = Request::get(format!("{}{path}", self.url.base));
         if let Some(file) = &self.token_file {
             // The kubelet replaces the token of a service account before it expires.
@@ -145,7 +145,7 @@ impl Prometheus {
                 }
                 (content, _) => bearer_authorization(content),
             };
-            let token = token.map_err(|reason| format!("Cannot use --prometheus-token-file: {reason}"))?;
+            let token = token.map_err(|reason| phrase!("Cannot use --prometheus-token-file: {reason:tr}"))?;
             request = request.header(header::AUTHORIZATION, token);
         } else if let Some(authorization) = &self.url.authorization {
             request = request.header(header::AUTHORIZATION, authorization);
@@ -156,7 +156,7 @@ impl Prometheus {
         let request = request.body(Bytes::new());
         let request = request.map_err(|_| "The query is too long. Move it into a recording rule.")?;
         let response = self.client.send(request, limits).await;
-        response.map_err(|error| format!("The request to Prometheus failed: {error}"))
+        response.map_err(|error| phrase!("The request to Prometheus failed: {error}"))
     }
 }
 

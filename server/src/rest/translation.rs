@@ -21,7 +21,7 @@ use opsdeck_app::Language;
 use opsdeck_domain::{
     fixes::view::{masked, masked_phrase},
     formats::text::shorten,
-    incidents::{measure::NO_DATA, redaction, report},
+    incidents::{alerts, measure::NO_DATA, redaction, report},
     postmortem::story,
 };
 use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem};
@@ -121,6 +121,10 @@ impl ApiRequest {
         let checks = report.ruled_out.iter_mut().chain(&mut report.inconclusive);
         texts.extend(checks.map(|check| &mut check.text));
         self.translate(texts.into_iter(), &phrases);
+        for alert in &mut report.alerts {
+            let lines: Vec<_> = alert.summary.split('\n').map(translate_alert_note).collect();
+            alert.summary = lines.join("\n");
+        }
     }
 
     pub(super) fn translate_fixes(&self, fixes: &mut IncidentFixes) {
@@ -161,6 +165,14 @@ impl ApiRequest {
             texts.for_each(|text| *text = in_portuguese(&phrases.get(text)));
         }
     }
+}
+
+/// Translates a line that Opsdeck adds to the words of an alert's sender.
+fn translate_alert_note(line: &str) -> String {
+    if alerts::notes::ALL.contains(&line) {
+        return in_portuguese(&line.into());
+    }
+    line.to_owned()
 }
 
 /// Translates the status of an insight that repeats the report of the rules.

@@ -1,5 +1,6 @@
 //! The merged logs of the pods of a workload.
 
+use crate::{Phrase};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -58,7 +59,8 @@ pub struct LogMark {
     /// A position in `sources`.
     pub source: usize,
     pub kind: LogMarkKind,
-    pub text: String,
+    #[schema(value_type = String)]
+    pub text: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -82,7 +84,8 @@ pub struct LogSource {
     /// The age of the pod.
     pub age_seconds: Option<i64>,
     /// Tells why the log is missing, or lacks its newest lines.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

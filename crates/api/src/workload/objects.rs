@@ -1,6 +1,6 @@
 //! The events, revisions and objects of a workload. Credentials are masked.
 
-use crate::{ResourceRef, change::ChangeItem, failed_value::EarlierFailure, link::ToolLink, verdict::ChangeVerdict};
+use crate::{Phrase, ResourceRef, change::ChangeItem, failed_value::EarlierFailure, link::ToolLink, verdict::ChangeVerdict};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -11,7 +11,8 @@ pub struct WorkloadEvents {
     /// Number of all events that match.
     pub total: usize,
     /// Set if Opsdeck cannot read the events.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -81,7 +82,8 @@ pub struct WorkloadManifest {
     /// Null if the caller may not read manifests, or if the object is missing.
     pub yaml: Option<String>,
     /// Tells why `yaml` is missing or incomplete.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -1,5 +1,6 @@
 //! Reads signals in the background, so that a slow Prometheus does not hold up the diagnosis.
 
+use opsdeck_api::{Phrase, phrase};
 use super::Prometheus;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::ServiceProxy;
@@ -56,16 +57,16 @@ pub struct SignalReader {
     proxy: Option<ServiceProxy>,
     target: Option<Target>,
     mapper: Mapper,
-    running: JoinSet<Result<Answer, String>>,
+    running: JoinSet<Result<Answer, Phrase>>,
     started_at: Option<Instant>,
     /// The first failure since `started_at`.
-    failure: Option<String>,
+    failure: Option<Phrase>,
     /// True if points have arrived since `started_at`.
     has_points: bool,
     /// The last Unix time that was read, by the rank of the source.
     read_until: BTreeMap<usize, i64>,
     measured_at: Option<Timestamp>,
-    reported: String,
+    reported: Phrase,
     has_failed: bool,
 }
 
@@ -91,7 +92,7 @@ impl SignalReader {
             has_points: false,
             read_until: BTreeMap::new(),
             measured_at: None,
-            reported: String::new(),
+            reported: Phrase::default(),
             has_failed: false,
             settings,
         }
@@ -125,7 +126,7 @@ impl SignalReader {
             (self.measured_at, self.has_points) = (Some(now), true);
         }
         if self.running.is_empty() || is_first {
-            let silence = (!self.running.is_empty()).then(|| format!("No answer within {wait:?}."));
+            let silence = (!self.running.is_empty()).then(|| phrase!("No answer within {wait:?}."));
             self.report(self.failure.clone().or(silence));
         }
         if self.measured_at.is_some_and(|at| now.duration_since(at) <= MAX_SILENCE) {
@@ -193,26 +194,26 @@ impl SignalReader {
         answers
     }
 
-    fn report(&mut self, failure: Option<String>) {
+    fn report(&mut self, failure: Option<Phrase>) {
         let name = match &self.target {
             None => return,
-            Some(Target::Url(_)) => "Prometheus".to_owned(),
+            Some(Target::Url(_)) => Phrase::verbatim("Prometheus"),
             Some(Target::Service(_, it)) if it.is_tenant => {
-                format!("the Service {}/{} (only for its namespace)", it.namespace, it.name)
+                phrase!("the Service {}/{} (only for its namespace)", it.namespace, it.name)
             }
-            Some(Target::Service(_, it)) => format!("the Service {}/{}", it.namespace, it.name),
+            Some(Target::Service(_, it)) => phrase!("the Service {}/{}", it.namespace, it.name),
         };
         self.has_failed = failure.is_some();
         let untrusted: Vec<_> = self.mapper.untrusted.iter().map(String::as_str).collect();
         let line = match failure {
-            Some(reason) if self.has_points => format!("Some metrics from {name} are missing. {reason}"),
-            Some(reason) => format!("Metrics from {name} are missing. {reason}"),
-            None if untrusted.is_empty() => format!("Reading metrics from {name}."),
+            Some(reason) if self.has_points => phrase!("Some metrics from {name} are missing. {reason}"),
+            Some(reason) => phrase!("Metrics from {name} are missing. {reason}"),
+            None if untrusted.is_empty() => format!("Reading metrics from {name}.").into(),
             None => format!(
                 "Reading metrics from {name}, but not what these namespaces report about others: {}. Add those in \
                  which no team can write to --monitoring-namespaces.",
                 untrusted.join(", ")
-            ),
+            ).into(),
         };
         if line != self.reported {
             (self.settings.report)(&line);
@@ -240,13 +241,13 @@ async fn first_readable(proxy: &ServiceProxy, services: &[Discovered]) -> Option
 // === impl Target ===
 
 impl Target {
-    async fn ask(&self, rank: usize, source: Source, period: RangeInclusive<i64>) -> Result<Answer, String> {
+    async fn ask(&self, rank: usize, source: Source, period: RangeInclusive<i64>) -> Result<Answer, Phrase> {
         let (start, end) = (*period.start(), *period.end());
         let endpoint = format!("query_range?start={start}&end={end}&step={STEP_SECONDS}&");
         let mut results = Vec::new();
         for (signal, query) in source.queries {
-            let explain = |reason: String| match source.is_own {
-                true => format!("Your query for {}: {reason}", signal.name()),
+            let explain = |reason: Phrase| match source.is_own {
+                true => phrase!("Your query for {}: {reason}", signal.name()),
                 false => reason,
             };
             let path = super::path(&endpoint, &query, LIMITS);
@@ -267,14 +268,14 @@ impl Target {
         Ok(Answer { rank, period, results })
     }
 
-    async fn matrix(&self, path: &str) -> Result<Matrix, String> {
+    async fn matrix(&self, path: &str) -> Result<Matrix, Phrase> {
         let received = match self {
             Self::Url(prometheus) => prometheus.get(path, LIMITS).await?,
             Self::Service(proxy, service) => {
                 let received = proxy
                     .get(&service.namespace, &service.name, service.port, path, LIMITS)
                     .await;
-                received.map_err(|reason| format!("The request through the API server failed: {reason}"))?
+                received.map_err(|reason| phrase!("The request through the API server failed: {reason:tr}"))?
             }
         };
         response::data(received.status().as_u16(), received.body())

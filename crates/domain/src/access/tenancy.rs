@@ -1,6 +1,7 @@
 //! Decides whose objects Opsdeck believes. Whoever may write in a namespace can name any resource
 //! in an Issue, a plan or a policy, so such a name is only a claim.
 
+use opsdeck_api::{Phrase, phrase};
 use crate::access::visibility::Visibility;
 use opsdeck_resources::{Issue, ResourceRef, Typed as _};
 
@@ -21,8 +22,8 @@ pub fn is_believed(issue: &Issue, own_namespace: &str) -> bool {
 }
 
 /// Tells why an object has no say about the resource in one of its fields.
-pub fn refusal(field: &str, own_namespace: &str) -> String {
-    format!(
+pub fn refusal(field: &str, own_namespace: &str) -> Phrase {
+    phrase!(
         "{field} is outside the namespace of this object. Create the object in the namespace of its resource, or in \
          {own_namespace}."
     )

@@ -5,6 +5,7 @@ pub(crate) mod id;
 pub(crate) mod index;
 pub(crate) mod inventory;
 pub mod listing;
+pub mod notes;
 pub mod payload;
 pub(crate) mod stale;
 pub mod stored;

@@ -33,10 +33,19 @@ pub fn incidents<'a>(issue: &Issue, others: impl Iterator<Item = &'a Issue>) -> 
     let items = closed.into_iter().map(|(time, other, status)| EarlierIncident {
         name: other.name().to_owned(),
         resolved_at: moment::format(time),
-        resolution: text::shorten(&masking::text(&status.resolution), MAX_TEXT_CHARS),
+        resolution: resolution(&status.resolution, ending::of(other)),
         ending: ending::of(other),
     });
     items.take(MAX_INCIDENTS).collect()
+}
+
+/// Only the words of Opsdeck are translated.
+fn resolution(note: &Phrase, ending: Option<ending::Ending>) -> Phrase {
+    let note = note.edited(|note| text::shorten(&masking::text(note), MAX_TEXT_CHARS));
+    if ending.is_some_and(ending::Ending::is_verified) {
+        return note;
+    }
+    Phrase::verbatim(note)
 }
 
 /// Describes the last related change during an outage, unless Opsdeck has made it. The order of

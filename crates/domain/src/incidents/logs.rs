@@ -4,7 +4,7 @@ use crate::{
     formats::text::{printable, shorten},
     masking::{Credentials, Unmasked},
 };
-use opsdeck_api::{diagnosis::IncidentDiagnosis, log::PodLog};
+use opsdeck_api::{Phrase, phrase, diagnosis::IncidentDiagnosis, log::PodLog};
 
 pub const DEFAULT_LINES: usize = 50;
 pub const MAX_LINES: usize = 200;
@@ -23,7 +23,7 @@ pub struct LogChoice<'a> {
 ///
 /// Only pods in the namespace of the incident count, because everybody who can write custom
 /// resources there can write the report.
-pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>) -> Result<PodLog, String> {
+pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>) -> Result<PodLog, Phrase> {
     let quoted = report.log.as_ref().filter(|log| log.namespace == namespace);
     let own = report.pods.iter().filter(|pod| pod.namespace == namespace);
     let mut pods: Vec<_> = own.map(|pod| pod.name.as_str()).collect();
@@ -34,7 +34,7 @@ pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>
     let first = pods.first().ok_or("the incident has no pods in its namespace")?;
     let pod = choice.pod.unwrap_or(first);
     if !pods.contains(&pod) {
-        return Err(format!(
+        return Err(phrase!(
             "the pod is none of this incident. Choose one of: {}",
             pods.join(", ")
         ));

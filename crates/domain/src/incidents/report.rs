@@ -84,7 +84,7 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
     let mut report = insight.map(stored).unwrap_or_default();
     // An alert without a workload has no insight.
     if origin::is_from_alert(issue) {
-        (report.cause, report.mentions) = (stored::text(issue), None);
+        (report.cause, report.mentions) = (stored::text(issue).into(), None);
     }
     let in_git = insight.and_then(commits::stored).unwrap_or_default();
     IncidentDiagnosis {

@@ -62,7 +62,7 @@ pub struct AlreadyResolved {
 }
 
 /// Reason why a snooze duration is rejected.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum SnoozeError {
     #[error("use a number with a unit, such as 30m, 2 hours or 1d")]
     Invalid,

@@ -11,7 +11,7 @@ use crate::{
         status::{is_open, outage},
     },
 };
-use opsdeck_api::{
+use opsdeck_api::{phrase, 
     Phrase,
     access::Scope,
     incident::NUMBER_LABEL,
@@ -151,13 +151,17 @@ fn no_incident(observed: &Observed, objects: &[&ResourceRef]) -> Vec<WhyAnswer> 
             NoIncident::StaysClosed => "No setting changes this, but a person can reopen the incident.",
             _ => NO_SETTING,
         };
-        add(skipped.cause, skipped.reason.to_string().into(), setting);
+        add(skipped.cause, skipped.reason.phrase(), setting);
     }
     answers
 }
 
 fn sentence(decision: &Decision) -> Phrase {
-    Phrase::from(decision.outcome.to_string()).into_sentence()
+    let clause = match &decision.outcome {
+        Outcome::Folded { root, link } => phrase!("{:tr}, see {root}", link.text()),
+        outcome => outcome.to_string().into(),
+    };
+    clause.into_sentence()
 }
 
 /// Returns each object whose problem is part of another object's, with that root and their link.

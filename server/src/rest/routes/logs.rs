@@ -60,24 +60,24 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let filter = request.params.get("filter").unwrap_or_default().to_owned();
     let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
     let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
-    let (mut lacks_start, mut gaps) = (false, Vec::<String>::new());
+    let (mut lacks_start, mut gaps) = (false, Vec::<Phrase>::new());
     let (text, credentials) = match read_current(&request, issue, &log, tail).await {
         Ok(current) => {
             lacks_start = current.lacks_start;
             gaps.extend(current.interruptions.into_iter().map(describe));
-            gaps.extend(current.is_cut.then(|| CUT.to_owned()));
+            gaps.extend(current.is_cut.then(|| CUT.into()));
             (log.container, log.containers) = (current.container, current.containers);
             (current.text, current.credentials)
         }
         Err(error) => {
-            log.notice = Some(format!("These lines were stored by the diagnosis, because {error}."));
+            log.notice = Some(phrase!("These lines were stored by the diagnosis, because {error}."));
             let stored = logs::stored(&report, &log).or_else(|| recorded(&request, issue.namespace(), &mut log));
             let stored = stored.map(|text| (Unmasked::from(text.as_str()), Default::default()));
             stored.ok_or_else(|| match error {
                 LogError::Missing(cause) => {
-                    not_found(phrase!("{cause:tr}, and the diagnosis has not stored this log either"))
+                    not_found(phrase!("{cause}, and the diagnosis has not stored this log either"))
                 }
-                LogError::Unavailable(cause) => Error::unavailable(phrase!("the log cannot be read: {cause:tr}")),
+                LogError::Unavailable(cause) => Error::unavailable(phrase!("the log cannot be read: {cause}")),
             })?
         }
     };
@@ -89,7 +89,7 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
             gaps.push(ONLY_END.into());
         }
         if !gaps.is_empty() {
-            log.notice = Some(gaps.join(" "));
+            log.notice = Some(Phrase::join(gaps, " "));
         }
         Ok(request.with_warnings(request.json(&Single::<_, ()>::report("PodLog", log))?))
     };
@@ -134,9 +134,9 @@ fn recorded(request: &ApiRequest, namespace: &str, log: &mut PodLog) -> Option<S
     logs.timed_text(found, log.previous).filter(|text| !text.is_empty())
 }
 
-fn describe(interruption: Interruption) -> String {
+fn describe(interruption: Interruption) -> Phrase {
     match interruption {
-        Interruption::Restart { number, exit_code } => format!(
+        Interruption::Restart { number, exit_code } => phrase!(
             "The container terminated with exit code {exit_code}, before restart {number}. \
              Earlier lines are in the log of the previous container."
         ),

@@ -178,7 +178,7 @@ fn refusal(request: &ApiRequest, search: &Search) -> Result<Option<String>, Erro
 
 fn none(notice: &str) -> IncidentObjects {
     IncidentObjects {
-        notice: Some(notice.to_owned()),
+        notice: Some(notice.into()),
         ..IncidentObjects::default()
     }
 }

@@ -109,7 +109,7 @@ impl ApiRequest {
         let stored = changes::stored(&row.object);
         let spec = &row.object.spec;
         Some(IncidentBrief {
-            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.to_string()),
+            title: ResourceRef::is_group_kind(&spec.resource.kind).then(|| spec.description.clone()),
             change: marks(stored.first().into_iter().filter(is_blamed), SignedDuration::ZERO).pop(),
             ..serde_json::from_slice(&row.item).ok()?
         })

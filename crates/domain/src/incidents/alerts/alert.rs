@@ -6,7 +6,7 @@ use super::{
     stale,
     subject::{self, Subject},
 };
-use crate::{
+use crate::{incidents::alerts::notes::OTHER_CLUSTER_HINT, 
     formats::text::{clean, printable, shorten},
     masking::{self, Credentials},
 };
@@ -34,8 +34,6 @@ const MAX_LABELS_BYTES: usize = 1200;
 const MAX_URL_BYTES: usize = 2000;
 /// Longer texts are cut before they are masked, far behind the part that is shown.
 const MAX_MASKED_CHARS: usize = 8192;
-const OTHER_CLUSTER_HINT: &str =
-    "(If the label cluster means this cluster, add its value to clusterAliases or --cluster-aliases.)";
 
 /// Common values of the labels `severity` and `priority`. Other values count as medium.
 const SEVERITIES: [(Severity, &str); 3] = [

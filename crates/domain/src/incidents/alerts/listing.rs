@@ -8,7 +8,7 @@ use super::{
     id::{AlertId, Fingerprint},
     stored::{AlertRecord, has_running_fix, is_as_severe},
 };
-use crate::storage::object::annotate;
+use crate::{incidents::alerts::notes::UNLISTED, storage::object::annotate};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Change, Issue};
 use std::collections::{HashMap, HashSet};
@@ -16,7 +16,6 @@ use std::collections::{HashMap, HashSet};
 /// Alertmanager starts with an empty list, and Prometheus repeats its alerts about once a minute.
 const REFILL_TIME: SignedDuration = SignedDuration::from_mins(5);
 
-const UNLISTED: &str = "Alertmanager no longer lists this alert.";
 
 /// The alerts that fire in one process of Alertmanager.
 #[derive(Debug)]

@@ -12,7 +12,7 @@ use crate::{
     storage::stored::{MAX_ANNOTATIONS_BYTES, RecordKind, keys},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::alert::IncidentAlert;
+use opsdeck_api::{Phrase, phrase, alert::IncidentAlert};
 use opsdeck_resources::{Issue, IssueState, ResourceRef, Typed as _, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -355,10 +355,10 @@ pub fn is_firing(issue: &Issue) -> bool {
 }
 
 /// Tells what is wrong, in the words of the first alert.
-pub fn text(issue: &Issue) -> String {
+pub fn text(issue: &Issue) -> Phrase {
     match alerts(issue).first() {
-        Some(alert) if alert.summary.is_empty() => format!("Alert {}.", alert.name),
-        Some(alert) => format!("Alert {}: {}", alert.name, alert.summary),
-        None => String::new(),
+        Some(alert) if alert.summary.is_empty() => phrase!("Alert {}.", alert.name),
+        Some(alert) => phrase!("Alert {}: {}", alert.name, alert.summary),
+        None => Phrase::default(),
     }
 }

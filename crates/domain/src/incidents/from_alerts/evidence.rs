@@ -1,7 +1,7 @@
 //! The facts that the cluster adds to the incidents that alerts or people have opened: the state of
 //! the workload, its recent changes, and the rollback of a rollout that came before.
 
-use crate::{
+use crate::{incidents::alerts::notes::SUPERSEDED, 
     formats::text::printable,
     incidents::{
         adoption::follows_diagnosis,
@@ -33,7 +33,6 @@ use std::{
 /// Bounds the work of a diagnosis, and the writes, during a storm of alerts.
 pub const MAX_WORKLOADS: usize = 200;
 
-const SUPERSEDED: &str = "Opsdeck has ended this alert, because a later run has succeeded.";
 
 /// The workloads of the most severe open incidents of alerts, by the address of the incident.
 #[derive(Debug, Default)]
@@ -222,7 +221,7 @@ impl AlertedWorkload {
 
     fn cause(&self, issue: &Issue) -> Phrase {
         match &self.diagnosed_in {
-            _ if origin::is_from_alert(issue) => alerts::stored::text(issue).into(),
+            _ if origin::is_from_alert(issue) => alerts::stored::text(issue),
             Some(name) => phrase!(
                 "The incident {} has the cause and the fixes of a problem of this workload.",
                 name

@@ -1,6 +1,6 @@
 //! Brings the status of an incident in line with its stored alerts.
 
-use crate::{
+use crate::{incidents::alerts::notes::OUTWEIGHED, incidents::alerts::notes::NO_ANOMALY, 
     access::audit::AuditAction,
     incidents::{
         alerts::stored::{AlertRecord, EXPIRY, has_room},
@@ -28,8 +28,6 @@ const OUTWEIGH_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The window in which the ChatCLI operator groups Anomalies.
 const ANOMALY_WINDOW: SignedDuration = SignedDuration::from_mins(10);
 
-const NO_ANOMALY: &str = "Opsdeck has ended this alert, because no further Anomaly has arrived.";
-const OUTWEIGHED: &str = "Opsdeck has ended this alert, because the object has recovered.";
 
 /// The next thing to do for an incident.
 #[derive(Debug)]

@@ -1,5 +1,6 @@
 //! The findings that open no incident, with their reasons.
 
+use opsdeck_api::{Phrased};
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 
 /// A relevant finding that has no open incident, and gets no new one.
@@ -11,7 +12,7 @@ pub struct SkippedFinding {
 }
 
 /// The reason why a finding opens no incident.
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum NoIncident {
     #[error("A fix has stopped the workload to contain its incident.")]
     Contained,

@@ -8,7 +8,7 @@ use super::{
     clues::{kept_checks, kept_clues},
     facts, stored,
 };
-use crate::storage::stored::{RecordKind, keys};
+use crate::{incidents::alerts, storage::stored::{RecordKind, keys}};
 use opsdeck_api::{Phrase, Phrases, phrases::Slots};
 use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{AIInsight, Issue};
@@ -50,7 +50,6 @@ pub fn phrases(issue: &Issue, insight: Option<&AIInsight>) -> Phrases {
     // The note about a lack of data is added later, and has no slots.
     let facts = (report.evidence.into_iter()).filter(|fact| !NO_DATA.contains(&fact.text.as_str()));
     texts.extend(facts.flat_map(|fact| [fact.source, fact.text]));
-    let first_clue = texts.len();
     texts.extend(report.clues.into_iter().flat_map(|clue| [clue.source, clue.text]));
     texts.extend(
         report
@@ -59,13 +58,7 @@ pub fn phrases(issue: &Issue, insight: Option<&AIInsight>) -> Phrases {
             .chain(report.inconclusive)
             .map(|check| check.text),
     );
-    let mut of_report: Vec<_> = texts
-        .into_iter()
-        .zip(slots)
-        .map(|(text, slots)| slots.of(text))
-        .collect();
-    // The number of phrases is limited, and the changes matter more.
-    let of_clues = of_report.split_off(first_clue.min(of_report.len()));
+    let of_report = texts.into_iter().zip(slots).map(|(text, slots)| slots.of(text));
     let of_changes = changes::stored(issue).into_iter().map(|change| change.summary());
-    of_report.into_iter().chain(of_changes).chain(of_clues).collect()
+    of_report.chain(of_changes).chain([alerts::stored::text(issue)]).collect()
 }

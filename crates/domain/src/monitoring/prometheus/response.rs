@@ -1,5 +1,6 @@
 //! Reads the responses of the query API.
 
+use opsdeck_api::{Phrase, phrase};
 use crate::masking;
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, num::ParseFloatError};
@@ -53,14 +54,14 @@ impl RangeSeries {
 }
 
 /// Returns the data of a complete answer, or the reason why there is none.
-pub fn data<T: DeserializeOwned>(status: u16, body: &[u8]) -> Result<T, String> {
+pub fn data<T: DeserializeOwned>(status: u16, body: &[u8]) -> Result<T, Phrase> {
     let Ok(envelope) = serde_json::from_slice::<Envelope<T>>(body) else {
         return Err(unexpected(status, str::from_utf8(body).ok()));
     };
     if let Some(error) = envelope.error {
         let error = error.get("message").unwrap_or(&error).as_str().unwrap_or_default();
-        let reason = one_line(error) + advice(status);
-        return Err(format!("Prometheus refuses the query: {reason}"));
+        let reason = one_line(error);
+        return Err(phrase!("Prometheus refuses the query: {reason}{:tr}", advice(status)));
     }
     // Remarks about the query start with "PromQL". Other warnings come from a store that has
     // failed.
@@ -68,7 +69,7 @@ pub fn data<T: DeserializeOwned>(status: u16, body: &[u8]) -> Result<T, String> 
     let lost = warnings.find(|warning| !warning.starts_with("PromQL "));
     if lost.is_some() || envelope.is_partial {
         let reason = one_line(lost.as_deref().unwrap_or("isPartial"));
-        return Err(format!(
+        return Err(phrase!(
             "The answer of Prometheus is partial, and is not used: {reason}"
         ));
     }
@@ -76,15 +77,15 @@ pub fn data<T: DeserializeOwned>(status: u16, body: &[u8]) -> Result<T, String> 
     data.ok_or_else(|| unexpected(status, envelope.message.as_deref()))
 }
 
-fn unexpected(status: u16, reason: Option<&str>) -> String {
+fn unexpected(status: u16, reason: Option<&str>) -> Phrase {
     let is_helpful = |text: &&str| status >= 400 && !text.is_empty() && !text.starts_with('<');
-    let failed = format!("The request has failed with the status {status}");
+    let failed = phrase!("The request has failed with the status {status}");
     match reason.map(str::trim).filter(is_helpful) {
         // The API server gets neither the token nor the tenant.
-        Some(reason) if reason.contains("services/proxy") => format!("{failed}: {}", one_line(reason)),
-        Some(reason) => format!("{failed}: {}{}", one_line(reason), advice(status)),
-        None if !advice(status).is_empty() => format!("{failed}{}", advice(status)),
-        None => format!(
+        Some(reason) if reason.contains("services/proxy") => phrase!("{failed}: {}", one_line(reason)),
+        Some(reason) => phrase!("{failed}: {}{:tr}", one_line(reason), advice(status)),
+        None if !advice(status).is_empty() => phrase!("{failed}{:tr}", advice(status)),
+        None => phrase!(
             "The response with the status {status} is not that of Prometheus. Check the path and the credentials in \
              --prometheus-url."
         ),

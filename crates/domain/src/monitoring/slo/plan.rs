@@ -1,5 +1,6 @@
 //! The checked specification of an objective: the windows to measure, and its alerts.
 
+use opsdeck_api::{Phrase, phrase, Phrased};
 use super::{query, status::UNMEASURED, tenant};
 use crate::formats::duration;
 use jiff::SignedDuration;
@@ -54,16 +55,16 @@ pub struct Measurement {
 }
 
 /// The reason why an objective has no value.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Failure {
     #[error("The objective has `enabled: false`.")]
     Disabled,
     #[error("{0}")]
-    InvalidSpec(String),
+    InvalidSpec(Phrase),
     #[error("{0}")]
-    NoData(String),
+    NoData(Phrase),
     #[error("{0}")]
-    Query(String),
+    Query(Phrase),
 }
 
 impl Failure {
@@ -85,7 +86,7 @@ impl Plan {
         }
         let target = spec.target.percentage;
         if target <= 0.0 || target > 100.0 {
-            return invalid(format!(
+            return invalid(phrase!(
                 "target.percentage {target} is not above 0 and at most 100. Example: 99.9"
             ));
         }
@@ -94,7 +95,7 @@ impl Plan {
             .flat_map(|policy| policy.burn_rate_windows.clone())
             .collect();
         if alerts.len() > MAX_ALERTS {
-            return invalid(format!(
+            return invalid(phrase!(
                 "burnRateWindows has more than {MAX_ALERTS} entries. Remove some."
             ));
         }
@@ -140,7 +141,7 @@ impl Alert {
     fn new(spec: &BurnRateWindow) -> Result<Self, Failure> {
         let threshold = spec.burn_rate_threshold;
         if threshold <= 0.0 {
-            return invalid(format!("burnRateThreshold {threshold} is not above 0. Example: 14.4"));
+            return invalid(phrase!("burnRateThreshold {threshold} is not above 0. Example: 14.4"));
         }
         Ok(Self {
             name: format!("{}/{}", spec.short_window, spec.long_window),
@@ -210,10 +211,10 @@ pub(super) fn parse_window(text: &str) -> Option<SignedDuration> {
 }
 
 fn window(field: &str, text: &str) -> Result<SignedDuration, Failure> {
-    let message = || format!("{field} {text:?} is not a duration of 1s or more. Examples: 5m, 6h, 30d");
+    let message = || phrase!("{field} {text:?} is not a duration of 1s or more. Examples: 5m, 6h, 30d");
     parse_window(text).ok_or_else(|| Failure::InvalidSpec(message()))
 }
 
-fn invalid<T>(message: String) -> Result<T, Failure> {
+fn invalid<T>(message: Phrase) -> Result<T, Failure> {
     Err(Failure::InvalidSpec(message))
 }

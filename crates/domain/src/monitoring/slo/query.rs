@@ -1,5 +1,6 @@
 //! Turns the query of an objective into PromQL for one window, and reads the response.
 
+use opsdeck_api::{phrase};
 use super::plan::Failure;
 use crate::{formats::duration, monitoring::prometheus::response};
 use jiff::SignedDuration;
@@ -48,24 +49,24 @@ pub fn read(indicator: &Indicator, window: SignedDuration, status: u16, body: &[
         (Some("vector"), Some([series])) => &series["value"],
         (Some("vector"), Some(all)) => {
             let count = all.len();
-            let message = format!("The query returns {count} series. Combine them into one, for example with sum().");
+            let message = phrase!("The query returns {count} series. Combine them into one, for example with sum().");
             return Err(Failure::Query(message));
         }
         (other, _) => {
             let other = other.unwrap_or("result without a type");
-            let message = format!("The query returns a {other}. It must return one number.");
+            let message = phrase!("The query returns a {other}. It must return one number.");
             return Err(Failure::Query(message));
         }
     };
     let value = sample[1].as_str().and_then(|text| text.parse::<f64>().ok());
     let Some(value) = value.filter(|value| !value.is_nan()) else {
-        return Err(Failure::NoData(format!(
+        return Err(Failure::NoData(phrase!(
             "The query has no data for the last {}. Check that its metrics exist and that the service has traffic.",
             duration::format(window)
         )));
     };
     if !(-TOLERANCE..=1.0 + TOLERANCE).contains(&value) {
-        let message = format!("The query returns {value}. It must return a share from 0 to 1, such as good / all.");
+        let message = phrase!("The query returns {value}. It must return a share from 0 to 1, such as good / all.");
         return Err(Failure::Query(message));
     }
     let share = value.clamp(0.0, 1.0);

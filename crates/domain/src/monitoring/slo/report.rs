@@ -4,7 +4,7 @@ use super::{
     plan::Measurement,
     status::{BUDGET_EXHAUSTED, NARROWED_ADVICE, UNMEASURED, percent},
 };
-use crate::{
+use crate::{incidents::report::encode_slots, storage::stored::keys::REPORT_SLOTS, 
     formats::{duration, text::shorten},
     masking,
     storage::stored::keys::REPORT,
@@ -45,65 +45,66 @@ pub(super) fn new(
     let (plan, spec) = (&measurement.plan, &objective.spec);
     let rule = plan.alerts.iter().find(|rule| rule.name == alert.window);
     let (name, target) = (objective.name(), &spec.target);
-    let mut cause = format!(
-        "The objective {name} is {} % over {}. ",
-        target.percentage, target.window
-    );
+    let mut sentences = vec![phrase!("The objective {name} is {} % over {}.", target.percentage, target.window)];
     if let Some(rule) = rule {
         let (rate, threshold) = (alert.burn_rate, rule.threshold);
-        cause += &format!("The error budget burns at {rate:.1} times the sustainable rate; the limit is {threshold}. ");
+        sentences.push(phrase!(
+            "The error budget burns at {rate:.1} times the sustainable rate; the limit is {threshold}."
+        ));
     }
-    match alert.window.as_str() {
-        UNMEASURED => cause += NARROWED_ADVICE,
-        _ => cause += &budget(measurement, alert.burn_rate),
-    }
+    sentences.push(match alert.window.as_str() {
+        UNMEASURED => NARROWED_ADVICE.into(),
+        _ => budget(measurement, alert.burn_rate),
+    });
+    let cause = Phrase::join(sentences, " ").edited(clean);
 
-    let (source, subject) = if plan.uses_query {
-        ("Prometheus", "bad")
-    } else {
-        ("incidents", "of the time with an open incident")
-    };
-    let fact = |source: &str, text: &str| IncidentEvidence {
-        source: source.to_owned(),
-        text: clean(text),
-        time: Some(moment::format(now)),
-        ..IncidentEvidence::default()
+    let reading = |window: SignedDuration| {
+        let (bad, rate) = (percent(1.0 - measurement.good(window)), measurement.burn_rate(window));
+        let window = duration::format(window);
+        if plan.uses_query {
+            return ["Prometheus".into(), phrase!("Last {window}: {bad} bad, burn rate {rate:.1}")];
+        }
+        let text = phrase!("Last {window}: {bad} of the time with an open incident, burn rate {rate:.1}");
+        ["incidents".into(), text]
     };
     let windows = rule.map_or(vec![plan.window], |rule| rule.windows.into());
     let measured = windows.into_iter().filter(|it| measurement.readings.contains_key(it));
-    let readings = measured.map(|window| {
-        let (bad, rate) = (percent(1.0 - measurement.good(window)), measurement.burn_rate(window));
-        let window = duration::format(window);
-        fact(source, &format!("Last {window}: {bad} {subject}, burn rate {rate:.1}"))
+    let mut facts: Vec<[Phrase; 2]> = measured.map(reading).collect();
+    if plan.uses_query {
+        facts.push(["query".into(), clean(spec.indicator.prometheus_query.trim()).into()]);
+    }
+    let evidence = facts.iter().map(|[source, text]| IncidentEvidence {
+        source: source.to_string(),
+        text: text.to_string(),
+        time: Some(moment::format(now)),
+        ..IncidentEvidence::default()
     });
-    let query = plan
-        .uses_query
-        .then(|| fact("query", spec.indicator.prometheus_query.trim()));
+    let slots = encode_slots(&cause, None, facts.iter().flatten());
     let report = IncidentDiagnosis {
         checked_at: Some(moment::format(now)),
-        cause: clean(&cause),
+        cause: cause.into(),
         confidence: 1.0.into(),
-        evidence: readings.chain(query).collect(),
+        evidence: evidence.collect(),
         ..IncidentDiagnosis::default()
     };
     Insight {
-        annotations: json!({ REPORT: json!(report).to_string() }),
+        annotations: json!({ REPORT: json!(report).to_string(), REPORT_SLOTS: slots }),
         status: json!({"analysis": report.cause, "confidence": 1.0, "generatedAt": moment::format(now)}),
     }
 }
 
-fn budget(measurement: &Measurement, burn_rate: f64) -> String {
+fn budget(measurement: &Measurement, burn_rate: f64) -> Phrase {
     let (window, remaining) = (measurement.plan.window, measurement.remaining());
     let Some(value) = measurement.readings.get(&window).copied().map(percent) else {
-        return "The remaining budget could not be measured.".to_owned();
+        return "The remaining budget could not be measured.".into();
     };
     match SignedDuration::try_from_secs_f64(window.as_secs_f64() * remaining / burn_rate) {
-        Ok(lasts) if remaining > 0.0 => format!(
+        Ok(lasts) if remaining > 0.0 => phrase!(
             "The service is at {value}. {} of the budget is left, which lasts {} at this rate.",
             percent(remaining),
             duration::format(SignedDuration::from_mins(lasts.as_mins().max(1)))
         ),
-        _ => format!("The service is at {value}, and the budget is used up."),
+        _ => phrase!("The service is at {value}, and the budget is used up."),
     }
 }
 

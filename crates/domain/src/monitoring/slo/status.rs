@@ -1,5 +1,6 @@
 //! The status of an objective after a measurement.
 
+use opsdeck_api::{phrase};
 use super::plan::{Failure, Measurement, STATUS_HOURS};
 use crate::storage::{
     imported,
@@ -62,7 +63,7 @@ pub fn after(
     match result {
         Ok(measurement) => {
             let reason = if status.target_met { "SLOMet" } else { "SLONotMet" };
-            let message = format!(
+            let message = phrase!(
                 "{} with a target of {} %. {} of the error budget is left.",
                 percent(status.current_value),
                 objective.spec.target.percentage,
@@ -72,7 +73,7 @@ pub fn after(
             describe_source(&mut conditions, objective, measurement.plan.uses_query);
         }
         Err(failure) => {
-            conditions.set(READY, false, failure.reason(), &failure.to_string());
+            conditions.set(READY, false, failure.reason(), failure.phrase());
             conditions.remove(SOURCE);
             conditions.remove(SOURCE_SUPPORTED);
         }
@@ -180,7 +181,7 @@ fn describe_source(conditions: &mut Conditions<'_>, objective: &ServiceLevelObje
     };
     match missing {
         Some(setting) => {
-            let message = format!("The values come from incidents, not from Prometheus. Set {setting}.");
+            let message = phrase!("The values come from incidents, not from Prometheus. Set {setting:tr}.");
             conditions.set(SOURCE_SUPPORTED, false, "PrometheusNotEvaluated", &message);
         }
         None => conditions.remove(SOURCE_SUPPORTED),

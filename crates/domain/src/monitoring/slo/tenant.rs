@@ -3,6 +3,7 @@
 //! It accepts only the tokens of PromQL, so an extension such as `{a="1" or b="2"}` is refused. The
 //! crate promql-parser depends on chrono, which `deny.toml` bans.
 
+use opsdeck_api::{phrase};
 use super::plan::Failure;
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
@@ -36,7 +37,7 @@ pub fn limit(query: &str, namespace: &str) -> Result<(String, bool), Failure> {
     while !rest.is_empty() {
         let token = TOKEN.captures(rest);
         let Some(token) = token.filter(|it| name(it).is_none_or(|name| !REFUSED.contains(&&*name))) else {
-            return Err(Failure::InvalidSpec(format!(
+            return Err(Failure::InvalidSpec(phrase!(
                 "The query cannot be limited to its namespace at `{rest:.20}`. Use plain PromQL without info()."
             )));
         };

@@ -12,7 +12,7 @@ use self::{
 };
 use crate::masking::{Credentials, Unmasked};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs};
+use opsdeck_api::{Phrase, workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs}};
 use opsdeck_resources::moment;
 use std::sync::Arc;
 
@@ -54,7 +54,7 @@ pub struct SourceRun {
 pub struct Mark {
     pub time: Timestamp,
     pub kind: LogMarkKind,
-    pub text: String,
+    pub text: Phrase,
 }
 
 /// A run whose earlier lines a limit has left out.

@@ -11,7 +11,7 @@ use crate::{
     },
     masking::UnmaskedObject,
 };
-use opsdeck_api::{access::Scope, investigation::IncidentObjects};
+use opsdeck_api::{Phrase, phrase, access::Scope, investigation::IncidentObjects};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, ResourceRef, SummarizedObject, Visitor, visit_kinds};
 use opsdeck_resources::ObjectMeta;
 use serde_json::{Value, json};
@@ -191,12 +191,12 @@ impl Search {
     }
 
     /// Tells what would work instead of a search without a result.
-    fn alternatives(&self, cluster: &Cluster) -> String {
+    fn alternatives(&self, cluster: &Cluster) -> Phrase {
         let kinds: BTreeSet<_> = self.readable(cluster).into_iter().map(|object| object.kind).collect();
         let kinds: Vec<_> = kinds.into_iter().take(MAX_NAMED_KINDS).collect();
         let mut sentences = Vec::new();
         if !kinds.is_empty() {
-            sentences.push(format!("Kinds with objects here include: {}.", kinds.join(", ")));
+            sentences.push(phrase!("Kinds with objects here include: {}.", kinds.join(", ")));
         }
         if !self.reads_all {
             sentences.push(NEEDS_SETTING.into());
@@ -204,7 +204,7 @@ impl Search {
             sentences.push("Kinds without a namespace need a role for the whole cluster, and no --namespace.".into());
         }
         sentences.push("Opsdeck's own resources are never shown.".into());
-        sentences.join(" ")
+        Phrase::join(sentences, " ")
     }
 
     fn events(&self, cluster: &Cluster) -> IncidentObjects {
@@ -298,9 +298,9 @@ impl Visitor for UnreadKinds<'_> {
     }
 }
 
-pub fn add_notice(found: &mut IncidentObjects, sentence: &str) {
-    let rest = found.notice.take().unwrap_or_default();
-    found.notice = Some(format!("{sentence} {rest}").trim_end().to_owned());
+pub fn add_notice(found: &mut IncidentObjects, sentence: impl Into<Phrase>) {
+    let sentences = [sentence.into()].into_iter().chain(found.notice.take());
+    found.notice = Some(Phrase::join(sentences, " "));
 }
 
 /// Returns what the diagnosis keeps of a custom resource.

@@ -1,5 +1,6 @@
 //! Reads the objects of one kind from the API server, within the namespaces of the caller.
 
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::object_reader::{ApiKind, ObjectReader, ReadError};
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{formats::kind_names::names_kind, masking::UnmaskedObject, views::workloads::objects::Search};
@@ -17,7 +18,7 @@ pub(super) struct Read {
     /// The object, if there is only one.
     pub only: Option<UnmaskedObject>,
     /// The reasons why objects can be missing.
-    pub gaps: BTreeSet<String>,
+    pub gaps: BTreeSet<Phrase>,
 }
 
 /// `namespaces` are those with workloads, because the scope of a caller can consist of patterns.
@@ -55,7 +56,7 @@ pub(super) async fn read(
                 read.objects.extend(names.objects);
             }
             Err(error @ (ReadError::Forbidden | ReadError::InvalidNamespace)) => {
-                read.gaps.insert(format!("Not searched: {error}."));
+                read.gaps.insert(phrase!("Not searched: {error}."));
             }
             Err(error) => return Err(error),
         }
@@ -67,7 +68,7 @@ pub(super) async fn read(
         match reader.read(kind, only).await {
             Err(ReadError::TooLarge(limit)) => {
                 read.gaps
-                    .insert(format!("The object is too large to read in full: {limit}."));
+                    .insert(phrase!("The object is too large to read in full: {limit}."));
             }
             object => read.only = object?,
         }

@@ -12,7 +12,7 @@ use axum::{
 use futures_util::future::join_all;
 use http::header;
 use jiff::Timestamp;
-use opsdeck_api::{
+use opsdeck_api::{Phrase, 
     Single, phrase,
     workload::logs::{LogEntryLevel, LogSource, WorkloadLogs},
 };
@@ -246,7 +246,7 @@ fn read_stored(request: &ApiRequest, target: &Target, pod: &WorkloadPod, contain
     }
 }
 
-fn missing(notice: &str) -> SourceLog {
+fn missing(notice: impl Into<Phrase>) -> SourceLog {
     let mut log = SourceLog::default();
     log.source.notice = Some(notice.into());
     log

@@ -3,7 +3,7 @@
 use super::Target;
 use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{
+use opsdeck_api::{phrase, 
     Role, Single,
     workload::objects::{WorkloadEvents, WorkloadManifest, WorkloadRevisions},
 };
@@ -116,7 +116,7 @@ pub(crate) async fn get_workload_manifest(Path(name): Path<String>, request: Api
         let _turn = turn;
         let mut manifest = manifest(&target.observed, &target.resource, &request.scope(), selected, detail);
         if let (Some(limit), Some(_)) = (exceeded, &manifest.yaml) {
-            manifest.notice = Some(format!("The object is too large to read in full: {limit}."));
+            manifest.notice = Some(phrase!("The object is too large to read in full: {limit}."));
         }
         request.json(&Single::<_, ()>::report("WorkloadManifest", manifest))
     };

@@ -3,7 +3,7 @@
 use super::{NO_PREVIOUS, missing};
 use crate::rest::{Error, request::ApiRequest};
 use jiff::Timestamp;
-use opsdeck_api::workload::logs::{LogMarkKind, LogSource};
+use opsdeck_api::{phrase, workload::logs::{LogMarkKind, LogSource}};
 use opsdeck_cluster::log_reader::{Interruption, LogPeriod, TimedLog};
 use opsdeck_diagnosis::ContainerRef;
 use opsdeck_domain::views::workloads::logs::{LogFilter, Logs, Mark, SourceLog, SourceRun};
@@ -37,7 +37,7 @@ pub(super) async fn read(
             Err(error) if previous && error.to_string().contains("previous terminated container") => {
                 missing(NO_PREVIOUS)
             }
-            Err(error) => missing(&error.to_string()),
+            Err(error) => missing(error),
         },
     )
 }
@@ -70,7 +70,7 @@ fn mark((time, interruption): (Timestamp, Interruption)) -> Mark {
     let (kind, text) = match interruption {
         Interruption::Restart { number, exit_code } => (
             LogMarkKind::Restart,
-            format!("The container terminated with exit code {exit_code}, before restart {number}."),
+            phrase!("The container terminated with exit code {exit_code}, before restart {number}."),
         ),
         Interruption::LostRuns => (LogMarkKind::LostRuns, LOST_RUNS.into()),
         Interruption::LateStart => (LogMarkKind::LateStart, LATE_START.into()),
