@@ -473,7 +473,7 @@ pub struct IncidentChange {
 impl IncidentChange {
     /// Returns the summary with the remarks on the change.
     pub fn line(&self) -> String {
-        self.summary.clone() + &change_remarks(self.blame, self.reason.as_deref())
+        format!("{}{}", self.summary, change_remarks(self.blame, self.reason.as_deref()))
     }
 
     pub fn is_suspect(&self) -> bool {

@@ -126,7 +126,7 @@ fn member(workload: &ResourceRef, finding: &Finding, observation: Observation<'_
         severity: effect.map_or(Severity::Medium, |it| it.severity).name().to_owned(),
         since: moment::format(since.min(observation.time)),
         cause: effect.map(|it| it.cause.name().to_owned()),
-        detail: effect.map(|it| text(&it.detail)),
+        detail: effect.map(|it| it.detail.edited(text)),
         error: effect.and_then(|it| Some(text(&report::headline(it.fact.as_ref()?)))),
         change: change.map(report::change),
         ..IncidentMember::default()

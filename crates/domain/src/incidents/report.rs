@@ -379,7 +379,7 @@ fn step(mut step: PathStep) -> PathStep {
 
 pub(super) fn change(change: &Change) -> IncidentChange {
     IncidentChange {
-        summary: change.summary().into(),
+        summary: change.summary(),
         resource: resource(&change.resource),
         field: change.field.to_string(),
         from: change.from.clone(),

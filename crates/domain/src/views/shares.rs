@@ -268,7 +268,7 @@ fn explanation(members: &[IncidentMember]) -> String {
         return phrase!("The affected workloads have recovered.").into();
     }
     match down.iter().find_map(|it| it.detail.clone()) {
-        Some(detail) => detail,
+        Some(detail) => detail.into(),
         None if down.len() < members.len() => phrase!("Some of the affected workloads are still down.").into(),
         None => phrase!("A problem outside your namespaces affects these workloads.").into(),
     }

@@ -74,9 +74,9 @@ fn insight_of_operator(insight: &AIInsight) -> Option<AIInsight> {
 pub fn members(mut members: Vec<IncidentMember>, scope: &Scope) -> Vec<IncidentMember> {
     members.retain(|member| includes(scope, &member.resource));
     for member in &mut members {
-        for text in member.detail.iter_mut().chain(&mut member.error) {
-            *text = mask_objects(text, None, scope).into_owned();
-        }
+        let mask = |text: &str| mask_objects(text, None, scope).into_owned();
+        member.detail = member.detail.as_ref().map(|detail| detail.edited(mask));
+        member.error = member.error.as_deref().map(mask);
     }
     members
 }
