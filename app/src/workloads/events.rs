@@ -41,7 +41,7 @@ fn panel(page: Page, list: WorkloadEvents) -> AnyView {
         view! { <a class="go" href=target>{tr_format!("{} earlier events", format_count((list.total - shown) as u64))}</a> }
     });
     let body = if let Some(notice) = list.notice.filter(|_| list.events.is_empty()) {
-        view! { <p class="notice">{notice}</p> }
+        view! { <p class="notice">{notice.to_string()}</p> }
     } else if list.events.is_empty() {
         view! { <EmptyNotice why=tr("No event matches.")>{tr("Kubernetes deletes events after about an hour.")}</EmptyNotice> }
     } else {

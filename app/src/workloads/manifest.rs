@@ -76,7 +76,7 @@ fn object(page: Page, manifest: WorkloadManifest) -> AnyView {
                 {copy}
             </header>
             {(!rows.is_empty()).then(|| view! { <ul class="states" aria-label=tr("State")>{rows}</ul> })}
-            {manifest.notice.map(|notice| view! { <p class="notice">{notice}</p> })}
+            {manifest.notice.map(|notice| view! { <p class="notice">{notice.to_string()}</p> })}
             {yaml}
         </section>
     }

@@ -1,7 +1,7 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
-use crate::{Phrase, 
-    Number, ResourceRef,
+use crate::{
+    Number, Phrase, ResourceRef,
     alert::IncidentAlert,
     clue::{IncidentCheck, IncidentClue},
     dependency::PathStep,

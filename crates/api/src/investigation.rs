@@ -1,6 +1,7 @@
 //! The runs in which a language model investigates an incident step by step.
 
-use crate::{Phrase, 
+use crate::{
+    Phrase,
     explanation::TokenUsage,
     finding::{FixStance, ModelFinding},
     fix::Fix,

@@ -1,6 +1,6 @@
 //! The logs of the pods of an incident.
 
-use crate::{Phrase};
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

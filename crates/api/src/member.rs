@@ -1,7 +1,7 @@
 //! The workloads of a shared incident.
 
-use crate::{Phrase, 
-    ListMeta, ResourceRef,
+use crate::{
+    ListMeta, Phrase, ResourceRef,
     diagnosis::{IncidentChange, ReplicaCount},
     fix::Fix,
 };

@@ -1,7 +1,7 @@
 //! The cluster at a glance. The size of these types does not grow with that of the cluster.
 
-use crate::{Phrase, 
-    ResourceRef,
+use crate::{
+    Phrase, ResourceRef,
     incident::{IncidentEnding, IncidentStatus},
     workload::{HealthCounts, WorkloadHealth, WorkloadItem},
 };

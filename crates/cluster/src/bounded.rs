@@ -2,7 +2,6 @@
 //!
 //! The bytes are counted while they arrive, and the values and levels before anything is parsed.
 
-use opsdeck_api::{Phrased};
 use crate::{
     blocking,
     client::{MAX_PAGE_BYTES, with_small_pages},
@@ -12,6 +11,7 @@ use http::{Request, StatusCode};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use hyper::body::Bytes;
 use kube::{Client, client::Body};
+use opsdeck_api::Phrased;
 use opsdeck_resources::limits::{Exceeded, check_json};
 use serde::Deserialize;
 use serde_json::{Value, value::RawValue};

@@ -9,7 +9,6 @@ pub use self::{
     scan::{LogScan, LogWindow},
     timed::{LogPeriod, RunLog, TimedLog},
 };
-use opsdeck_api::{Phrase, phrase, Phrased};
 use crate::{
     ClusterAccess, ClusterConfigError, blocking,
     bounded::{self, ReadError},
@@ -19,6 +18,7 @@ use crate::{
 use http::StatusCode;
 use hyper::body::Bytes;
 use kube::Client;
+use opsdeck_api::{Phrase, Phrased, phrase};
 use opsdeck_diagnosis::{ContainerRef, is_output};
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_masking::{Credentials, Unmasked, UnmaskedObject};

@@ -8,7 +8,7 @@ use base64::{Engine as _, engine::general_purpose::STANDARD};
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, Uri, header};
 use jiff::SignedDuration;
-use opsdeck_api::{Phrase, phrase, access::Scope};
+use opsdeck_api::{Phrase, access::Scope, phrase};
 use opsdeck_domain::monitoring::slo::{
     plan::{Failure, Measurement, Plan, Readings},
     query, tenant,

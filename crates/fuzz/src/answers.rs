@@ -24,7 +24,7 @@ const LINK: &str = "https://outside.example";
 static QUESTION: LazyLock<Question> = LazyLock::new(|| {
     let resource = ResourceRef::new("Deployment", "shop", "web");
     let change = IncidentChange {
-        summary: String::new(),
+        summary: "".into(),
         resource: resource.clone(),
         field: FIELD.into(),
         from: Some(EARLIER_VALUE.into()),

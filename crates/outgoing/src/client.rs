@@ -17,6 +17,7 @@ use hyper_util::{
     rt::{TokioExecutor, TokioIo},
 };
 use ipnet::IpNet;
+use opsdeck_api::{Phrase, Phrased};
 use opsdeck_macros::OpaqueDebug;
 use rustls::{
     CertificateError, ClientConfig, RootCertStore,
@@ -56,7 +57,7 @@ pub struct Limits {
 }
 
 /// The messages name the host, but never the path, which can be a credential.
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum Error {
     #[error(transparent)]
     ExtraCa(#[from] ExtraCaError),
@@ -81,12 +82,22 @@ pub enum Error {
     CaAsServer { host: String },
     #[error("the certificate of {host} is not valid: {cause}. Use a name of the certificate, or replace it")]
     CertificateName { host: String, cause: String },
-    #[error("cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and {NETWORK_POLICY}")]
+    #[error(
+        "cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and {}",
+        network_policy()
+    )]
     Unreachable { host: String, cause: String },
-    #[error("{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and {NETWORK_POLICY}")]
+    #[error(
+        "{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and {}",
+        network_policy()
+    )]
     Timeout { host: String, timeout: Duration },
     #[error("the response of {host} is larger than {limit} bytes")]
     TooLarge { host: String, limit: usize },
+}
+
+fn network_policy() -> Phrase {
+    NETWORK_POLICY.into()
 }
 
 // === impl Client ===

@@ -119,9 +119,9 @@ impl Error {
     }
 
     /// Converts the error of a change to a document whose refusals are `R`, such as the silences.
-    pub fn not_stored<R: std::error::Error + 'static>(entry: &str, error: BoxError) -> Self {
-        if error.is::<R>() {
-            return Self::not_possible(error.to_string());
+    pub fn not_stored<R: std::error::Error + Copy + Into<Phrase> + 'static>(entry: &str, error: BoxError) -> Self {
+        if let Some(refusal) = error.downcast_ref::<R>() {
+            return Self::not_possible(*refusal);
         }
         // Trying again would not help.
         if error.is::<serde_json::Error>() {
@@ -514,7 +514,8 @@ mod tests {
     #[test]
     fn damaged_document_is_named() {
         let cause = serde_json::from_str::<u8>("{").unwrap_err();
-        let error = Error::not_stored::<std::fmt::Error>("silences.json", cause.into());
+        let error =
+            Error::not_stored::<opsdeck_domain::notifications::silences::Refusal>("silences.json", cause.into());
         assert!(error.message().contains("silences.json is damaged"), "{error:?}");
         assert!(!error.into_response().headers().contains_key(header::RETRY_AFTER));
     }

@@ -106,7 +106,6 @@ impl ApiRequest {
         let phrases = phrases();
         let mut texts = vec![&mut report.cause];
         texts.extend(report.fix.iter_mut().map(|fix| &mut fix.text));
-        texts.extend(report.changes.iter_mut().map(|change| &mut change.summary));
         for fact in &mut report.evidence {
             texts.push(&mut fact.source);
             // Other facts are quotes from the cluster.

@@ -52,7 +52,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &IncidentDiagnos
         let (from, to) = (value(&change.from, "-"), value(&change.to, "+"));
         view! {
             <li>
-                <p>{object} <b>{change.summary.clone()}</b> {when.map(|when| view! { ", " {when} })} {by}</p>
+                <p>{object} <b>{change.summary.to_string()}</b> {when.map(|when| view! { ", " {when} })} {by}</p>
                 {remarks}
                 <pre class="quote">
                     {change.field.clone()} {from.map(|line| view! { <del>{line}</del> })}

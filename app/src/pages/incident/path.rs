@@ -84,7 +84,7 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
     let images = image(&change.from)
         .zip(image(&change.to))
         .filter(|(old, new)| old != new && incident.resource.is_group());
-    let summary = images.map_or_else(|| change.summary.clone(), |(old, new)| format!("{old} → {new}"));
+    let summary = images.map_or_else(|| change.summary.to_string(), |(old, new)| format!("{old} → {new}"));
     let stop = view! {
         <div class="stop is-change" class:inferred=is_suspect>
             {subject}

@@ -1,6 +1,6 @@
 //! The merged logs of the pods of a workload.
 
-use crate::{Phrase};
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

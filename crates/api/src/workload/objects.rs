@@ -1,6 +1,8 @@
 //! The events, revisions and objects of a workload. Credentials are masked.
 
-use crate::{Phrase, ResourceRef, change::ChangeItem, failed_value::EarlierFailure, link::ToolLink, verdict::ChangeVerdict};
+use crate::{
+    Phrase, ResourceRef, change::ChangeItem, failed_value::EarlierFailure, link::ToolLink, verdict::ChangeVerdict,
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 

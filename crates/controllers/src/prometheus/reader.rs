@@ -1,8 +1,8 @@
 //! Reads signals in the background, so that a slow Prometheus does not hold up the diagnosis.
 
-use opsdeck_api::{Phrase, phrase};
 use super::Prometheus;
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::ServiceProxy;
 use opsdeck_diagnosis::{Cluster, MAX_SIGNAL_AGE, MetricsSource, Signals};
 use opsdeck_domain::monitoring::prometheus::{
@@ -186,7 +186,7 @@ impl SignalReader {
     async fn collect(&mut self, deadline: Instant) -> Vec<Answer> {
         let mut answers = Vec::new();
         while let Ok(Some(result)) = timeout_at(deadline, self.running.join_next()).await {
-            match result.unwrap_or_else(|error| Err(error.to_string())) {
+            match result.unwrap_or_else(|error| Err(error.to_string().into())) {
                 Ok(answer) => answers.push(answer),
                 Err(reason) => self.failure = self.failure.take().or(Some(reason)),
             }
@@ -213,7 +213,8 @@ impl SignalReader {
                 "Reading metrics from {name}, but not what these namespaces report about others: {}. Add those in \
                  which no team can write to --monitoring-namespaces.",
                 untrusted.join(", ")
-            ).into(),
+            )
+            .into(),
         };
         if line != self.reported {
             (self.settings.report)(&line);

@@ -1,8 +1,8 @@
 //! Decides whose objects Opsdeck believes. Whoever may write in a namespace can name any resource
 //! in an Issue, a plan or a policy, so such a name is only a claim.
 
-use opsdeck_api::{Phrase, phrase};
 use crate::access::visibility::Visibility;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{Issue, ResourceRef, Typed as _};
 
 /// Opsdeck's namespace in an embedded store, to which only an admin can add objects.

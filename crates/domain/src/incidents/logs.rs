@@ -4,7 +4,7 @@ use crate::{
     formats::text::{printable, shorten},
     masking::{Credentials, Unmasked},
 };
-use opsdeck_api::{Phrase, phrase, diagnosis::IncidentDiagnosis, log::PodLog};
+use opsdeck_api::{Phrase, diagnosis::IncidentDiagnosis, log::PodLog, phrase};
 
 pub const DEFAULT_LINES: usize = 50;
 pub const MAX_LINES: usize = 200;
@@ -103,7 +103,7 @@ mod tests {
         serde_json::from_value(json!({"pods": pods, "log": log})).unwrap()
     }
 
-    fn select_pod(pod: Option<&str>) -> Result<PodLog, String> {
+    fn select_pod(pod: Option<&str>) -> Result<PodLog, Phrase> {
         select(
             &report(),
             "shop",

@@ -249,13 +249,13 @@ mod tests {
     fn failing_workload_keeps_the_text() {
         let member = |name: &str| IncidentMember {
             resource: opsdeck_api::ResourceRef::new("Deployment", "shop", name),
-            detail: Some(format!("{name} crashes.")),
+            detail: Some(format!("{name} crashes.").into()),
             ..IncidentMember::default()
         };
         let mut members = vec![member("cart"), member("web")];
         members[0].recovered_at = Some("2026-09-23T12:00:00Z".into());
         let details: Vec<_> = within_limit(members).into_iter().map(|it| it.detail).collect();
-        assert_eq!(details, [None, Some("web crashes.".to_owned())]);
+        assert_eq!(details, [None, Some("web crashes.".into())]);
     }
 
     #[test]

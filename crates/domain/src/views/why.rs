@@ -11,10 +11,11 @@ use crate::{
         status::{is_open, outage},
     },
 };
-use opsdeck_api::{phrase, 
+use opsdeck_api::{
     Phrase,
     access::Scope,
     incident::NUMBER_LABEL,
+    phrase,
     why::{NO_SETTING, WhyAnswer, WhyQuestion as Question},
 };
 use opsdeck_diagnosis::{Cause, Decision, FoldReason, Outcome, Reason, ResourceRef, WithholdReason};

@@ -52,7 +52,7 @@ impl Tool for GetManifest {
         let objects = found.objects.iter().map(|it| format!("{}/{}", it.kind, it.name));
         // Some credentials span lines, so the whole text is masked before it is cut.
         let yaml = opsdeck_masking::for_model(found.yaml.as_deref().unwrap_or_default());
-        let mut warning = found.notice;
+        let mut warning = found.notice.map(String::from);
         if let (Some(text), "ConfigMap") = (&mut warning, found.resource.kind.as_str()) {
             text.push_str(" No tool returns its values unless Opsdeck runs with --read-objects.");
         }

@@ -48,7 +48,8 @@ impl Tool for ListEvents {
             .with("warnings", &self.warnings.unwrap_or_default().to_string());
         let list: WorkloadEvents = client.spec(&workload.target_with("/events", query)).await?;
         let events: Vec<_> = list.events.iter().take(MAX_EVENTS).map(event).collect();
-        let mut summary = (list.notice).unwrap_or_else(|| format!("{} of {} events.", events.len(), list.total));
+        let mut summary =
+            (list.notice).map_or_else(|| format!("{} of {} events.", events.len(), list.total), String::from);
         if events.is_empty() {
             let level = if self.warnings == Some(true) {
                 "warnings"

@@ -65,7 +65,8 @@ impl Tool for ReadLogs {
             )
             .with("lines", READ_LINES);
         let log: PodLog = client.spec(&incident.target_with("/logs", query)).await?;
-        let warning = log.notice.or_else(|| log.lines.is_empty().then(|| EMPTY.into()));
+        let notice = log.notice.map(String::from);
+        let warning = notice.or_else(|| log.lines.is_empty().then(|| EMPTY.into()));
         let wanted = self.lines.and_then(|lines| usize::try_from(lines).ok());
         let wanted = wanted.filter(|lines| *lines > 0).unwrap_or(DEFAULT_LINES);
         let lines: Vec<_> = log.lines.iter().map(String::as_str).collect();

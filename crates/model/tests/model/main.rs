@@ -74,7 +74,7 @@ fn resource(kind: &str, namespace: &str, name: &str) -> ResourceRef {
 
 fn change(resource: ResourceRef, field: &str, from: &str, to: &str) -> IncidentChange {
     IncidentChange {
-        summary: String::new(),
+        summary: "".into(),
         resource,
         field: field.into(),
         from: Some(from.into()),

@@ -135,7 +135,7 @@ fn gap_affects_only_its_pod() {
         marks: vec![Mark {
             time: ago(70),
             kind: LogMarkKind::LostRuns,
-            text: String::new(),
+            text: "".into(),
         }],
         ..SourceLog::default()
     };

@@ -6,8 +6,9 @@ use super::{
     stale,
     subject::{self, Subject},
 };
-use crate::{incidents::alerts::notes::OTHER_CLUSTER_HINT, 
+use crate::{
     formats::text::{clean, printable, shorten},
+    incidents::alerts::notes::OTHER_CLUSTER_HINT,
     masking::{self, Credentials},
 };
 use jiff::Timestamp;

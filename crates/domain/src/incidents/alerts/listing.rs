@@ -16,7 +16,6 @@ use std::collections::{HashMap, HashSet};
 /// Alertmanager starts with an empty list, and Prometheus repeats its alerts about once a minute.
 const REFILL_TIME: SignedDuration = SignedDuration::from_mins(5);
 
-
 /// The alerts that fire in one process of Alertmanager.
 #[derive(Debug)]
 pub struct Listing {

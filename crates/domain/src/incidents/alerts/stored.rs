@@ -12,7 +12,7 @@ use crate::{
     storage::stored::{MAX_ANNOTATIONS_BYTES, RecordKind, keys},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, phrase, alert::IncidentAlert};
+use opsdeck_api::{Phrase, alert::IncidentAlert, phrase};
 use opsdeck_resources::{Issue, IssueState, ResourceRef, Typed as _, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};

@@ -1,8 +1,9 @@
 //! The facts that the cluster adds to the incidents that alerts or people have opened: the state of
 //! the workload, its recent changes, and the rollback of a rollout that came before.
 
-use crate::{incidents::alerts::notes::SUPERSEDED, 
+use crate::{
     formats::text::printable,
+    incidents::alerts::notes::SUPERSEDED,
     incidents::{
         adoption::follows_diagnosis,
         alerts::{self, stale::superseded_jobs, stored::AlertRecord},
@@ -32,7 +33,6 @@ use std::{
 
 /// Bounds the work of a diagnosis, and the writes, during a storm of alerts.
 pub const MAX_WORKLOADS: usize = 200;
-
 
 /// The workloads of the most severe open incidents of alerts, by the address of the incident.
 #[derive(Debug, Default)]

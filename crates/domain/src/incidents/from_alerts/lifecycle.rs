@@ -1,7 +1,9 @@
 //! Brings the status of an incident in line with its stored alerts.
 
-use crate::{incidents::alerts::notes::OUTWEIGHED, incidents::alerts::notes::NO_ANOMALY, 
+use crate::{
     access::audit::AuditAction,
+    incidents::alerts::notes::NO_ANOMALY,
+    incidents::alerts::notes::OUTWEIGHED,
     incidents::{
         alerts::stored::{AlertRecord, EXPIRY, has_room},
         annotations::{Edit, recovered_at},
@@ -27,7 +29,6 @@ const MAX_WAIT_FOR_MINOR_ALERTS: SignedDuration = SignedDuration::from_mins(30);
 const OUTWEIGH_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// The window in which the ChatCLI operator groups Anomalies.
 const ANOMALY_WINDOW: SignedDuration = SignedDuration::from_mins(10);
-
 
 /// The next thing to do for an incident.
 #[derive(Debug)]

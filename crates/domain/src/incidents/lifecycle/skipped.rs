@@ -1,6 +1,6 @@
 //! The findings that open no incident, with their reasons.
 
-use opsdeck_api::{Phrased};
+use opsdeck_api::Phrased;
 use opsdeck_diagnosis::{Cause, Finding, ResourceRef};
 
 /// A relevant finding that has no open incident, and gets no new one.

@@ -2,7 +2,7 @@
 
 use crate::access::{audit::Author, principal::Principal};
 use jiff::Timestamp;
-use opsdeck_api::log_rule::LogRule;
+use opsdeck_api::{Phrased, log_rule::LogRule};
 use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ pub struct StoredRules {
     pub pending_events: Vec<Value>,
 }
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Refusal {
     #[error("the log rules were stored by a later release: upgrade Opsdeck")]
     Newer,

@@ -8,7 +8,7 @@ use super::{
     clues::{kept_checks, kept_clues},
     facts, stored,
 };
-use crate::{incidents::alerts, storage::stored::{RecordKind, keys}};
+use crate::storage::stored::{RecordKind, keys};
 use opsdeck_api::{Phrase, Phrases, phrases::Slots};
 use opsdeck_diagnosis::Finding;
 use opsdeck_resources::{AIInsight, Issue};
@@ -60,5 +60,5 @@ pub fn phrases(issue: &Issue, insight: Option<&AIInsight>) -> Phrases {
     );
     let of_report = texts.into_iter().zip(slots).map(|(text, slots)| slots.of(text));
     let of_changes = changes::stored(issue).into_iter().map(|change| change.summary());
-    of_report.chain(of_changes).chain([alerts::stored::text(issue)]).collect()
+    of_report.chain(of_changes).chain([stored::text(issue)]).collect()
 }

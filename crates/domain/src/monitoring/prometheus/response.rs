@@ -1,7 +1,7 @@
 //! Reads the responses of the query API.
 
-use opsdeck_api::{Phrase, phrase};
 use crate::masking;
+use opsdeck_api::{Phrase, phrase};
 use serde::{Deserialize, de::DeserializeOwned};
 use std::{collections::BTreeMap, num::ParseFloatError};
 

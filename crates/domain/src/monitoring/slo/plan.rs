@@ -1,9 +1,9 @@
 //! The checked specification of an objective: the windows to measure, and its alerts.
 
-use opsdeck_api::{Phrase, phrase, Phrased};
 use super::{query, status::UNMEASURED, tenant};
 use crate::formats::duration;
 use jiff::SignedDuration;
+use opsdeck_api::{Phrase, Phrased, phrase};
 use opsdeck_resources::{ServiceLevelObjectiveSpec, Severity, service_level_objective::BurnRateWindow};
 use std::collections::{BTreeMap, BTreeSet};
 

@@ -1,9 +1,9 @@
 //! Turns the query of an objective into PromQL for one window, and reads the response.
 
-use opsdeck_api::{phrase};
 use super::plan::Failure;
 use crate::{formats::duration, monitoring::prometheus::response};
 use jiff::SignedDuration;
+use opsdeck_api::phrase;
 use opsdeck_resources::{service_level_objective::Indicator, vocabulary::IndicatorType};
 use regex::{NoExpand, Regex};
 use serde_json::Value;

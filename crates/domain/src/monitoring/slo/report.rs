@@ -4,10 +4,12 @@ use super::{
     plan::Measurement,
     status::{BUDGET_EXHAUSTED, NARROWED_ADVICE, UNMEASURED, percent},
 };
-use crate::{incidents::report::encode_slots, storage::stored::keys::REPORT_SLOTS, 
+use crate::{
     formats::{duration, text::shorten},
+    incidents::report::encode_slots,
     masking,
     storage::stored::keys::REPORT,
+    storage::stored::keys::REPORT_SLOTS,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
@@ -45,7 +47,11 @@ pub(super) fn new(
     let (plan, spec) = (&measurement.plan, &objective.spec);
     let rule = plan.alerts.iter().find(|rule| rule.name == alert.window);
     let (name, target) = (objective.name(), &spec.target);
-    let mut sentences = vec![phrase!("The objective {name} is {} % over {}.", target.percentage, target.window)];
+    let mut sentences = vec![phrase!(
+        "The objective {name} is {} % over {}.",
+        target.percentage,
+        target.window
+    )];
     if let Some(rule) = rule {
         let (rate, threshold) = (alert.burn_rate, rule.threshold);
         sentences.push(phrase!(
@@ -62,7 +68,10 @@ pub(super) fn new(
         let (bad, rate) = (percent(1.0 - measurement.good(window)), measurement.burn_rate(window));
         let window = duration::format(window);
         if plan.uses_query {
-            return ["Prometheus".into(), phrase!("Last {window}: {bad} bad, burn rate {rate:.1}")];
+            return [
+                "Prometheus".into(),
+                phrase!("Last {window}: {bad} bad, burn rate {rate:.1}"),
+            ];
         }
         let text = phrase!("Last {window}: {bad} of the time with an open incident, burn rate {rate:.1}");
         ["incidents".into(), text]

@@ -1,12 +1,12 @@
 //! The status of an objective after a measurement.
 
-use opsdeck_api::{phrase};
 use super::plan::{Failure, Measurement, STATUS_HOURS};
 use crate::storage::{
     imported,
     object::{self, Conditions, READY, whole_second},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::phrase;
 use opsdeck_resources::{
     Condition, ServiceLevelObjective, ServiceLevelObjectiveStatus, Severity, service_level_objective::BurnRateAlert,
     vocabulary::MetricSource,

@@ -3,8 +3,8 @@
 //! It accepts only the tokens of PromQL, so an extension such as `{a="1" or b="2"}` is refused. The
 //! crate promql-parser depends on chrono, which `deny.toml` bans.
 
-use opsdeck_api::{phrase};
 use super::plan::Failure;
+use opsdeck_api::phrase;
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
 

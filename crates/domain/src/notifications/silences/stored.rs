@@ -6,7 +6,7 @@ use crate::{
     formats::duration::later,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::Silence;
+use opsdeck_api::{Phrased, Silence};
 use opsdeck_resources::{AuditEventSpec, StringMap, Verb, audit_event::AuditedResource, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -37,7 +37,7 @@ pub struct StoredSilences {
     pub pending_events: Vec<Value>,
 }
 
-#[derive(Clone, Copy, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Refusal {
     #[error("the silences were stored by a later release: upgrade Opsdeck")]
     Newer,

@@ -12,7 +12,10 @@ use self::{
 };
 use crate::masking::{Credentials, Unmasked};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrase, workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs}};
+use opsdeck_api::{
+    Phrase,
+    workload::logs::{LogEntry, LogEntryLevel, LogMark, LogMarkKind, LogSource, WorkloadLogs},
+};
 use opsdeck_resources::moment;
 use std::sync::Arc;
 

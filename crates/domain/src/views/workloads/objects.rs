@@ -11,7 +11,7 @@ use crate::{
     },
     masking::UnmaskedObject,
 };
-use opsdeck_api::{Phrase, phrase, access::Scope, investigation::IncidentObjects};
+use opsdeck_api::{Phrase, access::Scope, investigation::IncidentObjects, phrase};
 use opsdeck_diagnosis::{BuiltInKind, Cluster, ResourceRef, SummarizedObject, Visitor, visit_kinds};
 use opsdeck_resources::ObjectMeta;
 use serde_json::{Value, json};

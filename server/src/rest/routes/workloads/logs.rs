@@ -12,8 +12,8 @@ use axum::{
 use futures_util::future::join_all;
 use http::header;
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, 
-    Single, phrase,
+use opsdeck_api::{
+    Phrase, Single, phrase,
     workload::logs::{LogEntryLevel, LogSource, WorkloadLogs},
 };
 use opsdeck_diagnosis::{ContainerRef, WorkloadPod, workload_pods};

@@ -3,8 +3,8 @@
 use super::Target;
 use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
-use opsdeck_api::{phrase, 
-    Role, Single,
+use opsdeck_api::{
+    Role, Single, phrase,
     workload::objects::{WorkloadEvents, WorkloadManifest, WorkloadRevisions},
 };
 use opsdeck_cluster::bounded::ReadError;

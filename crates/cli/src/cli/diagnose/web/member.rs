@@ -60,7 +60,7 @@ fn last_check(app: &App) -> Result<Timestamp, String> {
     let notice = app.diagnosis.borrow().notice.clone();
     let time = app.latest.borrow().as_ref().map(|observed| observed.time);
     match time {
-        _ if !notice.is_empty() => Err(notice),
+        _ if !notice.is_empty() => Err(notice.into()),
         Some(time) if Timestamp::now().duration_since(time) <= DIAGNOSIS_STALE_AFTER => Ok(time),
         _ => Err(NO_RESULT.into()),
     }

@@ -3,7 +3,10 @@
 use super::{NO_PREVIOUS, missing};
 use crate::rest::{Error, request::ApiRequest};
 use jiff::Timestamp;
-use opsdeck_api::{phrase, workload::logs::{LogMarkKind, LogSource}};
+use opsdeck_api::{
+    phrase,
+    workload::logs::{LogMarkKind, LogSource},
+};
 use opsdeck_cluster::log_reader::{Interruption, LogPeriod, TimedLog};
 use opsdeck_diagnosis::ContainerRef;
 use opsdeck_domain::views::workloads::logs::{LogFilter, Logs, Mark, SourceLog, SourceRun};
