@@ -99,7 +99,7 @@ pub(crate) fn delivery_detail(delivery: &Delivery) -> String {
     };
     let mut parts = vec![event.to_owned(), type_label(&delivery.kind).to_owned()];
     parts.extend((attempts > 1).then(|| plural(attempts, "attempt", "attempts")));
-    parts.push(delivery.message.clone());
+    parts.push(delivery.message.to_string());
     parts.extend(wait.map(|wait| tr_format!("next attempt after {}", format_duration(wait))));
     parts.retain(|part| !part.is_empty());
     parts.join(" · ")

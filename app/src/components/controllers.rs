@@ -36,7 +36,7 @@ pub(crate) fn who_acts(report: ControllerReport) -> AnyView {
     problems.dedup();
     let problems = problems
         .into_iter()
-        .map(|message| view! { <p class="notice bad" role="status">{message}</p> });
+        .map(|message| view! { <p class="notice bad" role="status">{message.to_string()}</p> });
     view! { {problems.collect_view()} {collapsed(tr("Who does what"), view! { <p class="dim who-acts">{sentences}</p> })} }
 }
 

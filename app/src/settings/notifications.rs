@@ -123,7 +123,7 @@ fn last_delivery(attempt: Option<Attempt>) -> AnyView {
         return view! { <span class="faint">{tr("none")}</span> };
     };
     let outcome = if accepted { tr("Accepted ") } else { tr("Failed ") };
-    view! { {outcome} <Ago at=at /> <p class="pre">{answer}</p> }
+    view! { {outcome} <Ago at=at /> <p class="pre">{answer.to_string()}</p> }
 }
 
 fn test_form(channel: &ChannelStatus, anchor: &str) -> Option<AnyView> {
@@ -151,7 +151,9 @@ fn test_result(test: &Submission) -> Option<AnyView> {
         true => ("notice", tr("The receiver has accepted the test message.")),
         false => ("notice bad", tr("The test message was not delivered.")),
     };
-    Some(view! { <div class=class role="status"><p><b>{outcome}</b></p> <pre class="quote">{answer}</pre></div> })
+    Some(
+        view! { <div class=class role="status"><p><b>{outcome}</b></p> <pre class="quote">{answer.to_string()}</pre></div> },
+    )
 }
 
 /// Renders the form that enables or disables all channels of an imported policy.

@@ -15,7 +15,8 @@ pub(super) fn section() -> AnyView {
 
 fn shifts(calendar: &OnCall) -> AnyView {
     let gap = calendar.now.is_empty().then(|| tr("Nobody is on call now.").to_owned());
-    let problem = calendar.error.clone().or(calendar.warning.clone()).or(gap);
+    let problem = calendar.error.as_ref().or(calendar.warning.as_ref());
+    let problem = problem.map(ToString::to_string).or(gap);
     let problem = problem.map(|text| view! { <p class="warn">{text}</p> });
     let shifts = calendar.now.iter().chain(&calendar.next).cloned().map(|it| {
         view! { <p><b>{it.person}</b> " " <DateTime at=it.starts_at /> " – " <DateTime at=it.ends_at /></p> }

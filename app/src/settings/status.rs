@@ -165,7 +165,7 @@ fn notifications(settings: &NotificationSettings) -> Status {
         return (Level::Broken, problem);
     }
     if let Some(warning) = settings.warnings.first() {
-        return (Level::Limited, warning.clone());
+        return (Level::Limited, warning.to_string());
     }
     let ready: Vec<_> = settings
         .channels
@@ -253,7 +253,7 @@ fn instances(report: &ControllerReport) -> Status {
     let idle = if are_listed { Level::Absent } else { Level::Off };
     let mut all = report.controllers.iter();
     match all.find(|it| it.name == runner::CONTROLLER && !it.namespaces.is_empty()) {
-        Some(own) if is_broken(own.state) => (Level::Broken, own.message.clone()),
+        Some(own) if is_broken(own.state) => (Level::Broken, own.message.to_string()),
         Some(own) => (Level::Working, own.namespaces.join(", ")),
         None if report.operator_active => (idle, tr("Left to the ChatCLI operator").into()),
         None => (idle, tr("Optional. Opsdeck lists Instances, but runs none.").into()),

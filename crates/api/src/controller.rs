@@ -1,5 +1,6 @@
 //! The state of the controllers, which act without a request.
 
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -23,8 +24,9 @@ pub struct ControllerStatus {
     /// Restarts after a panic or an error, since the start of the server.
     pub restarts: u64,
     /// Reason for the states `failing` and `blocked`, and what to do.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub message: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub message: Phrase,
     /// For the controller `instances`: the managed namespaces that the caller may see.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub namespaces: Vec<String>,

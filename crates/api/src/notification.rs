@@ -1,6 +1,9 @@
 //! Notification channels, and the messages that were sent to them.
 
-use crate::reminder::{EscalationProgress, ReminderItem, SlaProgress};
+use crate::{
+    Phrase,
+    reminder::{EscalationProgress, ReminderItem, SlaProgress},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -36,11 +39,13 @@ pub enum EventKind {
 #[serde(rename_all = "camelCase")]
 pub struct NotificationSettings {
     /// Reason why this server sends nothing, and what to do. Empty if it sends.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub notice: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub notice: Phrase,
     /// Mistakes in policies or permissions that belong to no single channel.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub warnings: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub warnings: Vec<Phrase>,
     /// The policies came by `opsdeck import`, so an admin enables and disables each of them.
     #[serde(default)]
     pub imported: bool,
@@ -65,8 +70,9 @@ pub struct ChannelStatus {
     pub destination: String,
     pub state: ChannelState,
     /// Reason for the state and what to do. For `ready`, a hint or empty.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub message: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub message: Phrase,
     pub last_delivery: Option<Attempt>,
 }
 
@@ -98,7 +104,8 @@ pub struct Attempt {
     pub at: String,
     pub accepted: bool,
     /// The response of the receiver, or the reason why there is none. Credentials are masked.
-    pub answer: String,
+    #[schema(value_type = String)]
+    pub answer: Phrase,
 }
 
 /// Selects the channel for a test message.
@@ -116,8 +123,9 @@ pub struct IncidentNotifications {
     /// Oldest first.
     pub deliveries: Vec<Delivery>,
     /// Reason why nobody was told. Empty if a message was sent or is waiting.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub notice: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub notice: Phrase,
     /// Null if no EscalationPolicy has applied.
     pub escalation: Option<EscalationProgress>,
     /// Null if no IncidentSLA applies.
@@ -149,8 +157,9 @@ pub struct Delivery {
     #[schema(format = DateTime)]
     pub next_attempt_at: Option<String>,
     /// The last error, or the reason why the message was skipped.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub message: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub message: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

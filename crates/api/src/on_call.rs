@@ -1,5 +1,6 @@
 //! The people on call, as the calendars of the teams name them.
 
+use crate::Phrase;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -13,10 +14,12 @@ pub struct OnCall {
     /// The next shifts within two weeks, at most 5.
     pub next: Vec<Shift>,
     /// The reason why the last read has failed. The shifts are then those of an earlier read.
-    pub error: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub error: Option<Phrase>,
     /// The reason why events of the calendar are left out. The other events count.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub warning: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub warning: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -1,6 +1,9 @@
 //! The escalation of an incident, and the deadlines of its SLA.
 
-use crate::notification::{EventKind, PolicyRef};
+use crate::{
+    Phrase,
+    notification::{EventKind, PolicyRef},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -53,5 +56,6 @@ pub struct ReminderItem {
     pub event: EventKind,
     #[schema(format = DateTime)]
     pub at: String,
-    pub text: String,
+    #[schema(value_type = String)]
+    pub text: Phrase,
 }

@@ -13,6 +13,7 @@ use crate::{
 use jiff::Timestamp;
 use lettre::message::{Mailbox, Mailboxes};
 use oauth::OAuth;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_domain::{formats::duration, notifications::texts::message::Message};
 use opsdeck_outgoing::Client;
 use secrecy::{ExposeSecret as _, SecretString};
@@ -101,16 +102,16 @@ impl Email {
         };
         let (verdict, answer) = match compose::mail(&self.from, &self.to, message, now) {
             Ok(mail) => match self.server.deliver(client, login.as_ref(), &mail).await {
-                Ok(answer) => (Verdict::Accepted { reference: None }, answer),
-                Err(failure) => (failure.verdict(), failure.to_string()),
+                Ok(answer) => (Verdict::Accepted { reference: None }, Phrase::verbatim(answer)),
+                Err(failure) => (failure.verdict(), failure.phrase()),
             },
-            Err(error) => (Verdict::Refused, format!("cannot write the mail: {error}")),
+            Err(error) => (Verdict::Refused, phrase!("cannot write the mail: {error}")),
         };
         let mut secrets = Secrets::default();
         for form in login.iter().flat_map(Login::transmitted_forms) {
             secrets.add(form.expose_secret());
         }
-        let answer = secrets.redact(&answer);
+        let answer = answer.edited(|text| secrets.redact(text));
         Outcome { verdict, answer }
     }
 }

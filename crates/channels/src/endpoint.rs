@@ -8,6 +8,7 @@ use crate::{
 use base64::{Engine as _, prelude::BASE64_STANDARD};
 use bytes::Bytes;
 use http::{HeaderMap, HeaderName, HeaderValue, Method, Request, Response, Uri, header, uri::PathAndQuery};
+use opsdeck_api::phrase;
 use opsdeck_outgoing::{Client, Error, Limits, pacing::Pacing};
 use percent_encoding::percent_decode_str;
 use serde_json::Value;
@@ -44,12 +45,12 @@ impl Endpoint {
             (None, Some((key, url))) if url.ends_with(path) => (key, url),
             // In a shared Secret, `url` can be that of a webhook, which must not get the key.
             (None, Some((key, _))) => {
-                return Err(invalid(key, &format!("is ambiguous. Set base_url, such as {default}")));
+                return Err(invalid(key, phrase!("is ambiguous. Set base_url, such as {default}")));
             }
             (None, None) => ("base_url", default),
         };
         if url.contains(['?', '#']) {
-            return Err(invalid(key, &format!("must have no query. Example: {default}")));
+            return Err(invalid(key, phrase!("must have no query. Example: {default}")));
         }
         let url = url.trim_end_matches('/');
         let mut endpoint = Self::parse(key, url.strip_suffix(path).unwrap_or(url))?;
@@ -147,7 +148,7 @@ impl Endpoint {
                 // An admin can still allow the address, or add the authority of a certificate.
                 _ => Verdict::Retry { after: None },
             },
-            answer: format!("{}: {error}", self.key),
+            answer: phrase!("{}: {error}", self.key),
         }
     }
 }

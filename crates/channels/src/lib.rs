@@ -34,6 +34,7 @@ use crate::{
     webhook::Webhook,
 };
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_domain::notifications::{routing::route::GROUP_PAGES, texts::message::Message};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{ChannelType, StringMap};
@@ -71,7 +72,7 @@ enum Vendor {
 /// Names the setting and how to correct it, but never its value.
 #[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
 #[error("{0}")]
-pub struct InvalidSettings(pub String);
+pub struct InvalidSettings(pub Phrase);
 
 /// The result of one attempt.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -79,7 +80,7 @@ pub struct Outcome {
     pub verdict: Verdict,
     /// The response, such as `200 ok`, or the reason why there is none. One short line without the
     /// credentials of the channel.
-    pub answer: String,
+    pub answer: Phrase,
 }
 
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -209,7 +210,7 @@ impl Vendor {
             ChannelType::Webhook => Webhook::new(settings).map(Self::Webhook),
             ChannelType::Other(_) => {
                 let known = ChannelType::KNOWN.join(", ");
-                Err(InvalidSettings(format!("type must be one of {known}")))
+                Err(InvalidSettings(phrase!("type must be one of {known}")))
             }
         }
     }
@@ -223,8 +224,9 @@ impl Outcome {
     }
 
     /// Adds a sentence to the answer.
-    fn with_hint(mut self, hint: &str) -> Self {
-        self.answer = format!("{}. {hint}", self.answer.trim_end_matches('.'));
+    fn with_hint(mut self, hint: impl Into<Phrase>) -> Self {
+        let answer = self.answer.with_text(self.answer.trim_end_matches('.').to_owned());
+        self.answer = phrase!("{answer}. {}", hint.into());
         self
     }
 }

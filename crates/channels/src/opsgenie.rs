@@ -13,7 +13,7 @@ use crate::{
 use bytes::Bytes;
 use http::{Method, Request};
 use jiff::Timestamp;
-use opsdeck_api::{ResourceRef, notification::EventKind};
+use opsdeck_api::{ResourceRef, notification::EventKind, phrase};
 use opsdeck_domain::notifications::texts::message::Subject;
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{Severity, StringMap};
@@ -55,8 +55,8 @@ impl Opsgenie {
         let tags = settings.optional("tags").unwrap_or_default().split(',').map(str::trim);
         let tags: Vec<_> = tags.filter(|tag| !tag.is_empty()).map(str::to_owned).collect();
         if tags.len() > MAX_TAGS || tags.iter().any(|tag| tag.chars().count() > MAX_TAG_CHARS) {
-            let problem = format!("must have at most {MAX_TAGS} tags of at most {MAX_TAG_CHARS} characters");
-            return Err(invalid("tags", &problem));
+            let problem = phrase!("must have at most {MAX_TAGS} tags of at most {MAX_TAG_CHARS} characters");
+            return Err(invalid("tags", problem));
         }
         Ok(Self {
             endpoint,

@@ -5,7 +5,7 @@ use crate::{
     settings::{Settings, invalid},
 };
 use jiff::Timestamp;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{notification::EventKind, phrase};
 use opsdeck_domain::{
     incidents::status::CLOSED_STATES,
     notifications::{
@@ -70,8 +70,8 @@ impl Page<'_> {
 pub(crate) fn prefix(settings: Settings<'_>) -> Result<String, InvalidSettings> {
     let prefix = settings.optional(PREFIX_KEY).unwrap_or(DEFAULT_PREFIX);
     if prefix.len() > MAX_PREFIX_LENGTH || !prefix.chars().all(is_key_character) {
-        let problem = format!("must have at most {MAX_PREFIX_LENGTH} letters, digits, dots, dashes and underscores");
-        return Err(invalid(PREFIX_KEY, &problem));
+        let problem = phrase!("must have at most {MAX_PREFIX_LENGTH} letters, digits, dots, dashes and underscores");
+        return Err(invalid(PREFIX_KEY, problem));
     }
     Ok(prefix.to_owned())
 }
@@ -158,6 +158,6 @@ fn is_key_character(c: char) -> bool {
 fn skipped(reason: &str) -> Outcome {
     Outcome {
         verdict: Verdict::Skipped,
-        answer: reason.to_owned(),
+        answer: reason.into(),
     }
 }

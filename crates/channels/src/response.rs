@@ -4,6 +4,7 @@ use crate::{Outcome, Verdict, endpoint::Endpoint};
 use bytes::Bytes;
 use http::Response;
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_outgoing::pacing::retry_after;
 
 /// Accepts 2xx, and retries 408, 429 and 5xx. `credential` is the setting to check after a 401.
@@ -22,13 +23,13 @@ pub(crate) fn judge(response: &Response<Bytes>, endpoint: &Endpoint, credential:
             408 | 429 | 500.. => retry(response, now),
             _ => Verdict::Refused,
         },
-        answer: format!("{} {text}", status.as_u16()).trim_end().to_owned(),
+        answer: phrase!("{} {text}", status.as_u16()).trim_end(),
     };
     let url = endpoint.key;
     match status.as_u16() {
-        300..=399 => outcome.with_hint(&format!("Opsdeck follows no redirect. Set {url} to the final address")),
-        401 | 403 => outcome.with_hint(&format!("Check {credential}")),
-        404 | 410 => outcome.with_hint(&format!("Check {url}")),
+        300..=399 => outcome.with_hint(phrase!("Opsdeck follows no redirect. Set {url} to the final address")),
+        401 | 403 => outcome.with_hint(phrase!("Check {credential}")),
+        404 | 410 => outcome.with_hint(phrase!("Check {url}")),
         _ => outcome,
     }
 }

@@ -64,7 +64,7 @@ mod tests {
             pairs.map(|(key, value)| (key.into(), value.into())).collect()
         };
         let channel = Channel::with_secret(&kind.into(), &settings(config), settings(secret));
-        channel.map_or_else(|error| error.0, |channel| channel.destination())
+        channel.map_or_else(|error| error.to_string(), |channel| channel.destination())
     }
 
     #[test]

@@ -1,6 +1,7 @@
 //! Reads the settings of a channel. An error names the key, but never a value.
 
 use crate::InvalidSettings;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::StringMap;
 use serde::de::DeserializeOwned;
 
@@ -28,7 +29,7 @@ impl<'a> Settings<'a> {
             let (line, column) = (error.line(), error.column());
             invalid(
                 key,
-                &format!("must be JSON such as {example} (error in line {line}, column {column})"),
+                phrase!("must be JSON such as {example} (error in line {line}, column {column})"),
             )
         })
     }
@@ -44,15 +45,15 @@ impl<'a> Settings<'a> {
         for key in self.0.keys().filter(|key| !is_known(key)) {
             let mut missing = own.iter().filter(|own| self.optional(own).is_none());
             if let Some(meant) = missing.find(|own| resembles(&normalize(key), &normalize(own))) {
-                return Err(invalid(key, &format!("is not a setting. Did you mean {meant}?")));
+                return Err(invalid(key, phrase!("is not a setting. Did you mean {meant}?")));
             }
         }
         Ok(())
     }
 }
 
-pub(crate) fn invalid(key: &str, problem: &str) -> InvalidSettings {
-    InvalidSettings(format!("{key} {problem}"))
+pub(crate) fn invalid(key: &str, problem: impl Into<Phrase>) -> InvalidSettings {
+    InvalidSettings(phrase!("{key} {}", problem.into()))
 }
 
 pub(crate) fn is_typo(key: &str, known: &str) -> bool {

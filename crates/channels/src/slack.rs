@@ -15,7 +15,7 @@ use crate::{
 use bytes::Bytes;
 use http::{HeaderValue, Method, Response, header};
 use jiff::Timestamp;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{notification::EventKind, phrase};
 use opsdeck_domain::notifications::texts::message::{Message, Subject};
 use opsdeck_outgoing::Client;
 use serde::Deserialize;
@@ -197,7 +197,7 @@ fn judge_api(response: &Response<Bytes>, endpoint: &Endpoint, now: Timestamp) ->
         error if TEMPORARY_ERRORS.contains(&error) => (response::retry(response, now), error),
         error => (Verdict::Refused, error),
     };
-    let answer = format!("{} {}", response.status().as_u16(), endpoint.secrets.redact(text));
+    let answer = phrase!("{} {}", response.status().as_u16(), endpoint.secrets.redact(text));
     let outcome = Outcome { verdict, answer };
     match HINTS.iter().find(|(error, _)| *error == text) {
         Some((_, hint)) => outcome.with_hint(hint),

@@ -20,7 +20,7 @@ use bytes::Bytes;
 use hmac::{Hmac, KeyInit as _, Mac as _};
 use http::{HeaderName, HeaderValue, Method, Request, Response};
 use jiff::Timestamp;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{notification::EventKind, phrase};
 use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::StringMap;
@@ -62,7 +62,7 @@ impl Webhook {
         for (name, value) in settings.json::<StringMap>("headers", r#"{"X-Team": "sre"}"#)? {
             let name = HeaderName::try_from(name).map_err(|_| invalid("headers", "has an invalid header name"))?;
             if RESERVED_HEADERS.contains(&name.as_str()) {
-                return Err(invalid("headers", &format!("must not set {name}")));
+                return Err(invalid("headers", phrase!("must not set {name}")));
             }
             endpoint.set_header("headers", name, &value)?;
         }

@@ -99,7 +99,7 @@ impl Explainer {
         let controller = Name::Explanations.status(controllers)?;
         match controller.state {
             ControllerState::Off => return Some(CONTROLLER_OFF.to_owned()),
-            ControllerState::Blocked => return Some(controller.message),
+            ControllerState::Blocked => return Some(controller.message.into()),
             _ => {}
         }
         let (tokens, usage) = (self.question(issue, catalog).max_tokens(), self.budget.read().await);

@@ -14,7 +14,7 @@ use http::{
     header::{LOCATION, USER_AGENT},
 };
 use jiff::{Timestamp, Zoned, tz::TimeZone};
-use opsdeck_api::{access::Scope, on_call};
+use opsdeck_api::{Phrase, access::Scope, on_call, phrase};
 use opsdeck_domain::{
     incidents::owners,
     notifications::texts::message::{Message, Subject},
@@ -22,7 +22,7 @@ use opsdeck_domain::{
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_outgoing::{Client, Limits, pacing::Pacing};
 use opsdeck_resources::{StringMap, moment};
-use opsdeck_store::{lock, source::BoxError};
+use opsdeck_store::lock;
 use serde::Deserialize;
 use std::{
     sync::{Arc, Mutex},
@@ -63,15 +63,15 @@ struct Calendar {
     namespaces: Vec<String>,
     /// The last shifts that could be read, and the error of the last read.
     #[serde(skip)]
-    state: Mutex<Option<(Schedule, Option<String>)>>,
+    state: Mutex<Option<(Schedule, Option<Phrase>)>>,
 }
 
 /// A calendar at one time.
 struct Status {
     present: Vec<Shift>,
     next: Vec<Shift>,
-    error: Option<String>,
-    warning: Option<String>,
+    error: Option<Phrase>,
+    warning: Option<Phrase>,
 }
 
 impl Calendars {
@@ -190,35 +190,37 @@ impl Calendar {
             Ok(schedule) => *lock(&self.state) = Some((schedule, None)),
             Err(error) => {
                 tracing::warn!(owner = self.owner, %error, "cannot read an on-call calendar");
-                lock(&self.state).get_or_insert_default().1 = Some(error.to_string());
+                lock(&self.state).get_or_insert_default().1 = Some(error);
             }
         }
     }
 
-    async fn fetch(&self, client: &Client, now: Zoned) -> Result<Schedule, BoxError> {
+    async fn fetch(&self, client: &Client, now: Zoned) -> Result<Schedule, Phrase> {
         let mut url = self.url().ok_or("The URL is invalid.")?;
         for _ in 0..=MAX_REDIRECTS {
             let mut request = Request::get(url.as_str()).extension(Pacing::polled());
             if let Some(user_agent) = &self.user_agent {
                 request = request.header(USER_AGENT, user_agent);
             }
-            let response = client.send(request.body(Bytes::new())?, LIMITS).await?;
+            let response = client
+                .send(request.body(Bytes::new()).map_err(Phrase::verbatim)?, LIMITS)
+                .await?;
             let target = (response.headers().get(LOCATION)).and_then(|it| url.join(it.to_str().ok()?).ok());
             match (response.status().as_u16(), target) {
                 (200, _) => {
                     let read = move || calendar::read(response.body(), &now, Instant::now() + MAX_PARSE_TIME);
-                    return Ok(spawn_blocking(read).await??);
+                    return Ok(spawn_blocking(read).await.map_err(Phrase::verbatim)??);
                 }
                 // The path is a credential, so it must stay encrypted.
                 (301..=308, Some(target)) if ["https", url.scheme()].contains(&target.scheme()) => url = target,
                 (status @ (400 | 403 | 406 | 417 | 500..), _) => {
-                    let reason = format!(
+                    let reason = phrase!(
                         "The calendar responds with status {status}. If its URL works in a browser, set userAgent of \
                          the calendar to that of the browser."
                     );
-                    return Err(reason.into());
+                    return Err(reason);
                 }
-                (status, _) => return Err(format!("The calendar responds with status {status}. Check its URL.").into()),
+                (status, _) => return Err(phrase!("The calendar responds with status {status}. Check its URL.")),
             }
         }
         Err("The calendar redirects too often. Check its URL.".into())

@@ -84,20 +84,16 @@ pub enum Error {
     CertificateName { host: String, cause: String },
     #[error(
         "cannot reach {host}: {cause}. Check the address, $HTTPS_PROXY and {}",
-        network_policy()
+        Phrase::from(NETWORK_POLICY)
     )]
     Unreachable { host: String, cause: String },
     #[error(
         "{host} did not respond within {timeout:?}. Check the server, $HTTPS_PROXY and {}",
-        network_policy()
+        Phrase::from(NETWORK_POLICY)
     )]
     Timeout { host: String, timeout: Duration },
     #[error("the response of {host} is larger than {limit} bytes")]
     TooLarge { host: String, limit: usize },
-}
-
-fn network_policy() -> Phrase {
-    NETWORK_POLICY.into()
 }
 
 // === impl Client ===

@@ -6,6 +6,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use kube::CustomResource;
+use opsdeck_api::Phrase;
 use schemars::JsonSchema;
 use serde::{Deserialize, Serialize};
 
@@ -135,7 +136,8 @@ pub struct Delivery {
     pub success: bool,
     /// Error message. May contain a secret URL.
     #[serde(skip_serializing_if = "is_default")]
-    pub error: String,
+    #[schemars(with = "String")]
+    pub error: Phrase,
 }
 
 fn one_minute() -> String {

@@ -85,7 +85,7 @@ impl Effects {
         let status = self.controller.as_ref()?;
         let notice = match status.name.as_str() {
             runner::CONTROLLER => runner::notice(self, status, namespaces),
-            _ if !self.is_off() => status.message.clone(),
+            _ if !self.is_off() => status.message.to_string(),
             _ if self.is_operator_active => tr("The ChatCLI operator acts on these objects.").into(),
             name => tr_format!("Nothing acts on these objects: the controller `{}` is off.", name),
         };

@@ -9,6 +9,7 @@ use crate::{
 };
 use http::{Method, header};
 use jiff::Timestamp;
+use opsdeck_api::phrase;
 use opsdeck_outgoing::Client;
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use secrecy::{ExposeSecret as _, SecretString};
@@ -60,13 +61,13 @@ impl OAuth {
         let response = response.map_err(|error| self.endpoint.failure(&error))?;
         if !response.status().is_success() {
             let Outcome { verdict, answer } = response::judge(&response, &self.endpoint, CLIENT_SECRET, now);
-            let answer = format!("{TOKEN_URL}: {answer}");
+            let answer = phrase!("{TOKEN_URL}: {answer}");
             return Err(Outcome { verdict, answer });
         }
         let body: Value = serde_json::from_slice(response.body()).unwrap_or_default();
         let token = body["access_token"].as_str().ok_or_else(|| Outcome {
             verdict: Verdict::Retry { after: None },
-            answer: format!("the response has no access token. Check {TOKEN_URL}"),
+            answer: phrase!("the response has no access token. Check {TOKEN_URL}"),
         })?;
         Ok(Login {
             username: self.mailbox.clone(),

@@ -10,6 +10,7 @@ use lettre::transport::smtp::{
     commands::{Data, Mail, Rcpt},
     extension::ClientId,
 };
+use opsdeck_api::{Phrase, Phrased};
 use opsdeck_outgoing::{Client, root_cause};
 use secrecy::{ExposeSecret as _, SecretString};
 use std::time::Duration;
@@ -45,14 +46,20 @@ pub(super) struct Login {
     pub is_token: bool,
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub(super) enum Failure {
     /// The guard has refused the address, or the certificate is not valid.
     #[error(transparent)]
     Untrusted(opsdeck_outgoing::Error),
-    #[error("cannot reach {host}: {cause}. Check smtp_host, smtp_port, smtp_tls and {NETWORK_POLICY}")]
+    #[error(
+        "cannot reach {host}: {cause}. Check smtp_host, smtp_port, smtp_tls and {}",
+        Phrase::from(NETWORK_POLICY)
+    )]
     Unreachable { host: String, cause: String },
-    #[error("{host} did not respond within {timeout:?}. Check smtp_port, smtp_tls and {NETWORK_POLICY}")]
+    #[error(
+        "{host} did not respond within {timeout:?}. Check smtp_port, smtp_tls and {}",
+        Phrase::from(NETWORK_POLICY)
+    )]
     Timeout { host: String, timeout: Duration },
     #[error("the server offers no STARTTLS. Set smtp_tls to implicit, or to none for a relay without encryption")]
     NoStartTls,

@@ -3,6 +3,7 @@
 use super::{API_URL, POST, Slack, blocks, buttons::Click};
 use crate::{Channel, InvalidSettings, Vendor, content::Content, endpoint::Endpoint, settings::Settings};
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::StringMap;
 use serde_json::json;
@@ -46,9 +47,9 @@ impl SlackApp {
     }
 
     /// Tells why this replica receives no clicks.
-    pub fn warning(&self) -> Option<String> {
+    pub fn warning(&self) -> Option<Phrase> {
         let error = self.connection_error.borrow().clone()?;
-        Some(format!("The buttons in Slack do not work: {error}."))
+        Some(phrase!("The buttons in Slack do not work: {error}."))
     }
 
     /// Sends a text that only the user of a click sees.
@@ -76,7 +77,7 @@ impl SlackApp {
             },
             Err(invalid) => invalid.0,
         };
-        tracing::warn!(error, "answer to a click in Slack not delivered");
+        tracing::warn!(error = error.as_str(), "answer to a click in Slack not delivered");
     }
 
     /// Returns the Web API with the token that opens connections.
@@ -96,11 +97,11 @@ impl SlackApp {
             let path = self.directory.join(key);
             let problem = match opsdeck_settings::read_text(&path) {
                 Ok(text) if !text.trim().is_empty() => return Some(Ok(((*key).to_owned(), text))),
-                Ok(_) => "the file is empty".to_owned(),
+                Ok(_) => "the file is empty".into(),
                 Err(error) if error.kind() == ErrorKind::NotFound && !required.contains(key) => return None,
-                Err(error) => error.to_string(),
+                Err(error) => Phrase::verbatim(error),
             };
-            Some(Err(InvalidSettings(format!(
+            Some(Err(InvalidSettings(phrase!(
                 "cannot read {}: {problem}",
                 path.display()
             ))))

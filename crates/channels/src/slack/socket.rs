@@ -101,7 +101,7 @@ async fn request_url(api: &Endpoint, client: &Client, interval: &mut Duration) -
             let error = api.secrets.redact(body["error"].as_str().unwrap_or("no URL"));
             Err(format!("{error}. Check app_token, which needs the scope connections:write").into())
         }
-        None => Err(outcome.answer.into()),
+        None => Err(outcome.answer.as_str().into()),
     }
 }
 

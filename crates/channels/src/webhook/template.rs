@@ -7,6 +7,7 @@ use crate::{
     settings::{Settings, invalid},
     text::{break_mentions, cut},
 };
+use opsdeck_api::{Phrase, phrase};
 use serde_json::Value;
 
 pub(super) const KEY: &str = "body_template";
@@ -77,22 +78,22 @@ impl Template {
             return Ok(None);
         };
         if text.len() > MAX_TEMPLATE_BYTES {
-            return Err(invalid(KEY, &format!("must have at most {MAX_TEMPLATE_BYTES} bytes")));
+            return Err(invalid(KEY, phrase!("must have at most {MAX_TEMPLATE_BYTES} bytes")));
         }
         let template: Value = settings.json(KEY, EXAMPLE)?;
         if !template.is_object() && !template.is_array() {
-            return Err(invalid(KEY, &format!("must be a JSON object such as {EXAMPLE}")));
+            return Err(invalid(KEY, phrase!("must be a JSON object such as {EXAMPLE}")));
         }
         let mut count = 0;
         let mut counted = |_: &Placeholder<'_>| {
             count += 1;
             String::new()
         };
-        fill(&template, &mut counted).map_err(|problem| invalid(KEY, &problem))?;
+        fill(&template, &mut counted).map_err(|problem| invalid(KEY, problem))?;
         if count > MAX_PLACEHOLDERS {
             return Err(invalid(
                 KEY,
-                &format!("must have at most {MAX_PLACEHOLDERS} placeholders"),
+                phrase!("must have at most {MAX_PLACEHOLDERS} placeholders"),
             ));
         }
         Ok(Some(Self(template)))
@@ -107,7 +108,7 @@ impl Template {
 }
 
 /// Replaces the placeholders in one pass, so that a value cannot contain one.
-fn fill(template: &Value, replace: &mut dyn FnMut(&Placeholder<'_>) -> String) -> Result<Value, String> {
+fn fill(template: &Value, replace: &mut dyn FnMut(&Placeholder<'_>) -> String) -> Result<Value, Phrase> {
     match template {
         Value::String(text) => fill_text(text, replace).map(Value::String),
         Value::Array(items) => items.iter().map(|item| fill(item, replace)).collect(),
@@ -122,7 +123,7 @@ fn fill(template: &Value, replace: &mut dyn FnMut(&Placeholder<'_>) -> String) -
     }
 }
 
-fn fill_text(mut rest: &str, replace: &mut dyn FnMut(&Placeholder<'_>) -> String) -> Result<String, String> {
+fn fill_text(mut rest: &str, replace: &mut dyn FnMut(&Placeholder<'_>) -> String) -> Result<String, Phrase> {
     let mut filled = String::new();
     while let Some((before, after)) = rest.split_once("{{") {
         let (inner, after) = after
@@ -138,12 +139,12 @@ fn fill_text(mut rest: &str, replace: &mut dyn FnMut(&Placeholder<'_>) -> String
 // === impl Placeholder ===
 
 impl<'a> Placeholder<'a> {
-    fn parse(text: &'a str) -> Result<Self, String> {
+    fn parse(text: &'a str) -> Result<Self, Phrase> {
         let mut parts = text.split('|').map(str::trim);
         let name = parts.next().unwrap_or_default();
         if !NAMES.contains(&name) {
             let names = NAMES.join(", ");
-            return Err(format!("has an unknown placeholder. Use one of: {names}"));
+            return Err(phrase!("has an unknown placeholder. Use one of: {names}"));
         }
         let (mut markup, mut max_length) = (Markup::Plain, usize::MAX);
         for option in parts {
@@ -152,7 +153,7 @@ impl<'a> Placeholder<'a> {
                 ("html", _) => markup = Markup::Html,
                 (_, Ok(length @ 1..)) => max_length = length,
                 _ => {
-                    return Err(format!(
+                    return Err(phrase!(
                         "has an unknown option for {name}. Use markdown, html or a length"
                     ));
                 }

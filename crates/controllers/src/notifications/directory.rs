@@ -9,8 +9,10 @@ use crate::on_call::Calendars;
 use futures_util::future::join_all;
 use jiff::{Timestamp, tz::TimeZone};
 use opsdeck_api::{
+    Phrase,
     access::Scope,
     notification::{Attempt, NotificationSettings},
+    phrase,
 };
 use opsdeck_channels::{Channel, InvalidSettings, Outcome, SlackApp, Verdict};
 use opsdeck_domain::{
@@ -232,7 +234,7 @@ impl Directory {
             Ok(client) => channel.send(client, message, reference, now).await,
             Err(reason) => Outcome {
                 verdict: Verdict::Refused,
-                answer: (*reason).to_owned(),
+                answer: (*reason).into(),
             },
         }
     }
@@ -256,7 +258,8 @@ impl Directory {
             ..NotificationSettings::default()
         };
         for row in snapshot.table::<NotificationPolicy>().iter() {
-            let with_policy = |warning| format!("NotificationPolicy {}: {warning}", channels::policy_id(&row.object));
+            let with_policy =
+                |warning: Phrase| phrase!("NotificationPolicy {}: {warning}", channels::policy_id(&row.object));
             settings
                 .warnings
                 .extend(channels::warnings(&row.object).into_iter().map(with_policy));
@@ -283,7 +286,7 @@ impl Directory {
             if let Ok(Some(warning)) = channel.as_ref().map(Channel::warning) {
                 settings
                     .warnings
-                    .push(format!("Channel {}: {warning}", definition.id()));
+                    .push(phrase!("Channel {}: {warning:tr}", definition.id()));
             }
             let destination = channel.map(|channel| channel.destination()).map_err(|error| error.0);
             settings
@@ -394,7 +397,7 @@ impl Directory {
         Channel::with_secret(&channel.kind, &channel.config, entries.map_err(describe)?)
     }
 
-    fn store_warning(&self, failure: &str) -> String {
+    fn store_warning(&self, failure: &str) -> Phrase {
         let consequence = match self.installation.is_embedded {
             true => "Imported policies cannot be enabled. Check the data directory.",
             false => {
@@ -402,7 +405,10 @@ impl Directory {
                  deliveries. Upgrade the Helm chart, or apply the output of `opsdeck rbac`."
             }
         };
-        format!("Opsdeck cannot use {}: {failure}. {consequence}", self.store.location)
+        phrase!(
+            "Opsdeck cannot use {}: {failure:tr}. {consequence:tr}",
+            self.store.location
+        )
     }
 }
 

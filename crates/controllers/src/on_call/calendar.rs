@@ -18,6 +18,7 @@ use ical::{
     tz::IcalTz,
 };
 use jiff::{Timestamp, Zoned, tz::TimeZone};
+use opsdeck_api::{Phrase, phrase};
 use std::{collections::HashMap, time::Instant};
 
 const DAYS_AHEAD: i64 = 14;
@@ -48,7 +49,7 @@ pub(super) struct Schedule {
     /// The present and the coming shifts in order.
     pub shifts: Vec<Shift>,
     /// Names the first event that is left out, and the reason.
-    pub warning: Option<String>,
+    pub warning: Option<Phrase>,
 }
 
 struct Reader<'a> {
@@ -94,7 +95,7 @@ pub(super) fn read(file: &[u8], now: &Zoned, deadline: Instant) -> Result<Schedu
             Ok(shifts) => schedule.shifts.extend(shifts),
             Err(reason) if schedule.warning.is_none() => {
                 let title = person::shown(value(event, "SUMMARY"));
-                schedule.warning = Some(format!("The event \"{title}\" is left out. {reason}"));
+                schedule.warning = Some(phrase!("The event \"{title}\" is left out. {reason:tr}"));
             }
             Err(_) => {}
         }

@@ -275,8 +275,8 @@ impl Workflow<'_> {
         let status = Name::Remediation.status(self.controllers);
         let reason = status.and_then(|status| match status.state {
             ControllerState::Paused => Some(OPERATOR_RUNS.to_owned()),
-            ControllerState::Blocked => Some(status.message),
-            ControllerState::Failing if self.store.control().is_none() => Some(status.message),
+            ControllerState::Blocked => Some(status.message.into()),
+            ControllerState::Failing if self.store.control().is_none() => Some(status.message.into()),
             _ => None,
         });
         self.store.off_reason.map(str::to_owned).or(reason)

@@ -90,7 +90,7 @@ impl Statuses {
                 name: (*name).to_owned(),
                 state,
                 restarts: failures.restarts,
-                message: message.to_owned(),
+                message: message.into(),
                 namespaces: health.iter().flat_map(|health| health.namespaces.clone()).collect(),
             }
         };

@@ -6,6 +6,7 @@ use jiff::{
     fmt::strtime::BrokenDownTime,
     tz::TimeZone,
 };
+use opsdeck_api::Phrased;
 
 /// The schedule of a change window.
 #[derive(Clone, Debug)]
@@ -24,7 +25,7 @@ struct Opening {
 }
 
 /// Reasons why a window never opens.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum InvalidWindow {
     #[error("unknown time zone {0:?}")]
     UnknownZone(String),

@@ -20,8 +20,9 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
-    Phrases,
+    Phrase, Phrases,
     notification::{Attempt, ChannelState, ChannelStatus, DeliveryState},
+    phrase,
 };
 use opsdeck_resources::{
     Change, ChannelType, Issue, NotificationPolicy, Severity, StringMap, Typed as _,
@@ -223,17 +224,17 @@ impl Installation {
     pub fn status(
         &self,
         channel: Definition<'_>,
-        destination: Result<String, String>,
+        destination: Result<String, Phrase>,
         state: &SharedState,
     ) -> ChannelStatus {
         let (id, policy) = (channel.id(), channel.policy());
         let last_delivery = state.last_attempts.get(&id).cloned();
         let (state, message) = match (self.why_off(channel, state), &destination, &last_delivery) {
-            (Some(off), ..) => off,
-            (_, Err(reason), _) => (ChannelState::Invalid, reason.as_str()),
-            (.., Some(last)) if !last.accepted => (ChannelState::Failing, last.answer.as_str()),
-            _ if channel.rules().is_empty() => (ChannelState::Ready, WITHOUT_RULE),
-            _ => (ChannelState::Ready, ""),
+            (Some((state, reason)), ..) => (state, reason.into()),
+            (_, Err(reason), _) => (ChannelState::Invalid, reason.clone()),
+            (.., Some(last)) if !last.accepted => (ChannelState::Failing, last.answer.clone()),
+            _ if channel.rules().is_empty() => (ChannelState::Ready, WITHOUT_RULE.into()),
+            _ => (ChannelState::Ready, Phrase::default()),
         };
         ChannelStatus {
             id: shorten(&id, MAX_SHOWN_CHARS),
@@ -242,7 +243,7 @@ impl Installation {
             policy: policy.map(reference),
             namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
             state,
-            message: message.to_owned(),
+            message,
             destination: destination.unwrap_or_default(),
             last_delivery,
         }
@@ -380,18 +381,18 @@ impl SharedState {
 }
 
 /// Returns the mistakes of a policy that belong to none of its working channels.
-pub fn warnings(policy: &NotificationPolicy) -> Vec<String> {
+pub fn warnings(policy: &NotificationPolicy) -> Vec<Phrase> {
     let (mut names, mut warnings) = (BTreeSet::new(), Vec::new());
     for NotificationChannel { name, .. } in &policy.spec.channels {
         if !names.insert(name) {
-            warnings.push(format!(
+            warnings.push(phrase!(
                 "Several channels have the name {name:?}, and only the first is used. Rename the others."
             ));
         }
     }
     for rule in &policy.spec.rules {
         for name in rule.channels.iter().filter(|name| !names.contains(name)) {
-            warnings.push(format!(
+            warnings.push(phrase!(
                 "The rule {:?} names the channel {name:?}, which the policy does not have. Add it to spec.channels.",
                 rule.name
             ));
@@ -404,17 +405,17 @@ pub fn warnings(policy: &NotificationPolicy) -> Vec<String> {
         ]
     });
     for (field, text) in windows.filter(|(_, text)| !text.is_empty() && duration::parse(text).is_err()) {
-        warnings.push(format!(
+        warnings.push(phrase!(
             "throttle.{field} is {text:?}, so the default applies. Write a duration such as 5m."
         ));
     }
     warnings.extend(template::warnings(&policy.spec.templates));
     if let Some(Err(expected)) = weekly::Schedule::of(policy) {
-        warnings.push(format!("{}: {expected}.", weekly::ANNOTATION));
+        warnings.push(phrase!("{}: {expected:tr}.", weekly::ANNOTATION));
     }
     warnings.dedup();
     // A webhook URL can stand where a name belongs.
-    warnings.iter().map(|warning| mask_urls(warning)).collect()
+    warnings.iter().map(|warning| warning.edited(mask_urls)).collect()
 }
 
 /// Returns the audit event for enabling or disabling an imported policy.

@@ -31,7 +31,10 @@ use crate::{
     storage::{imported::imported_at, object::whole_second, stored::keys},
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    notification::{DeliveryState, EventKind},
+    phrase,
+};
 use opsdeck_resources::{Issue, IssueState, Typed as _};
 use std::collections::BTreeSet;
 
@@ -428,12 +431,12 @@ fn end_outdated(
 
 fn withhold(entry: &mut Entry, reason: &Reason, now: Timestamp) {
     match reason {
-        Reason::Snoozed => entry.defer(reason.to_string(), now),
-        Reason::Throttled { until, .. } => entry.defer(reason.to_string(), *until),
+        Reason::Snoozed => entry.defer(reason.phrase(), now),
+        Reason::Throttled { until, .. } => entry.defer(reason.phrase(), *until),
         Reason::TooOld => {
-            let message = format!("{reason} {}", entry.message);
-            entry.end(DeliveryState::Failed, message.trim_end().into());
+            let message = phrase!("{reason} {}", entry.message);
+            entry.end(DeliveryState::Failed, message.trim_end());
         }
-        _ => entry.end(DeliveryState::Skipped, reason.to_string()),
+        _ => entry.end(DeliveryState::Skipped, reason.phrase()),
     }
 }

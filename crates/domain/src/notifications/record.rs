@@ -26,7 +26,10 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    Phrase,
+    notification::{DeliveryState, EventKind},
+};
 use opsdeck_resources::{Issue, IssueState, StringMap, Typed as _};
 use serde::{Deserialize, Serialize};
 use std::collections::{BTreeMap, BTreeSet};
@@ -86,7 +89,7 @@ pub struct Attempted {
     pub at: Timestamp,
     pub state: DeliveryState,
     pub retry_at: Option<Timestamp>,
-    pub message: String,
+    pub message: Phrase,
     pub reference: Option<String>,
 }
 
@@ -192,7 +195,7 @@ impl DeliveryRecord {
             group: None,
             is_grouped: false,
             is_notice: false,
-            message: String::new(),
+            message: Phrase::default(),
         }
     }
 

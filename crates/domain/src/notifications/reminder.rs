@@ -16,6 +16,7 @@ use self::{
     sla::Judgement,
 };
 use crate::{
+    fixes::view::masked_phrase,
     formats::text::shorten,
     incidents::{owners, responses, status::is_open},
     masking,
@@ -25,6 +26,7 @@ use crate::{
 use counts::Count;
 use jiff::Timestamp;
 use opsdeck_api::{
+    Phrase,
     notification::{EventKind, IncidentNotifications},
     reminder::{DeadlineState, ReminderItem},
 };
@@ -44,7 +46,7 @@ pub struct Reminder {
     topic: Topic,
     pub at: Timestamp,
     /// Such as `Not acknowledged within 15m. Level 2 of 3 (managers): team sre`.
-    pub text: String,
+    pub text: Phrase,
     pub audience: Audience,
     /// The first level starts together with the incident, so a channel that gets the message
     /// "opened" or "reopened" needs no second one.
@@ -132,7 +134,7 @@ impl ReminderRecord {
     pub(crate) fn remind(
         &mut self,
         (kind, topic): (EventKind, Topic),
-        text: &str,
+        text: &Phrase,
         audience: Audience,
         at: Timestamp,
     ) -> &mut Reminder {
@@ -146,7 +148,7 @@ impl ReminderRecord {
             kind,
             topic,
             at,
-            text: shorten(&masking::text(text), MAX_TEXT_CHARS),
+            text: text.edited(|text| shorten(&masking::text(text), MAX_TEXT_CHARS)),
             audience,
             is_first_level: false,
         });
@@ -210,7 +212,7 @@ pub fn progress(issue: &Issue) -> IncidentNotifications {
     let items = record.history.iter().map(|entry| ReminderItem {
         event: entry.kind,
         at: moment::format(entry.at),
-        text: masking::text(&entry.text).into_owned(),
+        text: masked_phrase(&entry.text),
     });
     IncidentNotifications {
         escalation: record.escalation.as_ref().map(Escalation::progress),

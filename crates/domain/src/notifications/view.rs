@@ -3,6 +3,7 @@
 pub mod why;
 
 use crate::{
+    fixes::view::masked_phrase,
     incidents::{impact, responses},
     masking,
     notifications::{
@@ -14,6 +15,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
+    Phrase,
     access::Scope,
     incident::{Paged, TimelineItem},
     notification::{ChannelStatus, Delivery, DeliveryState, EventKind},
@@ -32,7 +34,7 @@ pub fn deliveries(issue: &Issue, scope: &Scope) -> Vec<Delivery> {
         at: time(&entry),
         attempts: entry.attempts,
         next_attempt_at: entry.retry_at.filter(|_| entry.is_pending()).map(moment::format),
-        message: masking::text(&entry.message).into_owned(),
+        message: masked_phrase(&entry.message),
         channel: entry.channel,
     };
     entries(issue, scope).into_iter().map(delivery).collect()
@@ -91,7 +93,7 @@ fn entries(issue: &Issue, scope: &Scope) -> Vec<Entry> {
     for entry in &mut entries {
         if !is_visible(&entry.channel, scope) {
             entry.channel = entry.kind.to_string();
-            entry.message.clear();
+            entry.message = Phrase::default();
         }
     }
     entries
@@ -111,9 +113,9 @@ pub fn is_anybody_told(issue: &Issue) -> bool {
 
 /// Returns the reason why nobody was told about an incident. `routes` are the `channels` that are
 /// on.
-pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], now: Timestamp) -> String {
+pub fn why_nobody(issue: &Issue, channels: &[ChannelStatus], routes: &[Route], now: Timestamp) -> Phrase {
     if DeliveryRecord::of(issue).deliveries.is_empty() {
-        return why::without_delivery(issue, channels, routes, now).text.into();
+        return why::without_delivery(issue, channels, routes, now).text;
     }
     "No message has reached a channel. Each delivery names the reason.".into()
 }

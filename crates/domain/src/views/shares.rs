@@ -308,7 +308,7 @@ fn pages(root: &Issue, namespace: &str, own_namespace: &str) -> Option<String> {
                 entry.kind.to_string()
             },
             subject: EntrySubject::Incident,
-            message: String::new(),
+            message: Phrase::default(),
             batch: None,
             alert: None,
             group: None,

@@ -158,7 +158,7 @@ fn latest_attempt_decides_the_state() {
         ("13:00:01", true, ChannelState::Failing),
         ("13:00:03", true, ChannelState::Ready),
     ] {
-        let (at, answer) = (time(at).to_string(), String::new());
+        let (at, answer) = (time(at).to_string(), "".into());
         leader.state.add_attempt("slack", &Attempt { at, accepted, answer });
         let status = (leader.installation).status(Definition::Flag, Ok("host".into()), &leader.state);
         assert_eq!(status.state, expected);

@@ -141,7 +141,7 @@ impl Case {
                 at: self.now,
                 state: DeliveryState::Sent,
                 retry_at: None,
-                message: String::new(),
+                message: "".into(),
                 reference: None,
             });
             sent.push(events);

@@ -6,10 +6,11 @@ use crate::{
 };
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
-    Single,
+    Phrase, Single,
     access::Scope,
     controller::ControllerState,
     notification::{Attempt, ChannelStatus, NotificationSettings, TestBody},
+    phrase,
     why::{WhyAnswer, WhyQuestion},
 };
 use opsdeck_controllers::{Name, notifications::TestError};
@@ -87,20 +88,20 @@ pub(crate) async fn disable_policy(Path(name): Path<String>, request: ApiRequest
 
 impl ApiRequest {
     /// Returns why this installation sends nothing, and what to do.
-    pub(super) fn why_no_notifications(&self) -> Option<String> {
+    pub(super) fn why_no_notifications(&self) -> Option<Phrase> {
         if let Err(reason) = self.app.notifications.client {
-            return Some(reason.to_owned());
+            return Some(reason.into());
         }
         let status = Name::Notifications.status(&self.app.controllers)?;
         match status.state {
-            ControllerState::Paused => Some(OPERATOR_RUNS.to_owned()),
+            ControllerState::Paused => Some(OPERATOR_RUNS.into()),
             ControllerState::Blocked => Some(status.message),
             _ => None,
         }
     }
 
     /// Returns the reason why no message about an incident was sent.
-    pub(super) async fn why_nobody_is_told(&self, issue: &Issue) -> String {
+    pub(super) async fn why_nobody_is_told(&self, issue: &Issue) -> Phrase {
         if opsdeck_api::member::is_share(opsdeck_resources::Typed::name(issue)) {
             return opsdeck_domain::views::shares::no_page().into();
         }
@@ -169,7 +170,7 @@ impl ApiRequest {
         if *snapshot.scope() == Scope::Cluster
             && let Err(error) = SlackUsers::of(&self.app)
         {
-            settings.warnings.push(format!("No click in Slack counts: {error}."));
+            settings.warnings.push(phrase!("No click in Slack counts: {error}."));
         }
         settings
     }

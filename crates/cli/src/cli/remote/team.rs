@@ -65,8 +65,8 @@ pub(super) async fn on_call(TeamArgs { owner, common }: &TeamArgs) -> Result<(),
             let next = (calendar.next.iter()).map(|it| format!("{} from {}", it.person, it.starts_at));
             text.entry("Now: ", now.chain(gap));
             text.entry("Next: ", next);
-            text.entry("Error: ", &calendar.error);
-            text.entry("Warning: ", &calendar.warning);
+            text.entry("Error: ", calendar.error.as_deref());
+            text.entry("Warning: ", calendar.warning.as_deref());
         }
     })
 }

@@ -1,5 +1,6 @@
 //! Tells why the Secret of a channel cannot be used, and what to do.
 
+use opsdeck_api::phrase;
 use opsdeck_channels::InvalidSettings;
 use opsdeck_domain::notifications::channels::Installation;
 use opsdeck_store::notifications::SecretError;
@@ -17,27 +18,27 @@ pub(super) fn describe(
     InvalidSettings(match error {
         SecretError::NoCluster => "This server has no cluster from which it could read a Secret. Remove secretRef, \
                                    put the settings into config, and import the policy again."
-            .to_owned(),
+            .into(),
         // The name is left out, because it can be a credential in the wrong place.
-        SecretError::InvalidName => "secretRef.name must be the name of a Secret, such as slack-webhook.".to_owned(),
+        SecretError::InvalidName => "secretRef.name must be the name of a Secret, such as slack-webhook.".into(),
         SecretError::Reserved => {
-            format!("The Secret {name} belongs to Opsdeck itself. Create another Secret for the channel.")
+            phrase!("The Secret {name} belongs to Opsdeck itself. Create another Secret for the channel.")
         }
-        SecretError::Missing => format!(
+        SecretError::Missing => phrase!(
             "The Secret {namespace}/{name} does not exist. Create it with the settings of the channel as its keys."
         ),
-        SecretError::Unlisted => format!(
+        SecretError::Unlisted => phrase!(
             "No admin has listed the Secret {namespace}/{name} for channels. Add {entry} to the chart value \
              notifications.secrets, or without the chart to --channel-secrets."
         ),
-        SecretError::Forbidden => format!(
+        SecretError::Forbidden => phrase!(
             "Opsdeck may not read the Secret {namespace}/{name}. Add {entry} to the chart value \
              notifications.secrets. Without the chart, bind this Role to the service account of Opsdeck: \
              `kubectl -n {namespace} create role opsdeck-{name} --verb get --resource secrets \
              --resource-name {name}`"
         ),
         SecretError::Unavailable => {
-            format!("The API server has not returned the Secret {namespace}/{name} yet. Opsdeck keeps trying.")
+            phrase!("The API server has not returned the Secret {namespace}/{name} yet. Opsdeck keeps trying.")
         }
     })
 }

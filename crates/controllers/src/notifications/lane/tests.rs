@@ -71,7 +71,7 @@ impl Pager {
             attempts,
             attempted_at: None,
             retry_at: None,
-            message: String::new(),
+            message: "".into(),
         });
         self.lane.set(&("shop".into(), name.into()), &record, severity);
     }

@@ -274,13 +274,10 @@ impl Term<'_> {
                 sleep(pause).await;
             }
             let started = Instant::now();
-            let without_request = |verdict, answer: &str| Outcome {
-                verdict,
-                answer: answer.to_owned(),
-            };
+            let without_request = |verdict, answer| Outcome { verdict, answer };
             let outcome = match (&message, &channel) {
-                (Err(reason), _) => without_request(Verdict::Skipped, reason),
-                (Ok(_), Err(invalid)) => without_request(Verdict::Retry { after: None }, &invalid.0),
+                (Err(reason), _) => without_request(Verdict::Skipped, reason.into()),
+                (Ok(_), Err(invalid)) => without_request(Verdict::Retry { after: None }, invalid.0.clone()),
                 (Ok(message), Ok(channel)) => {
                     (directory.send(channel, message, reference.as_deref(), context.now())).await
                 }
@@ -345,7 +342,7 @@ impl Term<'_> {
             Verdict::Refused => (DeliveryState::Failed, None),
             Verdict::Skipped => (DeliveryState::Skipped, None),
         };
-        let error = (!outcome.is_accepted()).then_some(outcome.answer.as_str());
+        let error = (!outcome.is_accepted()).then_some(&outcome.answer);
         if state == DeliveryState::Skipped {
             self.log_skipped(&load, &outcome.answer);
         } else {
@@ -373,7 +370,7 @@ impl Term<'_> {
                     at: now,
                     state,
                     retry_at,
-                    message: error.unwrap_or_default().to_owned(),
+                    message: error.cloned().unwrap_or_default(),
                     reference: reference.clone(),
                 }),
             }
@@ -383,7 +380,7 @@ impl Term<'_> {
     /// Shows an attempt in the log, in the list of channels, and in the status of the policy.
     fn publish(&mut self, channel: &str, outcome: &Outcome, is_retry: bool, now: Timestamp) {
         let answer = outcome.answer.as_str();
-        let error = (!outcome.is_accepted()).then_some(answer);
+        let error = (!outcome.is_accepted()).then_some(&outcome.answer);
         if error.is_some() {
             tracing::warn!(channel, answer, "notification not delivered");
         }

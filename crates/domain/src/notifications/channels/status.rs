@@ -1,7 +1,8 @@
 //! The status of a NotificationPolicy.
 
-use crate::storage::object::{Conditions, READY, conditional, whole_second};
+use crate::storage::object::{Conditions, READY, conditional, status_json, whole_second};
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{Change, NotificationPolicy, Verb, notification_policy::Delivery};
 use serde_json::json;
 
@@ -18,12 +19,12 @@ pub struct Tally {
 
 impl Tally {
     /// `error` must not contain the credentials of the channel. A message counts as failed once.
-    pub fn add(&mut self, channel: &str, error: Option<&str>, is_retry: bool, at: Timestamp) {
+    pub fn add(&mut self, channel: &str, error: Option<&Phrase>, is_retry: bool, at: Timestamp) {
         let delivery = Delivery {
             channel: channel.to_owned(),
             sent_at: Some(whole_second(at)),
             success: error.is_none(),
-            error: error.unwrap_or_default().to_owned(),
+            error: error.cloned().unwrap_or_default(),
         };
         self.merge(Self {
             sent: error.is_none().into(),
@@ -58,11 +59,11 @@ impl Tally {
         let mut conditions = Conditions::new(&mut status.conditions, policy, now);
         match last.find(|delivery| !delivery.success) {
             Some(Delivery { channel, error, .. }) => {
-                conditions.set(READY, false, "DeliveryFailed", &format!("Channel {channel}: {error}"));
+                conditions.set(READY, false, "DeliveryFailed", phrase!("Channel {channel}: {error}"));
             }
             None => conditions.set(READY, true, "DeliverySucceeded", "The last notification was delivered"),
         }
         (status.total_sent, status.failed_count, status.recent_deliveries) = (total.sent, total.failed, total.recent);
-        conditional(policy, Verb::PatchStatus(json!({ "status": status })))
+        conditional(policy, Verb::PatchStatus(json!({ "status": status_json(&status) })))
     }
 }

@@ -17,7 +17,10 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    Phrase,
+    notification::{DeliveryState, EventKind},
+};
 use opsdeck_resources::{ApprovalState, IssueState};
 
 const MAX_HOLD: SignedDuration = SignedDuration::from_secs(3);
@@ -59,7 +62,7 @@ pub(super) fn enqueue(record: &mut DeliveryRecord, mut entry: Entry, route: &Rou
         earlier.held_until.take_if(|_| is_held);
         !(is_held && is_end && earlier.event == EventKind::FixSucceeded)
     });
-    entry.end(DeliveryState::Pending, String::new());
+    entry.end(DeliveryState::Pending, Phrase::default());
     entry.held_until = is_first_of_pair.then(|| later(now, MAX_HOLD));
     record.deliveries.push(entry);
 }

@@ -8,7 +8,10 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    notification::{DeliveryState, EventKind},
+    phrase,
+};
 use opsdeck_resources::{Issue, Severity};
 
 /// The defaults of the ChatCLI operator, for values that are missing or invalid.
@@ -65,7 +68,7 @@ pub(crate) fn throttled(
         .chain(within(hour).map(|entry| entry.at))
         .nth_back(limit - 1)?;
     Some(Reason::Throttled {
-        text: format!("The policy allows {limit} messages per hour about one incident (maxPerHour)."),
+        text: phrase!("The policy allows {limit} messages per hour about one incident (maxPerHour)."),
         until: later(oldest, hour),
     })
 }

@@ -131,7 +131,7 @@ impl Entries<'_> {
     /// Tells why a pager that selects the incident gets no page. "Why" shows the entry.
     pub(super) fn skip(&mut self, (event, subject): &Headline, reason: Reason) {
         let mut entry = self.entry(*event, subject.clone());
-        entry.end(DeliveryState::Skipped, reason.to_string());
+        entry.end(DeliveryState::Skipped, reason.phrase());
         self.unsent.push(Unsent::of_entry(&entry, reason));
         self.record.push(entry);
     }

@@ -10,7 +10,10 @@ use crate::{
     storage::object::whole_second,
 };
 use jiff::Timestamp;
-use opsdeck_api::notification::{DeliveryState, EventKind};
+use opsdeck_api::{
+    Phrase,
+    notification::{DeliveryState, EventKind},
+};
 use opsdeck_resources::{ChannelType, Issue, IssueState, Severity};
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
@@ -54,8 +57,8 @@ pub struct Entry {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_notice: bool,
     /// The last error, or the reason why the message was skipped.
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub message: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    pub message: Phrase,
 }
 
 // `remote = "Self"` turns the derived code into functions, so that the subject can be read after
@@ -178,13 +181,13 @@ impl Entry {
         self.state == DeliveryState::Skipped && self.retry_at.is_some()
     }
 
-    pub(crate) fn end(&mut self, state: DeliveryState, message: String) {
+    pub(crate) fn end(&mut self, state: DeliveryState, message: Phrase) {
         (self.state, self.message, self.retry_at, self.held_until) = (state, message, None, None);
     }
 
     /// Skips the entry. A start is only deferred, because otherwise the channel would never learn
     /// that the incident is open.
-    pub(crate) fn defer(&mut self, reason: String, until: Timestamp) {
+    pub(crate) fn defer(&mut self, reason: Phrase, until: Timestamp) {
         self.end(DeliveryState::Skipped, reason);
         self.retry_at = self.is_start().then(|| whole_second(until));
     }

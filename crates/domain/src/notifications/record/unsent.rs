@@ -3,7 +3,7 @@
 use super::{Entry, MAX_AGE};
 use crate::notifications::routing::Mismatch;
 use jiff::Timestamp;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{Phrase, Phrased, notification::EventKind};
 
 /// A message that is dropped, deferred or summarized.
 #[derive(Clone, Debug, Eq, PartialEq)]
@@ -16,7 +16,7 @@ pub struct Unsent {
 }
 
 /// The reason why a message is not sent, or not now, or not on its own.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Reason {
     #[error("No channel is turned on for the incident.")]
     NoChannel,
@@ -49,7 +49,7 @@ pub enum Reason {
     #[error("Not delivered within {} hours.", MAX_AGE.as_hours())]
     TooOld,
     #[error("{text}")]
-    Throttled { text: String, until: Timestamp },
+    Throttled { text: Phrase, until: Timestamp },
     #[error("The outage was over before anybody was paged.")]
     Recovering,
     #[error("The incident was closed before anybody was paged.")]

@@ -22,7 +22,9 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
+    Phrase,
     notification::{EventKind, PolicyRef},
+    phrase,
     reminder::EscalationProgress,
 };
 use opsdeck_resources::{
@@ -286,12 +288,12 @@ fn audience(level: &EscalationLevel) -> Audience {
     }
 }
 
-fn text(page: Page, escalation: &Escalation, level: &EscalationLevel) -> String {
+fn text(page: Page, escalation: &Escalation, level: &EscalationLevel) -> Phrase {
     let reason = match page {
-        Page::Start | Page::Switch => "Not acknowledged.".to_owned(),
-        Page::Timeout(timeout) => format!("Not acknowledged within {}.", duration::format(timeout)),
-        Page::Repeat => "Still not acknowledged.".to_owned(),
-        Page::Unacknowledged => "No longer acknowledged.".to_owned(),
+        Page::Start | Page::Switch => "Not acknowledged.".into(),
+        Page::Timeout(timeout) => phrase!("Not acknowledged within {}.", duration::format(timeout)),
+        Page::Repeat => "Still not acknowledged.".into(),
+        Page::Unacknowledged => "No longer acknowledged.".into(),
     };
     let people = level.targets.iter().filter(|target| target.kind != TargetType::Channel);
     let people: Vec<_> = people
@@ -299,8 +301,6 @@ fn text(page: Page, escalation: &Escalation, level: &EscalationLevel) -> String 
         .collect();
     let separator = if people.is_empty() { "" } else { ": " };
     let (number, levels, name) = (escalation.level + 1, escalation.levels, &level.name);
-    format!(
-        "{reason} Level {number} of {levels} ({name}){separator}{}",
-        people.join(", ")
-    )
+    let level = phrase!("Level {number} of {levels} ({name})");
+    phrase!("{reason} {level}{separator}{}", people.join(", "))
 }

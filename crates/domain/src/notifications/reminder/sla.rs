@@ -25,6 +25,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp, Unit};
 use opsdeck_api::{
     notification::{EventKind, PolicyRef},
+    phrase,
     reminder::{Deadline, DeadlineState, SlaProgress},
 };
 use opsdeck_resources::{IncidentSLA, Issue, Typed as _, incident_sla::SlaViolation, moment};
@@ -237,11 +238,12 @@ impl Case<'_> {
             DeadlineState::Warning => {
                 let left = self.terms.between(self.now, clock.due_at);
                 let left = duration::format(left.round(Unit::Second).unwrap_or(left));
-                let text = format!("{missing} yet, and {left} of the {limit} that the SLA {name:?} allows are left.");
+                let text =
+                    phrase!("{missing:tr} yet, and {left} of the {limit} that the SLA {name:?} allows are left.");
                 (EventKind::SlaWarning, text)
             }
             DeadlineState::Breached => {
-                let text = format!("{missing} within the {limit} that the SLA {name:?} allows.");
+                let text = phrase!("{missing:tr} within the {limit} that the SLA {name:?} allows.");
                 (EventKind::SlaBreached, text)
             }
             DeadlineState::Running | DeadlineState::Met => return,

@@ -7,7 +7,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{
-    phrase,
+    Phrase, phrase,
     silence::{Silence, SilenceBody, SilenceWindow},
 };
 use opsdeck_resources::{Invalid, is_dns_label, moment};
@@ -100,8 +100,8 @@ fn refuse_blanks(body: &SilenceBody) -> Result<(), Invalid> {
         ("cause", &body.cause),
         ("maxSeverity", &body.max_severity),
     ] {
-        let message = format!("{field} is empty: give it a value, or leave it out");
-        require(text.is_none() || filled(text).is_some(), field, &message)?;
+        let message = phrase!("{field} is empty: give it a value, or leave it out");
+        require(text.is_none() || filled(text).is_some(), field, message)?;
     }
     Ok(())
 }
@@ -163,7 +163,7 @@ fn filled(text: &Option<String>) -> Option<String> {
     Some(text.as_ref()?.trim().to_owned()).filter(|text| !text.is_empty())
 }
 
-fn require(is_valid: bool, field: &str, message: &str) -> Result<(), Invalid> {
+fn require(is_valid: bool, field: &str, message: impl Into<Phrase>) -> Result<(), Invalid> {
     is_valid.then_some(()).ok_or_else(|| Invalid::new(field, message))
 }
 

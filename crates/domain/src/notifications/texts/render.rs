@@ -457,7 +457,7 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
             let reminder = reminders.find(|reminder| {
                 reminder.kind == entry.event && EntrySubject::Reminder(reminder.key()) == entry.subject
             })?;
-            Some(reminder.text)
+            Some(reminder.text.into())
         }
     }
 }

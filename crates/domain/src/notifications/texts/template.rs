@@ -2,7 +2,7 @@
 
 use super::message::IncidentFacts;
 use crate::notifications::record::Entry;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{Phrase, notification::EventKind, phrase};
 use opsdeck_resources::{IssueState, StringMap};
 use regex::{Captures, Regex};
 use std::sync::LazyLock;
@@ -36,18 +36,18 @@ pub(crate) fn of(templates: &StringMap, event: EventKind) -> Option<&String> {
 }
 
 /// Names the unknown keys and tokens.
-pub(crate) fn warnings(templates: &StringMap) -> Vec<String> {
+pub(crate) fn warnings(templates: &StringMap) -> Vec<Phrase> {
     let (keys, mut warnings) = (KEYS.map(|(key, _)| key), Vec::new());
     for (key, template) in templates {
         if !keys.contains(&key.as_str()) {
-            warnings.push(format!(
+            warnings.push(phrase!(
                 "The template {key:?} is not used. Name it one of: {}.",
                 keys.join(", ")
             ));
         }
         let is_unknown = |token: &Captures<'_>| value(&token[1], &IncidentFacts::default()).is_none();
         for token in TOKEN.captures_iter(template).filter(is_unknown) {
-            warnings.push(format!(
+            warnings.push(phrase!(
                 "The template {key:?} has the unknown placeholder {}. Correct or remove it.",
                 &token[0]
             ));

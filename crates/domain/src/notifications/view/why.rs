@@ -4,13 +4,13 @@
 //! lacks the messages that no rule has selected, and for those the routing is asked again.
 
 use crate::{
+    fixes::view::masked_phrase,
     incidents::{
         impact,
         imported::awaits_confirmation,
         responses,
         status::{self, is_open},
     },
-    masking,
     notifications::{
         events::{self, OPERATOR_STATE},
         record::{DeliveryRecord, Entry, EntrySubject, Phase, RECORD, alert::Batch, unsent::Reason},
@@ -26,6 +26,7 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
+    Phrase,
     access::Scope,
     notification::{ChannelState, ChannelStatus, DeliveryState, EventKind},
     phrase,
@@ -131,16 +132,15 @@ impl Setup<'_> {
     /// Shows only the type and the result of a channel outside the scope.
     fn of_call(&self, call: &Entry, issue: &Issue) -> WhyAnswer {
         let (channel, message) = if view::is_visible(&call.channel, self.scope) {
-            (call.channel.clone(), masking::text(&call.message).into_owned())
+            (call.channel.clone(), masked_phrase(&call.message))
         } else {
-            (call.kind.to_string(), String::new())
+            (call.kind.to_string(), Phrase::default())
         };
         let answer = match call.state {
             DeliveryState::Pending if call.attempts == 0 => Paging.answer("The message waits to be sent.", ""),
-            DeliveryState::Pending | DeliveryState::Failed => NotPaged.answer(
-                phrase!("The delivery has failed. {message:tr}").trim_end(),
-                CHECK_CHANNEL,
-            ),
+            DeliveryState::Pending | DeliveryState::Failed => {
+                NotPaged.answer(phrase!("The delivery has failed. {message}").trim_end(), CHECK_CHANNEL)
+            }
             DeliveryState::Skipped if message.is_empty() => {
                 NotPaged.answer("The message was held back.", "A cluster-wide role shows the reason.")
             }
@@ -164,12 +164,12 @@ impl Setup<'_> {
             );
         }
         match call.batch {
-            Some(Batch::Installation(_)) => Paging.answer(Reason::InInstallationSummary.to_string(), NO_SETTING),
+            Some(Batch::Installation(_)) => Paging.answer(Reason::InInstallationSummary, NO_SETTING),
             _ if !self.is_page(call, issue) => NotPaged.answer(
                 "Only a message was sent, because the incident was not critical and the channel is no pager.",
                 "Select the incident for a pager in `rules` of a NotificationPolicy.",
             ),
-            Some(Batch::Storm(_)) => Paged.answer(Reason::InStormSummary.to_string(), FEWER_SUMMARIES),
+            Some(Batch::Storm(_)) => Paged.answer(Reason::InStormSummary, FEWER_SUMMARIES),
             None => Paged.answer("", ""),
         }
     }

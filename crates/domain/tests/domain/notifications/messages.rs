@@ -277,7 +277,7 @@ fn failing_channel_keeps_policy_unready() {
     let policy: NotificationPolicy = serde_json::from_value(policy).unwrap();
     let mut tally = Tally::default();
     for minute in 0..30 {
-        tally.add("pager", Some("503"), minute >= 3, minutes(minute));
+        tally.add("pager", Some(&"503".into()), minute >= 3, minutes(minute));
         tally.add("chat", None, false, minutes(minute));
     }
     let Verb::PatchStatus(patch) = tally.write(&policy, minutes(30)).verb else {

@@ -14,6 +14,7 @@ use crate::{
     storage::object::{Conditions, READY, whole_second},
 };
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{EscalationPolicy, EscalationPolicyStatus, Typed as _, escalation_policy::ActiveEscalation};
 use std::cmp::Reverse;
 
@@ -30,7 +31,7 @@ pub fn status(
     let mut status = object.status.clone().unwrap_or_default();
     let mut conditions = Conditions::new(&mut status.conditions, object, now);
     match problem(policy, routes) {
-        Some((reason, message)) => conditions.set(READY, false, reason, &message),
+        Some((reason, message)) => conditions.set(READY, false, reason, message),
         None => conditions.set(READY, true, "Valid", "The levels are valid, and their channels are on."),
     }
     let started = counts::take(object, incidents, &mut conditions).len();
@@ -67,7 +68,7 @@ fn active(policy: &EscalationPolicy, incidents: &[&Tracked]) -> Vec<ActiveEscala
 }
 
 /// Returns the reason and the message of the first problem.
-fn problem(policy: &Scoped<EscalationPolicy>, routes: &[Route]) -> Option<(&'static str, String)> {
+fn problem(policy: &Scoped<EscalationPolicy>, routes: &[Route]) -> Option<(&'static str, Phrase)> {
     let spec = &policy.object.spec;
     if !spec.enabled {
         return Some(("Disabled", "The policy has `enabled: false`.".into()));
@@ -76,7 +77,7 @@ fn problem(policy: &Scoped<EscalationPolicy>, routes: &[Route]) -> Option<(&'sta
         return Some(("InvalidLevels", "The policy has no levels. Add one.".into()));
     };
     if let Some(level) = before_last.iter().find(|level| level.timeout_minutes < 1) {
-        let message = format!(
+        let message = phrase!(
             "The level {:?} leaves nobody time to react. Set its timeoutMinutes to 1 or more.",
             level.name
         );
@@ -84,7 +85,7 @@ fn problem(policy: &Scoped<EscalationPolicy>, routes: &[Route]) -> Option<(&'sta
     }
     let mut names = spec.levels.iter().flat_map(channels);
     let unknown = names.find(|name| !routes.iter().any(|route| route.name == *name && policy.overlaps(route)))?;
-    let message = format!(
+    let message = phrase!(
         "No channel {unknown:?} is on for the incidents of this policy. Correct the name, or add the channel to an \
          enabled NotificationPolicy."
     );

@@ -14,6 +14,7 @@ use crate::{
     storage::object::{Conditions, READY},
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{IncidentSLA, IncidentSLAStatus, Issue, Typed as _};
 
 const VIOLATION: &str = "SLAViolation";
@@ -36,7 +37,7 @@ pub fn status<'a>(
     let mut conditions = Conditions::new(&mut status.conditions, object, now);
     match validity(sla, policies, routes) {
         Ok(message) => conditions.set(READY, true, "Valid", message),
-        Err((reason, message)) => conditions.set(READY, false, reason, &message),
+        Err((reason, message)) => conditions.set(READY, false, reason, message),
     }
 
     let judgements = incidents.iter().filter_map(|incident| incident.record.sla.as_ref());
@@ -46,8 +47,8 @@ pub fn status<'a>(
     let reason = worst.map_or("NoActiveViolation".into(), |worst| {
         format!("{}Violation", worst.as_str())
     });
-    let message = format!("Open incidents in breach: {}.", breaches.len());
-    conditions.set(VIOLATION, worst.is_some(), &reason, &message);
+    let message = phrase!("Open incidents in breach: {}.", breaches.len());
+    conditions.set(VIOLATION, worst.is_some(), &reason, message);
     status.active_violations = i32::try_from(breaches.len()).unwrap_or(i32::MAX);
 
     for event in counts::take(object, incidents, &mut conditions) {
@@ -97,11 +98,11 @@ fn validity(
     sla: &Scoped<IncidentSLA>,
     policies: &Policies,
     routes: &[Route],
-) -> Result<&'static str, (&'static str, String)> {
+) -> Result<&'static str, (&'static str, Phrase)> {
     let spec = &sla.object.spec;
     let terms = Terms::of(spec).map_err(|error| match error {
-        InvalidTerms::Duration(..) => ("InvalidDuration", error.to_string()),
-        InvalidTerms::BusinessHours(_) => ("InvalidBusinessHours", error.to_string()),
+        InvalidTerms::Duration(..) => ("InvalidDuration", error.phrase()),
+        InvalidTerms::BusinessHours(_) => ("InvalidBusinessHours", error.phrase()),
     })?;
     let routes = routes.iter().filter(|route| sla.overlaps(route));
     let notifying: Vec<_> = routes.filter_map(|route| Some(&*route.policy.as_ref()?.name)).collect();
@@ -112,7 +113,7 @@ fn validity(
         ("escalationPolicyRef", &spec.escalation_policy_ref, escalating),
     ] {
         if !name.is_empty() && !known.contains(&name.as_str()) {
-            let message = format!("{field}: no policy {name:?} is enabled. Correct the name, or enable the policy.");
+            let message = phrase!("{field}: no policy {name:?} is enabled. Correct the name, or enable the policy.");
             return Err(("UnknownPolicy", message));
         }
     }

@@ -6,6 +6,7 @@ use crate::{
     formats::duration,
 };
 use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::Phrased;
 use opsdeck_resources::IncidentSLASpec;
 
 #[derive(Clone, Debug)]
@@ -16,7 +17,7 @@ pub(crate) struct Terms {
     pub business_hours: Option<WindowSchedule>,
 }
 
-#[derive(Clone, Debug, thiserror::Error)]
+#[derive(Clone, Debug, Phrased, thiserror::Error)]
 pub(crate) enum InvalidTerms {
     #[error("{0} {1:?} is not a duration above 0. Examples: 15m, 4h, 2d12h")]
     Duration(&'static str, String),
