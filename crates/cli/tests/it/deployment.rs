@@ -30,7 +30,7 @@ fn alerts_and_dashboard_use_existing_metrics() {
             name: "incidents".into(),
             state: ControllerState::Running,
             restarts: 0,
-            message: String::new(),
+            message: "".into(),
             namespaces: Vec::new(),
         }],
         ..ControllerReport::default()

@@ -67,7 +67,7 @@ async fn on_call(head: &str, events: &[&str], now: &str) -> String {
     )
     .await;
     let shifts = found.now.iter().map(|it| format!("{} {}", it.person, it.ends_at));
-    Vec::from_iter(shifts.chain(found.error).chain(found.warning)).join(", ")
+    Vec::from_iter(shifts.chain(found.error.into_iter().chain(found.warning).map(String::from))).join(", ")
 }
 
 #[tokio::test]

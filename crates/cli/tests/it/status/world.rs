@@ -472,7 +472,7 @@ impl World {
                 at: self.now,
                 state: DeliveryState::Sent,
                 retry_at: None,
-                message: String::new(),
+                message: "".into(),
                 reference: None,
             });
         }
