@@ -64,7 +64,7 @@ fn drill(item: &DrillItem) -> AnyView {
     let earlier = item.runs.iter().skip(1).map(|run| {
         view! {
             <li>
-                <p>{state(&run.state)} " " {time(&run.due_at)} " " {run.message.clone()}</p>
+                <p>{state(&run.state)} " " {time(&run.due_at)} " " {run.message.to_string()}</p>
                 {fact_list("facts", results(run, &item.namespace))}
             </li>
         }
@@ -74,7 +74,7 @@ fn drill(item: &DrillItem) -> AnyView {
     view! {
         <section class="panel" aria-label=label>
             <header><h2>{title}</h2> {state(&item.state)}</header>
-            <div class="body stack"><p>{item.message.clone()}</p> {fact_list("facts", facts)} {earlier}</div>
+            <div class="body stack"><p>{item.message.to_string()}</p> {fact_list("facts", facts)} {earlier}</div>
         </section>
     }
 }

@@ -197,7 +197,7 @@ fn text_to_copy(draft: &IssueDraft, sent: &Query) -> AnyView {
         values.map(Option::unwrap_or_default).join("\n\n")
     };
     view! {
-        <p class="notice">{draft.notice.clone()} " " {tr("You can copy the text instead.")}</p>
+        <p class="notice">{draft.notice.clone().map(String::from)} " " {tr("You can copy the text instead.")}</p>
         <div class="editor">{texts(draft, sent, false)} <div class="buttons">{copy_button(tr("Copy"), read)}</div></div>
     }
 }

@@ -14,6 +14,7 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
+    Phrase,
     approval::ApprovalItem,
     remediation::{AgenticStep, EvidenceItem, RemediationDetail, RemediationItem},
 };
@@ -32,7 +33,7 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
             </header>
             <div class="body prose">
                 {strategy(&item.strategy)}
-                {(!item.result.is_empty()).then(|| fact(tr("Result"), item.result.into_any()))}
+                {(!item.result.is_empty()).then(|| fact(tr("Result"), item.result.to_string().into_any()))}
                 {approval.map(|approval| fact(tr("Approval"), approval_status(&approval)))}
                 {plan.rollback_performed.then(|| fact(tr("Rollback"), plan.rollback_result.into_any()))}
             </div>
@@ -41,7 +42,7 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
             {(!plan.evidence.is_empty()).then(|| evidence(plan.evidence))}
             {(!plan.safety_constraints.is_empty())
                 .then(|| {
-                    view! { <p class="body faint small">{tr("Safety constraints: ")} {plan.safety_constraints.join(" · ")}</p> }
+                    view! { <p class="body faint small">{tr("Safety constraints: ")} {Vec::from_iter(plan.safety_constraints.iter().map(Phrase::as_str)).join(" · ")}</p> }
                 })}
         </section>
     }
@@ -49,7 +50,7 @@ pub(crate) fn plan_panel(plan: RemediationDetail, approval: Option<ApprovalItem>
 
 /// Only the fixes of Opsdeck have a title. The ChatCLI operator numbers its fixes.
 fn title(plan: &RemediationItem) -> String {
-    (plan.title.clone()).unwrap_or_else(|| tr_format!("Fix {}", plan.attempt))
+    (plan.title.clone()).map_or_else(|| tr_format!("Fix {}", plan.attempt), String::from)
 }
 
 fn duration(plan: &RemediationItem) -> Option<AnyView> {
@@ -105,7 +106,7 @@ fn evidence(items: Vec<EvidenceItem>) -> AnyView {
                         <Ago at=item.timestamp />
                     </span>
                 </p>
-                <p class="mono small dim pre">{item.data}</p>
+                <p class="mono small dim pre">{item.data.to_string()}</p>
             </li>
         }
     });

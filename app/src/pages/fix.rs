@@ -38,7 +38,7 @@ pub(crate) fn fix() -> AnyView {
         match details {
             Ok((.., Some(approval))) => redirect(object_href("/approvals", &object.0, &approval)),
             Ok((plan, fix, events, None)) => {
-                let title = plan.item.title.clone().unwrap_or(object.1);
+                let title = plan.item.title.clone().map_or(object.1, String::from);
                 tab_title.set(title.clone());
                 page(title, plan, fix.as_ref(), events)
             }

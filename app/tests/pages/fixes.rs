@@ -283,7 +283,7 @@ async fn settings_promise_only_what_runs() {
     let render = async |notice: Option<&str>| {
         let settings = FixSettings {
             rights: "none".into(),
-            notice: notice.map(str::to_owned),
+            notice: notice.map(Into::into),
             ..FixSettings::default()
         };
         let api = MockApi::signed_in().with("/fix-settings", &Single::<_>::report("FixSettings", settings));

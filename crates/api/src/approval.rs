@@ -4,10 +4,13 @@ mod voter;
 
 pub use voter::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
 
-use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use crate::{
     Number, ResourceRef,
     remark::{EffectKind, FixEffect, FixRemark, Stance},
+};
+use crate::{
+    Phrase,
+    kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields},
 };
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
@@ -154,7 +157,8 @@ pub struct ApprovalItem {
     /// Confidence of the analysis, from 0 to 1.
     pub confidence: Option<Number>,
     /// Describes the rollback if the plan fails.
-    pub rollback: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub rollback: Option<Phrase>,
     /// Null if the request does not expire.
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
@@ -302,13 +306,16 @@ pub struct ApprovalDiff {
     /// none.
     pub lines: Vec<DiffLine>,
     /// Explains what is unknown, or why an action will fail.
-    pub notes: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub notes: Vec<Phrase>,
     /// Describes how many replicas keep serving during the change.
-    pub availability: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub availability: Option<Phrase>,
     /// Commands that undo the change.
     pub undo: Vec<String>,
     /// Names the tool that manages the workload, and tells when it reverts the change.
-    pub managed_by: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub managed_by: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

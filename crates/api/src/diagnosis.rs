@@ -229,7 +229,8 @@ pub struct IncidentDiagnosis {
     /// Tells why Git could not be read, or which sources were not followed. Only for callers who
     /// see the whole cluster.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub commit_notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub commit_notice: Option<Phrase>,
     pub fix: Option<SuggestedFix>,
     /// The web page that a team's log rule names.
     #[serde(skip_serializing_if = "Option::is_none")]

@@ -1,6 +1,6 @@
 //! Drills: ChaosExperiments and the results of their runs.
 
-use crate::ResourceRef;
+use crate::{Phrase, ResourceRef};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -16,7 +16,8 @@ pub struct DrillItem {
     pub schedule: String,
     /// `Pending`, `Running`, `Completed`, `Failed` or `Aborted`.
     pub state: String,
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
     #[schema(format = DateTime)]
     pub next_run_at: Option<String>,
     /// The last ten, newest first. Only runs that this installation has signed.
@@ -28,7 +29,8 @@ pub struct DrillItem {
 #[serde(rename_all = "camelCase")]
 pub struct DrillRun {
     pub state: String,
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
     #[schema(format = DateTime)]
     pub due_at: String,
     #[schema(format = DateTime)]

@@ -344,7 +344,8 @@ pub struct FixSettings {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub freezes_hidden: bool,
     /// Tells why Opsdeck handles no fixes at all, whatever its rights are.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -384,7 +385,8 @@ pub struct ActionInfo {
     /// `workloads`, `configmaps` or `all`.
     pub rights: String,
     /// Tells why the action never runs.
-    pub refusal: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub refusal: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -1,6 +1,6 @@
 //! The choices of a person who proposes a fix.
 
-use crate::{Action, ResourceRef};
+use crate::{Action, Phrase, ResourceRef};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -12,7 +12,8 @@ pub struct FixOptions {
     /// the present values of the target.
     pub actions: Vec<Action>,
     /// Tells why other actions are missing, and how to change that.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
     /// The target if it is a ConfigMap, or else the first 10 that it uses.
     pub config_maps: Vec<ConfigMapFiles>,
 }

@@ -1,7 +1,10 @@
 //! Remediation plans. Each plan is one attempt to fix an incident.
 
-use crate::kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields};
 use crate::{Action, fix::FixState};
+use crate::{
+    Phrase,
+    kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -79,21 +82,24 @@ pub struct RemediationItem {
     /// The title of the incident, in lists, if Opsdeck has opened it.
     pub issue_title: Option<String>,
     pub attempt: i32,
-    pub strategy: String,
+    #[schema(value_type = String)]
+    pub strategy: Phrase,
     /// `Failed` also stands for a fix that never ran.
     pub state: String,
     /// The exact state of a fix that Opsdeck runs.
     pub fix_state: Option<FixState>,
     /// The title of a fix that Opsdeck runs.
-    pub title: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub title: Option<Phrase>,
     /// The name of the plan that this one undoes.
     pub undoes: Option<String>,
     #[schema(format = DateTime)]
     pub started_at: Option<String>,
     #[schema(format = DateTime)]
     pub completed_at: Option<String>,
-    #[serde(default, skip_serializing_if = "String::is_empty")]
-    pub result: String,
+    #[serde(default, skip_serializing_if = "str::is_empty")]
+    #[schema(value_type = String)]
+    pub result: Phrase,
     pub agentic_mode: bool,
     pub agentic_step_count: i32,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -108,7 +114,8 @@ pub struct RemediationItem {
 pub struct RemediationDetail {
     #[serde(flatten)]
     pub item: RemediationItem,
-    pub safety_constraints: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub safety_constraints: Vec<Phrase>,
     pub evidence: Vec<EvidenceItem>,
     pub rollback_performed: bool,
     #[serde(default, skip_serializing_if = "String::is_empty")]
@@ -120,7 +127,8 @@ pub struct RemediationDetail {
 pub struct EvidenceItem {
     #[serde(rename = "type")]
     pub kind: String,
-    pub data: String,
+    #[schema(value_type = String)]
+    pub data: Phrase,
     pub timestamp: String,
 }
 

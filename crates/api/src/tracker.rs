@@ -1,6 +1,6 @@
 //! Issues in GitHub, GitLab and Gitea about an incident or a follow-up.
 
-use crate::verdict::VerdictState;
+use crate::{Phrase, verdict::VerdictState};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -32,7 +32,8 @@ pub struct TrackerIssue {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub ignored: Vec<String>,
     /// Tells why the state can be outdated.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -62,7 +63,8 @@ pub struct IssueDraft {
     /// Absent if Opsdeck cannot open the issue.
     pub repository: Option<IssueRepository>,
     /// Tells why Opsdeck cannot open the issue, and what to do.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
     /// The issue that is open or closed already.
     pub issue: Option<TrackerIssue>,
 }

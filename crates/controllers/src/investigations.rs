@@ -94,7 +94,10 @@ pub async fn prepare(
 pub fn why_off(fixes: &Workflow<'_>) -> Option<String> {
     let controller = Name::Investigations.status(fixes.controllers);
     let is_off = controller.is_some_and(|status| status.state == ControllerState::Off);
-    fixes.why_off().or_else(|| is_off.then(|| CONTROLLER_OFF.to_owned()))
+    fixes
+        .why_off()
+        .map(String::from)
+        .or_else(|| is_off.then(|| CONTROLLER_OFF.to_owned()))
 }
 
 /// Returns the day's tokens and the likely cost of a run. That cost is the same for all incidents,

@@ -196,7 +196,7 @@ impl Tracker {
 
     async fn connect(&self, url: &str) -> Result<Issues, Error> {
         let (credential, registration) = general_credential(&self.secrets, url, &*self.cluster).await?;
-        let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string().into()))?;
+        let client = Client::from_environment().map_err(|error| Error::Refused(error.phrase()))?;
         Issues::connect(client, &registration, &credential.login(&registration.url)?).await
     }
 }

@@ -1,6 +1,7 @@
 //! Paths of fields, such as `spec.containers[app].resources.limits.memory`.
 
 use crate::{get, is_map, schema::TEXT_KEYS};
+use opsdeck_api::{Phrase, Phrased, phrase};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 use std::{fmt, ops::Deref};
@@ -40,9 +41,9 @@ pub enum PathSegment {
     },
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 #[error("The field path {0}. Write it like spec.template.spec.containers[app].image.")]
-pub struct InvalidPath(String);
+pub struct InvalidPath(Phrase);
 
 /// Returns a path whose segments are all keys, such as `spec.replicas`.
 pub fn keys(dotted: &str) -> Vec<PathSegment> {
@@ -137,12 +138,12 @@ impl FieldPath {
     /// Returns the segments that lead to the field in an object. The field need not exist.
     pub fn resolve(&self, object: &Value) -> Result<Vec<PathSegment>, InvalidPath> {
         if self.len() > MAX_PATH_BYTES {
-            return Err(InvalidPath(format!("is longer than {MAX_PATH_BYTES} bytes")));
+            return Err(InvalidPath(phrase!("is longer than {MAX_PATH_BYTES} bytes")));
         }
         let mut path = Vec::new();
         for step in self.steps() {
             if path.len() == MAX_PATH_SEGMENTS {
-                return Err(InvalidPath(format!("has more than {MAX_PATH_SEGMENTS} parts")));
+                return Err(InvalidPath(phrase!("has more than {MAX_PATH_SEGMENTS} parts")));
             }
             let is_in_map = || match get(object, &path) {
                 Some(parent) => parent.is_object(),

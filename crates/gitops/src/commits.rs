@@ -66,7 +66,7 @@ pub struct Changeset {
     pub files: BTreeMap<String, Option<String>>,
     /// Masked.
     pub diff: Vec<DiffLine>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
 }
 
 /// A move of the cluster from one revision to the next.
@@ -126,7 +126,7 @@ impl<H: History> Reader<'_, H> {
         if !others.is_empty() {
             changeset
                 .warnings
-                .push(format!("The revert can also change {}.", list(&others)));
+                .push(phrase!("The revert can also change {}.", list(&others)));
         }
         Ok(changeset)
     }
@@ -153,7 +153,7 @@ impl<H: History> Reader<'_, H> {
             others.extend(shared.iter().filter(|it| it.0 == path).map(|it| it.1.clone()));
             let others = list(&others);
             if !others.is_empty() {
-                changeset.warnings.push(format!("{path} also feeds {others}."));
+                changeset.warnings.push(phrase!("{path} also feeds {others}."));
             }
             let before = tree.texts.get(&path).and_then(Option::as_deref);
             changeset.add(path, before.unwrap_or_default(), after, &live);

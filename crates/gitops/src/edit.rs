@@ -52,7 +52,7 @@ pub struct Edit {
     /// The changed files with their new texts.
     pub files: Files,
     /// Sentences for the reviewer.
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
 }
 
 /// The search for one value of one object.
@@ -68,7 +68,7 @@ struct Search<'a> {
 struct Place {
     /// None removes the field.
     writes: Vec<(Spot, Option<Value>)>,
-    warning: Option<String>,
+    warning: Option<Phrase>,
 }
 
 /// The reason why a resource has no place for a value. It never quotes values, which can be secret.
@@ -81,7 +81,7 @@ enum Miss {
 }
 
 /// Returns a warning for each image policy of Flux that has marked a changed line.
-pub fn automation_warnings(before: &str, after: &str) -> Vec<String> {
+pub fn automation_warnings(before: &str, after: &str) -> Vec<Phrase> {
     let [before, after] = [before, after].map(|text| text.lines().collect::<Vec<_>>());
     let policies = lines::changed(&before, &after)
         .into_iter()
@@ -91,8 +91,8 @@ pub fn automation_warnings(before: &str, after: &str) -> Vec<String> {
             let mut parts = marker["$imagepolicy"].as_str()?.split(':');
             Some(format!("{}/{}", parts.next()?, parts.next()?))
         });
-    let warning = |policy| {
-        format!(
+    let warning = |policy: String| {
+        phrase!(
             "Flux's image automation will write the tag back, because the line is marked for the ImagePolicy \
              {policy}. Exclude the bad tag in that policy, or suspend the automation, before you merge."
         )
@@ -110,7 +110,7 @@ impl Edit {
                 Ok(())
             }
             Err(obstacle) => refuse(phrase!(
-                "Opsdeck cannot change {} in {file}: {obstacle:tr}. Edit the file by hand.",
+                "Opsdeck cannot change {} in {file}: {obstacle}. Edit the file by hand.",
                 display(&spot.path)
             )),
         }

@@ -21,7 +21,7 @@ pub use feed::Feed;
 
 use crate::{Error, edit::Files, refuse};
 use jiff::Timestamp;
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{ObjectRef, PathSegment, Query, Selector, WorkloadKind, application};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,7 +59,7 @@ pub struct Owner {
     /// The HelmRelease is not ready, so a healthy workload can be the result of its rollback.
     pub has_failed: bool,
     /// Describes a source of Flux that is not in Git.
-    outside: Option<String>,
+    outside: Option<Phrase>,
     /// The namespace of the Argo CD that syncs the Application.
     controller_namespace: Option<String>,
     sources: Vec<Source>,
@@ -201,7 +201,7 @@ impl Sources {
     }
 
     /// Describes the sources that no checkout has.
-    pub fn unfollowed(&self) -> Vec<String> {
+    pub fn unfollowed(&self) -> Vec<Phrase> {
         let mut found = Vec::new();
         for owner in self.chain() {
             let locations = owner
@@ -213,7 +213,7 @@ impl Sources {
                     .filter(|it| it.checkout.is_none())
                     .map(|it| owner.describe_outside(&it.path)),
             );
-            let generated = |name| format!("the ApplicationSet {name} generates {}", owner.reference);
+            let generated = |name: &String| phrase!("the ApplicationSet {name} generates {}", owner.reference);
             found.extend(owner.generator.as_ref().map(generated));
         }
         found
@@ -275,8 +275,8 @@ impl Owner {
         }
     }
 
-    fn describe_outside(&self, path: &str) -> String {
-        (self.outside.clone()).unwrap_or_else(|| format!("{} reads \"{path}\" from outside of Git", self.reference))
+    fn describe_outside(&self, path: &str) -> Phrase {
+        (self.outside.clone()).unwrap_or_else(|| phrase!("{} reads \"{path}\" from outside of Git", self.reference))
     }
 
     pub(crate) fn has_member(&self, object: &ObjectRef) -> bool {

@@ -11,6 +11,7 @@ use bytes::Bytes;
 use http::Uri;
 use opsdeck_api::{
     Phrase, Phrases, Query,
+    approval::ApprovalItem,
     diagnosis::IncidentDiagnosis,
     fix::{Fix, IncidentFixes},
     insight::{InsightItem, QuotedEvidence, RULES_PROVIDER},
@@ -19,12 +20,13 @@ use opsdeck_api::{
 };
 use opsdeck_app::Language;
 use opsdeck_domain::{
+    drills::approval::describe_effect,
     fixes::view::{masked, masked_phrase},
     formats::text::shorten,
     incidents::{alerts, measure::NO_DATA, redaction, report},
     postmortem::story,
 };
-use opsdeck_resources::{AIInsight, Issue, Kind, PostMortem};
+use opsdeck_resources::{AIInsight, ApprovalRequest, Issue, Kind, PostMortem};
 use opsdeck_store::{
     catalog::{Indexed, Row, Snapshot},
     json,
@@ -92,6 +94,7 @@ impl ApiRequest {
         let completed = match K::KIND {
             Kind::Issue => self.translate_cause(snapshot, namespace, name, &item),
             Kind::AIInsight => translate_insight(snapshot, &item),
+            Kind::ApprovalRequest => translate_drill_effect(snapshot.get(namespace, name), &item),
             Kind::PostMortem => translate_postmortem(snapshot.get(namespace, name), &item),
             _ => None,
         };
@@ -206,6 +209,14 @@ fn translate_insight(snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
     for action in &mut item.suggested_actions {
         (action.name, action.description) = (translate(&action.name), translate(&action.description));
     }
+    Some(json::to_masked_bytes(&item))
+}
+
+/// In the catalog, only the request of a drill has an effect.
+fn translate_drill_effect(request: Option<&ApprovalRequest>, item: &[u8]) -> Option<Vec<u8>> {
+    let (_, text) = describe_effect(request?)?;
+    let mut item: ApprovalItem = serde_json::from_slice(item).ok()?;
+    item.effects.first_mut()?.text = in_portuguese(&text);
     Some(json::to_masked_bytes(&item))
 }
 

@@ -15,11 +15,14 @@ pub(super) fn changes(diff: ApprovalDiff) -> AnyView {
     let undo = diff.undo.into_iter().map(|text| view! { <Command text=text /> });
     let undo: Vec<_> = undo.collect();
     let facts = vec![
-        (tr("Availability"), diff.availability.map(IntoAny::into_any)),
-        (tr("Managed by"), diff.managed_by.map(IntoAny::into_any)),
+        (
+            tr("Availability"),
+            diff.availability.map(|it| it.to_string().into_any()),
+        ),
+        (tr("Managed by"), diff.managed_by.map(|it| it.to_string().into_any())),
         (tr("Undo"), (!undo.is_empty()).then(|| undo.into_any())),
     ];
-    let notes = diff.notes.into_iter().map(|note| view! { <p>{note}</p> });
+    let notes = diff.notes.into_iter().map(|note| view! { <p>{note.to_string()}</p> });
     view! {
         <section class="panel">
             <header>

@@ -51,7 +51,7 @@ fn facts(approval: &ApprovalItem, evidence: &ApprovalEvidence) -> AnyView {
         <dl class="facts">
             <dt>{tr("Blast radius")}</dt>
             <dd>{approval.blast_radius.clone().map_or_else(unknown, blast_radius)}</dd>
-            {approval.rollback.clone().map(|rollback| view! { <dt>{tr("Rollback")}</dt> <dd>{rollback}</dd> })}
+            {approval.rollback.as_ref().map(|rollback| view! { <dt>{tr("Rollback")}</dt> <dd>{rollback.to_string()}</dd> })}
             <dt>{tr("History")}</dt>
             <dd>{history(evidence)}</dd>
             <dt>{tr("Policy")}</dt>
@@ -82,7 +82,7 @@ fn history(evidence: &ApprovalEvidence) -> String {
 
 fn strategy(details: &ApprovalDetails) -> Option<AnyView> {
     let plan = details.plan.as_ref().filter(|plan| !plan.item.strategy.is_empty())?;
-    let text = view! { <p class="pre">{plan.item.strategy.clone()}</p> };
+    let text = view! { <p class="pre">{plan.item.strategy.to_string()}</p> };
     Some(collapsed(tr("Full description"), text))
 }
 

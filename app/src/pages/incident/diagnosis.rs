@@ -86,7 +86,7 @@ pub(super) fn changes_panel(incident: &IncidentItem, diagnosis: &IncidentDiagnos
         rows.push(view! { <li><p class="warn">{text}</p></li> });
     }
     if let Some(notice) = &diagnosis.commit_notice {
-        rows.push(view! { <li><p class="dim">{notice.to_owned()}</p></li> });
+        rows.push(view! { <li><p class="dim">{notice.to_string()}</p></li> });
     }
     let body = match rows.len() {
         0 => view! { <p class="dim">{tr("Opsdeck knows of no change that explains this problem.")}</p> },

@@ -39,7 +39,7 @@ fn row(item: RemediationItem) -> Vec<Cell> {
     };
     vec![
         Cell::state("state", StateLabel::plan(&item)),
-        Cell::link("Fix", plain(item.title.as_ref().unwrap_or(&item.name))).detail(plain(&item.strategy)),
+        Cell::link("Fix", plain(item.title.as_deref().unwrap_or(&item.name))).detail(plain(&item.strategy)),
         Cell::new("Incident", "issueRef", "c-for c-wide", incident),
         Cell::number("Attempt", "attempt", item.attempt.into()),
         Cell::new("Steps", "", WIDE_NUMBER, Some(steps)),

@@ -2,7 +2,7 @@
 
 use super::{Drills, write_all};
 use crate::runtime::{Context, Failure, Next};
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::executor::{ExecutorError, FixCluster as _};
 use opsdeck_domain::{
     drills::{
@@ -56,7 +56,12 @@ impl Round<'_> {
         let written = self.store(experiment, &record).await?;
         if let Some((run, target)) = record.current_mut().zip(target) {
             if let Err(error) = self.inject(run, &target).await {
-                run.stop(Ending::Failed, shorten(&error.to_string(), MAX_ERROR_CHARS), now);
+                let reason = (error.downcast_ref()).map_or_else(|| Phrase::verbatim(&error), ExecutorError::phrase);
+                run.stop(
+                    Ending::Failed,
+                    reason.edited(|text| shorten(text, MAX_ERROR_CHARS)),
+                    now,
+                );
             }
             if run.ending.is_some() {
                 self.store(&written, &record).await?;

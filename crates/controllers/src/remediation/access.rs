@@ -155,12 +155,12 @@ pub(crate) async fn read(name: &str, cluster: &dyn FixCluster) -> Result<Credent
         Err(ExecutorError::Refused(_)) => Err(Error::Refused(phrase!(
             "Opsdeck may not read the Secret {name}. Add it to the chart value gitops.secrets."
         ))),
-        Err(error) => Err(Error::Unavailable(error.to_string().into())),
+        Err(error) => Err(Error::Unavailable(error.phrase())),
     }
 }
 
 pub(crate) async fn connect(credential: &Credential, registration: Registration) -> Result<Repository, Error> {
     let login = credential.login(&registration.url)?;
-    let client = Client::from_environment().map_err(|error| Error::Refused(error.to_string().into()))?;
+    let client = Client::from_environment().map_err(|error| Error::Refused(error.phrase()))?;
     Repository::connect(client, registration, login).await
 }

@@ -12,7 +12,7 @@ use super::{
 };
 use futures_util::FutureExt as _;
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::IncidentCommit;
+use opsdeck_api::{Phrase, diagnosis::IncidentCommit};
 use opsdeck_cluster::{blocking, executor::FixCluster};
 use opsdeck_domain::{
     fixes::{
@@ -99,8 +99,8 @@ fn is_merged(incident: &Incident<'_>) -> bool {
 }
 
 /// Returns the offer of a search, and the sentence about what it could not do.
-fn offer_and_notice(outcome: Outcome) -> (Option<RevertOffer>, Option<String>) {
-    let (notice, offer) = (outcome.as_ref().err().map(Error::to_string), outcome.ok().flatten());
+fn offer_and_notice(outcome: Outcome) -> (Option<RevertOffer>, Option<Phrase>) {
+    let (notice, offer) = (outcome.as_ref().err().map(Error::phrase), outcome.ok().flatten());
     let notice = notice.or_else(|| revert::meant_to_stay(&offer.as_ref()?.revert.commits));
     let notice = notice.or_else(|| offer.as_ref()?.notice());
     (offer, notice)

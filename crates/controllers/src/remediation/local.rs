@@ -66,7 +66,7 @@ impl<'a> LocalFix<'a> {
             match machine.check_before_write(&mut record).await {
                 Ok(()) => record.start(clearance),
                 Err(ExecutorError::Changed(reason)) => record.object_changed(&reason, clock.now()),
-                Err(error) => record.fail(error.to_string(), clock.now()),
+                Err(error) => record.fail(error, clock.now()),
             }
         }
         log_forbidden_transition(&mut record);

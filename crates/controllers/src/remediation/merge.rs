@@ -54,7 +54,7 @@ impl Worker<'_> {
             Some(_) => None,
             None => Some(
                 match timeout(REVIEW_TIMEOUT, self.review(pull_request, fix, is_needless)).await {
-                    Ok(review) => review.unwrap_or_else(|error| Review::Unknown(error.to_string())),
+                    Ok(review) => review.unwrap_or_else(|error| Review::Unknown(error.phrase())),
                     Err(_) => Review::Unknown("The Git server does not respond.".into()),
                 },
             ),

@@ -214,7 +214,7 @@ impl Workflow<'_> {
         is_agent: bool,
         authorize: impl Fn(&Proposed) -> Result<(), E>,
     ) -> Result<Plan, E> {
-        self.add_explained_actions(&mut body, subject)?;
+        let phrases = self.add_explained_actions(&mut body, subject)?;
         self.store.try_refresh().await;
         let propose = |incident: &Incident<'_>| -> Result<Proposed, E> {
             refuse(
@@ -225,6 +225,7 @@ impl Workflow<'_> {
             let runbook = |name: &str| incident.find_runbook(name, readable.objects());
             let mut proposal = proposal::by_person(&body, self.caller, incident, runbook).map_err(FixError::from)?;
             authorize(&proposal)?;
+            proposal.phrases.merge(&phrases);
             proposal.suggested_by = is_agent.then_some(Suggester::Agent).or(proposal.suggested_by);
             Ok(proposal)
         };
@@ -271,30 +272,30 @@ impl Workflow<'_> {
     }
 
     /// Tells why Opsdeck handles no fixes at all.
-    pub(crate) fn why_off(&self) -> Option<String> {
+    pub(crate) fn why_off(&self) -> Option<Phrase> {
         let status = Name::Remediation.status(self.controllers);
         let reason = status.and_then(|status| match status.state {
-            ControllerState::Paused => Some(OPERATOR_RUNS.to_owned()),
-            ControllerState::Blocked => Some(status.message),
-            ControllerState::Failing if self.store.control().is_none() => Some(status.message),
+            ControllerState::Paused => Some(OPERATOR_RUNS.into()),
+            ControllerState::Blocked => Some(Phrase::from(&status.message)),
+            ControllerState::Failing if self.store.control().is_none() => Some(Phrase::from(&status.message)),
             _ => None,
         });
-        self.store.off_reason.map(str::to_owned).or(reason)
+        self.store.off_reason.map(Phrase::from).or(reason)
     }
 
     /// Tells why this server can take no proposal for an incident.
     fn obstacle(&self, Incident { namespace, name, .. }: &Incident<'_>) -> Option<Phrase> {
-        (self
-            .why_off()
-            .map(Phrase::from)
-            .or_else(|| self.store.why_not_simulated(namespace)))
-        .or_else(|| self.store.why_incident_waits(&self.snapshot(), namespace, name))
+        (self.why_off().or_else(|| self.store.why_not_simulated(namespace)))
+            .or_else(|| self.store.why_incident_waits(&self.snapshot(), namespace, name))
     }
 
     /// Fills a proposal that names an explanation with the actions of its answer. They are checked
     /// like a new answer, because an import can bring any answer.
-    fn add_explained_actions(&self, body: &mut ProposalBody, subject: &FixSubject<'_>) -> Result<(), FixError> {
-        let Some(id) = &body.explanation else { return Ok(()) };
+    fn add_explained_actions(&self, body: &mut ProposalBody, subject: &FixSubject<'_>) -> Result<Phrases, FixError> {
+        let mut phrases = Phrases::default();
+        let Some(id) = &body.explanation else {
+            return Ok(phrases);
+        };
         let invalid = |message: Phrase| Invalid::new("explanation", message);
         let has_runbook = body.runbook.as_ref().is_some_and(|name| !name.is_empty());
         if !body.actions.is_empty() || has_runbook || body.target.is_some() {
@@ -316,8 +317,8 @@ impl Workflow<'_> {
         }
         body.target = Some(question.target().clone());
         body.reason.take_if(|reason| reason.trim().is_empty());
-        (body.reason).get_or_insert_with(|| format!("Suggested by the model {}.", explainer.model.name()));
-        Ok(())
+        (body.reason).get_or_insert_with(|| phrases.add(phrase!("Suggested by the model {}.", explainer.model.name())));
+        Ok(phrases)
     }
 
     async fn create_plan<E: From<FixError>>(

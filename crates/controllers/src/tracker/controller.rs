@@ -110,7 +110,9 @@ impl Follower {
             let mut issue = stored.clone();
             match self.check(&subject.address(), &tracked, &mut issue).await {
                 Ok(()) => issue.notice = None,
-                Err(Error::Refused(reason)) => issue.notice = Some(shorten(&reason, MAX_NOTICE_CHARS)),
+                Err(Error::Refused(reason)) => {
+                    issue.notice = Some(reason.edited(|text| shorten(text, MAX_NOTICE_CHARS)))
+                }
                 Err(Error::Unavailable(reason)) => {
                     tracing::warn!(reason = reason.as_str(), "the issue could not be checked")
                 }

@@ -2,7 +2,10 @@
 
 use super::{NO_REPOSITORIES, Tracker, topic::Topic};
 use jiff::Timestamp;
-use opsdeck_api::tracker::{IssueBody, TrackerIssue};
+use opsdeck_api::{
+    Phrased,
+    tracker::{IssueBody, TrackerIssue},
+};
 use opsdeck_domain::{
     access::audit::AuditAction,
     postmortem::tracker::{self, Content, Subject, Tracked},
@@ -39,7 +42,7 @@ pub enum Opened {
     Earlier(TrackerIssue),
 }
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub enum OpenError {
     #[error(transparent)]
     Invalid(Invalid),

@@ -160,8 +160,8 @@ impl NewVote {
             .with_audit_detail("issue", &*request.spec.issue_ref.name)
             .with_audit_detail("plan", &*request.spec.remediation_plan_ref)
             .with_audit_detail("planHash", hash)
-            .with_audit_detail("before", before)
-            .with_audit_detail("after", after))
+            .with_audit_phrase("before", before)
+            .with_audit_phrase("after", after))
     }
 }
 
@@ -189,13 +189,12 @@ fn time(vote: &ApprovalDecision) -> Option<Timestamp> {
 }
 
 /// Formats the progress for the audit event.
-fn progress(evaluation: &Evaluation) -> String {
-    let rejected = if evaluation.is_rejected() { "rejected, " } else { "" };
-    format!(
-        "{rejected}{} of {} approvals",
-        evaluation.given(),
-        evaluation.required()
-    )
+fn progress(evaluation: &Evaluation) -> Phrase {
+    let (given, required) = (evaluation.given(), evaluation.required());
+    match evaluation.is_rejected() {
+        true => phrase!("rejected, {given} of {required} approvals"),
+        false => phrase!("{given} of {required} approvals"),
+    }
 }
 
 #[cfg(test)]

@@ -11,7 +11,7 @@ use crate::{
     storage::object::{conditional, replace},
 };
 use opsdeck_api::{
-    phrase,
+    Phrase, phrase,
     remark::{EffectKind, FixEffect},
 };
 use opsdeck_resources::{
@@ -64,7 +64,7 @@ impl Run {
             .flat_map(|it| it.keys.values())
             .any(|key| is_missing(key));
         if is_held {
-            self.message = phrase!("Waits, because an API key that has approved it is not in the list of keys.").into();
+            self.message = phrase!("Waits, because an API key that has approved it is not in the list of keys.");
         }
         is_held
     }
@@ -86,8 +86,8 @@ pub(super) fn decide(run: &mut Run, situation: &Situation<'_>) -> bool {
     let now = situation.now;
     match run.evaluation().map(|evaluation| evaluation.outcome(now)) {
         None | Some(Outcome::Approved { .. }) => return true,
-        Some(Outcome::Pending) => run.message = phrase!("Waits for its approval.").into(),
-        Some(Outcome::WaitingForWindow) => run.message = phrase!("Waits for its change window.").into(),
+        Some(Outcome::Pending) => run.message = phrase!("Waits for its approval."),
+        Some(Outcome::WaitingForWindow) => run.message = phrase!("Waits for its change window."),
         Some(Outcome::Rejected) => run.end(Ending::Failed, phrase!("The drill was rejected."), now),
         Some(Outcome::Expired) => run.end(Ending::Failed, phrase!("Nobody has approved the drill in time."), now),
     }
@@ -201,9 +201,16 @@ pub fn request_write(wanted: &ApprovalRequest, stored: Option<&ApprovalRequest>)
 /// Returns the impact of a drill on its target. It follows from the parameters of the request,
 /// because a vote counts only if those are the ones of the run.
 pub fn effect(request: &ApprovalRequest) -> Option<FixEffect> {
+    describe_effect(request).map(|(kind, text)| FixEffect {
+        kind,
+        text: text.into(),
+    })
+}
+
+pub fn describe_effect(request: &ApprovalRequest) -> Option<(EffectKind, Phrase)> {
     let params = &request.spec.requested_actions.first()?.params;
     let number = |key: &str| params.get(key)?.parse::<usize>().ok();
-    let (kind, text) = match (number("count"), number(TARGET_PODS)) {
+    Some(match (number("count"), number(TARGET_PODS)) {
         (None, _) => (
             EffectKind::Other,
             phrase!("loads a node of the target, which affects all pods on that node"),
@@ -216,9 +223,7 @@ pub fn effect(request: &ApprovalRequest) -> Option<FixEffect> {
             phrase!("evicts all pods, so the target is down until new ones are ready"),
         ),
         (Some(_), None) => return None,
-    };
-    let text = text.into();
-    Some(FixEffect { kind, text })
+    })
 }
 
 pub(super) fn parameters(Run { plan, target_pods, .. }: &Run) -> StringMap {

@@ -10,6 +10,7 @@ use crate::{
     },
 };
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 use opsdeck_resources::{ChaosExperiment, ChaosState, Typed as _, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -24,7 +25,7 @@ pub struct DrillRecord {
     pub generation: i64,
     pub next_at: Option<Timestamp>,
     /// The reason why the spec cannot run.
-    pub refusal: Option<String>,
+    pub refusal: Option<Phrase>,
     /// Oldest first. All but the last have ended.
     pub runs: Vec<Run>,
 }
@@ -44,7 +45,7 @@ pub struct Run {
     /// A run that was stopped has its ending while it still waits for the recovery.
     pub ending: Option<Ending>,
     pub ended_at: Option<Timestamp>,
-    pub message: String,
+    pub message: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize)]
@@ -131,9 +132,9 @@ impl Run {
     }
 
     /// Ends the fault. The first reason stays.
-    pub fn stop(&mut self, ending: Ending, message: impl Into<String>, now: Timestamp) {
+    pub fn stop(&mut self, ending: Ending, message: Phrase, now: Timestamp) {
         if self.ending.is_none() {
-            (self.ending, self.message) = (Some(ending), message.into());
+            (self.ending, self.message) = (Some(ending), message);
         }
         if let Some(started) = &mut self.started {
             started.fault_ends_at = started.fault_ends_at.min(now);
@@ -141,7 +142,7 @@ impl Run {
     }
 
     /// Ends the run without waiting for a recovery.
-    pub fn end(&mut self, ending: Ending, message: impl Into<String>, now: Timestamp) {
+    pub fn end(&mut self, ending: Ending, message: Phrase, now: Timestamp) {
         self.stop(ending, message, now);
         self.ended_at = Some(now);
     }

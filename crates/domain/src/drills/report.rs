@@ -2,10 +2,10 @@
 
 use super::{CONTROLLER, DrillRecord, EXPERIMENT_LABEL, Ending, Run, approval, record::RECORD};
 use crate::{
-    access::audit::Author,
+    access::audit::{Author, with_phrases},
     approvals::approver,
+    fixes::view::masked_phrase,
     formats::duration,
-    masking,
     storage::{
         object::{Conditions, MANAGED_BY_LABEL, MANAGER, replace, uid},
         wire,
@@ -14,7 +14,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
-    Phrase,
+    Phrase, Phrases,
     drill::{DrillItem, DrillRun},
     phrase,
 };
@@ -31,7 +31,7 @@ pub fn status(experiment: &ChaosExperiment, record: &DrillRecord, now: Timestamp
     let (state, result) = summary(record);
     let mut status = ChaosExperimentStatus {
         state,
-        result,
+        result: result.into(),
         started_at: run.and_then(|run| Some(run.started.as_ref()?.at)),
         completed_at: run.and_then(|run| run.ended_at),
         ..ChaosExperimentStatus::default()
@@ -96,7 +96,9 @@ pub fn abandoned_status(experiment: &ChaosExperiment) -> Option<Change> {
 pub fn item(experiment: &ChaosExperiment, record: Option<&DrillRecord>, why_off: Option<Phrase>) -> DrillItem {
     let (spec, status) = (&experiment.spec, experiment.status.clone().unwrap_or_default());
     let current = record.filter(|record| !record.is_behind(experiment));
-    let (state, message) = (current.filter(|_| why_off.is_none())).map_or((status.state, status.result), summary);
+    let known: Phrases = record.map(|record| summary(record).1).into_iter().collect();
+    let stored = (status.state, known.get(&status.result));
+    let (state, message) = (current.filter(|_| why_off.is_none())).map_or(stored, summary);
     let next_at = current.and_then(|record| record.next_at);
     let why_off = why_off.filter(|_| !is_final(&state) || next_at.is_some());
     DrillItem {
@@ -108,7 +110,7 @@ pub fn item(experiment: &ChaosExperiment, record: Option<&DrillRecord>, why_off:
         schedule: spec.schedule.clone(),
         state: if state.is_known() { state } else { ChaosState::Pending }.to_string(),
         next_run_at: next_at.filter(|_| why_off.is_none()).map(moment::format),
-        message: why_off.map_or_else(|| masking::text(&message).to_string(), String::from),
+        message: why_off.unwrap_or_else(|| masked_phrase(&message)),
         runs: record.iter().flat_map(|it| &it.runs).rev().map(run_item).collect(),
     }
 }
@@ -124,14 +126,15 @@ pub fn audit_event(experiment: &ChaosExperiment, run: &Run, now: Timestamp) -> C
         ("pods".into(), Vec::from_iter(pods.map(|pod| &*pod.name)).join(", ")),
         ("approvers".into(), approvers.unwrap_or_default()),
         ("state".into(), run.state().to_string()),
-        ("result".into(), run.message.clone()),
+        ("result".into(), run.message.to_string()),
     ]);
     details.retain(|_, text| !text.is_empty());
     let spec = AuditEventSpec {
         details,
         ..AuditEventSpec::new(&format!("drill_{step}"), AuditedResource::of(experiment), now)
     };
-    Author::Controller(CONTROLLER).create_event(run.event_name(step), spec)
+    let event = Author::Controller(CONTROLLER).create_event(run.event_name(step), spec);
+    with_phrases(event, &Phrases::from_iter([run.message.clone()]))
 }
 
 /// Returns the metrics of a run that has ended.
@@ -165,19 +168,19 @@ fn is_final(state: &ChaosState) -> bool {
     matches!(state, ChaosState::Completed | ChaosState::Failed | ChaosState::Aborted)
 }
 
-fn summary(record: &DrillRecord) -> (ChaosState, String) {
+fn summary(record: &DrillRecord) -> (ChaosState, Phrase) {
     match (&record.refusal, record.runs.last(), record.next_at) {
         (Some(refusal), ..) => (ChaosState::Failed, refusal.clone()),
         (None, Some(run), _) => (run.state(), message(run)),
-        (None, None, Some(_)) => (ChaosState::Pending, phrase!("Waits for its schedule.").into()),
-        (None, None, None) => (ChaosState::Pending, phrase!("The experiment is not enabled.").into()),
+        (None, None, Some(_)) => (ChaosState::Pending, phrase!("Waits for its schedule.")),
+        (None, None, None) => (ChaosState::Pending, phrase!("The experiment is not enabled.")),
     }
 }
 
-fn message(run: &Run) -> String {
+fn message(run: &Run) -> Phrase {
     if run.ending == Some(Ending::Aborted) && run.ended_at.is_none() {
         let wait = phrase!("The fault is over, and the drill waits for the recovery until recoveryTimeout.");
-        return format!("{} {wait}", run.message);
+        return phrase!("{} {wait}", run.message);
     }
     run.message.clone()
 }

@@ -64,7 +64,7 @@ impl DrillRecord {
             _ if !spec.enabled || (is_single && has_run) => return,
             Ok(plan) => plan,
             Err(refusal) => {
-                self.refusal = Some(refusal.into());
+                self.refusal = Some(refusal);
                 return;
             }
         };
@@ -84,7 +84,7 @@ impl DrillRecord {
                 started: None,
                 ending: None,
                 ended_at: None,
-                message: String::new(),
+                message: Phrase::default(),
             });
         }
     }
@@ -125,7 +125,7 @@ impl Run {
         } else if others.len() >= checks.max_concurrent_experiments.max(1) as usize
             || others.iter().any(|other| other.plan.target == self.plan.target)
         {
-            self.message = phrase!("Waits for the end of another drill.").into();
+            self.message = phrase!("Waits for the end of another drill.");
         } else {
             return true;
         }
@@ -149,7 +149,7 @@ impl Run {
             let message = phrase!("Dry run: the fault would affect {} of {} pods.", pods.len(), ready);
             return self.end(Ending::DryRun, message, now);
         }
-        self.message = phrase!("The drill is running.").into();
+        self.message = phrase!("The drill is running.");
         self.started = Some(Started {
             at: now,
             fault_ends_at: later(now, self.plan.duration),

@@ -1,6 +1,9 @@
 //! The table of actions as the API and the editors show it.
 
-use opsdeck_api::fix::{ActionInfo, ActionParam};
+use opsdeck_api::{
+    Phrase,
+    fix::{ActionInfo, ActionParam},
+};
 use opsdeck_remediation::actions::{self, ActionSpec, Param};
 use std::sync::LazyLock;
 
@@ -15,7 +18,7 @@ fn info(spec: &ActionSpec) -> ActionInfo {
         other_params: spec.other_params.map(String::from),
         risk: spec.risk.name().into(),
         rights: spec.rights.name().into(),
-        refusal: spec.refusal.map(String::from),
+        refusal: spec.refusal.map(Phrase::from),
     }
 }
 

@@ -78,9 +78,7 @@ pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Resu
         _ => return Err(VoteError::Withdrawn(record.phrases.get(&record.message))),
     };
     let evaluation = record.evaluate(approval, false);
-    let details = vote
-        .record_with(&request, evaluation, approval.hash.clone(), now)?
-        .details;
+    let write = vote.record_with(&request, evaluation, approval.hash.clone(), now)?;
     if vote.choice == VoteChoice::Approved
         && let Some(refusal) = own_proposal_refusal(&record, &vote.approver)
     {
@@ -92,8 +90,9 @@ pub fn vote(plan: &Plan, vote: &NewVote, by: &Principal, now: Timestamp) -> Resu
             approval.keys.insert(vote.approver.clone(), fingerprint.clone());
         }
     }
+    record.phrases.merge(&write.phrases);
     let step = record.log(StepKind::Voted, "", now);
-    (step.by, step.details) = (Some(by.clone()), details);
+    (step.by, step.details) = (Some(by.clone()), write.details);
     step.details.extend(by.audit_detail());
     Ok(record)
 }

@@ -114,7 +114,7 @@ impl FixRecord {
         let title = self.next_operation().map_or("", |operation| &operation.title);
         let message = phrase!(
             "It is unknown whether this step has run: {}. {} Check the object.",
-            title,
+            view::phrases(self).get(title),
             reason.into().into_sentence()
         );
         self.set_sending(false);

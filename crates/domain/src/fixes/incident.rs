@@ -16,7 +16,7 @@ use crate::{
     storage::object::uid,
 };
 use jiff::Timestamp;
-use opsdeck_api::{fix::Freeze, phrase};
+use opsdeck_api::{Phrase, fix::Freeze, phrase};
 use opsdeck_diagnosis::{Finding, Remedy, ResourceRef};
 use opsdeck_remediation::propose::{self, Proposal};
 use opsdeck_resources::{
@@ -247,17 +247,14 @@ impl<'a> Incident<'a> {
         if !is_new || is_foreign || !self.has_say() || self.settings.obstacle(&incident.problem).is_some() {
             return None;
         }
-        let ignored = match plan.spec.safety_constraints.join("; ").as_str() {
-            "" => String::new(),
-            text => format!(" Opsdeck does not check the safetyConstraints of this plan: {text}"),
+        let strategy = &plan.spec.strategy;
+        let reason: Phrase = match plan.spec.safety_constraints.join("; ").as_str() {
+            "" => strategy.into(),
+            text => phrase!("{strategy} Opsdeck does not check the safetyConstraints of this plan: {text}"),
         };
-        let reason = printable(&format!("{}{ignored}", plan.spec.strategy)).into_owned();
-        let proposal = Proposed::new(
-            Origin::Manifest,
-            incident.problem.clone(),
-            plan.spec.actions.clone(),
-            reason,
-        );
+        let (target, actions) = (incident.problem.clone(), plan.spec.actions.clone());
+        let proposal = Proposed::new(Origin::Manifest, target, actions, String::new())
+            .with_reason(reason.edited(|text| printable(text).into_owned()));
         Some(FixRecord::new(incident, proposal, self.now).unless_too_large())
     }
 

@@ -32,6 +32,7 @@ use serde_json::{Value, json};
 pub fn audit_events(plan: &Plan) -> Vec<Change> {
     let record = &plan.record;
     let uid = record.original_uid.as_deref().unwrap_or(uid(&*plan.object));
+    let phrases = view::phrases(record);
     let event = |(index, step): (i128, &Step)| {
         let mut resource = AuditedResource::of(&*plan.object);
         if let (StepKind::Requested | StepKind::Voted, Some(approval)) = (step.kind, &record.approval) {
@@ -41,6 +42,7 @@ pub fn audit_events(plan: &Plan) -> Vec<Change> {
         let mut details = step.details.clone();
         details.insert("plan".into(), plan.object.name().to_owned());
         details.extend(Some(("message".into(), step.text.clone())).filter(|_| !step.text.is_empty()));
+        let slots = details.values().map(|text| phrases.get(text)).collect();
         let entry = Entry {
             event_type: event_type(step.kind),
             by: step.by.clone().map_or(Author::Controller(CONTROLLER), Author::User),
@@ -49,7 +51,7 @@ pub fn audit_events(plan: &Plan) -> Vec<Change> {
         };
         // The index keeps steps of the same instant in order.
         let name = format!("audit-{}-{uid}", step.at.as_nanosecond() + index);
-        entry.change(name, &record.incident.name, step.at)
+        audit::with_phrases(entry.change(name, &record.incident.name, step.at), &slots)
     };
     (0..).zip(&record.steps).map(event).collect()
 }

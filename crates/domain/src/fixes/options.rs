@@ -53,7 +53,8 @@ pub fn of(target: &ResourceRef, object: &Value, settings: &Settings) -> FixOptio
     FixOptions {
         target: resource(target),
         actions: actions.collect(),
-        notice: (settings.obstacle(target).map(String::from))
+        notice: settings
+            .obstacle(target)
             .or_else(|| (rights < Rights::ConfigMaps).then(|| NEEDS_CONFIG_MAPS.into()))
             .or_else(|| (rights < Rights::All).then(|| NEEDS_ALL_RIGHTS.into())),
         config_maps: config_maps.take(MAX_CONFIG_MAPS).collect(),

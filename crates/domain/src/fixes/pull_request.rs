@@ -59,7 +59,7 @@ pub enum Review {
     },
     Closed,
     /// The text tells why the server could not be asked.
-    Unknown(String),
+    Unknown(Phrase),
 }
 
 // === impl PullRequest ===
@@ -260,7 +260,10 @@ fn set_merged(record: &mut FixRecord, now: Timestamp) {
 }
 
 fn start_proof(record: &mut FixRecord, fix: PreparedFix, now: Timestamp) {
-    record.log(StepKind::Applied, format!("{}, through Git", fix.title), now);
+    let text = record
+        .phrases
+        .add(phrase!("{}, through Git", fix.phrases.get(&fix.title)));
+    record.log(StepKind::Applied, text, now);
     record.change = Some(Execution {
         results: vec![None; fix.operations.len()],
         ..Execution::new(fix)

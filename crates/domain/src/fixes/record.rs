@@ -12,7 +12,7 @@ use crate::{
     approvals::terms::Terms,
 };
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, Phrases};
+use opsdeck_api::{Phrase, Phrases, phrase};
 use opsdeck_diagnosis::Finding;
 use opsdeck_remediation::{
     Check, PreparedFix, Request, Rights,
@@ -264,7 +264,7 @@ impl FixRecord {
         let types = self.proposal.actions.iter().map(|action| action.action.as_str());
         match (self.fix(), &self.proposal.undoes) {
             (Some(fix), _) => fix.title.clone(),
-            (None, Some(plan)) => format!("Undo {plan}"),
+            (None, Some(plan)) => undo_title(plan).into(),
             (None, None) => types.collect::<Vec<_>>().join(", "),
         }
     }
@@ -356,4 +356,9 @@ impl Execution {
         let mut operations = self.fix.operations.iter();
         operations.all(|operation| matches!(operation.request, Request::Exec { .. }))
     }
+}
+
+/// Returns the title of an undo that has no change yet.
+pub(super) fn undo_title(plan: &str) -> Phrase {
+    phrase!("Undo {plan}")
 }

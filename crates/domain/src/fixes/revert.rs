@@ -2,7 +2,7 @@
 
 use super::{Execution, FixRecord, FixState, Origin, Proposed, StepKind, incident::Incident, pull_request};
 use jiff::Timestamp;
-use opsdeck_api::{Phrases, WorkloadKind, diagnosis::IncidentCommit, phrase};
+use opsdeck_api::{Phrase, Phrases, WorkloadKind, diagnosis::IncidentCommit, phrase};
 use opsdeck_diagnosis::{ResourceRef, is_meant_to_stay};
 use opsdeck_remediation::{Check, DiffLine, Manager, ObjectRef, Operation, PreparedFix};
 use serde::{Deserialize, Serialize};
@@ -37,19 +37,19 @@ pub struct RevertOffer {
     pub manager: Option<Manager>,
     /// Empty if there is nothing to go back to.
     pub diff: Vec<DiffLine>,
-    pub warnings: Vec<String>,
+    pub warnings: Vec<Phrase>,
     /// Tells why the branch does not take the revert at present.
-    pub refusal: Option<String>,
+    pub refusal: Option<Phrase>,
     /// Describes the sources that Opsdeck has not followed.
-    pub unfollowed: BTreeSet<String>,
+    pub unfollowed: BTreeSet<Phrase>,
 }
 
 impl RevertOffer {
     /// Names the sources that were not followed, unless evidence shows the commit to revert.
-    pub fn notice(&self) -> Option<String> {
-        let sentences = Vec::from_iter(self.unfollowed.iter().map(|it| format!("Not followed: {it}.")));
+    pub fn notice(&self) -> Option<Phrase> {
+        let sentences = Vec::from_iter(self.unfollowed.iter().map(|it| phrase!("Not followed: {it}.")));
         let is_certain = !self.diff.is_empty() && self.revert.doubt().is_none();
-        (!is_certain && !sentences.is_empty()).then(|| sentences.join(" "))
+        (!is_certain && !sentences.is_empty()).then(|| Phrase::join(sentences, " "))
     }
 }
 
@@ -101,22 +101,21 @@ impl Incident<'_> {
         let records = self.all_plans.iter().map(|plan| &plan.record);
         let alike = records.filter(|it| !it.has_ended() && it.fix().is_some_and(has_diff));
         let opened = alike.filter_map(|it| it.pull_request.as_ref());
-        fix.warnings
-            .extend(opened.map(|it| format!("The pull request {} already has this revert.", it.url)));
+        let repeats = opened.map(|it| phrase!("The pull request {} already has this revert.", it.url));
+        fix.warnings.extend(repeats.map(|it| fix.phrases.add(it)));
         record.change = Some(Execution::new(fix));
-        record.pull_request_refusal.clone_from(&offer.refusal);
+        record.pull_request_refusal = offer.refusal.clone().map(|it| record.phrases.add(it));
         Some(record)
     }
 }
 
 /// Returns the sentence about a commit whose title speaks against undoing it.
-pub fn meant_to_stay(commits: &[IncidentCommit]) -> Option<String> {
+pub fn meant_to_stay(commits: &[IncidentCommit]) -> Option<Phrase> {
     let commit = commits.iter().find(|it| is_meant_to_stay(&it.title))?;
     let (id, title) = (commit.short_id(), &commit.title);
-    Some(
-        phrase!("Opsdeck does not propose to undo the commit {id}, because its author has given a reason: “{title}”.")
-            .into(),
-    )
+    Some(phrase!(
+        "Opsdeck does not propose to undo the commit {id}, because its author has given a reason: “{title}”."
+    ))
 }
 
 /// Returns the record that follows the creation of its plan. A revert has no dry run.
@@ -140,6 +139,7 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
         true => Check::Rollout,
         false => Check::Written,
     };
+    let warnings = offer.warnings.into_iter().map(|it| phrases.add(it));
     PreparedFix {
         title: title.clone(),
         target: offer.target,
@@ -157,7 +157,7 @@ fn prepared(offer: RevertOffer) -> PreparedFix {
             warning: String::new(),
             ..manager
         }),
-        warnings: offer.revert.doubt().into_iter().chain(offer.warnings).collect(),
+        warnings: offer.revert.doubt().into_iter().chain(warnings).collect(),
         phrases,
         ..PreparedFix::default()
     }

@@ -134,6 +134,9 @@ fn take_fix(Execution { fix, .. }: &mut Execution) -> PreparedFix {
         },
         ..Operation::default()
     });
+    let mut phrases = fix.phrases.clone();
+    let titles = fix.operations.iter().map(|operation| &operation.title);
+    phrases.retain([&fix.title, &fix.undo].into_iter().chain(titles));
     let outline = PreparedFix {
         title: fix.title.clone(),
         target: fix.target.clone(),
@@ -142,6 +145,7 @@ fn take_fix(Execution { fix, .. }: &mut Execution) -> PreparedFix {
         rights: fix.rights,
         is_reversible: fix.is_reversible,
         undo: fix.undo.clone(),
+        phrases,
         ..PreparedFix::default()
     };
     std::mem::replace(fix, outline)

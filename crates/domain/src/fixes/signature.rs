@@ -12,6 +12,7 @@ use crate::storage::{
     stored::{MAX_ANNOTATIONS_BYTES, RecordKind, Unreadable, WriteError, keys},
 };
 use hmac::{Hmac, KeyInit as _, Mac as _};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{API_VERSION, Address, Change, RemediationPlan, Typed, Verb};
 use serde_json::{Value, json};
 use sha2::Sha256;
@@ -116,7 +117,7 @@ impl Signer {
             .map(|mac| hex::encode(mac.finalize().into_bytes()))
             .unwrap_or_default();
         // Nobody can write this text in advance, which would keep the generation from increasing.
-        let constraint = format!("Runs only with the record that Opsdeck has signed as {signature:.16}");
+        let constraint = constraint(&signature).to_string();
         Ok(json!({
             "metadata": {"labels": {MANAGED_BY_LABEL: MANAGER}, "annotations": {keys::FIX: json, SIGNATURE: signature}},
             "spec": {
@@ -209,6 +210,15 @@ impl fmt::Debug for Signer {
 /// run because of it.
 pub fn unverified(plan: &RemediationPlan) -> Option<FixRecord> {
     KIND.read(plan).ok().flatten().map(in_present_form)
+}
+
+/// Returns the safety constraint that Opsdeck has written with the signature of a plan.
+pub fn constraint_of(plan: &RemediationPlan) -> Option<Phrase> {
+    plan.annotation(SIGNATURE).map(constraint)
+}
+
+fn constraint(signature: &str) -> Phrase {
+    phrase!("Runs only with the record that Opsdeck has signed as {signature:.16}")
 }
 
 /// Converts a record of the earlier form, which has the name of its runbook only in the reason.

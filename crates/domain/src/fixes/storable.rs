@@ -51,7 +51,13 @@ impl FixRecord {
     /// A phrase holds its text as it was before the masking.
     pub(super) fn drop_unused_phrases(&mut self) {
         let texts = [&self.message].into_iter().chain(&self.failure).chain(&self.history);
-        self.phrases.retain(texts.chain(&self.pull_request_refusal));
+        let steps = self
+            .steps
+            .iter()
+            .rev()
+            .flat_map(|step| step.details.values().chain([&step.text]));
+        self.phrases
+            .retain(texts.chain(&self.pull_request_refusal).chain(steps));
         self.proposal.phrases.retain([&self.proposal.reason]);
     }
 

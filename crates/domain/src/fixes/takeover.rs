@@ -32,8 +32,8 @@ pub(crate) const ISSUE_FINALIZER: &str = "platform.chatcli.io/issue-finalizer";
 /// Another installation may run a deleted Instance, and must first delete its watcher's bindings.
 const CLEANUP_TIME: SignedDuration = SignedDuration::from_mins(1);
 
-pub(crate) const WITHDRAWN: &str = "Withdrawn, because Opsdeck has replaced the ChatCLI operator. Nothing was applied.";
-const INTERRUPTED: &str =
+pub const WITHDRAWN: &str = "Withdrawn, because Opsdeck has replaced the ChatCLI operator. Nothing was applied.";
+pub const INTERRUPTED: &str =
     "The ChatCLI operator stopped while this plan ran. Opsdeck neither continues nor undoes it: check the workload.";
 
 /// Returns the next step for an Issue with these plans, or None if it is up to date.

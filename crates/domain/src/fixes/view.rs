@@ -1,6 +1,6 @@
 //! A fix as the API shows it, with credentials masked.
 
-use super::{Execution, FixRecord, FixState, Plan, approval::own_proposal_refusal, mirror};
+use super::{Execution, FixRecord, FixState, Plan, approval::own_proposal_refusal, mirror, record::undo_title};
 use crate::{
     access::principal::Principal,
     approvals::{
@@ -118,10 +118,13 @@ pub fn proof_condition(record: &FixRecord, soak: SignedDuration) -> Option<Phras
     })
 }
 
-pub(crate) fn phrases(record: &FixRecord) -> Phrases {
+pub fn phrases(record: &FixRecord) -> Phrases {
     let mut phrases = record.phrases.clone();
     phrases.merge(&record.proposal.phrases);
     phrases.merge(record.remarks.phrases());
+    if let Some(plan) = &record.proposal.undoes {
+        phrases.add(undo_title(plan));
+    }
     for Execution { fix, .. } in record.change.iter().chain(&record.undo) {
         phrases.merge(&fix.phrases);
         fix.manager.iter().for_each(|manager| phrases.merge(&manager.phrases));
@@ -141,13 +144,14 @@ pub fn approval_diff(record: &FixRecord) -> Option<ApprovalDiff> {
             .into_iter()
             .chain(masked_diff(&operation.diff, &fix.credentials))
     });
+    let phrases = phrases(record);
     Some(ApprovalDiff {
         workload: Some(reference(&fix.target)),
         lines: lines.collect(),
-        notes: fix.warnings.clone(),
-        availability: fix.availability.clone(),
+        notes: fix.warnings.iter().map(|text| phrases.get(text)).collect(),
+        availability: fix.availability.as_ref().map(|text| phrases.get(text)),
         undo: usable_commands(fix, &fix.undo_commands),
-        managed_by: fix.manager.as_ref().map(|manager| manager.warning.clone()),
+        managed_by: fix.manager.as_ref().map(|manager| phrases.get(&manager.warning)),
     })
 }
 

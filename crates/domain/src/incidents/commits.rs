@@ -8,7 +8,10 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::diagnosis::{IncidentCommit, NoRevert};
+use opsdeck_api::{
+    Phrase,
+    diagnosis::{IncidentCommit, NoRevert},
+};
 use opsdeck_resources::{AIInsight, Change, Verb};
 use serde::{Deserialize, Serialize};
 use serde_json::json;
@@ -34,7 +37,7 @@ pub struct CommitRecord {
     /// Newest first.
     pub commits: Vec<IncidentCommit>,
     /// Tells why Git could not be read.
-    pub notice: Option<String>,
+    pub notice: Option<Phrase>,
 }
 
 impl CommitRecord {
@@ -82,7 +85,7 @@ pub fn write(insight: &AIInsight, record: CommitRecord) -> Option<Change> {
 
 /// Returns the write that adds the commits of one workload to those of a shared incident. The first
 /// notice stays until any commit is found.
-pub fn add(insight: &AIInsight, commits: &[IncidentCommit], notice: Option<&str>) -> Option<Change> {
+pub fn add(insight: &AIInsight, commits: &[IncidentCommit], notice: Option<&Phrase>) -> Option<Change> {
     let mut record = stored(insight).unwrap_or_default();
     let known = record.commits.len();
     for commit in commits {
@@ -94,7 +97,7 @@ pub fn add(insight: &AIInsight, commits: &[IncidentCommit], notice: Option<&str>
         record.commits.sort_by(|a, b| b.time.cmp(&a.time));
         record.notice = None;
     } else if known == 0 && record.notice.is_none() {
-        record.notice = Some(notice?.to_owned());
+        record.notice = Some(notice?.clone());
     }
     write(insight, record)
 }
@@ -111,6 +114,8 @@ fn cleaned(mut record: CommitRecord) -> CommitRecord {
             commit.url.clear();
         }
     }
-    record.notice = record.notice.map(|text| shorten(&clean(&text), MAX_NOTICE_CHARS));
+    record.notice = record
+        .notice
+        .map(|notice| notice.edited(|text| shorten(&clean(text), MAX_NOTICE_CHARS)));
     record
 }

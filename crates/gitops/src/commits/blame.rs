@@ -9,6 +9,7 @@ use crate::{
     Error, diff,
     revert::{self, FileChange},
 };
+use opsdeck_api::Phrase;
 use opsdeck_diagnosis::{Change, Weight};
 use opsdeck_remediation::DiffLine;
 use std::{collections::BTreeSet, path::Path, slice};
@@ -26,7 +27,7 @@ pub struct Blame {
     /// The revert of the ranges, regardless of later commits.
     pub diff: Vec<DiffLine>,
     /// Describes the sources that were not followed.
-    pub unfollowed: BTreeSet<String>,
+    pub unfollowed: BTreeSet<Phrase>,
 }
 
 #[derive(Clone, Debug, Default)]

@@ -42,7 +42,7 @@ enum Setter<'a> {
     Image(&'a Spot),
     Chart(&'a Chart),
     /// A base that Opsdeck cannot read.
-    Base(&'a str),
+    Base(&'a Phrase),
     Obstacle(Phrase),
 }
 
@@ -72,7 +72,7 @@ pub(super) fn place(search: &Search<'_>, resource: &Resource) -> Result<Place, M
             ))),
             Layer::Chart(chart) => trace.setters.push(Setter::Chart(chart)),
             Layer::Unknown(reason) if index == 0 => trace.setters.push(Setter::Base(reason)),
-            Layer::Unknown(reason) => trace.setters.push(Setter::Obstacle(reason.into())),
+            Layer::Unknown(reason) => trace.setters.push(Setter::Obstacle(reason.clone())),
         }
     }
     trace.place(search)
@@ -170,7 +170,7 @@ impl<'a> Trace<'a> {
             Some(Setter::Chart(chart)) => values::place(search, chart),
             Some(Setter::Base(reason)) => vacancy
                 .filter(|place| place.writes.iter().all(|(spot, _)| (search.is_own)(spot)))
-                .ok_or_else(|| Miss::Differs(phrase!("no patch sets it, and {reason:tr}"))),
+                .ok_or_else(|| Miss::Differs(phrase!("no patch sets it, and {reason}"))),
             Some(Setter::Obstacle(reason)) => Err(Miss::Uncertain(reason)),
             None => vacancy.filter(|_| is_unset(field)).ok_or_else(|| {
                 Miss::Differs("no manifest or patch of the object has the field, so something else sets it".into())
@@ -193,7 +193,7 @@ impl<'a> Trace<'a> {
             return Err(Miss::uncovers(&spot, lower));
         }
         Ok(Place {
-            warning: is_shared.then(|| format!("The patch at {} can select other objects, too.", spot.location())),
+            warning: is_shared.then(|| phrase!("The patch at {} can select other objects, too.", spot.location())),
             ..Place::new(spot, field.to.clone())
         })
     }

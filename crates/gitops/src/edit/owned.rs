@@ -10,7 +10,7 @@ use crate::{
         spot::{Origin, Spot},
     },
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{FieldChange, ObjectRef, PreparedFix, fields::text as display};
 use serde_json::Value;
 use std::rc::Rc;
@@ -57,7 +57,7 @@ impl Finder<'_> {
         level: usize,
         object: &ObjectRef,
         field: &FieldChange,
-        warnings: &mut Vec<String>,
+        warnings: &mut Vec<Phrase>,
     ) -> Result<Writes, Error> {
         let target = self.sources.target(level, object);
         let search = Search {
@@ -82,7 +82,7 @@ impl Finder<'_> {
     }
 
     /// Turns a write to the spec of an owner into writes to the files that define the owner.
-    fn in_files(&self, spot: Spot, value: Option<Value>, warnings: &mut Vec<String>) -> Result<Writes, Error> {
+    fn in_files(&self, spot: Spot, value: Option<Value>, warnings: &mut Vec<Phrase>) -> Result<Writes, Error> {
         match &spot.origin {
             Origin::File(_) => Ok(vec![(spot, value)]),
             Origin::Text(outer) => {

@@ -4,12 +4,13 @@ use super::{
     render,
     yaml::{self, Content, Node},
 };
+use opsdeck_api::Phrased;
 use opsdeck_remediation::PathSegment;
 use serde_json::{Value, json};
 use serde_saphyr::granit_parser::ScalarStyle;
 use std::ops::Range;
 
-#[derive(Debug, thiserror::Error)]
+#[derive(Debug, Phrased, thiserror::Error)]
 pub(super) enum Obstacle {
     #[error("a YAML alias shares it with other fields")]
     Shared,

@@ -152,7 +152,7 @@ impl Release<'_> {
                 true => self.winner(&path, &change)?,
                 false => {
                     place.warning = self.chart.templates.is_none().then(|| {
-                        format!(
+                        phrase!(
                             "Opsdeck cannot read the chart. Check that it uses the value {}. That value will also \
                              override later versions of the chart.",
                             fields::text(&path)
@@ -186,7 +186,7 @@ impl Release<'_> {
         let has = |value: &Option<Value>| value.as_ref().is_some_and(|value| spot.node().describes(value));
         let unread = layers[..index].iter().find_map(|values| values.content.as_ref().err());
         match (unread, setters.next()) {
-            (Some(reason), _) if !has(&change.from) || change.to.is_none() => Err(Miss::Uncertain(reason.into())),
+            (Some(reason), _) if !has(&change.from) || change.to.is_none() => Err(Miss::Uncertain(reason.clone())),
             _ if !has(&change.from) => Err(Miss::mismatch(&spot, has(&change.to))),
             _ if change.to.is_none() && layers[index].is_packaged => Err(packaged()),
             (_, Some((_, lower))) if change.to.is_none() && list_of(path).is_none() => {
@@ -208,7 +208,7 @@ impl Release<'_> {
         ));
         for values in self.layers(path) {
             if let Err(reason) = &values.content {
-                miss = Miss::Uncertain(reason.into());
+                miss = Miss::Uncertain(reason.clone());
                 break;
             }
             let Some((spot, list)) = values.at(path).zip(values.at(whole)) else {

@@ -13,6 +13,7 @@ use crate::edit::{
     MAX_FILE_BYTES,
     yaml::{self, MAX_DEPTH},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::limits::{MAX_VALUES, Size};
 use serde_json::Value;
 use std::collections::{BTreeMap, BTreeSet};
@@ -64,7 +65,7 @@ pub(crate) enum Layer {
     Generator(Spot, Vec<(String, String)>),
     Chart(Chart),
     /// A source that Opsdeck cannot read, with the reason.
-    Unknown(String),
+    Unknown(Phrase),
 }
 
 #[derive(Debug)]
@@ -76,7 +77,7 @@ pub(crate) struct Builder<'a> {
     /// The files whose text the tree lacks.
     pub wanted: BTreeSet<String>,
     /// Describes the sources that cannot be followed.
-    pub(super) unfollowed: BTreeSet<String>,
+    pub(super) unfollowed: BTreeSet<Phrase>,
     /// The directories in which such a source can read any file.
     pub(super) opaque: Vec<String>,
     /// The kustomizations that are being followed.
@@ -191,14 +192,14 @@ impl<'a> Builder<'a> {
             let path = &location.path;
             match location.checkout.and_then(|index| owner.checkouts.get(index)) {
                 Some(checkout) if is_read(checkout) && allowed.as_ref().is_some_and(|it| !it.contains(path)) => {
-                    let reason = format!(
+                    let reason = phrase!(
                         "{} names /{path}, but no trusted definition in Git does",
                         owner.reference
                     );
                     Err(untrusted.insert(reason).clone())
                 }
                 Some(checkout) if is_read(checkout) => Ok(path.clone()),
-                Some(checkout) => Err(format!("/{path} is in another repository or branch, {}", checkout.url)),
+                Some(checkout) => Err(phrase!("/{path} is in another repository or branch, {}", checkout.url)),
                 None => Err(owner.describe_outside(path)),
             }
         };
@@ -228,7 +229,7 @@ impl<'a> Builder<'a> {
         let directory = input.directory.as_deref().ok();
         let has = |name: &str| input.settings.get(name).is_set();
         if has("plugin") {
-            return self.give_up(format!("a plugin renders {}", input.owner.reference), directory);
+            return self.give_up(phrase!("a plugin renders {}", input.owner.reference), directory);
         }
         // Argo CD Image Updater writes these files, which override the Application.
         let overrides = [String::new(), format!("-{}", input.owner.reference.name)].map(|suffix| {
@@ -260,7 +261,7 @@ impl<'a> Builder<'a> {
 
     fn plain_directory(&mut self, directory: &str, settings: &Spot) -> Vec<Resource> {
         if let Some((path, _)) = self.below(directory).find(|(path, _)| path.ends_with(".jsonnet")) {
-            self.give_up(format!("{path} is written in Jsonnet"), Some(directory));
+            self.give_up(phrase!("{path} is written in Jsonnet"), Some(directory));
         }
         // In these patterns, a star also matches slashes.
         let pattern = |name| paths::glob(&settings.string(name)?.replace('*', "***"));
@@ -309,7 +310,7 @@ impl<'a> Builder<'a> {
     }
 
     /// Returns the documents of a file, or the reason why it has none.
-    pub(super) fn documents(&mut self, path: &str) -> Result<Vec<Spot>, String> {
+    pub(super) fn documents(&mut self, path: &str) -> Result<Vec<Spot>, Phrase> {
         if !self.tree.paths.contains(path) {
             // The path is left out, because the URL of a remote base can have a token.
             return Err("a base or file of its sources is remote or missing".into());
@@ -319,7 +320,7 @@ impl<'a> Builder<'a> {
         let parsed = parsed.or_insert_with(|| Spot::parse(&Origin::File(path.into()), text?));
         parsed.clone().ok_or_else(|| {
             let size = MAX_FILE_BYTES / 1024;
-            format!("{path} is not a YAML file of at most {size} KiB, {MAX_VALUES} values and {MAX_DEPTH} levels")
+            phrase!("{path} is not a YAML file of at most {size} KiB, {MAX_VALUES} values and {MAX_DEPTH} levels")
         })
     }
 
@@ -344,13 +345,13 @@ impl<'a> Builder<'a> {
     }
 
     /// Notes a source that cannot be followed, with the directory whose files it can read.
-    pub(super) fn give_up(&mut self, reason: String, directory: Option<&str>) -> Vec<Resource> {
+    pub(super) fn give_up(&mut self, reason: Phrase, directory: Option<&str>) -> Vec<Resource> {
         self.opaque.extend(directory.map(str::to_owned));
         self.unfollowed.insert(reason.clone());
         self.unknown(reason)
     }
 
-    fn unknown(&self, reason: String) -> Vec<Resource> {
+    fn unknown(&self, reason: Phrase) -> Vec<Resource> {
         self.assume(Layer::Unknown(reason))
     }
 
@@ -373,8 +374,8 @@ pub(super) struct Input<'a> {
     pub owner: &'a Owner,
     pub source: &'a Source,
     pub settings: Spot,
-    pub directory: Result<String, String>,
-    pub value_files: Vec<Result<String, String>>,
+    pub directory: Result<String, Phrase>,
+    pub value_files: Vec<Result<String, Phrase>>,
 }
 
 pub(super) fn first(documents: Vec<Spot>) -> Option<Spot> {

@@ -7,6 +7,7 @@ use super::{
     spot::Spot,
 };
 use crate::differences::key;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::{PathSegment, fields};
 use serde_json::Value;
 
@@ -30,7 +31,7 @@ pub(crate) struct Values {
     /// The key that the content is assigned to. Empty for a whole file.
     pub prefix: Vec<PathSegment>,
     /// The values, or the reason why Opsdeck cannot read them.
-    pub content: Result<Spot, String>,
+    pub content: Result<Spot, Phrase>,
     /// Flux ignores a change of the file until the chart gets a new version.
     pub is_packaged: bool,
 }
@@ -46,7 +47,7 @@ impl Chart {
             .starts_with(|first: char| first.is_ascii_digit())
     }
 
-    pub(crate) fn push(&mut self, prefix: Vec<PathSegment>, content: Result<Spot, String>) {
+    pub(crate) fn push(&mut self, prefix: Vec<PathSegment>, content: Result<Spot, Phrase>) {
         self.values.push(Values {
             prefix,
             content,
@@ -55,9 +56,9 @@ impl Chart {
     }
 
     /// Adds a value in the notation of `helm --set`.
-    fn push_parameter(&mut self, name: &str, content: Result<Spot, String>) {
+    fn push_parameter(&mut self, name: &str, content: Result<Spot, Phrase>) {
         let (name, content) = match name.split_once('[') {
-            Some((list, _)) => (list, Err(format!("a parameter sets an item of {list}"))),
+            Some((list, _)) => (list, Err(phrase!("a parameter sets an item of {list}"))),
             None => (name, content),
         };
         let name = name.replace("\\.", "\0");
@@ -131,7 +132,7 @@ impl Builder<'_> {
         if let Some(files) = setting("valueFiles").filter(|files| files.file().is_some()) {
             chart.push(
                 Vec::new(),
-                Err(format!("{} replaces the value files", files.location())),
+                Err(phrase!("{} replaces the value files", files.location())),
             );
         }
         self.assume(Layer::Chart(chart))
@@ -181,7 +182,7 @@ impl Builder<'_> {
             ..Chart::default()
         };
         self.unfollowed
-            .insert(format!("Kustomize renders the chart {}", chart.name));
+            .insert(phrase!("Kustomize renders the chart {}", chart.name));
         let file = |spot: &Spot| Some(Ok(paths::join(directory, spot.text()?)));
         self.add_value_files(file(&entry.get("valuesFile")).as_slice(), &mut chart);
         chart.push(Vec::new(), Ok(entry.get("valuesInline")));
@@ -212,7 +213,7 @@ impl Builder<'_> {
         })??)
     }
 
-    fn add_value_files(&mut self, files: &[Result<String, String>], chart: &mut Chart) {
+    fn add_value_files(&mut self, files: &[Result<String, Phrase>], chart: &mut Chart) {
         for file in files {
             match file {
                 Ok(pattern) if pattern.contains(['*', '?', '[']) => {
@@ -281,7 +282,7 @@ impl Builder<'_> {
         let file = |name: &str| paths::join(directory, name);
         if !self.tree.paths.contains(&file("Chart.yaml")) {
             chart.templates = None;
-            self.unfollowed.insert(format!(
+            self.unfollowed.insert(phrase!(
                 "the chart {} is not in this repository",
                 paths::file_name(directory)
             ));
@@ -316,7 +317,7 @@ impl Builder<'_> {
     }
 }
 
-fn unreadable(reference: &Spot) -> String {
+fn unreadable(reference: &Spot) -> Phrase {
     let [kind, name] = ["kind", "name"].map(|key| reference.string(key).unwrap_or_default());
-    format!("the release takes values from the {kind} {name}, which Opsdeck cannot follow")
+    phrase!("the release takes values from the {kind} {name}, which Opsdeck cannot follow")
 }

@@ -15,6 +15,7 @@ use crate::{
     edit::image::{Image, Override},
     lines::{changed, has_content, split},
 };
+use opsdeck_api::Phrase;
 use opsdeck_remediation::{ObjectRef, WorkloadKind};
 use serde_json::Value;
 use std::{
@@ -42,7 +43,7 @@ pub struct Feed {
     /// Files of a chart's reference or of variables, each with another owner that uses them.
     pub(crate) shared: Vec<(String, ObjectRef)>,
     /// Describes the sources that cannot be followed.
-    pub(crate) unfollowed: BTreeSet<String>,
+    pub(crate) unfollowed: BTreeSet<Phrase>,
     /// The directories in which such a source can read any file.
     pub(crate) opaque: Vec<String>,
     /// The files whose texts the feed depends on.

@@ -4,6 +4,7 @@ use super::{
     Checkout, Deployed, Location, Owner, Renderer, Revision, Source, artifacts, commit, find, is_same_object, items,
     optional, paths, reference, string,
 };
+use opsdeck_api::phrase;
 use opsdeck_remediation::{ObjectRef, fields::keys};
 use serde_json::Value;
 
@@ -63,11 +64,11 @@ fn with_source(object: &Value, renderer: Renderer, source: &Value, cluster: &[Va
     let named = reference(named, &owner.reference.namespace);
     let checkout = checkout(&owner.reference, &named, cluster);
     owner.outside = Some(match optional(object, "/status/history/0/metadata/originRevision") {
-        Some(origin) => format!(
+        Some(origin) => phrase!(
             "{} takes its files from {named}, last built from {origin}",
             owner.reference
         ),
-        None => format!("{} takes its files from {named}", owner.reference),
+        None => phrase!("{} takes its files from {named}", owner.reference),
     });
     let location = |path: &str| Location {
         checkout: checkout.as_ref().map(|_| 0),

@@ -6,6 +6,7 @@ use super::{
     spot::Spot,
 };
 use crate::differences::key;
+use opsdeck_api::phrase;
 use opsdeck_remediation::fields;
 use opsdeck_resources::limits::Size;
 
@@ -47,7 +48,7 @@ impl Builder<'_> {
                         .into_iter()
                         .filter(|name| settings.get(name).is_set())
                     {
-                        self.give_up(format!("{file} has the setting {name}"), Some(path));
+                        self.give_up(phrase!("{file} has the setting {name}"), Some(path));
                     }
                     self.gather(settings, path, resources);
                     self.transform(settings, Some(path), resources);

@@ -6,6 +6,7 @@ use super::{
     spot::Spot,
 };
 use crate::differences::text;
+use opsdeck_api::phrase;
 use serde_json::Value;
 
 impl Builder<'_> {
@@ -15,7 +16,7 @@ impl Builder<'_> {
         let documents = match directory.zip(file) {
             Some((directory, file)) => self.documents(&paths::join(directory, file)),
             None => (self.embedded(&entry.get("patch")).or_else(|| self.embedded(entry)))
-                .ok_or_else(|| format!("the patch at {} is not YAML", entry.location())),
+                .ok_or_else(|| phrase!("the patch at {} is not YAML", entry.location())),
         };
         if !self.spend(resources.len() * documents.as_ref().map_or(1, Vec::len)) {
             return;

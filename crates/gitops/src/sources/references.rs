@@ -6,6 +6,7 @@ use super::{
     foreign, items, reference,
     target::{Target, fields_named},
 };
+use opsdeck_api::phrase;
 use opsdeck_remediation::ObjectRef;
 use serde_json::Value;
 use std::mem;
@@ -47,7 +48,7 @@ impl Sources {
                 .extend(part.wanted.iter().cloned().chain(part.paths().map(str::to_owned)));
             if part.paths().next().is_none() && !self.chain().any(|owner| owner.has_member(&object)) {
                 feed.unfollowed
-                    .insert(format!("{object} has no manifest in this repository"));
+                    .insert(phrase!("{object} has no manifest in this repository"));
             }
             if has_variables {
                 let used = foreign::variables(&feed.own_lines(tree, |_, _| true));

@@ -134,7 +134,7 @@ fn assert_edits(sources: &Sources, fix: &PreparedFix, marked: &[(&str, &str)]) -
         .collect();
     let edit = edit(sources, fix, marked);
     assert_eq!(edit.as_ref().map(|edit| &edit.files), Ok(&expected), "{marked:#?}");
-    edit.unwrap().warnings.join("\n")
+    opsdeck_api::Phrase::join(edit.unwrap().warnings, "\n").into()
 }
 
 #[track_caller]

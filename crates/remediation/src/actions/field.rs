@@ -152,7 +152,7 @@ fn restart(builder: &mut Builder<'_>, input: Input<'_>) -> Result<(), Stop> {
 fn set(builder: &mut Builder<'_>, input: Input<'_>, allowed: &[&str]) -> Result<(), Stop> {
     let (before, is_from_rules) = (builder.target()?, builder.context.is_from_rules);
     let path = FieldPath::from(input.text("field")).resolve(&before);
-    let path = path.map_err(|error| Refusal::new(error.to_string()))?;
+    let path = path.map_err(Refusal::new)?;
     let field = fields::text(&path);
     if !allowed.iter().any(|prefix| path.starts_with(&fields::keys(prefix))) {
         return refuse(phrase!(

@@ -13,7 +13,7 @@ use opsdeck_domain::{
     storage::object::is_managed,
 };
 use opsdeck_resources::{Address, ApprovalRequest, ChaosExperiment, ChaosState, Kind, Typed as _};
-use opsdeck_store::{catalog::Row, json::to_masked_bytes, writer::UpdateError};
+use opsdeck_store::{catalog::Row, writer::UpdateError};
 use std::sync::Arc;
 
 /// List drills
@@ -37,7 +37,9 @@ pub(crate) async fn list_drills(request: ApiRequest) -> Result<Response, Error> 
         let record = signer.as_ref().and_then(|it| DrillRecord::verified(&row.object, it));
         let why_off = request.app.fixes.drills.why_off(row.namespace());
         let why_off = if has_operator { None } else { why_off };
-        to_masked_bytes(&report::item(&row.object, record.as_ref(), why_off)).into()
+        request
+            .to_json(&report::item(&row.object, record.as_ref(), why_off))
+            .into()
     });
     Ok(items.into_list(&request, &snapshot, list_start("Drill", metadata, 0)))
 }
@@ -66,7 +68,7 @@ pub(super) async fn vote(
     let updated = writer.update(experiment, request.author(), AuditAction::ApprovalVoted, rule);
     let experiment = updated.await.map_err(|error| match error {
         UpdateError::Refused(Refusal::Vote(error)) => error.into(),
-        UpdateError::Refused(refusal) => Error::not_possible(refusal.to_string()),
+        UpdateError::Refused(refusal) => Error::not_possible(refusal),
         UpdateError::Replaced => Error::replaced(),
         UpdateError::Contended(by) => Error::conflict(by),
         UpdateError::Unreadable(error) => Error::internal(error),

@@ -8,7 +8,7 @@ use axum::{
 use http::StatusCode;
 use jiff::Timestamp;
 use opsdeck_api::{
-    Single,
+    Phrase, Single,
     tracker::{IssueBody, IssueDraft, IssueRepository, TrackerIssue},
 };
 use opsdeck_controllers::tracker::{
@@ -166,10 +166,10 @@ async fn respond_with_draft<K: Subject>(
 }
 
 /// The error is the notice of the draft.
-async fn repository<K: Subject>(request: &ApiRequest, topic: &Topic<K>) -> Result<IssueRepository, String> {
+async fn repository<K: Subject>(request: &ApiRequest, topic: &Topic<K>) -> Result<IssueRepository, Phrase> {
     let tracker = request.app.tracker.as_ref().ok_or(NO_REPOSITORIES)?;
     let described = tracker.describe(&topic.target, topic.object.namespace()).await;
-    described.map_err(|error| error.to_string())
+    described.map_err(Phrase::from)
 }
 
 /// Returns the title and the text.
@@ -237,9 +237,9 @@ impl From<OpenError> for Error {
         match error {
             OpenError::Invalid(invalid) => invalid.into(),
             OpenError::Forge(error) => refused(error),
-            OpenError::InProgress => Self::unavailable(error.to_string()),
+            OpenError::InProgress => Self::unavailable(error),
             OpenError::NoRepositories | OpenError::OtherRepository(_) | OpenError::NotStored(_) => {
-                Self::not_possible(error.to_string())
+                Self::not_possible(error)
             }
         }
     }

@@ -413,9 +413,14 @@ impl Waiting {
             routine_remarks: request.routine_remarks,
             effects: request.effects,
             risk: request.blast_radius.map(|radius| radius.risk_level),
-            availability: diff.availability,
-            undo: request.rollback.unwrap_or_default(),
-            warnings: diff.notes.into_iter().chain(diff.managed_by).collect(),
+            availability: diff.availability.map(String::from),
+            undo: request.rollback.unwrap_or_default().into(),
+            warnings: diff
+                .notes
+                .into_iter()
+                .chain(diff.managed_by)
+                .map(String::from)
+                .collect(),
             notice: None,
         })
     }

@@ -53,7 +53,7 @@ impl Worker<'_> {
             .chain(subject.issue())
             .filter_map(|it| snapshot.insight_of(it))
         {
-            writes.extend(commits::add(insight, &named, notice.as_deref()));
+            writes.extend(commits::add(insight, &named, notice.as_ref()));
         }
         // All parts write to the same report, and a conflict there must not delay the revert.
         let listed = self.write_all(writes).await;

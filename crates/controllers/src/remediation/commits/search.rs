@@ -103,7 +103,7 @@ impl Question {
         };
         let live = cluster.read(&object).await;
         let live = live
-            .map_err(|error| Error::Unavailable(error.to_string().into()))?
+            .map_err(|error| Error::Unavailable(error.phrase()))?
             .unwrap_or_default();
         let mut clues = self.clues.clone();
         clues.created_at = clues::created_at(&live);
@@ -163,7 +163,7 @@ impl Question {
         };
         let (warnings, refusal) = match trial.and_then(|changeset| within_paths(changeset, repository.registration())) {
             Ok(changeset) => (changeset.warnings, None),
-            Err(Error::Refused(reason)) => (Vec::new(), Some(reason.into())),
+            Err(Error::Refused(reason)) => (Vec::new(), Some(reason)),
             Err(error) => return Err(error),
         };
         let weight = blame.commits.iter().filter_map(|it| it.weight).max();

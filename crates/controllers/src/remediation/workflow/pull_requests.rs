@@ -3,7 +3,7 @@
 use super::{FixError, Workflow};
 use crate::remediation::{access::Access, changesets::GitFix};
 use jiff::Timestamp;
-use opsdeck_api::{Phrases, fix::GitOps};
+use opsdeck_api::{Phrase, Phrases, fix::GitOps};
 use opsdeck_cluster::executor::FixCluster as _;
 use opsdeck_diagnosis::Cause;
 use opsdeck_domain::{
@@ -104,11 +104,9 @@ impl Workflow<'_> {
         if !plan.record.is_revert() {
             in_git(fix)?;
         }
-        let obstacle = pull_request::refusal(plan)
-            .map(str::to_owned)
-            .or_else(|| self.why_off());
+        let obstacle = pull_request::refusal(plan).map(Phrase::from).or_else(|| self.why_off());
         if let Some(obstacle) = obstacle {
-            return Err(GitError::Refused(obstacle.into()));
+            return Err(GitError::Refused(obstacle));
         }
         // The registration is in the namespace of Opsdeck, which only some callers may see.
         let snapshot = self.catalog.snapshot();
@@ -205,7 +203,8 @@ impl Workflow<'_> {
             cause: fix.credentials.mask(cause.trim()),
             evidence: evidence.map(|fact| fix.credentials.mask(&fact)).collect(),
             commits: commits.iter().map(|commit| commit.summary()).collect(),
-            warnings: (doubt.iter().chain(&changeset.warnings))
+            warnings: (doubt.as_deref().into_iter())
+                .chain(changeset.warnings.iter().map(Phrase::as_str))
                 .map(|text| fix.credentials.mask(text))
                 .collect(),
             diff: changeset.diff.iter().map(line).collect(),

@@ -6,6 +6,7 @@ use super::operator::{changed_plan::without_outdated_approvals, rollback};
 use super::{ApprovalContext, plan_hash::current_hash};
 use crate::{
     approvals::evaluate::{Evaluation, is_expired, votes, votes_for},
+    fixes::view,
     storage::wire,
 };
 use jiff::Timestamp;
@@ -85,7 +86,7 @@ pub fn approval_item(request: &ApprovalRequest, context: &ApprovalContext<'_>, n
         }),
         confidence: confidence(request, context.insight),
         rollback: (record.as_ref().filter(|_| fix.is_some()))
-            .map(|record| record.undo_text().to_owned())
+            .map(|record| view::phrases(record).get(record.undo_text()))
             .or_else(|| rollback::describe(spec, context.plan)),
         expires_at: evaluation.expires_at().map(moment::format),
         expired: is_expired(request, &evaluation, now),

@@ -146,7 +146,8 @@ impl ShownFix {
                 .availability
                 .into_iter()
                 .chain(shown.managed_by)
-                .chain(shown.notes),
+                .chain(shown.notes)
+                .map(String::from),
         );
         let (diff, notes) = (lines.join("\n"), clean(&notes.join("\n")));
         let is_plain = !lines.iter().any(|line| INVISIBLE.is_match(line));

@@ -204,8 +204,8 @@ fn shared_finding_lists_masked_readable_changes() {
 #[test]
 fn commits_of_parts_add_up() {
     let mut insight = AIInsight::clone(&fixtures::insight());
-    let mut add = |commits: &[IncidentCommit], notice| {
-        let Verb::Patch(mut patch) = commits::add(&insight, commits, notice)?.verb else {
+    let mut add = |commits: &[IncidentCommit], notice: Option<&str>| {
+        let Verb::Patch(mut patch) = commits::add(&insight, commits, notice.map(Into::into).as_ref())?.verb else {
             panic!("not a patch")
         };
         insight.metadata.annotations = serde_json::from_value(patch["metadata"]["annotations"].take()).unwrap();

@@ -2,6 +2,7 @@
 
 use super::{shared::*, *};
 use crate::reverts::{blamed, minute};
+use opsdeck_api::Phrase;
 use opsdeck_diagnosis::Change;
 use opsdeck_gitops::{
     commits::{Blobs, Commit, History, Reader, Suspect, suspects::Clues},
@@ -100,11 +101,11 @@ impl Repository {
             Ok(changeset) => {
                 let mut files = self.commits[head].clone();
                 files.extend(changeset.files.into_iter().map(|(path, text)| (path, text.unwrap())));
-                (Some(files), changeset.warnings.join(" "))
+                (Some(files), Phrase::join(changeset.warnings, " ").to_string())
             }
             Err(error) => (None, error.to_string()),
         };
-        let unfollowed = Vec::from_iter(blame.unfollowed).join(", ");
+        let unfollowed = Phrase::join(blame.unfollowed, ", ").to_string();
         Outcome {
             named,
             files,

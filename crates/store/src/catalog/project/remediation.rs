@@ -2,11 +2,16 @@
 
 use super::{Context, Project, Projection};
 use opsdeck_api::{
-    Action,
+    Action, Phrase,
     fix::FixState,
     remediation::{AgenticStep, EvidenceItem, RemediationDetail, RemediationItem},
 };
-use opsdeck_domain::{fixes, incidents::redaction, masking, storage::wire};
+use opsdeck_domain::{
+    fixes::{self, FixRecord, signature, takeover, view, waiting::CHANGED_BY_OTHERS},
+    incidents::redaction,
+    masking,
+    storage::wire,
+};
 use opsdeck_resources::{
     moment,
     remediation_plan::{RemediationPlan, RemediationPlanStatus},
@@ -18,20 +23,21 @@ pub fn remediation_item(plan: &RemediationPlan) -> RemediationItem {
     let (meta, spec) = (&plan.metadata, &plan.spec);
     let status = remediation_status(plan);
     let outline = fixes::outline(plan);
+    let phrase = phrases(plan, outline.as_ref());
     RemediationItem {
         name: wire::name(meta),
         namespace: wire::namespace(meta),
         issue_ref: spec.issue_ref.name.clone(),
         issue_title: None,
         attempt: spec.attempt,
-        strategy: spec.strategy.clone(),
+        strategy: phrase(&spec.strategy),
         state: status.state.to_string(),
         fix_state: outline.as_ref().map(|record| record.state()),
-        title: outline.as_ref().map(|record| record.title()),
+        title: outline.as_ref().map(|record| phrase(&record.title())),
         undoes: outline.and_then(|record| record.proposal.undoes),
         started_at: status.started_at.map(moment::format),
         completed_at: status.completed_at.map(moment::format),
-        result: status.result,
+        result: phrase(&status.result),
         agentic_mode: spec.agentic_mode,
         agentic_step_count: status.agentic_step_count,
         actions: spec.actions.iter().map(action).collect(),
@@ -42,15 +48,16 @@ pub fn remediation_item(plan: &RemediationPlan) -> RemediationItem {
 /// Returns the item with the fields that only the response with one plan contains.
 pub fn remediation_detail(plan: &RemediationPlan) -> RemediationDetail {
     let status = remediation_status(plan);
+    let phrase = phrases(plan, fixes::outline(plan).as_ref());
     RemediationDetail {
         item: remediation_item(plan),
-        safety_constraints: plan.spec.safety_constraints.clone(),
+        safety_constraints: plan.spec.safety_constraints.iter().map(|text| phrase(text)).collect(),
         evidence: status
             .evidence
             .into_iter()
             .map(|evidence| EvidenceItem {
                 kind: evidence.kind,
-                data: evidence.data,
+                data: phrase(&evidence.data),
                 timestamp: wire::time_or_zero(evidence.timestamp),
             })
             .collect(),
@@ -90,6 +97,21 @@ pub(super) fn action(action: &shared::Action) -> Action {
     Action {
         kind: action.action.to_string(),
         params: masking::params(action.action.as_str(), &action.params),
+    }
+}
+
+/// Returns a function that gives each text of a plan its slots. Those of the ChatCLI operator are
+/// quotes.
+fn phrases(plan: &RemediationPlan, outline: Option<&FixRecord>) -> impl Fn(&str) -> Phrase + use<> {
+    const ENDINGS: [&str; 3] = [takeover::WITHDRAWN, takeover::INTERRUPTED, CHANGED_BY_OTHERS];
+    let mut own = outline.map(view::phrases);
+    if let Some((own, constraint)) = own.as_mut().zip(signature::constraint_of(plan)) {
+        own.add(constraint);
+    }
+    move |text| match &own {
+        Some(own) => own.get(text),
+        None if ENDINGS.contains(&text) => text.into(),
+        None => Phrase::verbatim(text),
     }
 }
 

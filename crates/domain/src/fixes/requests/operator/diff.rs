@@ -4,7 +4,10 @@
 mod workload;
 
 use crate::{fixes::requests::ApprovalContext, masking, storage::wire};
-use opsdeck_api::approval::{ApprovalDiff, LineChange};
+use opsdeck_api::{
+    Phrase,
+    approval::{ApprovalDiff, LineChange},
+};
 use opsdeck_remediation::{self as remediation, ObjectRef, availability, commands, manager, revisions::Revisions};
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Deployment, ReplicaSet, Typed as _, remediation_plan::RemediationPlanStatus,
@@ -25,7 +28,8 @@ pub fn diff<'a>(
         workload: context.target().map(wire::resource),
         managed_by: context
             .deployment
-            .and_then(|deployment| Some(manager::of(&json!(deployment.whole().metadata))?.warning)),
+            .and_then(|deployment| manager::of(&json!(deployment.whole().metadata)))
+            .map(|manager| manager.phrases.get(&manager.warning)),
         ..ApprovalDiff::default()
     };
     if matches!(
@@ -55,7 +59,7 @@ pub fn diff<'a>(
     if diff.lines.iter().all(|line| line.change == LineChange::Unchanged) {
         diff.lines.clear();
     } else if let Some(deployment) = deployment {
-        diff.availability = availability::describe(&before, &after).map(String::from);
+        diff.availability = availability::describe(&before, &after);
         diff.undo = undo_commands(deployment, &old, &new);
     } else if before.is_null() {
         let reason = match has_started(plan) {
@@ -74,12 +78,12 @@ pub(super) fn is_revision_of(set: &ReplicaSet, deployment: &Deployment) -> bool 
 }
 
 /// Returns the note for a request whose plan has not started, while no operator runs.
-pub fn why_not_run(request: &ApprovalRequest, context: &ApprovalContext<'_>) -> Option<String> {
+pub fn why_not_run(request: &ApprovalRequest, context: &ApprovalContext<'_>) -> Option<Phrase> {
     let is_open = matches!(
         request.current_state(),
         ApprovalState::Pending | ApprovalState::Approved
     );
-    (is_open && !has_started(context.plan.and_then(|plan| plan.status.as_ref()))).then(|| NOT_RUN.to_owned())
+    (is_open && !has_started(context.plan.and_then(|plan| plan.status.as_ref()))).then(|| NOT_RUN.into())
 }
 
 fn has_started(plan: Option<&RemediationPlanStatus>) -> bool {

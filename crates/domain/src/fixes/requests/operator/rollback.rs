@@ -1,5 +1,6 @@
 //! Describes the rollback of a plan.
 
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_remediation::actions::{self, Undo};
 use opsdeck_resources::{
     ActionType, RemediationPlan,
@@ -8,28 +9,28 @@ use opsdeck_resources::{
 };
 
 /// Returns `None` if nothing is known about a rollback.
-pub(crate) fn describe(spec: &ApprovalRequestSpec, plan: Option<&RemediationPlan>) -> Option<String> {
+pub(crate) fn describe(spec: &ApprovalRequestSpec, plan: Option<&RemediationPlan>) -> Option<Phrase> {
     let status = plan.and_then(|plan| plan.status.as_ref());
     let rolled_back = status.filter(|status| status.rollback_performed);
     let rollback = rolled_back.map(performed_rollback).or_else(|| planned_rollback(plan?));
     let mut actions = spec.requested_actions.iter();
     let irreversible = actions.find_map(|action| irreversible_action(&action.action));
     let sentences: Vec<_> = rollback.into_iter().chain(irreversible).collect();
-    (!sentences.is_empty()).then(|| sentences.join(" "))
+    (!sentences.is_empty()).then(|| Phrase::join(sentences, " "))
 }
 
-fn performed_rollback(status: &RemediationPlanStatus) -> String {
+fn performed_rollback(status: &RemediationPlanStatus) -> Phrase {
     match &*status.rollback_result {
         "" => "Rolled back.".into(),
-        result => format!("Rolled back: {}.", result.trim_end_matches('.')),
+        result => phrase!("Rolled back: {}.", result.trim_end_matches('.')),
     }
 }
 
-fn planned_rollback(plan: &RemediationPlan) -> Option<String> {
+fn planned_rollback(plan: &RemediationPlan) -> Option<Phrase> {
     let status = plan.status.as_ref();
     let snapshot = status.and_then(|status| status.preflight_snapshot.as_deref());
     if let Some(state) = snapshot.and_then(describe_snapshot) {
-        return Some(format!("Restores the state before the first action: {state}."));
+        return Some(phrase!("Restores the state before the first action: {state}."));
     }
     let mut constraints = plan.spec.safety_constraints.iter();
     constraints
@@ -38,15 +39,15 @@ fn planned_rollback(plan: &RemediationPlan) -> Option<String> {
 }
 
 /// Skips zeros, because the snapshot does not distinguish them from unknown values.
-fn describe_snapshot(snapshot: &ResourceSnapshot) -> Option<String> {
+fn describe_snapshot(snapshot: &ResourceSnapshot) -> Option<Phrase> {
     let mut parts = Vec::new();
     match snapshot.replicas {
         0 => {}
-        1 => parts.push("1 replica".to_owned()),
-        replicas => parts.push(format!("{replicas} replicas")),
+        1 => parts.push("1 replica".into()),
+        replicas => parts.push(phrase!("{replicas} replicas")),
     }
     let images = snapshot.container_images.iter();
-    parts.extend(images.map(|(container, image)| format!("{container} {image}")));
+    parts.extend(images.map(|(container, image)| phrase!("{container} {image}")));
     for (container, resources) in &snapshot.container_resources {
         let values = [
             ("memory limit", &resources.memory_limit),
@@ -55,12 +56,13 @@ fn describe_snapshot(snapshot: &ResourceSnapshot) -> Option<String> {
             ("CPU request", &resources.cpu_request),
         ];
         let known = values.into_iter().filter(|(_, value)| !value.is_empty());
-        parts.extend(known.map(|(name, value)| format!("{container} {name} {value}")));
+        parts.extend(known.map(|(name, value)| phrase!("{container} {name:tr} {value}")));
     }
     if snapshot.hpa_max_replicas > 0 {
-        parts.push(format!(
+        parts.push(phrase!(
             "autoscaler {} to {}",
-            snapshot.hpa_min_replicas, snapshot.hpa_max_replicas
+            snapshot.hpa_min_replicas,
+            snapshot.hpa_max_replicas
         ));
     }
     if snapshot.resource_kind == "Node" {
@@ -68,14 +70,14 @@ fn describe_snapshot(snapshot: &ResourceSnapshot) -> Option<String> {
             true => "node cordoned",
             false => "node schedulable",
         };
-        parts.push(state.to_owned());
+        parts.push(state.into());
     }
-    (!parts.is_empty()).then(|| parts.join(", "))
+    (!parts.is_empty()).then(|| Phrase::join(parts, ", "))
 }
 
-fn irreversible_action(action: &ActionType) -> Option<String> {
+fn irreversible_action(action: &ActionType) -> Option<Phrase> {
     match actions::find(action)?.undo {
-        Undo::Impossible(reason) => Some(format!("{action} cannot be undone: {reason}.")),
+        Undo::Impossible(reason) => Some(phrase!("{action} cannot be undone: {reason:tr}.")),
         Undo::Restores | Undo::Needless(_) => None,
     }
 }

@@ -95,7 +95,7 @@ fn impossible_rollback_is_explained() {
     let note = |to: &str, revisions: &[ReplicaSet]| {
         let diff = changes(&checkout(), A::RollbackDeployment, &[("toRevision", to)], revisions);
         assert_eq!(diff.lines, []);
-        diff.notes.concat()
+        opsdeck_api::Phrase::join(diff.notes, "").to_string()
     };
     let only = [replica_set(48, 1, &json!({"name": "api"}))];
     assert!(note("12", &only).contains("revision 12 does not exist"));

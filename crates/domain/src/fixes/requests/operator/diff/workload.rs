@@ -1,5 +1,6 @@
 //! The workload of a plan of the ChatCLI operator, before and after its actions.
 
+use opsdeck_api::Phrase;
 use opsdeck_diagnosis::REVISION_ANNOTATION;
 use opsdeck_remediation::{
     actions::{self, RESOURCE_PARAMS},
@@ -59,7 +60,7 @@ pub(super) fn revisions<'a>(deployment: &Deployment, replica_sets: impl Iterator
 
 /// Applies an action to the workload. The error describes what is unknown, or why the action will
 /// fail.
-pub(super) fn apply(workload: &mut Value, action: &Action, revisions: &Revisions) -> Result<(), String> {
+pub(super) fn apply(workload: &mut Value, action: &Action, revisions: &Revisions) -> Result<(), Phrase> {
     let Some(spec) = actions::find(&action.action) else {
         return Ok(());
     };
@@ -90,7 +91,7 @@ pub(super) fn apply(workload: &mut Value, action: &Action, revisions: &Revisions
     }
     match spec.edit(workload, action, RESTART_TIME) {
         // The other refusals depend on fields that are not known here.
-        Err(refusal) if sets_resources => Err(refusal.reason.into()),
+        Err(refusal) if sets_resources => Err(refusal.reason),
         _ => Ok(()),
     }
 }
