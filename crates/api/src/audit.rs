@@ -179,6 +179,7 @@ pub struct AuditEventItem {
     pub resource_name: String,
     pub resource_namespace: String,
     /// Details as `key=value` pairs, separated by `; `. Secrets are masked as `***`.
+    #[serde(default, skip_serializing_if = "str::is_empty")]
     #[schema(value_type = String)]
     pub detail: Phrase,
     /// The resolution, reason or assignee that a person has entered for an incident, or the report
