@@ -51,11 +51,10 @@ async fn contained_incident_shows_required_action() {
 
 #[tokio::test]
 async fn only_recovery_is_called_recovered() {
-    let manual = json!({"aiops.chatcli.io/manual-resolution": "true", "aiops.chatcli.io/resolved-by": "mira"});
     let superseded = opsdeck_api::incident::IncidentEnding::Superseded;
     for (mut members, text) in [
         (json!({}), "Deployment web in shop has recovered."),
-        (json!({"annotations": manual}), "Resolved by mira."),
+        (json!({"resolvedBy": "mira"}), "Resolved by mira."),
         (
             json!({"ending": superseded}),
             "Moved to another incident, while Deployment web in shop was still affected.",

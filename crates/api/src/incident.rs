@@ -232,6 +232,7 @@ pub struct IncidentItem {
     #[schema(value_type = String)]
     pub required_action: Phrase,
     pub acknowledged: Option<Acknowledged>,
+    /// Null once the snooze has expired, or the incident is closed.
     pub snoozed: Option<Snoozed>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub silenced: Option<crate::silence::Silenced>,

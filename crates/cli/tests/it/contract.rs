@@ -144,7 +144,7 @@ async fn period_includes_both_ends() {
 
 #[tokio::test]
 async fn extreme_times_are_supported() {
-    let app = TestApp::with_objects(vec![json!({
+    let resolved = json!({
         "apiVersion": "platform.chatcli.io/v1alpha1", "kind": "Issue",
         "metadata": {
             "name": "one", "namespace": "default", "creationTimestamp": "0000-01-01T00:00:00+02:00",
@@ -152,11 +152,15 @@ async fn extreme_times_are_supported() {
         },
         "spec": {"severity": "low", "source": "watcher", "description": "", "resource": {"kind": "Node", "name": "a", "namespace": ""}},
         "status": {"state": "Resolved", "resolvedAt": "9999-12-31T23:59:59Z", "remediationAttempts": 0},
-    })])
-    .await;
+    });
+    let mut open = resolved.clone();
+    open["metadata"]["name"] = "two".into();
+    open["status"]["state"] = "Detected".into();
+    let app = TestApp::with_objects(vec![resolved, open]).await;
     let item = app.get("/api/v1/incidents/one").key(VIEWER).expect_ok().await.json()["spec"].clone();
     assert_eq!(item["creationTimestamp"], "0000-01-01T00:00:00Z");
     assert_eq!(item["resolvedAt"], "9999-12-30T22:00:00Z");
+    let item = app.get("/api/v1/incidents/two").key(VIEWER).expect_ok().await.json()["spec"].clone();
     assert_eq!(item["snoozed"]["by"], "mira");
     assert_eq!(app.total("/api/v1/incidents?snoozed=true").await, 1);
 }

@@ -71,7 +71,12 @@ pub struct Edit(Map<String, Value>);
 /// Returns the stored acknowledgement, which can be that of an earlier outage.
 pub fn acknowledgement(issue: &Issue) -> Option<Act> {
     let is_set = issue.annotation(key::ACKNOWLEDGED)?.trim().eq_ignore_ascii_case("true");
-    is_set.then(|| act(issue, key::ACKNOWLEDGED_BY, key::ACKNOWLEDGED_AT))
+    is_set.then(|| last_acknowledged(issue))
+}
+
+/// Returns who has acknowledged last, even if that no longer holds.
+pub(crate) fn last_acknowledged(issue: &Issue) -> Act {
+    act(issue, key::ACKNOWLEDGED_BY, key::ACKNOWLEDGED_AT)
 }
 
 pub(crate) fn acknowledged_at(issue: &Issue) -> Option<Timestamp> {

@@ -243,8 +243,9 @@ pub fn resolved(issue: &Issue) -> Option<AlreadyResolved> {
 
 /// Returns who acknowledged, resolved or reopened the incident last.
 pub fn last_changed_by(issue: &Issue) -> Option<ChangedBy> {
+    let acknowledged = annotations::last_acknowledged(issue);
     let changes = [
-        annotations::acknowledgement(issue).and_then(|act| Some((act.by?, act.at))),
+        acknowledged.by.map(|by| (by, acknowledged.at)),
         annotations::resolver(issue).map(|resolver| (resolver.by, resolver.at)),
         annotations::reopening(issue).map(|reopening| (reopening.by, reopening.at)),
     ];

@@ -1,15 +1,23 @@
 //! The events of an incident or a fix.
 
-use crate::rest::{Error, request::ApiRequest};
+use crate::rest::{Error, freshness::Freshness, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
-use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent};
+use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent, phrase};
 use opsdeck_domain::{history, incidents::status};
-use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
+use opsdeck_resources::{Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{fixes::of_incident, history::sources};
 
 /// The latest changes of the workload that count for an incident.
 const MAX_CHANGES: usize = 100;
+const SOURCES: &[Kind] = &[
+    Kind::Issue,
+    Kind::AIInsight,
+    Kind::RemediationPlan,
+    Kind::ApprovalRequest,
+    Kind::PostMortem,
+    Kind::AuditEvent,
+];
 
 /// List the events of an incident
 ///
@@ -29,13 +37,13 @@ const MAX_CHANGES: usize = 100;
     responses((status = 200, body = List<IncidentEvent>)),
 )]
 pub(crate) async fn list_incident_events(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.require_synced::<Issue>()?;
+    let freshness = Freshness::of(SOURCES, &*request.app.source)?;
     let respond = move |request: &ApiRequest| {
         let snapshot = request.snapshot();
         let issue = match request.find::<Issue>(&snapshot, &name) {
             // Only released routes have to call an incident an issue.
             Err(error) if error.status() == StatusCode::NOT_FOUND => {
-                return Err(Error::not_found(format!("incident not found: {name}")));
+                return Err(Error::not_found(phrase!("incident not found: {name}")));
             }
             found => &found?.object,
         };
@@ -43,7 +51,7 @@ pub(crate) async fn list_incident_events(Path(name): Path<String>, request: ApiR
         sources.deploys = deploys(request, issue);
         page(request, history::events(&sources))
     };
-    request.run_blocking(respond).await
+    Ok(freshness.add_headers(request.run_blocking(respond).await?))
 }
 
 /// List the events of a fix
@@ -62,11 +70,12 @@ pub(crate) async fn list_incident_events(Path(name): Path<String>, request: ApiR
     responses((status = 200, body = List<IncidentEvent>)),
 )]
 pub(crate) async fn list_fix_events(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    request.require_synced::<RemediationPlan>()?;
+    let freshness = Freshness::of(&[Kind::RemediationPlan, Kind::ApprovalRequest], &*request.app.source)?;
     let snapshot = request.snapshot();
     let plan = &request.find::<RemediationPlan>(&snapshot, &name)?.object;
     let requests = of_incident(&snapshot, plan.namespace(), &plan.spec.issue_ref.name);
-    page(&request, history::events_of_fix(plan, &requests, &request.scope()))
+    let events = history::events_of_fix(plan, &requests, &request.scope());
+    Ok(freshness.add_headers(page(&request, events)?))
 }
 
 /// Returns the changes of the incident's object during its outages, oldest first.
