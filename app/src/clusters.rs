@@ -105,7 +105,9 @@ fn page((status, incidents, registered, mut correlations): Data) -> AnyView {
 
 fn warning(member: &FleetCluster) -> Option<AnyView> {
     let text = match member.stale_since.clone() {
-        Some(since) => view! { {tr("stale since ")} <DateTime at=since /> ". " {member.problem.clone()} },
+        Some(since) => {
+            view! { {tr("stale since ")} <DateTime at=since /> ". " {member.problem.clone().map(String::from)} }
+        }
         None if member.incomplete => {
             tr("some incidents are left out, because they are too many or invalid.").into_any()
         }

@@ -86,7 +86,7 @@ fn status(run: &Investigation) -> AnyView {
         format_count(run.limits.tokens)
     );
     view! {
-        <p role="status"><b>{run.message.clone()}</b></p>
+        <p role="status"><b>{run.message.to_string()}</b></p>
         {run.steps.iter().rev().find_map(|step| fix_link(run, step))}
         <p class="dim">{tr_format!("{} asked {} ", run.started_by, run.model)} <Ago at=run.started_at.as_str() /> ". " {limits}</p>
     }

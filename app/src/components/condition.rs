@@ -143,7 +143,7 @@ pub(crate) fn Conditions(
                         {is_first_problem.then(|| view! { " " <span class="tag">{tr("start here")}</span> })}
                     </h3>
                     <p class="dim">{(condition.status == "True").then(|| tr(explanation.description))}</p>
-                    <p>{condition.message} " " <span class="faint mono small">{condition.reason}</span></p>
+                    <p>{condition.message.map(String::from)} " " <span class="faint mono small">{condition.reason}</span></p>
                     {(!advice.is_empty()).then(|| view! { <p class="advice">{tr(advice)}</p> })}
                     {is_first_problem
                         .then(|| commands.iter().map(|command| view! { <Command text=command.clone() /> }).collect_view())}

@@ -25,8 +25,8 @@ fn first_step() -> AnyView {
 }
 
 fn runs(settings: &ModelSettings) -> AnyView {
-    if let Some(notice) = settings.runs_notice.clone() {
-        return view! { <span>{notice}</span> };
+    if let Some(notice) = &settings.runs_notice {
+        return view! { <span>{notice.to_string()}</span> };
     }
     let left = match settings.runs_left {
         0 => tr("No run is left today").to_owned(),

@@ -1,6 +1,6 @@
 //! The answers of a language model about an incident.
 
-use crate::{Number, insight::SuggestedAction};
+use crate::{Number, Phrase, insight::SuggestedAction};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -17,7 +17,8 @@ pub struct IncidentExplanations {
     /// A request would ask the model now.
     pub accepts_requests: bool,
     /// Tells why the model cannot be asked, such as a used budget.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 /// One question to the model, and its result.
@@ -38,7 +39,8 @@ pub struct Explanation {
     pub sent: Vec<SentPart>,
     pub answer: Option<ModelAnswer>,
     /// Tells why there is no answer, and what to do.
-    pub failure: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub failure: Option<Phrase>,
     pub usage: Option<TokenUsage>,
 }
 
@@ -68,7 +70,8 @@ pub struct ModelAnswer {
     /// approves them.
     pub actions: Vec<SuggestedAction>,
     /// One sentence for each suggested action that was dropped, with the reason.
-    pub refused_actions: Vec<String>,
+    #[schema(value_type = Vec<String>)]
+    pub refused_actions: Vec<Phrase>,
     /// Only an Instance reports it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub source: Option<AnswerSource>,
@@ -120,5 +123,6 @@ pub struct ModelSettings {
     #[serde(default)]
     pub words_in_channels: bool,
     /// Tells why this server starts no investigation.
-    pub runs_notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub runs_notice: Option<Phrase>,
 }

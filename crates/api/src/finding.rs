@@ -1,6 +1,6 @@
 //! The conclusion of an investigation. Its texts are masked, and only its quotes are checked.
 
-use crate::{Action, ResourceRef};
+use crate::{Action, Phrase, ResourceRef};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -58,7 +58,8 @@ pub struct SuggestedFix {
     /// The name of a fix that Opsdeck has prepared, instead of `actions`.
     pub prepared: Option<String>,
     /// The change in Opsdeck's words.
-    pub summary: String,
+    #[schema(value_type = String)]
+    pub summary: Phrase,
     /// The model's words.
     pub reason: String,
 }

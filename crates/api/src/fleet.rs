@@ -1,6 +1,6 @@
 //! The incidents of this cluster and of the clusters that it watches.
 
-use crate::{ResourceRef, incident::Stage};
+use crate::{Phrase, ResourceRef, incident::Stage};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -27,7 +27,8 @@ pub struct FleetCluster {
     #[schema(format = DateTime)]
     pub stale_since: Option<String>,
     /// Reason why the cluster is stale.
-    pub problem: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub problem: Option<Phrase>,
     /// Some incidents or fixes are left out, because they are too many or invalid.
     pub incomplete: bool,
     pub open_incidents: usize,

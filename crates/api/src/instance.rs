@@ -1,6 +1,9 @@
 //! Instances: ChatCLI servers that Opsdeck or the ChatCLI operator runs.
 
-use crate::kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SearchFields};
+use crate::{
+    Phrase,
+    kind_info::{Filter, FilterValues, KindInfo, NAMESPACE, SearchFields},
+};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
@@ -77,7 +80,8 @@ pub struct InstanceItem {
     #[serde(rename = "drivesAIOps")]
     pub drives_aiops: DrivesAiops,
     #[serde(rename = "drivesAIOpsReason")]
-    pub drives_aiops_reason: String,
+    #[schema(value_type = String)]
+    pub drives_aiops_reason: Phrase,
     #[schema(format = DateTime)]
     pub creation_timestamp: String,
     pub labels: BTreeMap<String, String>,
@@ -101,7 +105,8 @@ pub struct Condition {
     /// `True`, `False` or `Unknown`.
     pub status: String,
     pub reason: Option<String>,
-    pub message: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub message: Option<Phrase>,
     #[schema(format = DateTime)]
     pub last_transition_time: Option<String>,
 }
@@ -123,9 +128,11 @@ pub struct InstanceDetail {
     /// Keys such as `requests.cpu` and `limits.memory`.
     pub resources: BTreeMap<String, String>,
     /// Environment variables. Values are masked, references are described.
-    pub env: BTreeMap<String, String>,
+    #[schema(value_type = BTreeMap<String, String>)]
+    pub env: BTreeMap<String, Phrase>,
     /// Other fields of the specification by path. Secrets are masked.
-    pub settings: BTreeMap<String, String>,
+    #[schema(value_type = BTreeMap<String, String>)]
+    pub settings: BTreeMap<String, Phrase>,
     /// Commands that fix the first condition that is not met. They read secrets from files.
     pub fix_commands: Vec<String>,
     #[serde(default)]
@@ -141,7 +148,8 @@ pub struct ChecklistItem {
     pub title: String,
     pub status: ChecklistStatus,
     /// The result, and what to do if the check failed.
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -190,7 +198,7 @@ impl InstanceItem {
             let own_part = errors
                 .filter(|error| !error.is_empty())
                 .find_map(|error| message.strip_suffix(error))
-                .map(|text| text.trim_end().to_owned());
+                .map(|text| text.trim_end().into());
             if own_part.is_some() {
                 condition.message = own_part;
                 others.push(condition);

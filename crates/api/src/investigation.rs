@@ -25,7 +25,8 @@ pub struct IncidentInvestigations {
     /// A request would start a run now.
     pub accepts_requests: bool,
     /// Tells why no run can start, such as a used budget.
-    pub notice: Option<String>,
+    #[schema(value_type = Option<String>)]
+    pub notice: Option<Phrase>,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -43,7 +44,8 @@ pub struct Investigation {
     /// Null while the run continues.
     pub ending: Option<RunEnding>,
     /// Tells what the run waits for, or why it has ended.
-    pub message: String,
+    #[schema(value_type = String)]
+    pub message: Phrase,
     /// Oldest first.
     pub steps: Vec<InvestigationStep>,
     pub usage: TokenUsage,

@@ -2,6 +2,7 @@
 
 use crate::target::{Token, one_line};
 use jiff::Timestamp;
+use opsdeck_api::Phrased;
 use rustls::{AlertDescription as Alert, CertificateError, PeerIncompatible, pki_types::UnixTime};
 use std::{error::Error as _, io, time::Duration};
 use tonic::{Code, Status};
@@ -10,7 +11,7 @@ const MAX_QUOTED_CHARS: usize = 300;
 
 /// A failure with its cause and its fix. The text is stored in a condition, so it has nothing that
 /// changes between two attempts, such as the current time or the address of a pod.
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum Error {
     #[error("{0} cannot be read as PEM. Correct it.")]
     InvalidPem(&'static str),
@@ -29,7 +30,7 @@ pub enum Error {
     ConnectionRefused(String),
     #[error("Cannot connect to {address}: {kind}. Check the Service and the NetworkPolicies.")]
     Unreachable { address: String, kind: io::ErrorKind },
-    #[error("The server did not answer within {} s. Check its load and the NetworkPolicies.", .0.as_secs())]
+    #[error("The server did not answer within {} s. Check its load and the NetworkPolicies.", _0.as_secs())]
     Timeout(Duration),
     #[error("The connection to the server was lost. Check the log of its pod.")]
     Disconnected,

@@ -3,6 +3,7 @@
 use crate::{ClusterAccess, ClusterConfigError};
 use k8s_openapi::api::core::v1::Secret;
 use kube::{Api, Client};
+use opsdeck_api::{Phrase, Phrased, phrase};
 use opsdeck_chatcli::{Bearer, Identity, Target};
 use opsdeck_instances::{BearerSource, Connection, InstanceName, connection};
 use opsdeck_macros::OpaqueDebug;
@@ -26,7 +27,7 @@ pub struct Resolved {
     pub target: Target,
 }
 
-#[derive(Clone, Debug, Eq, PartialEq, thiserror::Error)]
+#[derive(Clone, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
 pub enum TargetError {
     #[error("The Instance {0} does not exist. Create it, or correct --aiops-instance.")]
     NoInstance(InstanceName),
@@ -37,9 +38,9 @@ pub enum TargetError {
     #[error("The Secret {secret} has no key {key}. Add it.")]
     NoKey { secret: String, key: String },
     #[error("Opsdeck may not get {0}. Give it that right in the namespace of the Instance.")]
-    Forbidden(String),
+    Forbidden(Phrase),
     #[error("Opsdeck cannot read {0}. Check the API server, and try again.")]
-    Unreadable(String),
+    Unreadable(Phrase),
 }
 
 /// Returns the target for an Instance. `secrets` are those of its namespace that exist. `address`
@@ -124,18 +125,18 @@ impl NamedInstance {
     pub async fn resolve(&self) -> Result<Resolved, TargetError> {
         let InstanceName { namespace, name } = &self.name;
         let instances = Api::<Instance>::namespaced(self.client.clone(), namespace);
-        let instance = read(instances.get_opt(name), format!("the Instance {}", self.name)).await?;
+        let instance = read(instances.get_opt(name), phrase!("the Instance {}", self.name)).await?;
         let instance = instance.ok_or_else(|| TargetError::NoInstance(self.name.clone()))?;
         let (api, mut secrets) = (Api::<Secret>::namespaced(self.client.clone(), namespace), Vec::new());
         for name in secret_names(&connection(&instance)) {
-            secrets.extend(read(api.get_opt(name), format!("the Secret {name}")).await?);
+            secrets.extend(read(api.get_opt(name), phrase!("the Secret {name}")).await?);
         }
         let target = target(&instance, &Vec::from_iter(&secrets), self.address.as_deref())?;
         Ok(Resolved { instance, target })
     }
 }
 
-async fn read<T>(request: impl Future<Output = kube::Result<T>>, object: String) -> Result<T, TargetError> {
+async fn read<T>(request: impl Future<Output = kube::Result<T>>, object: Phrase) -> Result<T, TargetError> {
     match tokio::time::timeout(READ_TIMEOUT, request).await {
         Ok(Ok(found)) => Ok(found),
         Ok(Err(kube::Error::Api(status))) if status.code == 403 => Err(TargetError::Forbidden(object)),

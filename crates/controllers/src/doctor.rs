@@ -76,24 +76,26 @@ pub async fn model(explainer: Option<&Explainer>, now: Timestamp) -> Vec<PartChe
     let Some(explainer @ Explainer { model, settings, .. }) = explainer else {
         return vec![CheckedPart::Model.check("", Off, "Set `model.url` and `model.name`.")];
     };
-    let result = |state, message: &str| vec![CheckedPart::Model.check(model.name(), state, message)];
+    let result = |state, message: Phrase| vec![CheckedPart::Model.check(model.name(), state, message)];
     let mut turns = Vec::new();
     loop {
         let prompt = model.trial(&turns);
         let tokens = prompt.max_tokens();
         let reservation = match explainer.budget.reserve(tokens, settings.daily_tokens, now).await {
             Ok(Some(reservation)) => reservation,
-            Ok(None) => return result(Warning, &budget::used_up(tokens)),
-            Err(error) => return result(Failed, &error.to_string()),
+            Ok(None) => return result(Warning, budget::used_up(tokens)),
+            Err(error) => return result(Failed, Phrase::verbatim(error)),
         };
         let reply = model.step(&prompt).await;
         let spent = reply.usage.map_or(0, |it| it.input_tokens + it.output_tokens);
         explainer.correct_budget(reservation, spent).await;
         match reply.answer {
-            Err(error) => return result(Failed, &error.to_string()),
-            Ok(_) if !prompt.has_tools() => return result(Works, "The model answers."),
-            Ok(_) if !turns.is_empty() => return result(Works, "The model calls a tool, and accepts its result."),
-            Ok(Step { call: None, .. }) => return result(Warning, NO_CALL),
+            Err(error) => return result(Failed, error.phrase()),
+            Ok(_) if !prompt.has_tools() => return result(Works, "The model answers.".into()),
+            Ok(_) if !turns.is_empty() => {
+                return result(Works, "The model calls a tool, and accepts its result.".into());
+            }
+            Ok(Step { call: None, .. }) => return result(Warning, NO_CALL.into()),
             Ok(Step { said, call }) => {
                 let result = "pong".into();
                 turns.push(Turn { said, call, result });

@@ -10,7 +10,7 @@ pub use metrics::ModelMetrics;
 
 use crate::{Name, runtime::Statuses};
 use jiff::Timestamp;
-use opsdeck_api::{controller::ControllerState, fix::Fix, investigation::RunLimits};
+use opsdeck_api::{Phrase, controller::ControllerState, fix::Fix, investigation::RunLimits};
 use opsdeck_domain::{
     access::principal::Principal,
     fixes::{Plan, signature, view},
@@ -92,14 +92,14 @@ impl Explainer {
         catalog: &Catalog,
         controllers: &Statuses,
         now: Timestamp,
-    ) -> Option<String> {
+    ) -> Option<Phrase> {
         if !is_open(issue) {
-            return Some(RESOLVED.to_owned());
+            return Some(RESOLVED.into());
         }
         let controller = Name::Explanations.status(controllers)?;
         match controller.state {
-            ControllerState::Off => return Some(CONTROLLER_OFF.to_owned()),
-            ControllerState::Blocked => return Some(controller.message),
+            ControllerState::Off => return Some(CONTROLLER_OFF.into()),
+            ControllerState::Blocked => return Some(controller.message.into()),
             _ => {}
         }
         let (tokens, usage) = (self.question(issue, catalog).max_tokens(), self.budget.read().await);

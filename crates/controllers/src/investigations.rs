@@ -14,7 +14,7 @@ use crate::{
     remediation::Workflow,
 };
 use jiff::Timestamp;
-use opsdeck_api::{controller::ControllerState, investigation::RunLimits, phrase};
+use opsdeck_api::{Phrase, controller::ControllerState, investigation::RunLimits, phrase};
 use opsdeck_domain::{
     access::principal::Principal,
     incidents::{
@@ -69,19 +69,19 @@ pub async fn prepare(
     snapshot: &Snapshot,
     fixes: &Workflow<'_>,
     now: Timestamp,
-) -> Result<(Address, Run), String> {
+) -> Result<(Address, Run), Phrase> {
     let explainer = fixes.explainer?;
     if let Some(reason) = why_off(fixes) {
         return Err(reason);
     }
     if !is_open(issue) {
-        return Err(RESOLVED.to_owned());
+        return Err(RESOLVED.into());
     }
     if !is_confined(issue) {
-        return Err(NOT_CONFINED.to_owned());
+        return Err(NOT_CONFINED.into());
     }
     let address = free_address(issue, snapshot);
-    let address = address.ok_or_else(|| phrase!("An incident has at most {} runs.", record::MAX_RUNS).to_string())?;
+    let address = address.ok_or_else(|| phrase!("An incident has at most {} runs.", record::MAX_RUNS))?;
     let usage = explainer.budget.read().await;
     if let Some(wait) = usage.why_no_run(&Account::new(issue, false), run_budget(explainer), now) {
         return Err(describe(wait));
@@ -91,10 +91,13 @@ pub async fn prepare(
 }
 
 /// Tells why this server starts no run for any incident.
-pub fn why_off(fixes: &Workflow<'_>) -> Option<String> {
+pub fn why_off(fixes: &Workflow<'_>) -> Option<Phrase> {
     let controller = Name::Investigations.status(fixes.controllers);
     let is_off = controller.is_some_and(|status| status.state == ControllerState::Off);
-    fixes.why_off().or_else(|| is_off.then(|| CONTROLLER_OFF.to_owned()))
+    fixes
+        .why_off()
+        .map(Phrase::from)
+        .or_else(|| is_off.then(|| CONTROLLER_OFF.into()))
 }
 
 /// Returns the day's tokens and the likely cost of a run. That cost is the same for all incidents,

@@ -17,6 +17,7 @@ use crate::{
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
+    Phrase,
     access::Scope,
     explanation::TokenUsage,
     finding::ModelFinding,
@@ -99,7 +100,7 @@ pub struct End {
     pub ending: RunEnding,
     pub at: Timestamp,
     /// Replaces the usual sentence of the ending.
-    pub message: Option<String>,
+    pub message: Option<Phrase>,
 }
 
 /// The state of the incident.
@@ -272,7 +273,7 @@ impl Run {
     }
 
     /// Notes that the model has not replied. The question is repeated a few times.
-    pub fn add_failure(&mut self, message: String, now: Timestamp) {
+    pub fn add_failure(&mut self, message: Phrase, now: Timestamp) {
         match RETRY_DELAYS.get(usize::from(self.failures)) {
             Some(delay) => self.retry_at = Some(later(now, *delay)),
             None => self.fail(message, now),
@@ -281,14 +282,14 @@ impl Run {
     }
 
     /// Notes that a reply was cut at its limit. Only a higher limit is worth another question.
-    pub fn add_cut_reply(&mut self, message: String, now: Timestamp) {
+    pub fn add_cut_reply(&mut self, message: Phrase, now: Timestamp) {
         if self.has_longer_answers {
             self.fail(message, now);
         }
         self.has_longer_answers = true;
     }
 
-    pub fn fail(&mut self, message: String, now: Timestamp) {
+    pub fn fail(&mut self, message: Phrase, now: Timestamp) {
         self.end_with(RunEnding::Failed, Some(message), now);
     }
 
@@ -300,7 +301,7 @@ impl Run {
     }
 
     pub fn stop(&mut self, by: &str, now: Timestamp) {
-        self.end_with(RunEnding::Stopped, Some(phrase!("Stopped by {}.", by).to_string()), now);
+        self.end_with(RunEnding::Stopped, Some(phrase!("Stopped by {}.", by)), now);
     }
 
     pub fn end(&mut self, ending: RunEnding, now: Timestamp) {
@@ -308,7 +309,7 @@ impl Run {
     }
 
     /// The first ending stays. A run with a proven fix always ends as fixed.
-    pub fn end_with(&mut self, ending: RunEnding, message: Option<String>, at: Timestamp) {
+    pub fn end_with(&mut self, ending: RunEnding, message: Option<Phrase>, at: Timestamp) {
         let (ending, message) = match self.is_proven {
             true => (RunEnding::Fixed, None),
             false => (ending, message),

@@ -2,7 +2,7 @@
 
 use crate::Target;
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     diagnosis::{IncidentChange, IncidentDiagnosis},
 };
 use opsdeck_model::{DEFAULT_ANSWER_TOKENS, Facts, Question};
@@ -51,9 +51,10 @@ fn check(bytes: &[u8]) {
         return;
     };
     assert!(answer.actions.len() <= 3 && answer.recommendations.len() <= 5 && answer.refused_actions.len() <= 9);
-    let reasons = answer.actions.iter().map(|action| &action.description);
-    let sentences = answer.recommendations.iter().chain(&answer.refused_actions);
-    for text in sentences.chain(reasons).chain([&answer.analysis]) {
+    let reasons = answer.actions.iter().map(|action| action.description.as_str());
+    let refusals = answer.refused_actions.iter().map(Phrase::as_str);
+    let sentences = answer.recommendations.iter().map(String::as_str).chain(refusals);
+    for text in sentences.chain(reasons).chain([answer.analysis.as_str()]) {
         assert!(text.len() <= 3010);
         assert!(!text.contains(|c: char| c.is_control() && c != '\n'));
         assert!(!text.contains(LINK), "{text}");

@@ -7,9 +7,13 @@ use crate::{
     objects::pod::has_digest,
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::instance::{
-    ChecklistItem,
-    ChecklistStatus::{self, Failed, NotChecked, Passed},
+use opsdeck_api::{
+    Phrase,
+    instance::{
+        ChecklistItem,
+        ChecklistStatus::{self, Failed, NotChecked, Passed},
+    },
+    phrase,
 };
 use opsdeck_resources::{ConditionStatus, Instance};
 
@@ -17,7 +21,7 @@ use opsdeck_resources::{ConditionStatus, Instance};
 const MIN_VALIDITY: SignedDuration = SignedDuration::from_hours(14 * 24);
 
 /// The result of a check, with what was found and what to do.
-type Finding = (ChecklistStatus, String);
+type Finding = (ChecklistStatus, Phrase);
 
 pub fn checklist(instance: &Instance, now: Timestamp) -> Vec<ChecklistItem> {
     let (names, expiry) = match certificate(instance) {
@@ -47,7 +51,7 @@ fn certificate(instance: &Instance) -> Result<Certificate, Finding> {
     };
     let mut conditions = instance.status.iter().flat_map(|status| &status.conditions);
     let message = if conditions.any(|it| it.type_ == TLS && it.status == ConditionStatus::False) {
-        format!("Opsdeck has no certificate from Secret {secret}. See the condition {TLS}.")
+        phrase!("Opsdeck has no certificate from Secret {secret}. See the condition {TLS}.")
     } else {
         "Opsdeck has not read a certificate. It does so only for the Instances that it runs.".into()
     };
@@ -57,42 +61,44 @@ fn certificate(instance: &Instance) -> Result<Certificate, Finding> {
 fn names(instance: &Instance, certificate: &Certificate) -> Finding {
     let host = connection(instance).host;
     if certificate.names.iter().any(|name| covers(name, &host)) {
-        return (Passed, format!("The certificate is valid for {host}."));
+        return (Passed, phrase!("The certificate is valid for {host}."));
     }
     let found = match certificate.names.as_slice() {
         [] => "has no DNS name".into(),
-        names => format!("is valid only for {}", names.join(", ")),
+        names => phrase!("is valid only for {}", names.join(", ")),
     };
-    (Failed, format!("The certificate {found}. Issue one for {host}."))
+    (Failed, phrase!("The certificate {found}. Issue one for {host}."))
 }
 
 fn expiry(certificate: &Certificate, now: Timestamp) -> Finding {
     let (date, secret) = (certificate.not_after.strftime("%Y-%m-%d"), &certificate.source);
-    let verb = match certificate.not_after.duration_since(now) {
-        left if left >= MIN_VALIDITY => return (Passed, format!("The certificate is valid until {date}.")),
-        left if left.is_negative() => "expired",
-        _ => "expires",
-    };
-    (
-        Failed,
-        format!("The certificate {verb} on {date}. Renew it in Secret {secret}."),
-    )
+    match certificate.not_after.duration_since(now) {
+        left if left >= MIN_VALIDITY => (Passed, phrase!("The certificate is valid until {date}.")),
+        left if left.is_negative() => (
+            Failed,
+            phrase!("The certificate expired on {date}. Renew it in Secret {secret}."),
+        ),
+        _ => (
+            Failed,
+            phrase!("The certificate expires on {date}. Renew it in Secret {secret}."),
+        ),
+    }
 }
 
 fn limits(instance: &Instance) -> Finding {
     let limits = instance.spec.resources.as_ref().and_then(|it| it.limits.as_ref());
     // Kubernetes uses a limit also as the request if there is none.
-    let missing: Vec<String> = (["cpu", "memory"].into_iter())
+    let missing: Vec<Phrase> = (["cpu", "memory"].into_iter())
         .filter(|name| limits.is_none_or(|limits| !limits.contains_key(*name)))
-        .map(|name| format!("spec.resources.limits.{name}"))
+        .map(|name| Phrase::verbatim(format!("spec.resources.limits.{name}")))
         .collect();
     if missing.is_empty() {
         return (Passed, "CPU and memory have limits.".into());
     }
-    let missing = missing.join(" and ");
+    let missing = Phrase::join(missing, " and ");
     (
         Failed,
-        format!("The server can use up the resources of its node. Set {missing}."),
+        phrase!("The server can use up the resources of its node. Set {missing}."),
     )
 }
 
@@ -103,12 +109,12 @@ fn image(instance: &Instance) -> Finding {
     }
     let found = match image.tag.as_str() {
         "" => "The image has no tag of its own, so it changes with the default tag".into(),
-        tag if is_full_version(tag) => return (Passed, format!("The image is pinned to {tag}.")),
-        tag => format!("The tag {tag} can move to another image"),
+        tag if is_full_version(tag) => return (Passed, phrase!("The image is pinned to {tag}.")),
+        tag => phrase!("The tag {tag} can move to another image"),
     };
     (
         Failed,
-        format!("{found}. Set spec.image.tag to a full version, or add a digest."),
+        phrase!("{found}. Set spec.image.tag to a full version, or add a digest."),
     )
 }
 
@@ -126,7 +132,7 @@ fn volume(instance: &Instance) -> Finding {
         (Some(_), ..=1) => (Passed, "At most one replica uses the ReadWriteOnce volume.".into()),
         (Some(_), replicas) => (
             Failed,
-            format!(
+            phrase!(
                 "{replicas} replicas share a ReadWriteOnce volume, which only one node can mount. Run one replica, \
                  or switch off spec.persistence."
             ),

@@ -10,6 +10,7 @@ use crate::{
 };
 use base64::{Engine as _, engine::general_purpose::STANDARD};
 use k8s_openapi::{ByteString, api::core::v1::Secret};
+use opsdeck_api::phrase;
 use opsdeck_resources::{Instance, Typed as _};
 
 pub(crate) const KEY_VARIABLE: &str = "CHATCLI_ENCRYPTION_KEY";
@@ -53,7 +54,7 @@ pub(crate) fn managed_key(instance: &Instance, observed: &Observed<'_>) -> Resul
         Some(_) if !exists && !has_existed => Ok(ManagedKey::Missing),
         Some(_) => Err(Problem::new(
             "EncryptionKeyLost",
-            format!(
+            phrase!(
                 "The entry {KEY_ENTRY} of Secret {name} is gone, and a new key cannot read the stored data. Restore \
                  the Secret. To give up the data, delete the Secret and remove the annotation {CREATED_ANNOTATION}."
             ),

@@ -4,6 +4,8 @@
 //! and stores the [`status`]. Names, labels and hashes are those of the ChatCLI operator, so that
 //! Opsdeck can take over its objects.
 
+use opsdeck_api::Phrase;
+
 mod certificate;
 mod checklist;
 mod connection;
@@ -37,11 +39,11 @@ pub struct Problem {
     /// One word in CamelCase.
     pub reason: &'static str,
     /// The cause, and what to do.
-    pub message: String,
+    pub message: Phrase,
 }
 
 impl Problem {
-    pub fn new(reason: &'static str, message: impl Into<String>) -> Self {
+    pub fn new(reason: &'static str, message: impl Into<Phrase>) -> Self {
         Self {
             reason,
             message: message.into(),

@@ -7,6 +7,7 @@ use crate::{
     spec::non_empty,
 };
 use k8s_openapi::api::core::v1::EnvVar;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::Instance;
 use std::net::{IpAddr, SocketAddr};
 
@@ -20,7 +21,7 @@ const CREDENTIAL_VARIABLES: [&str; 4] = [
 ];
 
 /// The message of a condition that is met, or the problem.
-pub(crate) type Check = Result<String, Problem>;
+pub(crate) type Check = Result<Phrase, Problem>;
 
 /// Checks that the pod can mount its certificate. None if TLS is off.
 pub(crate) fn tls(instance: &Instance, observed: &Observed<'_>) -> Option<Check> {
@@ -30,13 +31,13 @@ pub(crate) fn tls(instance: &Instance, observed: &Observed<'_>) -> Option<Check>
         return Some(Err(Problem::new("SecretNameMissing", message)));
     };
     if observed.secret(secret).is_none() {
-        let message = format!("Secret {secret} does not exist. Create it with the keys tls.crt, tls.key and ca.crt.");
+        let message = phrase!("Secret {secret} does not exist. Create it with the keys tls.crt, tls.key and ca.crt.");
         return Some(Err(Problem::new(SECRET_MISSING, message)));
     }
     let mut entries = (SecretKey::key_pair(secret).into_iter()).chain(ServerCredentials::of(instance).client_ca);
     Some(match entries.find_map(|entry| observed.missing(entry)) {
         Some(message) => Err(Problem::new(SECRET_MISSING, message)),
-        None => Ok(format!("The certificate is in Secret {secret}.")),
+        None => Ok(phrase!("The certificate is in Secret {secret}.")),
     })
 }
 
@@ -63,7 +64,7 @@ pub(crate) fn client_credential(instance: &Instance, observed: &Observed<'_>) ->
     let (connection, server) = (connection(instance), ServerCredentials::of(instance));
     let missing = |message: &str| Err(Problem::new(CREDENTIAL_MISSING, message));
     if let Some(message) = (connection.secret_keys().into_iter()).find_map(|entry| observed.missing(entry)) {
-        return missing(&message);
+        return Err(Problem::new(CREDENTIAL_MISSING, message));
     }
     let field = match (connection.bearer, connection.client_certificate_secret) {
         (_, None) if server.client_ca.is_some() => {
@@ -87,7 +88,7 @@ pub(crate) fn client_credential(instance: &Instance, observed: &Observed<'_>) ->
             );
         }
     };
-    Ok(format!("Opsdeck authenticates with {field}."))
+    Ok(phrase!("Opsdeck authenticates with {field}."))
 }
 
 /// Reports a missing Secret of `apiKeys`. The pod starts without it.
@@ -95,12 +96,12 @@ pub(crate) fn missing_api_keys(instance: &Instance, observed: &Observed<'_>) -> 
     let secret = instance
         .api_keys_secret()
         .filter(|name| observed.secret(name).is_none())?;
-    let message = format!("Secret {secret} does not exist, so the server gets no keys from spec.apiKeys. Create it.");
+    let message = phrase!("Secret {secret} does not exist, so the server gets no keys from spec.apiKeys. Create it.");
     Some(Problem::new(SECRET_MISSING, message))
 }
 
 /// Returns one entry per configured credential: what it lacks, or None if it has a value.
-fn missing_credentials(instance: &Instance, observed: &Observed<'_>) -> Vec<Option<String>> {
+fn missing_credentials(instance: &Instance, observed: &Observed<'_>) -> Vec<Option<Phrase>> {
     let typed = ServerCredentials::of(instance)
         .all()
         .map(|entry| observed.missing(entry));

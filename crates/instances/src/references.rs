@@ -5,6 +5,7 @@ use k8s_openapi::api::{
     apps::v1::Deployment,
     core::v1::{ConfigMap, PersistentVolumeClaim, Secret},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Instance, SecretKeyRef};
 use std::collections::BTreeSet;
@@ -121,11 +122,11 @@ impl<'a> Observed<'a> {
     }
 
     /// Returns a sentence that says what to add, or None if the entry has a value.
-    pub(crate) fn missing(&self, entry: SecretKey<'_>) -> Option<String> {
+    pub(crate) fn missing(&self, entry: SecretKey<'_>) -> Option<Phrase> {
         let SecretKey { secret, key } = entry;
         match (self.secret(secret), self.value(entry)) {
-            (None, _) => Some(format!("Secret {secret} does not exist. Create it with the key {key}.")),
-            (_, None | Some([])) => Some(format!("Secret {secret} has no value for the key {key}. Add it.")),
+            (None, _) => Some(phrase!("Secret {secret} does not exist. Create it with the key {key}.")),
+            (_, None | Some([])) => Some(phrase!("Secret {secret} has no value for the key {key}. Add it.")),
             _ => None,
         }
     }

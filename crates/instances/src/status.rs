@@ -7,6 +7,7 @@ use crate::{
     spec::non_empty,
 };
 use jiff::Timestamp;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{Condition, ConditionStatus, Instance, InstanceStatus, Typed as _, moment};
 
 /// A change of this annotation requests a probe.
@@ -51,7 +52,7 @@ pub enum ProbeOutcome {
     },
     NotServing,
     /// The cause. Its text must not change while the cause stays the same.
-    Failed(String),
+    Failed(Phrase),
 }
 
 /// A condition without its type and times.
@@ -59,7 +60,7 @@ pub enum ProbeOutcome {
 struct State {
     status: ConditionStatus,
     reason: String,
-    message: String,
+    message: Phrase,
 }
 
 /// Returns whether the server is ready and has TLS, which a probe requires.
@@ -133,11 +134,11 @@ fn ready_replicas(observed: &Observed<'_>) -> i32 {
 
 fn availability(instance: &Instance, observed: &Observed<'_>, desired: &Desired) -> Check {
     if let Some(Problem { reason, message }) = &desired.refusal {
-        let effect = observed.deployment.map_or("created", |_| "updated");
-        return Err(Problem::new(
-            reason,
-            format!("The Deployment is not {effect}. {message}"),
-        ));
+        let message = match observed.deployment {
+            None => phrase!("The Deployment is not created. {message}"),
+            Some(_) => phrase!("The Deployment is not updated. {message}"),
+        };
+        return Err(Problem::new(reason, message));
     }
     replicas(instance, observed)
 }
@@ -149,7 +150,7 @@ fn replicas(instance: &Instance, observed: &Observed<'_>) -> Check {
     let counts = observed.deployment.and_then(|deployment| deployment.status.as_ref());
     let has_old_pods = counts.is_some_and(|it| it.updated_replicas.unwrap_or(0) < it.replicas.unwrap_or(0));
     if ready == 0 || ready < wanted {
-        Err(Problem::new(NOT_READY, format!("{ready}/{wanted} replicas ready")))
+        Err(Problem::new(NOT_READY, phrase!("{ready}/{wanted} replicas ready")))
     } else if has_old_pods {
         Ok("Enough replicas are ready, but the rollout is not complete: old pods still run.".into())
     } else {
@@ -184,10 +185,10 @@ fn reachability(instance: &Instance, probe: Option<&Probe>, before: Option<&Cond
             }),
             _,
         ) => {
-            let model = non_empty(model).map(|model| format!(" and model {model}"));
+            let model = non_empty(model).map(|model| phrase!(" and model {model}"));
             let model = model.unwrap_or_default();
-            let message = format!("Version {version} answers with provider {provider}{model}.");
-            State::new(True, "Serving", &message)
+            let message = phrase!("Version {version} answers with provider {provider}{model}.");
+            State::new(True, "Serving", message)
         }
         (Some(ProbeOutcome::NotServing), _) => {
             let message = "The server answers, but reports that it is not serving. Check its log.";
@@ -216,11 +217,11 @@ fn version(probe: &Probe) -> Option<String> {
 }
 
 fn unapplied<'a>(problems: impl Iterator<Item = &'a Problem>) -> Option<State> {
-    let (reasons, messages): (Vec<_>, Vec<_>) = problems.map(|it| (it.reason, it.message.as_str())).unzip();
+    let (reasons, messages): (Vec<_>, Vec<_>) = problems.map(|it| (it.reason, it.message.clone())).unzip();
     Some(State::new(
         ConditionStatus::False,
         reasons.first()?,
-        &messages.join(" "),
+        Phrase::join(messages, " "),
     ))
 }
 
@@ -248,18 +249,18 @@ fn truncated(text: &str, max_bytes: usize) -> String {
 // === impl State ===
 
 impl State {
-    fn new(status: ConditionStatus, reason: &str, message: &str) -> Self {
+    fn new(status: ConditionStatus, reason: &str, message: impl Into<Phrase>) -> Self {
         Self {
             status,
             reason: reason.into(),
-            message: truncated(message, MAX_MESSAGE_BYTES),
+            message: message.into().edited(|text| truncated(text, MAX_MESSAGE_BYTES)),
         }
     }
 
     fn of(check: Check, reason_if_met: &str) -> Self {
         match check {
-            Ok(message) => Self::new(ConditionStatus::True, reason_if_met, &message),
-            Err(problem) => Self::new(ConditionStatus::False, problem.reason, &problem.message),
+            Ok(message) => Self::new(ConditionStatus::True, reason_if_met, message),
+            Err(problem) => Self::new(ConditionStatus::False, problem.reason, problem.message),
         }
     }
 
@@ -272,7 +273,7 @@ impl State {
             observed_generation: generation,
             last_transition_time: since.or(Some(whole_seconds(now))),
             reason: self.reason,
-            message: self.message.into(),
+            message: self.message,
         }
     }
 }

@@ -9,8 +9,10 @@ use crate::{
     text::{shown, shown_line},
 };
 use opsdeck_api::{
+    Phrase,
     explanation::{AnswerSource, ModelAnswer},
     insight::SuggestedAction,
+    phrase,
 };
 use opsdeck_resources::{Action, StringMap};
 use serde_json::Value;
@@ -42,7 +44,7 @@ pub(crate) struct UncheckedAction {
 }
 
 /// Accepts all actions of a proposal or none, because they are meant to run together.
-pub(crate) fn check_all(actions: &[Value], scope: &Scope) -> Result<Vec<SuggestedAction>, String> {
+pub(crate) fn check_all(actions: &[Value], scope: &Scope) -> Result<Vec<SuggestedAction>, Phrase> {
     let mut accepted = Vec::new();
     for action in actions.iter().map(parse_action) {
         accepted.push(action.check_named(scope, &accepted)?);
@@ -80,7 +82,7 @@ impl Unchecked {
         if let count @ 1.. = actions.count() {
             answer
                 .refused_actions
-                .push(format!("Further actions were not read: {count}."));
+                .push(phrase!("Further actions were not read: {count}."));
         }
         Ok(answer)
     }
@@ -88,13 +90,13 @@ impl Unchecked {
 
 impl UncheckedAction {
     /// The error names the action, and may be shown.
-    fn check_named(self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, String> {
+    fn check_named(self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, Phrase> {
         let name = shown_line(&self.action, MAX_TYPE_BYTES);
-        let refusal = |reason: String| format!("{name}: {}", shown_line(&reason, MAX_REFUSAL_BYTES));
+        let refusal = |reason: Phrase| phrase!("{name}: {}", reason.edited(|text| shown_line(text, MAX_REFUSAL_BYTES)));
         self.check(scope, accepted).map_err(refusal)
     }
 
-    fn check(mut self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, String> {
+    fn check(mut self, scope: &Scope, accepted: &[SuggestedAction]) -> Result<SuggestedAction, Phrase> {
         // Models often fill in parameters that say nothing. An empty `value` is a value.
         self.params.retain(|name, value| match name.as_str() {
             "namespace" => *value != scope.target.namespace,
@@ -111,7 +113,7 @@ impl UncheckedAction {
             return Err("It is suggested twice.".into());
         }
         if accepted.len() >= MAX_ACTIONS {
-            return Err(format!("An answer may have {MAX_ACTIONS} actions at most."));
+            return Err(phrase!("An answer may have {MAX_ACTIONS} actions at most."));
         }
         Ok(SuggestedAction {
             // A title of the model could hide what the action does.

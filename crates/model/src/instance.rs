@@ -9,7 +9,7 @@ use crate::{
 };
 use futures_util::future::BoxFuture;
 use opsdeck_api::{
-    Number,
+    Number, Phrase,
     explanation::{AnswerSource, ModelAnswer, TokenUsage},
 };
 use opsdeck_chatcli::{
@@ -28,7 +28,7 @@ const MAX_REASONING_BYTES: usize = 1500;
 
 /// Finds the address and the credentials of the Instance.
 #[derive(Clone, OpaqueDebug)]
-pub(crate) struct Instance(pub(crate) Arc<dyn Fn() -> BoxFuture<'static, Result<Target, String>> + Send + Sync>);
+pub(crate) struct Instance(pub(crate) Arc<dyn Fn() -> BoxFuture<'static, Result<Target, Phrase>> + Send + Sync>);
 
 impl Instance {
     pub(crate) async fn ask(&self, question: &Question) -> Result<Said<ModelAnswer>, Error> {
@@ -43,7 +43,7 @@ impl Instance {
 
     async fn target(&self) -> Result<Target, Error> {
         let target = self.0().await;
-        target.map_err(|message| Error::Instance(shown_line(&message, MAX_MESSAGE_BYTES)))
+        target.map_err(|message| unanswered(&message))
     }
 }
 
@@ -54,8 +54,12 @@ fn failure(error: opsdeck_chatcli::Error) -> Error {
         // This message often quotes a part of the key.
         (_, Some(message)) if has_401(message) => Error::ProviderKey,
         (_, Some(message)) => Error::Provider(shown_line(message, MAX_MESSAGE_BYTES)),
-        (_, None) => Error::Instance(shown_line(&error.to_string(), MAX_MESSAGE_BYTES)),
+        (_, None) => unanswered(&error.phrase()),
     }
+}
+
+fn unanswered(cause: &Phrase) -> Error {
+    Error::Instance(cause.edited(|text| shown_line(text, MAX_MESSAGE_BYTES)))
 }
 
 fn field(question: &Question, name: &str) -> String {

@@ -27,7 +27,10 @@ use self::{
     instance::Instance,
     step::{Prompt, Step, Tool, Transcript, Turn},
 };
-use opsdeck_api::explanation::{ModelAnswer, TokenUsage};
+use opsdeck_api::{
+    Phrase,
+    explanation::{ModelAnswer, TokenUsage},
+};
 use opsdeck_chatcli::Target;
 use opsdeck_outgoing::Client;
 use std::{sync::Arc, time::Duration};
@@ -80,7 +83,7 @@ impl Model {
     /// Asks the Instance `namespace/name`. Each question calls `resolve`, because Secrets change.
     pub fn instance<F>(name: &str, resolve: impl Fn() -> F + Send + Sync + 'static) -> Self
     where
-        F: Future<Output = Result<Target, String>> + Send + 'static,
+        F: Future<Output = Result<Target, Phrase>> + Send + 'static,
     {
         Self {
             origin: format!("Instance {name}"),

@@ -10,7 +10,7 @@ pub(crate) use self::{
 };
 use crate::{Error, Facts, answer, scope::Scope, step::Transcript, text};
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     explanation::{ModelAnswer, SentPart, TokenUsage},
     insight::SuggestedAction,
 };
@@ -168,7 +168,7 @@ impl Question {
     }
 
     /// Checks a stored action like one of a new answer. The error is a sentence with the reason.
-    pub fn check(&self, action: &SuggestedAction) -> Result<(), String> {
+    pub fn check(&self, action: &SuggestedAction) -> Result<(), Phrase> {
         let action = Action {
             action: action.action.as_str().into(),
             params: action.params.clone(),

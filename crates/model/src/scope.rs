@@ -7,7 +7,7 @@
 mod suggestion;
 
 use crate::{Facts, text};
-use opsdeck_api::{ResourceRef, finding::SuggestedFix};
+use opsdeck_api::{Phrase, ResourceRef, finding::SuggestedFix, phrase};
 use opsdeck_domain::{fixes::view::masked_actions, masking::MASK};
 use opsdeck_remediation::actions::{self, ActionSpec, Param};
 use opsdeck_resources::{Action, ActionType, StringMap};
@@ -95,7 +95,7 @@ impl Scope {
     }
 
     /// Returns the row of an action, or the reason why a model may not suggest the action.
-    pub(crate) fn check(&self, action: &Action) -> Result<&'static ActionSpec, String> {
+    pub(crate) fn check(&self, action: &Action) -> Result<&'static ActionSpec, Phrase> {
         let spec = actions::find(&action.action).ok_or("There is no such action.")?;
         self.check_type(spec)?;
         for (name, value) in &action.params {
@@ -103,11 +103,11 @@ impl Scope {
             self.check_param(param.ok_or_else(|| not_allowed(name))?, value)?;
         }
         if let Some(error) = spec.param_errors(&action.params).first() {
-            return Err(error.to_string());
+            return Err(error.phrase());
         }
         let is_missing = |param: &&Param| is_needed(spec, param) && !action.params.contains_key(param.name);
         if let Some(param) = spec.params.iter().find(is_missing) {
-            return Err(format!("The parameter {} is missing.", param.name));
+            return Err(phrase!("The parameter {} is missing.", param.name));
         }
         if masked_actions(slice::from_ref(action), &Default::default()) != slice::from_ref(action) {
             return Err("A parameter looks like a credential.".into());
@@ -142,11 +142,11 @@ impl Scope {
         }
     }
 
-    fn check_param(&self, param: &Param, value: &str) -> Result<(), String> {
+    fn check_param(&self, param: &Param, value: &str) -> Result<(), Phrase> {
         let is_schedule = |c: char| c.is_ascii_alphanumeric() || " */,-?@".contains(c);
         let is_valid = match (param.subject, param.name) {
             (Some(kind), _) if self.objects.contains(&Object::new(kind, value)) => true,
-            (Some(kind), _) => return Err(format!("{kind} {value} is not part of the incident.")),
+            (Some(kind), _) => return Err(phrase!("{kind} {value} is not part of the incident.")),
             _ if !self.allows(param) => return Err(not_allowed(param.name)),
             (_, "command") => actions::is_allowed_command(value),
             (_, "field" | "value") => true,
@@ -155,7 +155,7 @@ impl Scope {
         };
         match is_valid && value.len() <= MAX_VALUE_BYTES {
             true => Ok(()),
-            false => Err(format!("The value of {} is not allowed.", param.name)),
+            false => Err(phrase!("The value of {} is not allowed.", param.name)),
         }
     }
 
@@ -187,8 +187,8 @@ pub(crate) fn params_schema() -> Value {
     json!({"type": "object", "properties": properties})
 }
 
-fn not_allowed(param: &str) -> String {
-    format!("A model may not set the parameter {param}.")
+fn not_allowed(param: &str) -> Phrase {
+    phrase!("A model may not set the parameter {param}.")
 }
 
 /// Without its subject, an action for any kind would change the object with the target's name.

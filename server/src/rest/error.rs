@@ -514,8 +514,10 @@ mod tests {
     #[test]
     fn damaged_document_is_named() {
         let cause = serde_json::from_str::<u8>("{").unwrap_err();
-        let error =
-            Error::not_stored::<opsdeck_domain::notifications::silences::stored::Refusal>("silences.json", cause.into());
+        let error = Error::not_stored::<opsdeck_domain::notifications::silences::stored::Refusal>(
+            "silences.json",
+            cause.into(),
+        );
         assert!(error.message().contains("silences.json is damaged"), "{error:?}");
         assert!(!error.into_response().headers().contains_key(header::RETRY_AFTER));
     }

@@ -133,14 +133,14 @@ fn answer(answer: &ModelAnswer) -> AnyView {
     let section = |title: &'static str, rows: Vec<AnyView>| {
         (!rows.is_empty()).then(|| view! { <h3>{title}</h3> <ul class="bullets">{rows}</ul> })
     };
-    let sentence = |text: &String| view! { <li>{text.clone()}</li> };
+    let sentence = |text: &str| view! { <li>{text.to_owned()}</li> };
     view! {
         <blockquote class="prose">
             <p class="pre">{answer.analysis.clone()}</p>
-            {section(tr("Recommendations"), answer.recommendations.iter().map(sentence).collect())}
+            {section(tr("Recommendations"), answer.recommendations.iter().map(|text| sentence(text)).collect())}
             {section(tr("Suggested actions"), answer.actions.iter().map(action).collect())}
         </blockquote>
-        {section(tr("Suggestions that Opsdeck has refused"), answer.refused_actions.iter().map(sentence).collect())}
+        {section(tr("Suggestions that Opsdeck has refused"), answer.refused_actions.iter().map(|text| sentence(text)).collect())}
     }
 }
 

@@ -50,7 +50,7 @@ pub(super) fn without_finding(runs: &IncidentInvestigations) -> Option<&Investig
 }
 
 fn state(run: &Investigation) -> AnyView {
-    view! { {run.message.clone()} " " <a class="go" href=run_href(run)>{tr("Show the steps")}</a> }
+    view! { {run.message.to_string()} " " <a class="go" href=run_href(run)>{tr("Show the steps")}</a> }
 }
 
 /// Renders the error of a form that was sent to the runs of an incident. `page` is the open page.

@@ -19,9 +19,10 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    List, StringMap,
+    List, Phrase,
     instance::{DrivesAiops, INSTANCES, InstanceDetail, InstanceItem, Tls},
 };
+use std::collections::BTreeMap;
 
 pub(super) static VIEW: KindView = KindView {
     controller: Some(runner::CONTROLLER),
@@ -52,7 +53,7 @@ fn page(detail: &InstanceDetail, effects: &Effects) -> ObjectView {
     let item = &detail.item;
     let runner = runner::of(effects, &item.namespace);
     let is_unattended = runner == Some(runner::NOBODY);
-    let drives = view! { {tr(drives_aiops(item))} <p class="faint">{item.drives_aiops_reason.clone()}</p> };
+    let drives = view! { {tr(drives_aiops(item))} <p class="faint">{item.drives_aiops_reason.to_string()}</p> };
     ObjectView {
         badges: vec![state(StateLabel::instance(item.ready, item.is_usable()))],
         summary: summary(item, is_unattended),
@@ -154,7 +155,7 @@ fn body(detail: &InstanceDetail) -> AnyView {
     if !settings.contains_key("persistence.enabled") {
         settings.retain(|path, _| !path.starts_with("persistence."));
     }
-    let fold = |title: &str, map: &StringMap| (!map.is_empty()).then(|| collapsed(title, entries(map)));
+    let fold = |title: &str, map: &BTreeMap<String, Phrase>| (!map.is_empty()).then(|| collapsed(title, entries(map)));
     let configuration = (!settings.is_empty() || !detail.env.is_empty()).then(|| {
         let folds = view! { <div class="body stack tight">{fold(tr("Environment"), &detail.env)} {fold(tr("Other settings"), &settings)}</div> };
         panel(tr("Configuration"), tr("secret values are masked"), folds)
@@ -167,10 +168,10 @@ fn body(detail: &InstanceDetail) -> AnyView {
     }
 }
 
-fn entries(map: &StringMap) -> AnyView {
+fn entries(map: &BTreeMap<String, impl ToString>) -> AnyView {
     let entries = map
         .iter()
-        .map(|(name, value)| view! { <dt>{name.clone()}</dt> <dd>{value.clone()}</dd> });
+        .map(|(name, value)| view! { <dt>{name.clone()}</dt> <dd>{value.to_string()}</dd> });
     view! { <dl class="facts body mono">{entries.collect_view()}</dl> }
 }
 

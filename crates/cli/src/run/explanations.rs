@@ -38,7 +38,7 @@ async fn instance_model(config: &Config) -> Result<Model, ConfigError> {
     Ok(Model::instance(&instance.name().to_string(), move || {
         let instance = instance.clone();
         async move {
-            let resolved = instance.resolve().await.map_err(|error| error.to_string())?;
+            let resolved = instance.resolve().await?;
             Ok(resolved.target)
         }
     }))

@@ -7,6 +7,7 @@ use super::{retry, transport, with_small_pages};
 use http::{Request, Uri};
 use http_body_util::{BodyExt as _, LengthLimitError, Limited};
 use kube::{Client, Config, client::Body};
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_outgoing::proxy;
 use rustls::pki_types::{CertificateDer, pem::PemObject as _};
 use serde_json::Value;
@@ -19,7 +20,7 @@ const USER_FIELDS: [&str; 3] = ["token", "client-certificate-data", "client-key-
 const MAX_RESPONSE_BYTES: usize = 32 << 20;
 
 /// Returns a client for the current context. An error quotes no value of the kubeconfig.
-pub fn member_client(kubeconfig: &[u8]) -> Result<Client, String> {
+pub fn member_client(kubeconfig: &[u8]) -> Result<Client, Phrase> {
     let client = transport::api_client(&config(kubeconfig)?, transport::Timeouts::SHORT);
     let client = retry::client(client.map_err(|_| "a certificate, the key or the token is invalid")?);
     let limited = service_fn(move |request: Request<Body>| {
@@ -40,10 +41,10 @@ fn resumable(error: BoxError) -> BoxError {
     }
 }
 
-fn config(kubeconfig: &[u8]) -> Result<Config, String> {
+fn config(kubeconfig: &[u8]) -> Result<Config, Phrase> {
     let file: Value = serde_saphyr::from_slice(kubeconfig).map_err(|error| match error.location() {
-        Some(at) => format!("it is not valid YAML at line {}, column {}", at.line(), at.column()),
-        None => "it is not valid YAML".to_owned(),
+        Some(at) => phrase!("it is not valid YAML at line {}, column {}", at.line(), at.column()),
+        None => "it is not valid YAML".into(),
     })?;
     let context = entry(&file, "context", &file["current-context"])?;
     let cluster = entry(&file, "cluster", &context["cluster"])?;
@@ -66,20 +67,20 @@ fn config(kubeconfig: &[u8]) -> Result<Config, String> {
     Ok(config)
 }
 
-fn entry<'a>(file: &'a Value, kind: &str, name: &Value) -> Result<&'a Value, String> {
+fn entry<'a>(file: &'a Value, kind: &str, name: &Value) -> Result<&'a Value, Phrase> {
     let mut entries = file[format!("{kind}s")].as_array().into_iter().flatten();
     let found = entries.find(|entry| entry["name"] == *name);
     found
         .map(|entry| &entry[kind])
-        .ok_or(format!("it has no current {kind}"))
+        .ok_or(phrase!("it has no current {kind}"))
 }
 
 /// Returns the texts of the allowed fields, unless another field is set.
-fn only<'a, const N: usize>(entry: &'a Value, allowed: [&str; N]) -> Result<[Option<&'a str>; N], String> {
+fn only<'a, const N: usize>(entry: &'a Value, allowed: [&str; N]) -> Result<[Option<&'a str>; N], Phrase> {
     let is_set = |value: &Value| !matches!(value, Value::Null | Value::Bool(false));
     let mut fields = entry.as_object().into_iter().flatten();
     match fields.find(|(name, value)| is_set(value) && !allowed.contains(&name.as_str())) {
-        Some((name, _)) => Err(format!(
+        Some((name, _)) => Err(phrase!(
             "the field {name} is not allowed. Use only {}",
             allowed.join(", ")
         )),

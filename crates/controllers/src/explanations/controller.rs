@@ -6,7 +6,10 @@
 use super::{Explainer, ModelMetrics, automatic};
 use crate::runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler};
 use jiff::Timestamp;
-use opsdeck_api::explanation::{ModelAnswer, TokenUsage};
+use opsdeck_api::{
+    Phrase,
+    explanation::{ModelAnswer, TokenUsage},
+};
 use opsdeck_domain::{
     incidents::{
         explanation,
@@ -140,7 +143,7 @@ impl Explanations {
             let reservation = self.explainer.budget.update(reserve);
             reservation.await?.ok_or_else(|| budget::used_up(tokens))
         } else {
-            Err(explanations::NO_ROOM.to_owned())
+            Err(explanations::NO_ROOM.into())
         };
         let reservation = match reservation {
             Ok(reservation) => reservation,
@@ -164,7 +167,7 @@ impl Explanations {
             tracing::warn!(%incident, %error, "the model has not explained an incident");
             let (origin, audience) = (model.origin(), explanations::audience(issue));
             match redaction::text(origin, &audience) == origin {
-                true => error.to_string(),
+                true => error.phrase(),
                 false => error.public(),
             }
         });
@@ -176,7 +179,7 @@ impl Explanations {
     fn finish(
         &self,
         record: ExplanationRecord,
-        result: Result<ModelAnswer, String>,
+        result: Result<ModelAnswer, Phrase>,
         usage: Option<TokenUsage>,
         now: Timestamp,
     ) -> ExplanationRecord {

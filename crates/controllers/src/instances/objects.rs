@@ -5,6 +5,7 @@ use super::{
     requests::{Failure, Requests, note},
 };
 use k8s_openapi::apimachinery::pkg::apis::meta::v1::ObjectMeta;
+use opsdeck_api::phrase;
 use opsdeck_cluster::instances::{Claim, ObjectKey, Resource, Write, claim_on};
 use opsdeck_instances::{Desired, InstanceName, ObjectKind, Problem};
 use serde::Deserialize as _;
@@ -134,12 +135,12 @@ fn may_own(instance: &Value, uid: &Value) -> bool {
 /// Returns the reason why a stored object must not be applied over.
 fn obstacle(instance: &InstanceName, key: &ObjectKey, stored: &Value) -> Option<Problem> {
     if claim(instance, stored).is_none() {
-        let message = format!("{key} exists and does not belong to this Instance. Rename the Instance or the object.");
+        let message = phrase!("{key} exists and does not belong to this Instance. Rename the Instance or the object.");
         return Some(Problem::new("NameTaken", message));
     }
     // A deleted claim stays for as long as the pods run, and must not stop their updates.
     (is_being_deleted(stored) && !is_claim(key)).then(|| {
-        let message = format!("{key} is being deleted. It is created again when its finalizers are done.");
+        let message = phrase!("{key} is being deleted. It is created again when its finalizers are done.");
         Problem::new("ObjectTerminating", message)
     })
 }

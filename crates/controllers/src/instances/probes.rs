@@ -9,6 +9,7 @@ use futures_util::{
 };
 use jiff::Timestamp;
 use k8s_openapi::api::{apps::v1::Deployment, core::v1::Secret};
+use opsdeck_api::Phrase;
 use opsdeck_chatcli::Target;
 use opsdeck_cluster::chatcli;
 use opsdeck_instances::{InstanceName, Probe, ProbeOutcome, REPROBE};
@@ -36,7 +37,7 @@ const FIRST_FAILURE_INTERVAL: Duration = Duration::from_secs(5);
 pub(super) struct Subject {
     uid: Option<String>,
     /// The error says why Opsdeck cannot connect.
-    target: Result<Target, String>,
+    target: Result<Target, Phrase>,
     /// The generation of the Deployment. None while old and new pods can both answer.
     rolled_out: Option<i64>,
     /// The annotation that "Probe again" sets.
@@ -80,7 +81,7 @@ impl Subject {
         let requested_at = request.and_then(|time| time.parse::<Timestamp>().ok());
         Self {
             uid: instance.metadata.uid.clone(),
-            target: target.map_err(|error| error.to_string()),
+            target: target.map_err(Phrase::from),
             rolled_out: deployment.metadata.generation.filter(|_| is_settled),
             request: request.map(str::to_owned),
             is_request_open: requested_at > instance.status.as_ref().and_then(|status| status.server_probe_time),
@@ -185,7 +186,7 @@ impl Drop for Entry {
     }
 }
 
-async fn run(target: Result<Target, String>, trigger: Trigger, permits: &Semaphore) -> ProbeOutcome {
+async fn run(target: Result<Target, Phrase>, trigger: Trigger, permits: &Semaphore) -> ProbeOutcome {
     let target = match target {
         Ok(target) => target,
         Err(cause) => return ProbeOutcome::Failed(cause),
@@ -207,7 +208,7 @@ async fn attempt(target: &Target, permits: &Semaphore) -> ProbeOutcome {
             model: server.model,
         },
         Err(opsdeck_chatcli::Error::NotServing) => ProbeOutcome::NotServing,
-        Err(error) => ProbeOutcome::Failed(error.to_string()),
+        Err(error) => ProbeOutcome::Failed(error.phrase()),
     }
 }
 

@@ -4,7 +4,7 @@ use crate::{
     Name,
     runtime::{Context, is_outdated},
 };
-use opsdeck_api::Phrases;
+use opsdeck_api::{Phrase, Phrases, phrase};
 use opsdeck_cluster::instances::{InstanceCluster, ObjectKey, RequestError, Watches, Write};
 use opsdeck_domain::{
     access::audit::{AuditAction, AuditEntry, Author},
@@ -93,15 +93,20 @@ impl<'a> Requests<'a> {
             // An admin has withdrawn the permission, or has never given it for the operator's
             // binding.
             Err(RequestError::Refused(_)) if change == "deleted" && key.namespace != self.instance.namespace => {
-                let message = format!(
+                let message = phrase!(
                     "Opsdeck may not delete {key}, so the watcher keeps these rights. An admin can: `{}`.",
                     key.delete_command()
                 );
-                Err(refused("WriteRefused", &message))
+                Err(refused("WriteRefused", message))
             }
             Err(RequestError::Refused(cause) | RequestError::NotFound(cause)) => {
                 let cause = shorten(&masking::text(&cause), MAX_REFUSAL_CHARS);
-                Err(refused("WriteRefused", &format!("{key} cannot be {change}: {cause}")))
+                let message = match change {
+                    "created" => phrase!("{key} cannot be created: {cause}"),
+                    "updated" => phrase!("{key} cannot be updated: {cause}"),
+                    _ => phrase!("{key} cannot be deleted: {cause}"),
+                };
+                Err(refused("WriteRefused", message))
             }
             Err(RequestError::Unavailable(cause)) => Err(Failure::Unavailable(format!("cannot write {key}: {cause}"))),
         }
@@ -142,8 +147,8 @@ impl<'a> Requests<'a> {
     }
 }
 
-pub(super) fn refused(reason: &'static str, message: &str) -> Failure {
-    Failure::Refused(Problem::new(reason, message.to_owned()))
+pub(super) fn refused(reason: &'static str, message: impl Into<Phrase>) -> Failure {
+    Failure::Refused(Problem::new(reason, message))
 }
 
 /// Adds a refusal to `problems`, and returns None for it. Other failures end the reconciliation.

@@ -228,7 +228,7 @@ impl Turn<'_> {
         if is_cut_short && reply.answer.is_ok() {
             let message =
                 phrase!("The run had to conclude, because its share of today's budget allows no further step.");
-            replied.end_with(RunEnding::TokenLimit, Some(message.to_string()), self.context.now());
+            replied.end_with(RunEnding::TokenLimit, Some(message), self.context.now());
         }
         self.store(&current, &replied).await
     }

@@ -310,7 +310,7 @@ impl Workflow<'_> {
         let explainer = self.explainer.map_err(|reason| FixError::NotPossible(reason.into()))?;
         let question = explainer.question(issue, self.catalog);
         for action in suggested {
-            question.check(&action).map_err(|message| invalid(message.into()))?;
+            question.check(&action).map_err(invalid)?;
             let (kind, params) = (action.action, action.params);
             body.actions.push(Action { kind, params }.into());
         }

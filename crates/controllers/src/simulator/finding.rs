@@ -6,6 +6,7 @@ use opsdeck_api::{
     Action, ResourceRef, StringMap,
     finding::{FindingQuote, ModelFinding, SuggestedFix},
     investigation::{RunEnding, RunLimits, SAMPLE_MODEL},
+    phrase,
 };
 use opsdeck_domain::{
     access::principal::Principal,
@@ -103,7 +104,7 @@ fn finding() -> ModelFinding {
                 kind: "RestartDeployment".into(),
                 params: StringMap::new(),
             }],
-            summary: format!("Restart Deployment {STALE}"),
+            summary: phrase!("Restart {}", format!("Deployment {STALE}")),
             reason: "It loads series 42 only when it starts.".into(),
             ..SuggestedFix::default()
         }),

@@ -25,7 +25,7 @@ const MAX_DESCRIBED_ACTIONS: usize = 3;
 pub struct Choice {
     /// Stays the same when the rules plan the fix again.
     pub name: String,
-    pub summary: String,
+    pub summary: Phrase,
     pub proposal: Proposed,
 }
 
@@ -71,7 +71,7 @@ impl Incident<'_> {
         if let Some((first, fix)) = choices.first_mut().zip(latest.fix())
             && first.proposal.is_same(&latest.proposal)
         {
-            first.summary.clone_from(&fix.title);
+            first.summary = fix.phrases.get(&fix.title);
         }
         choices
     }
@@ -154,20 +154,20 @@ fn overlaps(held: &Proposal, proposal: &Proposed) -> bool {
 }
 
 /// Describes actions before their dry run, such as `Job/export: Suspend the Job`.
-pub fn summary(target: &api::ResourceRef, actions: &[api::Action]) -> String {
+pub fn summary(target: &api::ResourceRef, actions: &[api::Action]) -> Phrase {
     let mut parts: Vec<_> = actions.iter().take(MAX_DESCRIBED_ACTIONS).map(describe).collect();
     if actions.len() > parts.len() {
-        parts.push(format!("and {} more", actions.len() - parts.len()));
+        parts.push(phrase!("and {} more", actions.len() - parts.len()));
     }
-    format!("{}/{}: {}", target.kind, target.name, parts.join("; "))
+    phrase!("{}/{}: {}", target.kind, target.name, Phrase::join(parts, "; "))
 }
 
-fn describe(action: &api::Action) -> String {
+fn describe(action: &api::Action) -> Phrase {
     let title = actions::find(&action.kind.as_str().into()).map_or(action.kind.as_str(), |spec| spec.title);
     let params = action.params.iter().filter(|(name, _)| *name != VALUE);
     let params: Vec<_> = params.map(|(name, value)| format!("{name} {value}")).collect();
     if params.is_empty() {
-        return title.to_owned();
+        return title.into();
     }
-    format!("{title} ({})", params.join(", "))
+    phrase!("{title:tr} ({})", params.join(", "))
 }

@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{fixes, incidents::state::stage_of_fix};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{fleet::FleetCluster, incident::Stage};
+use opsdeck_api::{Phrase, fleet::FleetCluster, incident::Stage, phrase};
 use opsdeck_diagnosis::shares;
 use opsdeck_resources::{ClusterRegistration, Issue, PlanState, RemediationPlan, Typed, moment};
 use std::{cmp::Reverse, collections::HashMap, sync::Arc};
@@ -48,7 +48,7 @@ pub struct Health {
 #[derive(Clone, Debug)]
 pub struct Failure {
     pub reason: Reason,
-    pub message: String,
+    pub message: Phrase,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -205,18 +205,20 @@ impl Member {
 
 impl Failure {
     /// `detail` can come from the member.
-    pub fn new(reason: Reason, detail: &str) -> Self {
-        let what = match reason {
-            Reason::NotGranted => "Opsdeck may not read the Secret. Add it to fleet.secrets of the chart",
-            Reason::Hub => "The Secret cannot be read",
-            Reason::Kubeconfig => "The kubeconfig cannot be used",
-            Reason::Nodes => "The nodes cannot be listed",
-            Reason::Namespaces => "The namespaces cannot be listed",
-            Reason::Watch => "The incidents and fixes cannot be watched",
-            Reason::Lease => "The Lease of Opsdeck cannot be read",
-            Reason::Stopped => "Opsdeck does not seem to run in the cluster",
+    pub fn new(reason: Reason, detail: impl Into<Phrase>) -> Self {
+        let detail = detail.into().edited(line);
+        let message = match reason {
+            Reason::NotGranted => {
+                phrase!("Opsdeck may not read the Secret. Add it to fleet.secrets of the chart: {detail}")
+            }
+            Reason::Hub => phrase!("The Secret cannot be read: {detail}"),
+            Reason::Kubeconfig => phrase!("The kubeconfig cannot be used: {detail}"),
+            Reason::Nodes => phrase!("The nodes cannot be listed: {detail}"),
+            Reason::Namespaces => phrase!("The namespaces cannot be listed: {detail}"),
+            Reason::Watch => phrase!("The incidents and fixes cannot be watched: {detail}"),
+            Reason::Lease => phrase!("The Lease of Opsdeck cannot be read: {detail}"),
+            Reason::Stopped => phrase!("Opsdeck does not seem to run in the cluster: {detail}"),
         };
-        let message = format!("{what}: {}", line(detail));
         Self { reason, message }
     }
 }

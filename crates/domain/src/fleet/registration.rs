@@ -108,7 +108,7 @@ pub fn status_change(registration: &ClusterRegistration, member: &Member) -> Opt
                 Reason::Stopped => "OpsdeckStopped",
                 _ => "KubeconfigUnusable",
             };
-            conditions.set(CONNECTED, false, reason, &failure.message);
+            conditions.set(CONNECTED, false, reason, failure.message.as_str());
             conditions.set_status(
                 DEGRADED,
                 ConditionStatus::Unknown,

@@ -8,16 +8,17 @@ use crate::{
         imported,
         lifecycle::{create_insight, insight_address},
         manifest::issue_name,
+        report::encode_slots,
         status::{detected, is_open, resolved},
     },
     storage::{
         object::{self, MANAGED_BY_LABEL, MANAGER, conditional, uid},
         planned_write::PlannedWrite,
-        stored::keys::REPORT,
+        stored::keys::{REPORT, REPORT_SLOTS},
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::{incident::SILENT_CLUSTER_CAUSE, phrase};
+use opsdeck_api::{Phrase, incident::SILENT_CLUSTER_CAUSE, phrase};
 use opsdeck_resources::{
     Address, Change, ClusterRegistration, Issue, Kind, Typed as _, Verb, issue::CAUSE_LABEL, moment, vocabulary::Tier,
 };
@@ -84,14 +85,15 @@ fn create(registration: &ClusterRegistration, name: String) -> Change {
     Change::unconditional(address, Verb::Create(manifest))
 }
 
-fn describe(issue: &Issue, failure: &str, since: Timestamp, now: Timestamp) -> Vec<Change> {
+fn describe(issue: &Issue, failure: &Phrase, since: Timestamp, now: Timestamp) -> Vec<Change> {
     let (cluster, at) = (&issue.spec.resource.name, moment::format(now));
-    let cause = format!("The incidents of the cluster {cluster} are unknown. {failure}");
+    let cause = phrase!("The incidents of the cluster {cluster} are unknown. {failure}");
+    let slots = encode_slots(&cause, None, []);
     let report = json!({"checkedAt": at, "cause": cause, "confidence": 1.0, "fix": {"text": ADVICE, "readOnly": true}});
     let status = json!({"analysis": cause, "confidence": 1.0, "recommendations": [ADVICE], "generatedAt": at});
     // The status of the Issue comes last, because notifications wait for it.
     vec![
-        create_insight(issue, &json!({REPORT: report.to_string()})),
+        create_insight(issue, &json!({REPORT: report.to_string(), REPORT_SLOTS: slots})),
         Change::unconditional(insight_address(issue), Verb::PatchStatus(json!({"status": status}))),
         conditional(issue, detected(issue, since)),
     ]

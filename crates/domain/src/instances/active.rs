@@ -2,7 +2,7 @@
 //! first ready one and does not record which, so that is derived from labels of recent objects.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::instance::DrivesAiops;
+use opsdeck_api::{Phrase, instance::DrivesAiops, phrase};
 pub use opsdeck_instances::InstanceName;
 
 /// Older labels do not count.
@@ -69,29 +69,29 @@ impl ActiveInstance {
     }
 
     /// Returns the result for one Instance with the reason.
-    pub fn status_of(&self, instance: &InstanceName, ready: bool) -> (DrivesAiops, String) {
+    pub fn status_of(&self, instance: &InstanceName, ready: bool) -> (DrivesAiops, Phrase) {
         match self {
             Self::Labelled(labelled) => {
                 let (drives, creator) = match labelled.instance == *instance {
-                    true => (DrivesAiops::Yes, "This Instance".to_owned()),
-                    false => (DrivesAiops::No, labelled.instance.to_string()),
+                    true => (DrivesAiops::Yes, "This Instance".into()),
+                    false => (DrivesAiops::No, Phrase::verbatim(&labelled.instance)),
                 };
                 let object = &labelled.object;
                 let reason =
-                    format!("{creator} is ready and created {object}, the latest object with an instance label.");
+                    phrase!("{creator} is ready and created {object}, the latest object with an instance label.");
                 (drives, reason)
             }
             Self::OnlyReady(active) if active == instance => (DrivesAiops::Yes, "No other Instance is ready.".into()),
-            Self::OnlyReady(active) => (DrivesAiops::No, format!("Only {active} is ready.")),
+            Self::OnlyReady(active) => (DrivesAiops::No, phrase!("Only {active} is ready.")),
             Self::Undecided(_) if !ready => (DrivesAiops::No, "This Instance is not ready, but others are.".into()),
             Self::Undecided(count) => (
                 DrivesAiops::Unknown,
-                format!(
+                phrase!(
                     "{count} Instances are ready. No object of the last 24 hours shows which one the operator uses."
                 ),
             ),
             Self::NoneReady => (DrivesAiops::No, "No Instance is ready.".into()),
-            Self::Named(named) if named != instance => (DrivesAiops::No, format!("--aiops-instance names {named}.")),
+            Self::Named(named) if named != instance => (DrivesAiops::No, phrase!("--aiops-instance names {named}.")),
             Self::Named(_) if ready => (DrivesAiops::Yes, "--aiops-instance names this Instance.".into()),
             Self::Named(_) => (
                 DrivesAiops::No,

@@ -3,7 +3,7 @@
 use super::{Next, Run, Situation};
 use crate::{formats::duration::later, incidents::explanations::budget::Wait};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{investigation::RunEnding, phrase};
+use opsdeck_api::{Phrase, investigation::RunEnding, phrase};
 
 /// Includes the start of the next budget.
 const MAX_QUEUE_TIME: SignedDuration = SignedDuration::from_hours(24);
@@ -31,8 +31,8 @@ impl Run {
 }
 
 /// Tells why a run waits or is refused, and what helps.
-pub fn describe(wait: Wait) -> String {
-    let sentence = match wait {
+pub fn describe(wait: Wait) -> Phrase {
+    match wait {
         Wait::Turn => phrase!("Waits in the queue. The most severe incident goes first."),
         Wait::Budget => phrase!(
             "Today's budget has no room for a whole run. It starts again at 00:00 UTC. An admin can raise \
@@ -50,8 +50,7 @@ pub fn describe(wait: Wait) -> String {
             "Waits until 00:00 UTC, because this object has used its share of the budget. To investigate now, stop \
              this run and start another."
         ),
-    };
-    sentence.to_string()
+    }
 }
 
 #[cfg(test)]

@@ -2,6 +2,7 @@
 
 use super::{CONCLUDE, End, PROPOSE_FIX, Run, Step};
 use opsdeck_api::{
+    Phrase,
     finding::{FixStance, ModelFinding},
     investigation::{Investigation, InvestigationStep, RunEnding},
     phrase,
@@ -95,18 +96,17 @@ impl Run {
         after_result.into_iter().chain(self.restricted_from).min()
     }
 
-    fn activity(&self) -> String {
-        let sentence = match self.pending() {
+    fn activity(&self) -> Phrase {
+        match self.pending() {
             Some(Step { fix: Some(_), .. }) => phrase!("Waits for the approval and the result of the fix."),
             Some(_) => phrase!("Waits for the answer of a tool."),
             None => phrase!("Waits for the model."),
-        };
-        sentence.to_string()
+        }
     }
 
-    fn describe(&self, ending: RunEnding) -> String {
+    fn describe(&self, ending: RunEnding) -> Phrase {
         let limits = self.limits;
-        let sentence = match ending {
+        match ending {
             RunEnding::Fixed => phrase!("A fix of this run is verified."),
             RunEnding::Resolved => phrase!("The incident has ended without a verified fix of this run."),
             RunEnding::Concluded if self.is_contained => phrase!("The incident is contained, and needs a person."),
@@ -118,8 +118,7 @@ impl Run {
             RunEnding::Repeated => phrase!("The model has repeated itself."),
             RunEnding::Stopped => phrase!("The run was stopped."),
             RunEnding::Failed => phrase!("The run could not continue."),
-        };
-        sentence.to_string()
+        }
     }
 }
 

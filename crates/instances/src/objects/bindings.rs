@@ -10,6 +10,7 @@ use k8s_openapi::api::{
     core::v1::ServiceAccount,
     rbac::v1::{ClusterRoleBinding, RoleBinding, RoleRef, Subject},
 };
+use opsdeck_api::phrase;
 use opsdeck_resources::{Instance, ObjectMeta, Typed as _};
 
 /// The only role that Opsdeck binds.
@@ -79,7 +80,7 @@ pub(crate) fn refused_namespaces(instance: &Instance, grants: &[WatchGrant]) -> 
         .filter(|namespace| !may_watch(grants, instance, namespace))
         .collect();
     // Says nothing about the current rights: a binding that Opsdeck may not delete can remain.
-    let message = format!(
+    let message = phrase!(
         "No admin has allowed the watcher in {}. To allow a namespace, use --instance-watch-namespaces {}/{}={}, \
          or instances.watchNamespaces in the chart.",
         refused.join(", "),

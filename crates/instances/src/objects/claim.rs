@@ -9,6 +9,7 @@ use k8s_openapi::{
     api::core::v1::{PersistentVolumeClaim, PersistentVolumeClaimSpec, VolumeResourceRequirements},
     apimachinery::pkg::api::resource::Quantity,
 };
+use opsdeck_api::phrase;
 use opsdeck_diagnosis::quantity::bytes;
 use opsdeck_resources::{Instance, instance_pod::Persistence};
 
@@ -36,13 +37,13 @@ pub(crate) fn claim(
     if let Some(existing) = existing.and_then(|claim| claim.spec.as_ref()) {
         if let Some(current) = requested_size(existing).filter(|current| bytes(current) >= bytes(size)) {
             if bytes(current) > bytes(size) {
-                let message = format!("Claim {name} cannot shrink. Set spec.persistence.size to {current} or more.");
+                let message = phrase!("Claim {name} cannot shrink. Set spec.persistence.size to {current} or more.");
                 problems.push(Problem::new("ClaimCannotShrink", message));
             }
             size = current;
         }
         if class.is_some() && class != existing.storage_class_name {
-            let message = format!(
+            let message = phrase!(
                 "The storage class of claim {name} cannot change. Remove spec.persistence.storageClassName, or \
                  delete the claim and lose its data."
             );

@@ -17,6 +17,7 @@ use k8s_openapi::{
     },
     apimachinery::pkg::{apis::meta::v1::LabelSelector, util::intstr::IntOrString},
 };
+use opsdeck_api::phrase;
 use opsdeck_resources::{Instance, ObjectMeta, StringMap, Typed as _, is_dns_label};
 use serde::Serialize;
 use serde_json::{Value, json};
@@ -162,7 +163,7 @@ impl<'a> Annotations<'a> {
     }
 
     fn report(&mut self, key: &str, expected: &str) {
-        let message = format!("The annotation {key} is invalid. Set it to {expected}.");
+        let message = phrase!("The annotation {key} is invalid. Set it to {expected:tr}.");
         self.problems.push(Problem::new("InvalidAnnotation", message));
     }
 }

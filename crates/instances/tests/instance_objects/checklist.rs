@@ -12,7 +12,7 @@ fn check(cluster: &Cluster, id: &str) -> (ChecklistStatus, String) {
         .into_iter()
         .find(|item| item.id == id)
         .unwrap();
-    (item.status, item.message)
+    (item.status, item.message.into())
 }
 
 /// Returns a cluster after a reconcile, with a certificate that expires in 2026.

@@ -110,7 +110,7 @@ fn failed_probe_changes_only_its_condition() {
     let (mut cluster, stored) = reached();
     let at = noon() + 5.minutes();
     let failed = Probe {
-        outcome: ProbeOutcome::Failed("é".repeat(40_000)),
+        outcome: ProbeOutcome::Failed("é".repeat(40_000).into()),
         ..serving(at)
     };
     let status = status_of(&cluster, Some(failed));

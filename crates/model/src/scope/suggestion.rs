@@ -43,7 +43,7 @@ impl Scope {
             _ => return Err("Give either `actions` or `prepared`.".into()),
         };
         suggested.target.take_if(|target| *target == self.target);
-        suggested.summary = text::shown_line(&suggested.summary, MAX_SUMMARY_BYTES);
+        suggested.summary = (suggested.summary).edited(|summary| text::shown_line(summary, MAX_SUMMARY_BYTES));
         suggested.reason = text::shown_line(fix["reason"].as_str().unwrap_or_default(), MAX_REASON_BYTES);
         Ok(suggested)
     }
@@ -164,7 +164,10 @@ mod tests {
             let fix = scope()
                 .suggestion(&json!({"target": target, "actions": [{"type": action}]}))
                 .unwrap();
-            assert_eq!([fix.summary, fix.target.unwrap().namespace], [summary, "shop"]);
+            assert_eq!(
+                [fix.summary.to_string(), fix.target.unwrap().namespace],
+                [summary, "shop"]
+            );
             assert!(Scope::other_targets().contains(&format!("{action}()")));
         }
     }

@@ -5,6 +5,7 @@ use k8s_openapi::api::{
     core::v1::{Namespace, Node},
 };
 use kube::{Api, Client, Resource, api::ListParams};
+use opsdeck_api::Phrase;
 use opsdeck_cluster::client::root_cause;
 use opsdeck_domain::fleet::{
     Failure, Health, Reason,
@@ -52,7 +53,7 @@ pub(super) async fn lease(client: &Client, registration: &ClusterRegistration) -
     match lease.map_err(|_| failure("the API server does not respond"))? {
         Ok(lease) => Ok(Some(lease.spec.unwrap_or_default())),
         Err(kube::Error::Api(status)) if is_optional && matches!(status.code, 403 | 404) => Ok(None),
-        Err(error) => Err(failure(&root_cause(&error))),
+        Err(error) => Err(Failure::new(Reason::Lease, Phrase::verbatim(root_cause(&error)))),
     }
 }
 
@@ -64,7 +65,7 @@ where
     loop {
         let page = timeout_at(deadline.min(Instant::now() + PAGE_TIMEOUT), api.list(&params)).await;
         let page = page.map_err(|_| Failure::new(reason, "the API server does not respond"))?;
-        let page = page.map_err(|error| Failure::new(reason, &root_cause(&error)))?;
+        let page = page.map_err(|error| Failure::new(reason, Phrase::verbatim(root_cause(&error))))?;
         page.items.into_iter().for_each(&mut visit);
         params.continue_token = page.metadata.continue_.filter(|token| !token.is_empty());
         if params.continue_token.is_none() {

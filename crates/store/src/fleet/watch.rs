@@ -13,6 +13,7 @@ use kube::{
     api::DynamicObject,
     runtime::watcher::{self, Event, watcher},
 };
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_cluster::client::{WATCH_TIMEOUT, member_client, root_cause};
 use opsdeck_domain::fleet::{
     Failure, Member, Mirror, Reason,
@@ -116,7 +117,7 @@ impl MemberHandle {
                 Err(watcher::Error::InitialListFailed(kube::Error::Api(status))) if status.code == 404 => {
                     return Err(Failure::new(Reason::Watch, NOT_INSTALLED));
                 }
-                Err(error) => return Err(Failure::new(Reason::Watch, &root_cause(&error))),
+                Err(error) => return Err(Failure::new(Reason::Watch, Phrase::verbatim(root_cause(&error)))),
             }
             // At the start, all members are listed at once. Requests and the Lease must not wait.
             yield_now().await;
@@ -140,17 +141,19 @@ async fn connect(hub: &Client, registration: &ClusterRegistration) -> Result<Cli
         Typed::namespace(registration),
         &registration.spec.kubeconfig_secret_ref.name,
     );
-    let unusable = |detail: &str| Failure::new(Reason::Kubeconfig, detail);
+    let unusable = |detail: Phrase| Failure::new(Reason::Kubeconfig, detail);
     let secret = match Api::<Secret>::namespaced(hub.clone(), namespace).get(name).await {
-        Err(kube::Error::Api(status)) if status.code == 403 => return Err(Failure::new(Reason::NotGranted, name)),
-        Err(kube::Error::Api(status)) if status.code == 404 => return Err(unusable(&status.message)),
-        result => result.map_err(|error| Failure::new(Reason::Hub, &root_cause(&error)))?,
+        Err(kube::Error::Api(status)) if status.code == 403 => {
+            return Err(Failure::new(Reason::NotGranted, Phrase::verbatim(name)));
+        }
+        Err(kube::Error::Api(status)) if status.code == 404 => return Err(unusable(Phrase::verbatim(&status.message))),
+        result => result.map_err(|error| Failure::new(Reason::Hub, Phrase::verbatim(root_cause(&error))))?,
     };
     if !is_bound(registration, secret.annotations()) {
         let value = format!("{namespace}/{}", Typed::name(registration));
-        return Err(unusable(&format!("its Secret needs the annotation {BINDING}={value}")));
+        return Err(unusable(phrase!("its Secret needs the annotation {BINDING}={value}")));
     }
     let kubeconfig = secret.data.unwrap_or_default().remove("kubeconfig");
-    let kubeconfig = kubeconfig.ok_or_else(|| unusable("its Secret has no entry kubeconfig"))?;
-    member_client(&kubeconfig.0).map_err(|error| unusable(&error))
+    let kubeconfig = kubeconfig.ok_or_else(|| unusable("its Secret has no entry kubeconfig".into()))?;
+    member_client(&kubeconfig.0).map_err(unusable)
 }

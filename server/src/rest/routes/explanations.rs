@@ -4,7 +4,7 @@ use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
-    Single,
+    Phrase, Single,
     explanation::{Explanation, IncidentExplanations, ModelSettings},
     phrase,
 };
@@ -48,7 +48,7 @@ pub(crate) async fn list_explanations(Path(name): Path<String>, request: ApiRequ
             list.accepts_requests = list.notice.is_none();
         }
     } else if request.app.about.source == "preview" {
-        list.notice = Some(PREVIEW.to_owned());
+        list.notice = Some(PREVIEW.into());
     }
     request.json(&Single::<_, ()>::report("IncidentExplanations", list))
 }
@@ -115,7 +115,7 @@ impl ApiRequest {
         (self.app.explainer.as_deref()).ok_or(if is_preview { PREVIEW } else { NO_MODEL })
     }
 
-    async fn why_no_question(&self, explainer: &Explainer, issue: &Issue) -> Option<String> {
+    async fn why_no_question(&self, explainer: &Explainer, issue: &Issue) -> Option<Phrase> {
         (explainer.refusal(issue, self.unrestricted_catalog(), &self.app.controllers, self.now)).await
     }
 }

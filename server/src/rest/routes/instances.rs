@@ -4,12 +4,12 @@ use crate::rest::{Error, listing::object_body, request::ApiRequest, response::js
 use axum::{extract::Path, response::Response};
 use jiff::Timestamp;
 use opsdeck_api::{
-    List, Single,
+    List, Phrases, Single,
     instance::{InstanceDetail, InstanceItem},
 };
 use opsdeck_domain::{access::audit::AuditAction, instances::reprobe, storage::wire::resource_meta};
 use opsdeck_resources::{Instance, Typed as _};
-use opsdeck_store::{catalog::project::instance_detail, json::to_masked_bytes};
+use opsdeck_store::catalog::{Snapshot, project::instance_detail};
 
 const SECONDS_PER_HOUR: i64 = 3600;
 
@@ -29,7 +29,7 @@ pub(crate) async fn get_instance(Path(name): Path<String>, request: ApiRequest) 
         |_| hour,
         |snapshot| {
             let row = request.find::<Instance>(snapshot, &name)?;
-            detail(&row.object, &row.item, request.now)
+            detail(&request, snapshot, &row.object, &row.item)
         },
     )
 }
@@ -41,12 +41,22 @@ pub(crate) async fn get_instance(Path(name): Path<String>, request: ApiRequest) 
 pub(crate) async fn reprobe_instance(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let rule = |instance: &Instance, now| Ok(reprobe::reprobe(instance, now));
     let instance = request.update(&name, AuditAction::InstanceReprobed, rule).await?;
-    detail(&instance, &request.item(&*instance), request.now)
+    let snapshot = request.snapshot();
+    detail(
+        &request,
+        &snapshot,
+        &instance,
+        &snapshot.item(&*instance, Timestamp::now()),
+    )
 }
 
-fn detail(instance: &Instance, item: &[u8], now: Timestamp) -> Result<Response, Error> {
-    let item = serde_json::from_slice(item).map_err(Error::internal)?;
-    let detail = to_masked_bytes(&instance_detail(instance, item, now));
+/// Takes the English item, because its messages select the commands of the detail.
+fn detail(request: &ApiRequest, snapshot: &Snapshot, instance: &Instance, item: &[u8]) -> Result<Response, Error> {
+    let (_, phrases) = Phrases::record(|| snapshot.item(instance, request.now));
+    let item = phrases
+        .restore(|| serde_json::from_slice(item))
+        .map_err(Error::internal)?;
+    let detail = request.to_json(&instance_detail(instance, item, request.now));
     let meta = resource_meta(instance.meta());
     Ok(json_bytes(object_body::<Instance>(&detail, Some(&detail), Some(&meta))))
 }

@@ -14,7 +14,7 @@ use axum::BoxError;
 use clap::{Args, value_parser};
 use jiff::Timestamp;
 use opsdeck_api::{
-    ResourceRef,
+    Phrase, ResourceRef,
     explanation::{ModelAnswer, SentPart, TokenUsage},
     insight::SuggestedAction,
 };
@@ -189,7 +189,7 @@ impl Explainer {
                 text.entry("", [&answer.analysis]);
                 text.entry("Advice: ", &answer.recommendations);
                 text.entry("Suggested, not run: ", answer.actions.iter().map(action));
-                text.entry("Refused: ", &answer.refused_actions);
+                text.entry("Refused: ", answer.refused_actions.iter().map(Phrase::as_str));
                 text.entry("Tokens: ", item.usage.as_ref().map(tokens));
             }
         }

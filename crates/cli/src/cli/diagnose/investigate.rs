@@ -115,7 +115,7 @@ async fn take_steps(args: &DiagnoseArgs, model: &Model, finding: &Finding, app: 
 impl<'a> Item<'a> {
     fn new(finding: &'a Finding, run: Option<Investigation>, why_no_run: &str) -> Self {
         let failure = match &run {
-            Some(run) => run.finding.is_none().then(|| run.message.clone()),
+            Some(run) => run.finding.is_none().then(|| run.message.to_string()),
             None => Some(why_no_run.to_owned()),
         };
         Self {
@@ -136,7 +136,7 @@ impl InvestigationList<'_> {
             if let Some(run) = &item.run {
                 model_finding::write(&mut text, run);
                 if item.failure.is_none() && run.ending != Some(RunEnding::Concluded) {
-                    text.entry("Ended: ", [&run.message]);
+                    text.entry("Ended: ", [run.message.as_str()]);
                 }
                 text.entry("Tokens: ", [tokens(&run.usage)]);
             }

@@ -16,6 +16,7 @@ use crate::{
 use axum::BoxError;
 use futures_util::future::try_join_all;
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 use opsdeck_cluster::Unreachable;
 use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
 use opsdeck_diagnosis::LogRules;
@@ -118,7 +119,7 @@ async fn serve_context(
             let _ = print(&text.to_string());
         }
         if let Some(handle) = fleet.member(name) {
-            member::set_stale(&handle, message);
+            member::set_stale(&handle, Phrase::verbatim(message));
         }
         // A failed sign-in command could open a window at each try.
         if !error.is::<Unreachable>() {

@@ -65,7 +65,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
             text.verbatim("Its steps: ", [format!("{page}/investigations?run={}", run.name)]);
         }
         let running = runs.items.iter().filter(|run| run.ending.is_none());
-        text.entry("Investigation: ", running.map(|run| &run.message));
+        text.entry("Investigation: ", running.map(|run| run.message.as_str()));
         if let Some(earlier) = &diagnosis.earlier_correction {
             let severity = earlier.severity.iter().map(|it| format!("severity {it}"));
             let parts = Vec::from_iter(severity.chain(earlier.cause.clone())).join(", ");

@@ -12,6 +12,7 @@ pub use runs::RunBudget;
 pub use shares::{Account, Wait};
 
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
+use opsdeck_api::{Phrase, phrase};
 use serde::{Deserialize, Serialize};
 use std::collections::BTreeMap;
 
@@ -40,8 +41,8 @@ pub fn automatic_limit(daily_tokens: u64) -> u64 {
 }
 
 /// Tells that a question does not fit. Its size explains a refusal while few tokens are used.
-pub fn used_up(tokens: u64) -> String {
-    format!(
+pub fn used_up(tokens: u64) -> Phrase {
+    phrase!(
         "Today's budget has no room for this question, which may use {tokens} tokens. It starts again at 00:00 UTC. \
          An admin can raise --model-daily-tokens."
     )

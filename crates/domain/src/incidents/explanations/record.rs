@@ -9,7 +9,10 @@ use crate::storage::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::explanation::{Explanation, ExplanationState, ModelAnswer, SentPart, TokenUsage};
+use opsdeck_api::{
+    Phrase,
+    explanation::{Explanation, ExplanationState, ModelAnswer, SentPart, TokenUsage},
+};
 use opsdeck_resources::{Issue, Typed as _, Verb, moment};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -44,7 +47,7 @@ pub struct ExplanationRecord {
     pub sent: Vec<SentPart>,
     pub finished_at: Option<Timestamp>,
     pub answer: Option<ModelAnswer>,
-    pub failure: Option<String>,
+    pub failure: Option<Phrase>,
     pub usage: Option<TokenUsage>,
 }
 
@@ -131,7 +134,7 @@ fn room(issue: &Issue, growth: usize) -> usize {
 fn keep_only(issue: &Issue, mut kept: Vec<ExplanationRecord>, room: usize) -> Value {
     let mut bytes = 0;
     kept.retain(|record| {
-        bytes += json!(record).to_string().len();
+        bytes += issue.annotation(&key(&record.id)).map_or(0, str::len);
         bytes <= room
     });
     let removed = read_all(issue).filter(|(id, record)| record.is_ok() && kept.iter().all(|kept| kept.id != *id));
@@ -164,7 +167,7 @@ impl ExplanationRecord {
     }
 
     #[must_use]
-    pub fn finished(self, result: Result<ModelAnswer, String>, usage: Option<TokenUsage>, now: Timestamp) -> Self {
+    pub fn finished(self, result: Result<ModelAnswer, Phrase>, usage: Option<TokenUsage>, now: Timestamp) -> Self {
         Self {
             finished_at: Some(now),
             failure: result.as_ref().err().cloned(),
@@ -185,7 +188,7 @@ impl ExplanationRecord {
             finished_at: self.finished_at.map(moment::format),
             sent: self.sent,
             answer: self.answer,
-            failure: (state == ExplanationState::Failed).then(|| self.failure.unwrap_or_else(|| EXPIRED.to_owned())),
+            failure: (state == ExplanationState::Failed).then(|| self.failure.unwrap_or_else(|| EXPIRED.into())),
             usage: self.usage,
         }
     }

@@ -9,8 +9,9 @@ use commands::fix_commands;
 use jiff::Timestamp;
 use k8s_openapi::api::core::v1::{EnvVar, ResourceRequirements};
 use opsdeck_api::{
-    StringMap,
+    Phrase, StringMap,
     instance::{Condition, InstanceDetail, InstanceItem, Tls},
+    phrase,
 };
 use opsdeck_domain::{
     instances::active::{ActiveInstance, InstanceName, LabelledObject, MAX_LABEL_AGE},
@@ -27,7 +28,7 @@ use opsdeck_resources::{
     vocabulary::ConditionStatus,
 };
 use serde_json::Value;
-use std::sync::Arc;
+use std::{collections::BTreeMap, sync::Arc};
 
 const INSTANCE_LABEL: &str = "platform.chatcli.io/instance";
 const INSTANCE_NAMESPACE_LABEL: &str = "platform.chatcli.io/instance-namespace";
@@ -170,7 +171,7 @@ fn condition(instance: &Instance, type_: &str) -> Condition {
             kind: type_.to_owned(),
             status: condition.status.to_string(),
             reason: wire::non_empty(&condition.reason),
-            message: wire::non_empty(&condition.message),
+            message: (!condition.message.is_empty()).then(|| condition.message.clone()),
             last_transition_time: condition.last_transition_time.map(moment::format),
         },
         None => {
@@ -210,33 +211,33 @@ fn resources(resources: &ResourceRequirements) -> StringMap {
 }
 
 /// Describes the source of an environment variable. Its value can be a secret and is masked.
-fn describe_env_var(variable: &EnvVar) -> String {
+fn describe_env_var(variable: &EnvVar) -> Phrase {
     let Some(source) = &variable.value_from else {
         return variable
             .value
             .as_deref()
             .filter(|value| !value.is_empty())
-            .map_or(String::new(), |_| masking::MASK.into());
+            .map_or(Phrase::default(), |_| masking::MASK.into());
     };
     if let Some(key) = &source.secret_key_ref {
-        return format!("Secret {}, key {}", key.name, key.key);
+        return phrase!("Secret {}, key {}", key.name, key.key);
     }
     if let Some(key) = &source.config_map_key_ref {
-        return format!("ConfigMap {}, key {}", key.name, key.key);
+        return phrase!("ConfigMap {}, key {}", key.name, key.key);
     }
     if let Some(field) = &source.field_ref {
-        return format!("field {}", field.field_path);
+        return phrase!("field {}", field.field_path);
     }
     match &source.resource_field_ref {
-        Some(field) => format!("resource {}", field.resource),
+        Some(field) => phrase!("resource {}", field.resource),
         None => "unknown source".into(),
     }
 }
 
 /// Returns the remaining fields of the specification, by path.
-fn settings(instance: &Instance) -> StringMap {
+fn settings(instance: &Instance) -> BTreeMap<String, Phrase> {
     const SHOWN_ELSEWHERE: &[&str] = &["replicas", "provider", "model", "image", "resources", "extraEnv"];
-    let mut lines = StringMap::new();
+    let mut lines = BTreeMap::new();
     if let Ok(Value::Object(spec)) = serde_json::to_value(&instance.spec) {
         for (name, value) in spec
             .iter()
@@ -250,7 +251,7 @@ fn settings(instance: &Instance) -> StringMap {
 }
 
 /// Adds a value and its nested fields to `lines`. `name` decides whether the value is masked.
-fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
+fn flatten(path: &str, name: &str, value: &Value, lines: &mut BTreeMap<String, Phrase>) {
     match value {
         Value::Object(members) => match secret_reference(members).filter(|_| name != "env") {
             Some(reference) => {
@@ -266,7 +267,7 @@ fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
         Value::Array(elements) if elements.iter().all(|element| !element.is_object()) => {
             let words: Vec<String> = elements.iter().map(|element| format_masked(name, element)).collect();
             if !words.is_empty() {
-                lines.insert(path.to_owned(), words.join(", "));
+                lines.insert(path.to_owned(), Phrase::verbatim(words.join(", ")));
             }
         }
         Value::Array(elements) => {
@@ -276,15 +277,15 @@ fn flatten(path: &str, name: &str, value: &Value, lines: &mut StringMap) {
         }
         Value::Null => {}
         scalar => {
-            lines.insert(path.to_owned(), format_masked(name, scalar));
+            lines.insert(path.to_owned(), Phrase::verbatim(format_masked(name, scalar)));
         }
     }
 }
 
 /// Describes a reference to a key of a Secret, which needs no masking.
-fn secret_reference(members: &serde_json::Map<String, Value>) -> Option<String> {
+fn secret_reference(members: &serde_json::Map<String, Value>) -> Option<Phrase> {
     let (name, key) = (members.get("name")?.as_str()?, members.get("key")?.as_str()?);
-    (members.len() == 2).then(|| format!("Secret {name}, key {key}"))
+    (members.len() == 2).then(|| phrase!("Secret {name}, key {key}"))
 }
 
 /// Formats a value. Environment variables, arguments and URLs can contain secrets and are masked.

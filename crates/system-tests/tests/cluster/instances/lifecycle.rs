@@ -43,8 +43,9 @@ pub(super) async fn objects_are_created_and_probed(lab: &Lab, server: &TestServe
     lab.finish_rollout("main").await;
     lab.wait_for_reason("main", "ServerReachable", "Serving").await;
     let ready = lab.get("chat/instances/main").await;
-    let conditions = ready["status"]["conditions"].as_array().unwrap();
-    assert_eq!(Vec::from_iter(conditions.iter().map(|it| &it["status"])), ["True"; 5]);
+    let conditions = ready["status"]["conditions"].as_array().unwrap().iter();
+    let conditions = conditions.filter(|it| it["type"] != "opsdeck.io/Phrases");
+    assert_eq!(Vec::from_iter(conditions.map(|it| &it["status"])), ["True"; 5]);
     assert_eq!(lab.get("chat/deployments/main").await["metadata"]["generation"], 1);
     let gauge = "chatcli_operator_instance_ready{name=\"main\",namespace=\"chat\"} 1";
     wait_until(gauge, async || server.metrics().contains(gauge)).await;

@@ -1,6 +1,7 @@
 //! Copies the incidents of one context's server into the fleet of the common list.
 
 use jiff::Timestamp;
+use opsdeck_api::Phrase;
 use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
 use opsdeck_domain::fleet::{Failure, Incidents, Mirror as _, Reason};
 use opsdeck_resources::{ClusterRegistration, Issue, Kind};
@@ -21,7 +22,7 @@ pub(super) fn add(fleet: &Fleet, name: &str, dashboard: Option<SocketAddr>) -> M
     member
 }
 
-pub(super) fn set_stale(member: &MemberHandle, message: String) {
+pub(super) fn set_stale(member: &MemberHandle, message: Phrase) {
     let reason = Reason::Watch;
     member.update(|member| member.set_failed(Failure { reason, message }, Timestamp::now()));
 }
@@ -56,11 +57,11 @@ pub(super) async fn follow(member: MemberHandle, app: AppState) {
 }
 
 /// Returns the time of the last diagnosis, or the reason why the incidents are not current.
-fn last_check(app: &App) -> Result<Timestamp, String> {
+fn last_check(app: &App) -> Result<Timestamp, Phrase> {
     let notice = app.diagnosis.borrow().notice.clone();
     let time = app.latest.borrow().as_ref().map(|observed| observed.time);
     match time {
-        _ if !notice.is_empty() => Err(notice.into()),
+        _ if !notice.is_empty() => Err(notice),
         Some(time) if Timestamp::now().duration_since(time) <= DIAGNOSIS_STALE_AFTER => Ok(time),
         _ => Err(NO_RESULT.into()),
     }

@@ -75,7 +75,7 @@ impl Session<'_> {
                     Ok(fix)
                 }
                 Event::Proposal(suggested) => suggested,
-                Event::End => return Some(local.view().message),
+                Event::End => return Some(local.view().message.into()),
             };
             let observed = self.runner.observer.latest();
             match suggested.and_then(|fix| Ok((proposal(finding, &observed.cluster, &fix, &local.prepared)?, fix))) {

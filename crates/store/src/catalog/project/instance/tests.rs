@@ -237,7 +237,7 @@ fn settings_are_masked() {
         }));
     });
     let settings = detail(&main).settings;
-    let said = |path: &str| settings.get(path).map(String::as_str);
+    let said = |path: &str| settings.get(path).map(opsdeck_api::Phrase::as_str);
     assert_eq!(said("apiKeys.name"), Some("chatcli-api-keys"));
     assert_eq!(said("watcher.interval"), Some("30s"));
     assert_eq!(said("server.token"), Some("Secret main-auth, key token"));
