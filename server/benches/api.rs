@@ -12,7 +12,9 @@ use bytes::Bytes;
 use http::header;
 use jiff::Timestamp;
 use opsdeck_controllers::fleet::PUBLISH_INTERVAL;
-use opsdeck_domain::{fixes::Observed, fleet::Mirror as _, incidents::findings::find_problems, storage::stored::keys};
+use opsdeck_domain::{
+    fixes::Observed, fleet::Mirror as _, incidents::evidence::findings::find_problems, storage::stored::keys,
+};
 use opsdeck_resources::{Kind, Object, issue::CAUSE_LABEL};
 use opsdeck_server::http::router::router;
 use opsdeck_store::{catalog::Catalog, source::sample};

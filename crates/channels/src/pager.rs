@@ -7,7 +7,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{notification::EventKind, phrase};
 use opsdeck_domain::{
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
     notifications::{
         record::page_key::PageKey,
         texts::message::{IncidentFacts, Message, Subject},

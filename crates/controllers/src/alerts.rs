@@ -16,7 +16,7 @@ use alertmanager::ListingError;
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{
     access::audit::Author,
-    incidents::{from_alerts::lifecycle, limits::needs_manual_resolution},
+    incidents::{lifecycle::from_alerts::lifecycle, record::limits::needs_manual_resolution},
     storage::object::conditional,
 };
 use opsdeck_resources::{Address, Issue, Kind, Verb};

@@ -7,7 +7,7 @@ use opsdeck_api::notification::EventKind;
 use opsdeck_diagnosis::{Cause, Diagnosis, ResourceRef};
 use opsdeck_domain::{
     fixes::NoFix,
-    incidents::{lifecycle::SkippedFinding, origin},
+    incidents::{lifecycle::SkippedFinding, record::origin},
     notifications::record::{Entry, unsent::Unsent},
 };
 use opsdeck_resources::{Address, Issue};

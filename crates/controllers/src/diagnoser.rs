@@ -18,7 +18,7 @@ use opsdeck_cluster::{
 use opsdeck_diagnosis::{
     Cause, Cluster, Diagnosis, LogRules, MetricsSource, Past, Recoveries, ResourceRef, Scope, Standings, Unread,
 };
-use opsdeck_domain::incidents::findings::sanitized;
+use opsdeck_domain::incidents::evidence::findings::sanitized;
 use std::{mem, sync::Arc, time::Duration};
 use tokio::{
     sync::watch,

@@ -7,7 +7,7 @@ use opsdeck_cluster::executor::{Executor, FixCluster as _};
 use opsdeck_domain::{
     drills::{DrillRecord, Situation, incident, report, stress},
     fixes::freeze_of,
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     storage::object::{conditional, is_managed, uid, whole_second},
 };
 use opsdeck_remediation::{ObjectRef, Query, Selector};

@@ -12,7 +12,7 @@ use crate::{
 };
 use opsdeck_domain::{
     access::audit::Author,
-    incidents::{impact::with_found_severity, responses, status::closed_at},
+    incidents::record::{impact::with_found_severity, responses, status::closed_at},
     notifications::reminder::{self, Inputs, Policies, RECORD, ReminderRecord, Scoped, Step},
     storage::object::conditional,
 };

@@ -15,10 +15,9 @@ use opsdeck_domain::{
     access::principal::Principal,
     fixes::{Plan, signature, view},
     incidents::{
-        explanation,
-        explanations::{self, budget, spending::Prices},
-        redaction,
-        status::is_open,
+        evidence::redaction,
+        explanations::{self, budget, explanation, spending::Prices},
+        record::status::is_open,
     },
 };
 use opsdeck_model::{Facts, Model, Question, was_tried};

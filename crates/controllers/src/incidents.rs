@@ -29,10 +29,8 @@ use opsdeck_diagnosis::{Cluster, Diagnosis};
 use opsdeck_domain::{
     fixes::Observed,
     incidents::{
-        findings::status,
-        from_alerts::evidence::AlertEvidence,
-        lifecycle::{IncidentTracker, OldProblems},
-        observation::Observation,
+        evidence::{findings::status, observation::Observation},
+        lifecycle::{IncidentTracker, OldProblems, from_alerts::evidence::AlertEvidence},
     },
     notifications::silences::Facts,
 };
@@ -128,7 +126,7 @@ impl Detector {
         }
         if tracker.is_none() && context.has_synced() {
             let stored = context.catalog.snapshot();
-            let lasting = opsdeck_domain::incidents::recovery::lasting(stored.believed_issues());
+            let lasting = opsdeck_domain::incidents::lifecycle::recovery::lasting(stored.believed_issues());
             self.diagnoser
                 .resume(lasting, stored_recoveries(&stored), context.now());
             *tracker = Some(IncidentTracker::default());

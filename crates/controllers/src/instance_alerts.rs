@@ -11,7 +11,7 @@ use crate::{
 use failure::Failure;
 use opsdeck_chatcli::Error;
 use opsdeck_cluster::chatcli::NamedInstance;
-use opsdeck_domain::incidents::from_alerts::instance::Endings;
+use opsdeck_domain::incidents::lifecycle::from_alerts::instance::Endings;
 use opsdeck_instances::WatchGrant;
 use opsdeck_resources::Kind;
 use std::{

@@ -19,7 +19,7 @@ use opsdeck_domain::{
     access::principal::Principal,
     incidents::{
         explanations::budget::{Account, RunBudget, Wait},
-        status::is_open,
+        record::status::is_open,
     },
     investigations::{NOT_CONFINED, Run, is_confined, queue::describe, record},
     storage::cipher::Cipher,

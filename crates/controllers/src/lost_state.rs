@@ -3,7 +3,7 @@
 
 use jiff::Timestamp;
 use opsdeck_api::incident::{LOST_STATE_CAUSE, NUMBER_LABEL};
-use opsdeck_domain::incidents::lost_state::{self, News, describe_losses, describe_unwritable};
+use opsdeck_domain::incidents::lifecycle::lost_state::{self, News, describe_losses, describe_unwritable};
 use opsdeck_resources::{Issue, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Selection},

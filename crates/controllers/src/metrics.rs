@@ -5,7 +5,7 @@ use crate::runtime::{ChangeFeed, Context};
 use jiff::Timestamp;
 use opsdeck_domain::{
     fleet::federation::count_by_health,
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
     storage::object::whole_second,
     views::metrics::{self, Metric, MetricKind, Sample},
 };

@@ -16,7 +16,7 @@ use http::{
 use jiff::{Timestamp, Zoned, tz::TimeZone};
 use opsdeck_api::{Phrase, access::Scope, on_call, phrase};
 use opsdeck_domain::{
-    incidents::owners,
+    incidents::record::owners,
     notifications::texts::message::{Message, Subject},
 };
 use opsdeck_macros::OpaqueDebug;

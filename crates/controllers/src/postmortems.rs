@@ -11,7 +11,10 @@ use opsdeck_domain::{
     access::audit::Author,
     fixes::{outline, parts},
     formats::duration::later,
-    incidents::{annotations, redaction, report::quoted_facts},
+    incidents::{
+        evidence::{redaction, report::quoted_facts},
+        record::annotations,
+    },
     postmortem::{
         content::Facts,
         tracker,

@@ -28,7 +28,7 @@ use futures_util::{Stream, stream};
 use opsdeck_cluster::executor::FixCluster;
 use opsdeck_domain::{
     fixes::{Observed, Plan, parts::Parts},
-    incidents::{containment::is_contained, origin::is_from_alert, status::is_open},
+    incidents::record::{containment::is_contained, origin::is_from_alert, status::is_open},
     storage::object::is_managed,
 };
 use opsdeck_resources::{Address, Invalid, Issue, Kind, RemediationPlan, Typed as _};

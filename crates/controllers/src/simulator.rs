@@ -21,10 +21,9 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::log_rule::LogRule;
 use opsdeck_domain::{
     incidents::{
+        evidence::observation::Observation,
         lifecycle::{IncidentTracker, update_graph},
-        observation::Observation,
-        origin,
-        status::is_open,
+        record::{origin, status::is_open},
     },
     storage::object::{conditional, is_managed, whole_second},
 };

@@ -11,7 +11,7 @@ use opsdeck_domain::{
     fixes::takeover,
     incidents::{
         alerts::Alert,
-        from_alerts::anomaly::{self, Correlation},
+        lifecycle::from_alerts::anomaly::{self, Correlation},
     },
     views::metrics,
 };

@@ -13,7 +13,7 @@ use opsdeck_api::{
 };
 use opsdeck_cluster::journal::{Entry, Journal};
 use opsdeck_diagnosis::{Cluster, Diagnosis, Reaches, ResourceRef, Write, writes};
-use opsdeck_domain::incidents::status::is_open;
+use opsdeck_domain::incidents::record::status::is_open;
 use opsdeck_remediation::proof::{Diagnosed, Problems, Trial};
 use opsdeck_resources::{Issue, Typed as _, moment};
 use opsdeck_store::catalog::Snapshot;

@@ -13,7 +13,10 @@ use opsdeck_api::{
 use opsdeck_domain::{
     access::tenancy,
     drills, fixes,
-    incidents::{log_rules, origin, status::is_open},
+    incidents::{
+        evidence::log_rules,
+        record::{origin, status::is_open},
+    },
     maintenance::{records, retention::usage::is_high},
     monitoring::slo,
     notifications::silences,

@@ -61,7 +61,7 @@ pub use settings::{Mode, Settings, freeze_of};
 pub use subject::FixSubject;
 pub use terms::misplaced_node_policy;
 
-use crate::{incidents::history::is_only_proposed, storage::object::is_managed};
+use crate::{incidents::record::history::is_only_proposed, storage::object::is_managed};
 use opsdeck_resources::{PlanState, RemediationPlan};
 
 /// Name of the controller in audit events.

@@ -15,7 +15,7 @@ pub(crate) mod wording;
 pub(crate) use self::outages::number_outages;
 use crate::{
     formats::text::clean,
-    incidents::{incident::Incident, redaction},
+    incidents::{evidence::redaction, record::incident::Incident},
     masking,
 };
 use jiff::Timestamp;

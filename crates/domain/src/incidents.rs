@@ -1,49 +1,21 @@
-//! Incidents: how findings open and resolve them, and what people do with them.
+//! Incidents, from a finding to the facts of a post-mortem.
+//!
+//! Each folder imports only those above it:
+//!
+//! | Folder | Job |
+//! |---|---|
+//! | [`record`] | The stored Issue as a typed incident: its state, outage and responses |
+//! | [`alerts`] | The alerts of Alertmanager, Grafana and Instances, and their record |
+//! | [`evidence`] | The findings, and the report, graph and members that they give an incident |
+//! | [`lifecycle`] | Opens, continues and resolves incidents for findings and alerts |
+//! | [`explanations`] | The questions to a language model |
+//! | [`people`] | Acknowledge, snooze, assign, comment, resolve, reopen, dismiss and declare |
+//!
+//! [`crate::postmortem`] reads all of them.
 
-pub(crate) mod adoption;
 pub mod alerts;
-pub mod annotations;
-pub mod basis;
-pub mod changes;
-pub mod commits;
-pub mod containment;
-pub mod correction;
-pub mod drilled;
-pub mod earlier;
-pub mod ending;
-pub mod explanation;
+pub mod evidence;
 pub mod explanations;
-pub mod findings;
-pub mod from_alerts;
-pub mod graph;
-pub mod history;
-pub mod ignored;
-pub mod impact;
-pub mod imported;
-pub mod imports;
-pub mod incident;
-mod insight;
-pub mod judgement;
 pub mod lifecycle;
-pub mod limits;
-pub mod log_rules;
-pub mod logs;
-pub mod lost_state;
-pub mod manifest;
-pub mod measure;
-pub mod members;
-pub mod numbers;
-pub mod observation;
-pub mod origin;
-pub mod owners;
-pub mod recovery;
-pub mod redaction;
-pub mod related;
-pub mod report;
-pub mod responses;
-pub(crate) mod share_name;
-pub mod signals;
-pub mod state;
-pub mod status;
-pub mod triage;
-pub mod write_outage;
+pub mod people;
+pub mod record;

@@ -37,7 +37,7 @@ use feed::{Feed, RestrictedChange};
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, incident::NUMBER_LABEL, member::is_share};
 use opsdeck_domain::{
-    incidents::{log_rules::SavedRules, numbers::IncidentNumbers},
+    incidents::{evidence::log_rules::SavedRules, record::numbers::IncidentNumbers},
     instances::active::InstanceChoice,
     notifications::silences::Silences,
 };

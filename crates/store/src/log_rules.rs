@@ -8,7 +8,7 @@ use crate::{
     writer::Writer,
 };
 use opsdeck_api::log_rule::LogRule;
-use opsdeck_domain::incidents::log_rules::{
+use opsdeck_domain::incidents::evidence::log_rules::{
     SavedRules, check,
     stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
 };

@@ -13,7 +13,7 @@ mod update;
 pub use sync_state::{SyncState, UnavailableReason};
 
 use opsdeck_api::Phrase;
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{Address, Change, Invalid, Kind, manifest::Rejection};
 use serde_json::{Map, Value};

@@ -16,7 +16,7 @@ use kube::{
     api::{Patch, PatchParams, PostParams},
 };
 use memory::{Fill, Memory, Step};
-use opsdeck_domain::incidents::lost_state::Loss;
+use opsdeck_domain::incidents::lifecycle::lost_state::Loss;
 use opsdeck_macros::OpaqueDebug;
 use serde_json::{Value, json};
 use std::{

@@ -8,7 +8,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes::{Plan, approval::plan_of, parts},
-    incidents::responses,
+    incidents::record::responses,
     storage::object::{is_managed, uid},
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};

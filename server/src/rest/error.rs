@@ -17,7 +17,7 @@ use opsdeck_controllers::remediation::FixError;
 use opsdeck_domain::{
     approvals::vote::VoteError,
     fixes::runbook_edits,
-    incidents::triage::{AlreadyResolved, SnoozeError, TriageError},
+    incidents::people::triage::{AlreadyResolved, SnoozeError, TriageError},
     postmortem::PostMortemError,
     storage::planned_write::ChangedBy,
 };

@@ -13,7 +13,7 @@ use opsdeck_api::{
     kinds::{Filter, FilterValues, KindInfo},
     phrase,
 };
-use opsdeck_domain::{incidents::origin, storage::wire::resource_meta};
+use opsdeck_domain::{incidents::record::origin, storage::wire::resource_meta};
 use opsdeck_resources::{ApprovalRequest, Kind};
 use opsdeck_store::{
     catalog::{Indexed, Page, Row, Selection, Snapshot, Sort},

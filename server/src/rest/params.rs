@@ -9,7 +9,7 @@ use opsdeck_api::{
     period::{Bound, to_rfc3339},
     phrase,
 };
-use opsdeck_domain::{formats::kind_names::names_kind, incidents::origin};
+use opsdeck_domain::{formats::kind_names::names_kind, incidents::record::origin};
 use opsdeck_resources::moment;
 use std::{
     collections::BTreeSet,

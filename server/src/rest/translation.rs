@@ -23,7 +23,10 @@ use opsdeck_domain::{
     drills::approval::describe_effect,
     fixes::view::{masked, masked_phrase},
     formats::text::shorten,
-    incidents::{alerts, measure::NO_DATA, redaction, report},
+    incidents::{
+        alerts,
+        evidence::{measure::NO_DATA, redaction, report},
+    },
     postmortem::story,
 };
 use opsdeck_resources::{AIInsight, ApprovalRequest, Issue, Kind, PostMortem};

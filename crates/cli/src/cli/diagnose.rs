@@ -34,7 +34,7 @@ use opsdeck_cluster::{
 };
 use opsdeck_controllers::decisions::DecisionLog;
 use opsdeck_diagnosis::{Cluster, LogRules};
-use opsdeck_domain::incidents::findings::find_problems;
+use opsdeck_domain::incidents::evidence::findings::find_problems;
 use opsdeck_model::Model;
 use std::{
     io::{self, Write as _},

@@ -5,7 +5,9 @@ use crate::config::{self, ConfigError};
 use axum::BoxError;
 use clap::{Args, ValueEnum};
 use opsdeck_cluster::ClusterAccess;
-use opsdeck_domain::{incidents::log_rules::stored::StoredRules, notifications::silences::stored::StoredSilences};
+use opsdeck_domain::{
+    incidents::evidence::log_rules::stored::StoredRules, notifications::silences::stored::StoredSilences,
+};
 use opsdeck_store::{
     document::Location,
     log_rules, silences,

@@ -13,7 +13,7 @@ use opsdeck_diagnosis::Finding;
 use opsdeck_domain::{
     access::principal::Principal,
     fixes::choices::{self, Choice},
-    incidents::{origin, status::is_open},
+    incidents::record::{origin, status::is_open},
     investigations::{Next, Run, Situation},
 };
 use opsdeck_model::{Error, Model, step::Step};

@@ -35,7 +35,7 @@ use opsdeck_controllers::{
     takeover::Takeover,
     tracker::Tracker,
 };
-use opsdeck_domain::{fixes::Observed, incidents::findings::find_problems};
+use opsdeck_domain::{fixes::Observed, incidents::evidence::findings::find_problems};
 use opsdeck_remediation::Rights;
 use opsdeck_server::telemetry::metrics::Metrics;
 use opsdeck_store::{

@@ -534,7 +534,8 @@ fn written_samples_give_the_same_findings() {
     opsdeck_cluster::recording::write(&original.cluster, &[], original.time, Vec::new(), file.as_file()).unwrap();
     let copy = opsdeck_cluster::recording::read(file.path()).unwrap();
     let [original, copy] = [original, copy].map(|recording| {
-        let diagnosis = opsdeck_domain::incidents::findings::find_problems(&recording.cluster, recording.time);
+        let diagnosis =
+            opsdeck_domain::incidents::evidence::findings::find_problems(&recording.cluster, recording.time);
         (json!(diagnosis.findings), recording.warnings)
     });
     assert_eq!(copy, original);

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::recording;
 use opsdeck_diagnosis::{Cluster, ContainerRef, LogCounts, ResourceRef};
-use opsdeck_domain::incidents::{findings::find_problems, logs::masked_end};
+use opsdeck_domain::incidents::evidence::{findings::find_problems, logs::masked_end};
 use proptest::prelude::*;
 use serde_json::{Value, json};
 use std::fs;

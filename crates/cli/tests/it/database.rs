@@ -2,7 +2,7 @@
 
 use crate::test_app::{OPERATOR, TestApp};
 use http::StatusCode;
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_store::{
     catalog::Catalog,
     source::{Source as _, embedded::Embedded},

@@ -13,7 +13,9 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_controllers::incidents::write_incidents;
 use opsdeck_diagnosis::{Cause, Cluster, ContainerRef, Diagnosis, Finding, Severity, diagnose};
 use opsdeck_domain::incidents::{
-    findings::find_problems, lifecycle::IncidentTracker, observation::Observation, triage::Triage,
+    evidence::{findings::find_problems, observation::Observation},
+    lifecycle::IncidentTracker,
+    people::triage::Triage,
 };
 use opsdeck_resources::{
     AIInsight, AIInsightStatus, AuditEvent, Change, Issue, IssueState, Typed as _, issue::annotation,
@@ -507,7 +509,7 @@ fn variable_is_masked_in_log() {
         START.parse().unwrap(),
     );
     let finding = &find_problems(&cluster, now).findings[0];
-    let report = opsdeck_domain::incidents::report::of_finding(finding, &cluster, now);
+    let report = opsdeck_domain::incidents::evidence::report::of_finding(finding, &cluster, now);
     assert_eq!(report.log.as_ref().unwrap().lines, ["error: *** was refused"]);
     assert!(!json!(report).to_string().contains("swordfish"));
 }

@@ -37,12 +37,12 @@ pages:
       | Timeout for reading a failing container's log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
       | Patterns of a log | {crates/diagnosis/src/logs/grouping.rs::MAX_PATTERNS} |
-      | Lines that an incident stores | {crates/domain/src/incidents/report/log.rs::MAX_LINES} |
+      | Lines that an incident stores | {crates/domain/src/incidents/evidence/report/log.rs::MAX_LINES} |
       | Requests per second for the logs of ready pods | {crates/cluster/src/signals.rs::MAX_REQUESTS_PER_SECOND}, unless you set `signals.logRequestsPerSecond` |
       | File of log rules | {crates/diagnosis/src/logs/team.rs::MAX_RULES} rules in {crates/diagnosis/src/logs/team.rs::MAX_BYTES} |
       | Phrases in each list of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_PHRASES}, each of {crates/diagnosis/src/logs/team.rs::MAX_PHRASE_CHARS} characters |
       | Characters of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_ID_CHARS} in `id`, {crates/diagnosis/src/logs/team.rs::MAX_TITLE_CHARS} in `title`, {crates/diagnosis/src/logs/team.rs::MAX_TEXT_CHARS} in `advice` and `link` |
-      | Saved log rules of a namespace | {crates/domain/src/incidents/log_rules/stored.rs::MAX_NAMESPACE_BYTES}, which is about 30 rules |
+      | Saved log rules of a namespace | {crates/domain/src/incidents/evidence/log_rules/stored.rs::MAX_NAMESPACE_BYTES}, which is about 30 rules |
       | Recording | {crates/cluster/src/recording.rs::MAX_SIZE} unpacked, and {crates/cluster/src/recording/split.rs::MAX_FRAGMENT_SIZE} for one object |
       | Log in a recording | The last {crates/cluster/src/recording/layout.rs::MAX_LOG_SIZE} |
       | Pasted log | The last {crates/cluster/src/recording/text.rs::MAX_TEXT_SIZE} or {crates/diagnosis/src/logs/summary.rs::MAX_LINES} lines |
@@ -53,8 +53,8 @@ pages:
       | One alert | {crates/domain/src/incidents/alerts/alert.rs::MAX_ALERT_BYTES} |
       | Firing alerts of an incident | {crates/domain/src/incidents/alerts/stored.rs::MAX_TRACKED}. Additional alerts count as `untracked`. |
       | Expiry of an alert that is not resent | {crates/domain/src/incidents/alerts/stored.rs::EXPIRY} |
-      | Time that less severe alerts keep an incident open | {crates/domain/src/incidents/from_alerts/lifecycle.rs::MAX_WAIT_FOR_MINOR_ALERTS} |
-      | Incidents from alerts that get evidence and proposals | {crates/domain/src/incidents/from_alerts/evidence.rs::MAX_WORKLOADS} |
+      | Time that less severe alerts keep an incident open | {crates/domain/src/incidents/lifecycle/from_alerts/lifecycle.rs::MAX_WAIT_FOR_MINOR_ALERTS} |
+      | Incidents from alerts that get evidence and proposals | {crates/domain/src/incidents/lifecycle/from_alerts/evidence.rs::MAX_WORKLOADS} |
       | Burn-rate alerts of an SLO | {crates/domain/src/monitoring/slo/plan.rs::MAX_ALERTS} |
       | Channels of a team's namespace | {crates/domain/src/notifications/channels.rs::MAX_CHANNELS_PER_NAMESPACE} |
       | Pages per pager per minute | {crates/domain/src/notifications/pagers/limit.rs::MAX_PAGES} to {crates/domain/src/notifications/pagers/limit.rs::MAX_UNRELATED_PAGES} if they have separate causes, otherwise 1. The rest are grouped into one summary. |
@@ -76,7 +76,7 @@ pages:
       | A fix with its diff | {crates/domain/src/fixes/waiting.rs::MAX_FIX_BYTES} |
       | ConfigMap file in the editor | Below {crates/domain/src/fixes/proposal.rs::MAX_PARAM_BYTES} |
       | Fixes that Opsdeck offers for one problem | {crates/domain/src/fixes/alternatives.rs::MAX_OFFERS} |
-      | Ineffective fixes before an incident becomes `Escalated` | {crates/domain/src/incidents/limits.rs::DEFAULT_MAX_ATTEMPTS} |
+      | Ineffective fixes before an incident becomes `Escalated` | {crates/domain/src/incidents/record/limits.rs::DEFAULT_MAX_ATTEMPTS} |
       | Runbooks that Opsdeck proposes for an incident | {crates/domain/src/fixes/matching.rs::MAX_PROPOSED_RUNBOOKS} |
       | Approval requests for a fix that can expire without a vote | {crates/domain/src/fixes/incident/history.rs::MAX_EXPIRED} |
       | Time until Opsdeck proposes another restart | {crates/domain/src/fixes/incident/history.rs::RESTART_MEMORY} |
@@ -126,7 +126,7 @@ pages:
       | Memory of all incidents and other objects | 1/{crates/store/src/catalog/room.rs::MEMORY_DIVISOR} of the memory limit |
       | One stored object in a cluster | {crates/store/src/source/kubernetes/watch.rs::MAX_OBJECT_BYTES}, and {crates/cluster/src/object_limits.rs::MAX_VALUES} keys and values with its `managedFields`. Opsdeck ignores a larger one. |
       | Annotations of an incident | {crates/domain/src/storage/stored.rs::MAX_ANNOTATIONS_BYTES}. The oldest comments then remain only in the audit log. |
-      | Workloads that a shared incident stores | {crates/domain/src/incidents/members.rs::MAX_BYTES}, which is about 400 workloads |
+      | Workloads that a shared incident stores | {crates/domain/src/incidents/evidence/members.rs::MAX_BYTES}, which is about 400 workloads |
       | Import | {crates/store/src/source/import.rs::MAX_INPUT_BYTES}, and {crates/store/src/source/import.rs::MAX_OBJECT_BYTES} for one object. Split an export with `--namespace`. |
       | Shortest retention period | {crates/domain/src/maintenance/retention.rs::MIN_PERIOD} |
       | Remembered changes | {crates/cluster/src/journal/state.rs::MAX_AGE}, in {crates/cluster/src/journal/state.rs::MAX_BYTES} of memory, and more in a cluster with many thousands of workloads. Older changes are dropped first, and the Changes page says so. |

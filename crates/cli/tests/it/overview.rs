@@ -200,7 +200,8 @@ async fn hints_reach_only_their_readers() {
         let (counts, rules) = (&mut cluster.log_counts, &cluster.log_rules);
         counts.add(&workload, &container, ago(7)..now, &log.concat(), rules, str::to_owned);
     }
-    let status = opsdeck_domain::incidents::findings::status(&cluster, &Diagnosis::default(), now, Vec::new());
+    let status =
+        opsdeck_domain::incidents::evidence::findings::status(&cluster, &Diagnosis::default(), now, Vec::new());
     let app = start(watch::channel(healthy(5)).1, status).await;
     for (key, count) in [("all", 2), ("shop", 1)] {
         let status = app.get("/api/v1/diagnosis").key(key).expect_ok().await.json();

@@ -15,7 +15,7 @@ use opsdeck_controllers::{Name, explanations, incidents::write_incidents};
 use opsdeck_diagnosis::{BuiltInKind as _, Cluster, ContainerRef, ResourceRef, Severity, failed_fields};
 use opsdeck_domain::{
     fixes::Observed,
-    incidents::{findings::find_problems, observation::Observation},
+    incidents::evidence::{findings::find_problems, observation::Observation},
     postmortem::follow_ups,
 };
 use opsdeck_resources::{AIInsight, API_VERSION, Issue, Kind, PostMortem, Typed as _};

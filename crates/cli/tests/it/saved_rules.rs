@@ -6,7 +6,7 @@ use crate::{
 };
 use http::{Method, StatusCode};
 use opsdeck_diagnosis::LogRules;
-use opsdeck_domain::incidents::log_rules::stored::{Refusal, StoredRules};
+use opsdeck_domain::incidents::evidence::log_rules::stored::{Refusal, StoredRules};
 use opsdeck_server::state::App;
 use opsdeck_store::{
     catalog::Catalog,

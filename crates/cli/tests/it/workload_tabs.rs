@@ -11,7 +11,7 @@ use http::Uri;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::DiagnosisStatus;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
-use opsdeck_domain::{fixes::Observed, incidents::findings};
+use opsdeck_domain::{fixes::Observed, incidents::evidence::findings};
 use opsdeck_server::state::App;
 use opsdeck_store::{
     fixes::FixStore,

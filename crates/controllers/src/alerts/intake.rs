@@ -12,8 +12,8 @@ use opsdeck_api::access::Scope;
 use opsdeck_domain::{
     incidents::{
         alerts::{Alert, AlertIndex, Inventory, Outcome},
-        from_alerts::intake::{self, Incidents, Plan, Step},
-        origin,
+        lifecycle::from_alerts::intake::{self, Incidents, Plan, Step},
+        record::origin,
     },
     masking::Credentials,
 };

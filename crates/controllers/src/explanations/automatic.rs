@@ -8,10 +8,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_domain::{
     access::audit::{AuditAction, Author},
-    incidents::{
-        explanation,
-        explanations::{self, ExplanationRecord, budget, pending},
-    },
+    incidents::explanations::{self, ExplanationRecord, budget, explanation, pending},
 };
 use opsdeck_resources::{Issue, Kind};
 use opsdeck_store::{

@@ -12,9 +12,8 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     incidents::{
-        explanation,
-        explanations::{self, ExplanationRecord, budget, pending},
-        redaction,
+        evidence::redaction,
+        explanations::{self, ExplanationRecord, budget, explanation, pending},
     },
     storage::object::conditional,
 };

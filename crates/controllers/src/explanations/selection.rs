@@ -2,7 +2,7 @@
 
 use jiff::Timestamp;
 use opsdeck_api::incident::UNRESOLVED;
-use opsdeck_domain::{fixes, incidents::explanation::is_recent};
+use opsdeck_domain::{fixes, incidents::explanations::explanation::is_recent};
 use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Selection, Snapshot},

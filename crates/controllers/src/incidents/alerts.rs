@@ -4,9 +4,9 @@ use super::{slow_writes::SlowWrites, writes::write_until_done};
 use jiff::Timestamp;
 use opsdeck_domain::{
     fixes::Observed,
-    incidents::{
+    incidents::lifecycle::{
+        IncidentWrite,
         from_alerts::evidence::{AlertEvidence, is_wanted},
-        lifecycle::IncidentWrite,
     },
 };
 use opsdeck_resources::{Issue, Kind};

@@ -8,10 +8,12 @@ use opsdeck_cluster::recording::Recording;
 use opsdeck_diagnosis::Diagnosis;
 use opsdeck_domain::{
     incidents::{
-        findings::{find_problems, status},
-        imports,
+        evidence::{
+            findings::{find_problems, status},
+            observation::Observation,
+        },
         lifecycle::IncidentTracker,
-        observation::Observation,
+        record::imports,
     },
     storage::imported,
 };

@@ -14,11 +14,9 @@ use opsdeck_domain::{
     access::audit::{AuditAction, Author},
     fixes,
     incidents::{
-        ignored,
-        lifecycle::{IncidentTracker, IncidentWrite},
-        limits::needs_manual_resolution,
-        observation::{Observation, StoredIncidents},
-        recovery, write_outage,
+        evidence::observation::{Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite, recovery, write_outage},
+        record::{ignored, limits::needs_manual_resolution},
     },
 };
 use opsdeck_resources::{AIInsight, Address, Issue, Kind, RemediationPlan, Typed as _, Verb};

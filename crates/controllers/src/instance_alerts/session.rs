@@ -8,7 +8,7 @@ use opsdeck_chatcli::{Connection, Error, Target, messages::WatcherAlert};
 use opsdeck_cluster::chatcli::Resolved;
 use opsdeck_domain::incidents::{
     alerts::Alert,
-    from_alerts::instance::{Health, Reported, Reporter},
+    lifecycle::from_alerts::instance::{Health, Reported, Reporter},
 };
 use opsdeck_resources::{Instance, StringMap};
 use opsdeck_store::lock;

@@ -19,7 +19,7 @@ use opsdeck_domain::{
             budget::{self, Account, DailyUsage, Reservation, RunBudget},
             spending,
         },
-        status::is_open,
+        record::status::is_open,
     },
     investigations::{Call, NOT_CONFINED, Next, Run, Situation, is_confined, record},
     storage::{cipher::Cipher, object::conditional},

@@ -9,7 +9,7 @@ use crate::{
 use opsdeck_domain::{
     incidents::{
         explanations::budget::{Account, DailyUsage, Wait},
-        status::is_open,
+        record::status::is_open,
     },
     investigations::record,
     storage::{cipher::Cipher, object::conditional},

@@ -11,8 +11,8 @@ use crate::{
 };
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::incidents::{
-    origin::MOVED_FROM,
-    write_outage::{self, WriteOutage},
+    lifecycle::write_outage::{self, WriteOutage},
+    record::origin::MOVED_FROM,
 };
 use opsdeck_resources::{Address, Change, Issue, Kind, NotificationPolicy, Typed as _, Verb};
 use opsdeck_store::{

@@ -6,7 +6,7 @@ use crate::runtime::{self, Context, IncidentKey};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     formats::duration::later,
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     notifications::{record as deliveries, reminder},
     storage::{
         object::conditional,

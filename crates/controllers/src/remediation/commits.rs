@@ -22,10 +22,11 @@ use opsdeck_domain::{
         revert::{self, RevertOffer},
     },
     incidents::{
-        changes,
-        commits::{self, CommitRecord},
-        origin, report,
-        status::is_open,
+        evidence::{
+            commits::{self, CommitRecord},
+            report,
+        },
+        record::{changes, origin, status::is_open},
     },
     storage::object::is_managed,
 };

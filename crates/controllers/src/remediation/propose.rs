@@ -12,7 +12,7 @@ use opsdeck_domain::{
         names::new_request_name,
         revert, waiting,
     },
-    incidents::commits,
+    incidents::evidence::commits,
     storage::object::uid,
 };
 use opsdeck_remediation::{PreparedFix, Refusal};

@@ -18,7 +18,7 @@ use opsdeck_domain::{
         remarks::Opinion,
         revert, waiting,
     },
-    incidents::{
+    incidents::record::{
         impact,
         status::{closed_at, is_open},
     },

@@ -32,7 +32,11 @@ use opsdeck_domain::{
         remarks::{Opinion, QuoteRights},
         reported, view,
     },
-    incidents::{explanations, members, redaction, responses},
+    incidents::{
+        evidence::{members, redaction},
+        explanations,
+        record::responses,
+    },
 };
 use opsdeck_resources::{ApprovalRequest, AuditEvent, Invalid, Issue, RemediationPlan, Runbook, Typed as _, moment};
 use opsdeck_store::{

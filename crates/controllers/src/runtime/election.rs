@@ -8,7 +8,7 @@ use opsdeck_cluster::{
     client::root_cause,
     lease::{Candidate, LEASE_DURATION, Leader},
 };
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_store::source::{BoxError, Source};
 use std::{mem::discriminant, sync::Arc, time::Duration};
 use tokio::{

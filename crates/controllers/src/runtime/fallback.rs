@@ -8,7 +8,7 @@ use opsdeck_domain::{
     fixes::Observed,
     incidents::{
         alerts::{Alert, AlertId},
-        write_outage::WriteOutage,
+        lifecycle::write_outage::WriteOutage,
     },
 };
 use opsdeck_resources::Severity;

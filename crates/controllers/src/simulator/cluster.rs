@@ -21,7 +21,7 @@ use opsdeck_diagnosis::{
 };
 use opsdeck_domain::{
     fixes::Observed,
-    incidents::findings::{find_problems, status},
+    incidents::evidence::findings::{find_problems, status},
 };
 use opsdeck_remediation::{
     DryRun, ObjectRef, Objects, Operation, PreparedFix, Progress, Query, Refusal, Request, State, Stop, actions,

@@ -9,7 +9,7 @@ use jiff::SignedDuration;
 use opsdeck_cluster::recording::Recording;
 use opsdeck_diagnosis::{Cluster, Diagnosis};
 use opsdeck_domain::{
-    incidents::{lifecycle::IncidentTracker, observation::Observation},
+    incidents::{evidence::observation::Observation, lifecycle::IncidentTracker},
     notifications::record::RECORD,
     postmortem::writing::resolved_at,
 };

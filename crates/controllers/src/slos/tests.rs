@@ -1,7 +1,7 @@
 use super::Objectives;
 use crate::testing::{Harness, issue, object};
 use opsdeck_api::controller::ControllerState;
-use opsdeck_domain::incidents::status::is_open;
+use opsdeck_domain::incidents::record::status::is_open;
 use opsdeck_resources::{Issue, Kind, ServiceLevelObjective, Typed as _, Verb};
 use opsdeck_testkit::fixtures::noon;
 use serde_json::json;

@@ -5,7 +5,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::UNRESOLVED;
 use opsdeck_domain::{
     access::audit::{AuditAction, Author},
-    incidents::origin::SLO_CAUSE,
+    incidents::record::origin::SLO_CAUSE,
     monitoring::slo::{
         incidents,
         plan::{Failure, Measurement},

@@ -5,9 +5,9 @@ use super::{
     text::{self, Facts},
 };
 use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL};
-use opsdeck_domain::incidents::annotations;
+use opsdeck_domain::incidents::record::annotations;
 use opsdeck_domain::{
-    incidents::{redaction, report::insight_name},
+    incidents::evidence::{redaction, report::insight_name},
     masking::Credentials,
     postmortem::tracker::Subject,
 };

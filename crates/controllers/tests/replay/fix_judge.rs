@@ -20,7 +20,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     access::principal::Principal,
     fixes::{Plan, remarks::QuoteRights, view},
-    incidents::status::is_open,
+    incidents::record::status::is_open,
 };
 use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
 use opsdeck_store::catalog::Snapshot;

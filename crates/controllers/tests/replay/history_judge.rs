@@ -20,7 +20,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     history,
-    incidents::{members, status::is_open},
+    incidents::{evidence::members, record::status::is_open},
     postmortem::{story, writing},
 };
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};

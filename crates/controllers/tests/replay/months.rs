@@ -9,7 +9,7 @@ use super::{
 use jiff::SignedDuration;
 use opsdeck_cluster::journal::SHARDS;
 use opsdeck_diagnosis::diagnose;
-use opsdeck_domain::{fixes::FixState, incidents::status::is_open};
+use opsdeck_domain::{fixes::FixState, incidents::record::status::is_open};
 use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, NotificationPolicy, RemediationPlan};
 use opsdeck_store::{
     catalog::{Indexed, Snapshot},

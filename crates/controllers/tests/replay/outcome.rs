@@ -9,13 +9,16 @@ use super::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::access::Scope;
 use opsdeck_cluster::journal::Journal;
-use opsdeck_domain::incidents::state::State;
+use opsdeck_domain::incidents::record::state::State;
 use opsdeck_domain::{
     fixes::{
         Plan,
         remarks::{self, QuoteRights},
     },
-    incidents::{origin, report, status},
+    incidents::{
+        evidence::report,
+        record::{origin, status},
+    },
 };
 use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_store::catalog::Snapshot;
@@ -202,12 +205,12 @@ impl Outcome {
             .and_then(|it| report::stored(it).evidence.pop())
             .unwrap_or_default()
             .text;
-        let reasons = opsdeck_domain::incidents::changes::stored(issue)
+        let reasons = opsdeck_domain::incidents::record::changes::stored(issue)
             .into_iter()
             .filter_map(|change| change.reason);
         let fact = reasons.fold(fact.to_string(), |text, reason| text + " " + &reason);
         let stored = snapshot.insight_of(issue).map(report::stored).unwrap_or_default();
-        let suspects = opsdeck_domain::incidents::changes::stored(issue).into_iter();
+        let suspects = opsdeck_domain::incidents::record::changes::stored(issue).into_iter();
         let suspects: Vec<_> = suspects
             .filter(|it| it.blame.is_some())
             .map(|it| it.summary().to_string())

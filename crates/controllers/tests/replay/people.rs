@@ -8,7 +8,7 @@ use opsdeck_domain::{
     access::{audit::Author, principal::Principal},
     approvals::vote::NewVote,
     fixes::{FixState, Plan, approval, view},
-    incidents::{status::is_open, triage::Triage},
+    incidents::{people::triage::Triage, record::status::is_open},
     notifications::texts::replies::why_not_acknowledged,
 };
 use opsdeck_resources::{AuditEvent, Change, ChannelType, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};

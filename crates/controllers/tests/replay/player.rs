@@ -22,7 +22,7 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{access::Scope, controller::ControllerState, fix::Freeze};
 use opsdeck_cluster::journal::{Journal, SHARDS, Shard};
 use opsdeck_domain::{
-    incidents::status::{is_open, opened_at},
+    incidents::record::status::{is_open, opened_at},
     notifications::silences::request::requested,
 };
 use opsdeck_resources::{GROUP, Issue, Severity, moment, vocabulary::VoteChoice};
@@ -342,7 +342,7 @@ impl Player {
                     });
                     self.harness
                         .catalog
-                        .set_log_rules(opsdeck_domain::incidents::log_rules::SavedRules::new(rules));
+                        .set_log_rules(opsdeck_domain::incidents::evidence::log_rules::SavedRules::new(rules));
                 }
                 Action::Acknowledge {} if !is_setup => {
                     let deeds = server::acknowledge(&self.harness, target).await?;

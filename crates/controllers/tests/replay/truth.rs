@@ -17,7 +17,10 @@ use opsdeck_api::{
 };
 use opsdeck_cluster::journal::Journal;
 use opsdeck_domain::{
-    incidents::{origin, report, status},
+    incidents::{
+        evidence::report,
+        record::{origin, status},
+    },
     notifications::{routing::route::Route, view::why},
 };
 use opsdeck_resources::{ChannelType, Issue, PostMortem, Typed as _, moment};

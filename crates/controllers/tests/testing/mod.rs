@@ -3,7 +3,7 @@
 use crate::runtime::{Clock, Controller, Environment, Runtime};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::controller::ControllerState;
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_resources::{Address, Change, Kind, Verb};
 use opsdeck_store::{
     catalog::{Catalog, Indexed},

@@ -1,7 +1,9 @@
 //! Finds the rules of a policy for one part of a change.
 
-use crate::incidents::correction::found_severity;
-use crate::incidents::origin::{is_declared, is_from_alert};
+use crate::incidents::record::{
+    correction::found_severity,
+    origin::{is_declared, is_from_alert},
+};
 use opsdeck_resources::{
     ActionType, ApprovalPolicy, Issue, Severity,
     approval_policy::{ApprovalMatch, ApprovalRule},

@@ -4,7 +4,10 @@
 //! explains is spared its escalation, because only that one ends by itself with the drill.
 
 use super::{Started, plan::Fault};
-use crate::incidents::{alerts::stored::AlertRecord, correction, origin};
+use crate::incidents::{
+    alerts::stored::AlertRecord,
+    record::{correction, origin},
+};
 use opsdeck_diagnosis::Cause;
 use opsdeck_resources::{Issue, Severity};
 

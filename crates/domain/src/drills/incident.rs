@@ -4,10 +4,10 @@ use super::{
     EXPERIMENT_LABEL, Run, Situation,
     attribution::{self, Attribution},
 };
-use crate::incidents::annotations;
 use crate::{
     formats::duration::later,
-    incidents::{
+    incidents::record::{
+        annotations,
         drilled::{self, MAX_PERIODS, RECORD},
         origin::is_chaos,
         status::outage,

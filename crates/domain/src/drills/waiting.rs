@@ -6,7 +6,7 @@ use super::{
     record::RECORD,
     target::{Target, short_hash},
 };
-use crate::{formats::duration::later, incidents::status::outage, storage::object::uid};
+use crate::{formats::duration::later, incidents::record::status::outage, storage::object::uid};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_resources::{ChaosExperiment, ChaosState, Typed as _};

@@ -2,7 +2,7 @@
 //! or its signals recover.
 
 use super::{FixSubject, incident::Incident};
-use crate::incidents::{alerts::stored, origin};
+use crate::incidents::{alerts::stored, record::origin};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
 use opsdeck_diagnosis::Signal;

@@ -4,7 +4,7 @@
 //! blames. So each record keeps the proposals that came after its own.
 
 use super::{FixRecord, FixState, Proposed, incident::Incident};
-use crate::incidents::limits::max_attempts;
+use crate::incidents::record::limits::max_attempts;
 use serde_json::json;
 
 /// The most fixes that are applied for one problem, if a person approves them.

@@ -1,7 +1,7 @@
 //! A fix that scales a workload to zero. It limits the damage, but repairs nothing.
 
 use super::{FixRecord, FixState, Proposed, incident::Incident};
-use crate::incidents::{containment::is_contained, origin};
+use crate::incidents::record::{containment::is_contained, origin};
 use opsdeck_api::phrase;
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::{

@@ -1,7 +1,7 @@
 //! The lessons of a fix that has helped, for its own incident and for later ones.
 
 use super::{FixRecord, FixState};
-use crate::incidents::status::is_open;
+use crate::incidents::record::status::is_open;
 use opsdeck_api::{
     ResourceRef,
     diagnosis::{Certainty, EarlierIncident},

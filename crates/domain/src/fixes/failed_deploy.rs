@@ -1,7 +1,7 @@
 //! Takes the failed values from a deploy that anybody has repaired, with any tool.
 
 use super::failed_values::{Experiment, has_secret};
-use crate::incidents::{report::resource, status::outage};
+use crate::incidents::{evidence::report::resource, record::status::outage};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     failed_value::{FailedIncident, FailedValue},

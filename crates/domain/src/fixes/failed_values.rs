@@ -3,9 +3,11 @@
 use super::{FixRecord, FixState, Plan, incident::Incident};
 use crate::{
     incidents::{
-        findings::{mask_changes, without_secrets},
-        report::resource,
-        status::outage,
+        evidence::{
+            findings::{mask_changes, without_secrets},
+            report::resource,
+        },
+        record::status::outage,
     },
     masking::Credentials,
 };

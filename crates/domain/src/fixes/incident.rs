@@ -10,8 +10,9 @@ use crate::{
     access::{tenancy, visibility::changes_node},
     formats::text::printable,
     incidents::{
-        alerts::stored::is_firing, annotations::recovered_at, containment::is_contained,
-        from_alerts::evidence::AlertedWorkload, origin,
+        alerts::stored::is_firing,
+        lifecycle::from_alerts::evidence::AlertedWorkload,
+        record::{annotations::recovered_at, containment::is_contained, origin},
     },
     storage::object::uid,
 };

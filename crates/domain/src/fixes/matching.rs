@@ -2,7 +2,11 @@
 
 use super::{FixRecord, Origin, Proposed, incident::Incident, proposal::check_actions};
 use crate::{
-    incidents::{adoption::awaits_diagnosis, annotations::recovered_at, origin, signals},
+    incidents::{
+        evidence::signals,
+        lifecycle::adoption::awaits_diagnosis,
+        record::{annotations::recovered_at, origin},
+    },
     storage::imported::imported_at,
 };
 use opsdeck_api::{Phrase, phrase};

@@ -7,14 +7,16 @@ use super::{
     sealed, view,
     waiting::{CHANGED_BY_OTHERS, why_not_automatic},
 };
-use crate::incidents::origin;
 use crate::{
     access::{
         audit::{self, AuditAction, Author},
         principal::Principal,
     },
     approvals::conditions::{condition, decided},
-    incidents::{alerts::stored::is_firing, containment, ending::Ending, limits::max_attempts, status::resolve_in},
+    incidents::{
+        alerts::stored::is_firing,
+        record::{containment, ending::Ending, limits::max_attempts, origin, status::resolve_in},
+    },
     masking,
     storage::object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid, whole_second},
 };

@@ -2,7 +2,8 @@
 
 use super::{FixRecord, IncidentRef};
 use crate::incidents::{
-    from_alerts::evidence::AlertEvidence, lifecycle::SkippedFinding, measure, observation::Observation,
+    evidence::{measure, observation::Observation},
+    lifecycle::{SkippedFinding, from_alerts::evidence::AlertEvidence},
 };
 use jiff::Timestamp;
 use opsdeck_diagnosis::{Census, Cluster, Diagnosis, Finding, Remark, census};
@@ -63,7 +64,7 @@ impl Observed {
     pub fn census(&self) -> &Census {
         (self.census).get_or_init(|| {
             let mut census = census(&self.cluster, &self.diagnosis, self.time);
-            let owners = crate::incidents::owners::Owners::new(&self.cluster);
+            let owners = crate::incidents::record::owners::Owners::new(&self.cluster);
             for workload in &mut census.workloads {
                 workload.owner = owners.of(&workload.resource).map(str::to_owned);
             }

@@ -6,7 +6,7 @@ use super::{
     settings::{NEEDS_ALL_RIGHTS, NEEDS_CONFIG_MAPS},
 };
 use crate::{
-    incidents::report::resource,
+    incidents::evidence::report::resource,
     masking::{Credentials, MASK, is_sensitive_name, is_sensitive_variable},
 };
 use opsdeck_api::{

@@ -6,10 +6,12 @@
 use super::{FixRecord, FixState, FixSubject, IncidentRef, Observed, Plan, incident::Incident};
 use crate::{
     incidents::{
-        impact::{self, Impact},
-        manifest::issue_name,
-        origin,
-        status::{closed_at, is_open},
+        lifecycle::manifest::issue_name,
+        record::{
+            impact::{self, Impact},
+            origin,
+            status::{closed_at, is_open},
+        },
     },
     storage::object::uid,
 };

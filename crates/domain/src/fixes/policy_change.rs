@@ -18,7 +18,7 @@ use crate::{
         evaluate::AUTO_APPROVER,
         terms::{Terms, requires_sign_in},
     },
-    incidents::origin::is_reported,
+    incidents::record::origin::is_reported,
 };
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};

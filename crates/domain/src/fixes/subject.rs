@@ -3,7 +3,7 @@
 use super::{IncidentRef, parts::Part};
 use crate::{
     approvals::part::{ANY_SEVERITY, severities_of},
-    incidents::{
+    incidents::record::{
         ending::{self, Ending},
         origin,
         status::{is_open, outage},

@@ -1,7 +1,6 @@
 //! Ends what waits for the ChatCLI operator after it has gone: finalizers, plans and the states of
 //! Issues. [`crate::incidents::lifecycle`] decides how its incidents continue.
 
-use crate::incidents::annotations::Edit;
 use crate::{
     access::{
         audit::{AuditAction, Author},
@@ -9,11 +8,16 @@ use crate::{
     },
     fixes::waiting::is_forged,
     incidents::{
-        adoption::{first_signal, is_foreign},
-        ending::Ending,
-        from_alerts::lifecycle::Next,
-        origin,
-        status::{self, is_open},
+        lifecycle::{
+            adoption::{first_signal, is_foreign},
+            from_alerts::lifecycle::Next,
+        },
+        record::{
+            annotations::Edit,
+            ending::Ending,
+            origin,
+            status::{self, is_open},
+        },
     },
     storage::object::{conditional, is_managed, uid},
 };

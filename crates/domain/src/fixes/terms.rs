@@ -6,7 +6,7 @@ use crate::{
         part::{ANY_SEVERITY, Part, severities_of},
         terms::{Evidence, Terms},
     },
-    incidents::origin::is_declared,
+    incidents::record::origin::is_declared,
 };
 use opsdeck_diagnosis::{Finding, ResourceRef};
 use opsdeck_remediation::{ObjectRef, PreparedFix, Risk};

@@ -4,7 +4,7 @@ use super::{
     registration,
     summary::{Digest, Summary, digest, line},
 };
-use crate::{fixes, incidents::state::stage_of_fix};
+use crate::{fixes, incidents::record::state::stage_of_fix};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrase, fleet::FleetCluster, incident::Stage, phrase};
 use opsdeck_diagnosis::shares;

@@ -1,15 +1,18 @@
 //! The incident that a hub opens for a member that it cannot read.
 
 use super::{Member, registration::disconnected_at};
-use crate::{incidents::manifest::set_title, incidents::origin};
 use crate::{
     incidents::{
-        ending::Ending,
-        imported,
-        lifecycle::{create_insight, insight_address},
-        manifest::issue_name,
-        report::encode_slots,
-        status::{detected, is_open, resolved},
+        evidence::report::encode_slots,
+        lifecycle::{
+            create_insight, imported, insight_address,
+            manifest::{issue_name, set_title},
+        },
+        record::{
+            ending::Ending,
+            origin,
+            status::{detected, is_open, resolved},
+        },
     },
     storage::{
         object::{self, MANAGED_BY_LABEL, MANAGER, conditional, uid},

@@ -1,9 +1,8 @@
 //! The masked and bounded part of an incident that a hub keeps.
 
-use crate::incidents::state::State;
 use crate::{
     formats::text::{clean, shorten},
-    incidents::{changes, origin::ALERT_CAUSE, status},
+    incidents::record::{changes, origin::ALERT_CAUSE, state::State, status},
     masking::MASK,
     storage::object::uid,
 };

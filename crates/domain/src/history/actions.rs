@@ -8,7 +8,10 @@ use super::{Draft, end_of_second};
 use crate::{
     access::audit::AuditAction,
     fixes::reported,
-    incidents::{annotations, ending::Ending, incident::Incident, origin, state::Closure, triage::DEFAULT_RESOLUTION},
+    incidents::{
+        people::triage::DEFAULT_RESOLUTION,
+        record::{annotations, ending::Ending, incident::Incident, origin, state::Closure},
+    },
     masking,
     storage::object::MANAGER,
 };

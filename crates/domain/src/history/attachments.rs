@@ -2,7 +2,7 @@
 
 use super::{Draft, Sources, end_of_second};
 use crate::{
-    incidents::{incident::Incident, origin},
+    incidents::record::{incident::Incident, origin},
     storage::object::is_managed,
 };
 use opsdeck_api::{

@@ -2,7 +2,10 @@
 
 use super::{Draft, Sources};
 use crate::{
-    incidents::{annotations, incident::Incident, origin, redaction, report},
+    incidents::{
+        evidence::{redaction, report},
+        record::{annotations, incident::Incident, origin},
+    },
     storage::wire,
 };
 use jiff::{SignedDuration, Timestamp};

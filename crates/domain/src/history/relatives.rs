@@ -2,7 +2,10 @@
 
 use crate::{
     fixes::parts,
-    incidents::{impact::Impact, report, status},
+    incidents::{
+        evidence::report,
+        record::{impact::Impact, status},
+    },
 };
 use jiff::SignedDuration;
 use opsdeck_api::{ResourceRef, member::is_share};

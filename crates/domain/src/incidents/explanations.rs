@@ -4,6 +4,7 @@
 //! not an AIInsight, and the ChatCLI operator would analyze an AIInsight of Opsdeck again.
 
 pub mod budget;
+pub mod explanation;
 pub(crate) mod record;
 pub mod spending;
 #[cfg(test)]

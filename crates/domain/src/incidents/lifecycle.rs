@@ -7,15 +7,22 @@
 //! stopped. [`IncidentTracker::next_writes`] returns the next writes, and none if all incidents
 //! are up to date.
 
+pub(crate) mod adoption;
 mod closing;
 mod faults;
+pub mod from_alerts;
 mod impacts;
+pub mod imported;
 mod insights;
 mod installation;
+pub mod lost_state;
+pub mod manifest;
 mod matching;
+pub mod recovery;
 mod skipped;
 mod table;
 mod watch;
+pub mod write_outage;
 mod writes;
 
 pub use insights::update_graph;
@@ -27,19 +34,20 @@ use self::{
     impacts::Roots,
     insights::update_reports,
     matching::{Match, Matches},
+    recovery::Health,
     table::Transition,
     watch::Watch,
 };
 use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
-        annotations::{Edit, recovered_at},
-        ending::Ending,
-        imported,
-        observation::{Observation, StoredIncidents},
-        recovery::{self, Health},
-        state::State,
-        status,
+        evidence::observation::{Observation, StoredIncidents},
+        record::{
+            annotations::{Edit, recovered_at},
+            ending::Ending,
+            state::State,
+            status,
+        },
     },
     storage::planned_write::PlannedWrite,
 };

@@ -3,7 +3,7 @@
 use super::Run;
 use crate::{
     formats::text::{clean, inert, shorten, typed_line},
-    incidents::correction::{self, MAX_CAUSE_CHARS, RECORD},
+    incidents::record::correction::{self, MAX_CAUSE_CHARS, RECORD},
     storage::{
         planned_write::{PlannedWrite, annotations_patch},
         stored::WriteError,

@@ -5,12 +5,12 @@ pub mod signature;
 #[cfg(test)]
 mod tests;
 
-use crate::incidents::annotations;
 use crate::{
     incidents::{
-        alerts, changes, drilled,
+        alerts,
+        evidence::report,
         explanations::{self, spending},
-        impact, report,
+        record::{annotations, changes, drilled, impact},
     },
     notifications::{self, reminder},
     storage::stored::{Unreadable, keys::SHARED_BYTES},

@@ -4,7 +4,7 @@
 use crate::{
     access::tenancy,
     formats::duration::later,
-    incidents::{
+    incidents::record::{
         ending::Ending,
         origin::{self, MOVED_FROM},
         status::{self, is_open},

@@ -5,7 +5,7 @@ pub mod status;
 use crate::{
     access::audit::{AuditAction, AuditEntry, Author},
     formats::{duration, text::shorten},
-    incidents::owners,
+    incidents::record::owners,
     masking::mask_urls,
     notifications::{
         record::{DeliveryRecord, open_keys::OpenKeys},

@@ -6,16 +6,18 @@ pub mod findings;
 mod restart_tests;
 
 use self::findings::Announcement;
-use crate::incidents::annotations;
-use crate::incidents::state::State;
 use crate::{
     approvals::evaluate::Outcome,
     fixes::{FixRecord, FixState, requests::ApprovalContext, signature},
     incidents::{
-        impact::{self, Impact},
-        imported::is_unconfirmed,
-        responses,
-        status::{is_open, state},
+        lifecycle::imported::is_unconfirmed,
+        record::{
+            annotations,
+            impact::{self, Impact},
+            responses,
+            state::State,
+            status::{is_open, state},
+        },
     },
     notifications::{
         record::{

@@ -7,13 +7,13 @@ mod pairs;
 mod selection;
 
 use self::filters::Candidate;
-use crate::incidents::annotations;
-use crate::incidents::state::State;
 use crate::{
     formats::duration::later,
-    incidents::{
+    incidents::record::{
+        annotations,
         impact::{self, Impact, Merge},
         origin, owners, responses,
+        state::State,
         status::is_open,
     },
     notifications::{

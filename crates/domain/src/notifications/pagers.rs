@@ -28,10 +28,12 @@ pub use {
 use self::{alerts::Alerts, entries::Entries, limit::PageLimit, need::Situation};
 use crate::{
     incidents::{
-        impact::Impact,
-        imported::is_unconfirmed,
-        responses,
-        status::{closed_at, is_open},
+        lifecycle::imported::is_unconfirmed,
+        record::{
+            impact::Impact,
+            responses,
+            status::{closed_at, is_open},
+        },
     },
     notifications::{
         events::{self, Incident},

@@ -18,7 +18,7 @@ use self::{
 use crate::{
     fixes::view::masked_phrase,
     formats::text::shorten,
-    incidents::{owners, responses, status::is_open},
+    incidents::record::{owners, responses, status::is_open},
     masking,
     notifications::routing::route::Route,
     storage::stored::{RecordKind, TolerantList, keys},

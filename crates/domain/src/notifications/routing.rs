@@ -4,7 +4,7 @@ pub(crate) mod problem;
 pub mod route;
 
 use self::{problem::RoutedProblem, route::Route};
-use crate::incidents::status::CLOSED_STATES;
+use crate::incidents::record::status::CLOSED_STATES;
 use opsdeck_api::{Phrased, notification::EventKind};
 use opsdeck_resources::{ChannelType, IssueState, Severity, notification_policy::NotificationRule};
 

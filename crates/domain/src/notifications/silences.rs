@@ -18,7 +18,7 @@ use crate::{
     access::tenancy,
     approvals::change_window::{InvalidWindow, WindowSchedule},
     formats::duration::later,
-    incidents::{alerts::stored::alerts, origin},
+    incidents::{alerts::stored::alerts, record::origin},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::silence::{Silence, SilenceWindow};

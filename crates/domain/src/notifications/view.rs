@@ -4,7 +4,7 @@ pub mod why;
 
 use crate::{
     fixes::view::masked_phrase,
-    incidents::{impact, responses},
+    incidents::record::{impact, responses},
     masking,
     notifications::{
         record::{DeliveryRecord, Entry},

@@ -8,7 +8,10 @@ use crate::{
         text::{clean, shorten},
     },
     history::Sources,
-    incidents::{incident::Incident, members, redaction, report},
+    incidents::{
+        evidence::{members, redaction, report},
+        record::incident::Incident,
+    },
     masking,
     storage::wire,
 };

@@ -1,10 +1,12 @@
 //! The path and the graph that a post-mortem keeps, because it outlasts its incident.
 
 use super::content::Facts;
-use crate::incidents::incident::Incident;
 use crate::{
     fixes::earlier::certainty_after,
-    incidents::{origin, redaction},
+    incidents::{
+        evidence::redaction,
+        record::{incident::Incident, origin},
+    },
     storage::{
         stored::{RecordKind, keys},
         wire,

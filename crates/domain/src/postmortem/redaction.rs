@@ -6,7 +6,7 @@ use super::{
     story::{self, CHANGE_ENTRY},
 };
 use crate::{
-    incidents::{
+    incidents::evidence::{
         redaction::{contains, mask, scope_of},
         report::parse_resource,
     },

@@ -4,7 +4,10 @@ use super::content::Facts;
 use crate::{
     fixes::{FixRecord, FixState, view},
     formats::duration,
-    incidents::{ending::Ending, incident::Incident, redaction, report},
+    incidents::{
+        evidence::{redaction, report},
+        record::{ending::Ending, incident::Incident},
+    },
 };
 use opsdeck_api::{
     Phrase,

@@ -8,7 +8,7 @@ use crate::{
     access::audit::AuditAction,
     fixes::{self, FixState},
     history,
-    incidents::{
+    incidents::record::{
         correction,
         ending::{self, is_discarded},
         status::closed_at,

@@ -8,7 +8,7 @@ pub use opsdeck_diagnosis::{Change, MAX_UPGRADE_TIME};
 use crate::{
     fixes::{failed_values::has_secret, view::masked_diff},
     formats::text::{clean, shorten},
-    incidents::{
+    incidents::evidence::{
         findings::{hide_values_in_reasons, mask_changes, without_secrets},
         report::resource,
     },

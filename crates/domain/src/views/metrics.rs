@@ -3,7 +3,10 @@
 
 use crate::{
     fleet::{View, federation::HealthCounts},
-    incidents::{ending::is_discarded, from_alerts::anomaly::Correlation, status::outage},
+    incidents::{
+        lifecycle::from_alerts::anomaly::Correlation,
+        record::{ending::is_discarded, status::outage},
+    },
     monitoring::slo::{self, incidents::objective_of},
     notifications::reminder::{ReminderRecord, escalation::EscalationState, sla::Promise},
 };

@@ -4,20 +4,21 @@
 //! the members of that namespace alone, so nothing has to be removed from them. Only the share of
 //! a displaced incident is a copy, which is redacted like an incident of that namespace.
 
-pub use crate::incidents::share_name::of as name;
+pub use crate::incidents::record::share_name::of as name;
 
 use crate::{
     access::tenancy,
     incidents::{
-        annotations::{self, Edit},
-        changes,
-        ending::{self, Ending},
-        impact,
+        evidence::{members, report, signals::risk_score},
         lifecycle::RECOVERY_TIME,
-        members, origin, owners, report,
-        responses::Concern,
-        signals::risk_score,
-        status,
+        record::{
+            annotations::{self, Edit},
+            changes,
+            ending::{self, Ending},
+            impact, origin, owners,
+            responses::Concern,
+            status,
+        },
     },
     notifications::{
         record::{self, DeliveryRecord, Entry, EntrySubject},

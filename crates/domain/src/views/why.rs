@@ -4,11 +4,13 @@ use super::workloads::{Row, View};
 use crate::{
     fixes::{FixState, NoFix, Observed, incident::Incident},
     incidents::{
-        impact::Impact,
+        evidence::{redaction, report::resource},
         lifecycle::NoIncident,
-        origin, redaction,
-        report::resource,
-        status::{is_open, outage},
+        record::{
+            impact::Impact,
+            origin,
+            status::{is_open, outage},
+        },
     },
 };
 use opsdeck_api::{

@@ -13,9 +13,11 @@ use crate::{
     fixes::Observed,
     formats::text::clean,
     incidents::{
-        graph, origin,
-        report::{pod, resource},
-        status::outage,
+        evidence::{
+            graph,
+            report::{pod, resource},
+        },
+        record::{origin, status::outage},
     },
     notifications::silences::Silences,
     storage::object,

@@ -12,7 +12,7 @@ use Outcome::{Ignored, Joined, Opened, Repeated, Resolved, Untracked};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_diagnosis::Cluster;
-use opsdeck_domain::incidents::responses;
+use opsdeck_domain::incidents::record::responses;
 use opsdeck_domain::{
     incidents::{
         alerts::{
@@ -20,13 +20,15 @@ use opsdeck_domain::{
             payload::{self, MAX_ALERTS, Payload, PayloadError},
             stored::{self, MAX_TRACKED},
         },
-        from_alerts::{
-            intake::{Incidents, batches, plan},
-            lifecycle::{Next, next},
+        lifecycle::{
+            from_alerts::{
+                intake::{Incidents, batches, plan},
+                lifecycle::{Next, next},
+            },
+            imported::awaits_confirmation,
         },
-        imported::awaits_confirmation,
-        numbers::IncidentNumbers,
-        origin, triage,
+        people::triage,
+        record::{numbers::IncidentNumbers, origin},
     },
     masking::Credentials,
     storage::stored::keys,

@@ -4,12 +4,10 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, ResourceRef, Severity, diagnose};
 use opsdeck_domain::{
     incidents::{
-        imported::awaits_confirmation,
-        judgement,
-        lifecycle::{IncidentTracker, IncidentWrite},
-        observation::{Observation, StoredIncidents},
-        status::is_open,
-        triage,
+        evidence::observation::{Observation, StoredIncidents},
+        lifecycle::{IncidentTracker, IncidentWrite, imported::awaits_confirmation},
+        people::{judgement, triage},
+        record::status::is_open,
     },
     storage::{imported, planned_write::PlannedWrite},
 };

@@ -12,7 +12,7 @@ use opsdeck_api::{
         EvidenceOrigin,
     },
 };
-use opsdeck_domain::incidents::report::{Additions, Told, headline};
+use opsdeck_domain::incidents::evidence::report::{Additions, Told, headline};
 
 const EVIDENCE: &str = "request 17 failed: unknown key";
 const CHECKS: &str = "Memory: 41% of the limit";

@@ -1,6 +1,6 @@
 //! The incident about emptied Secrets.
 
-use opsdeck_domain::incidents::lost_state::{News, changes};
+use opsdeck_domain::incidents::lifecycle::lost_state::{News, changes};
 use opsdeck_resources::{Issue, IssueState, Verb};
 use opsdeck_testkit::fixtures::{incident, noon};
 use serde_json::Value;

@@ -119,3 +119,23 @@ fn only_one_module_names_incident_annotations() {
     // The storage removes internal keys from responses and exports, and never reads their values.
     assert_eq!(naming, ["annotations.rs", "imported.rs", "issue.rs", "keys.rs"]);
 }
+
+#[test]
+fn incident_folders_import_only_earlier_ones() {
+    let root = Path::new(env!("CARGO_MANIFEST_DIR")).join("src/incidents");
+    let overview = code(&root.with_extension("rs"));
+    let rows = overview.split("//! | [`").skip(1);
+    let order = Vec::from_iter(rows.map(|row| row.split('`').next().unwrap()));
+    for entry in fs::read_dir(&root).unwrap() {
+        let path = entry.unwrap().path();
+        let folder = path.file_stem().unwrap().to_str().unwrap();
+        let position = order.iter().position(|name| *name == folder);
+        let position = position.unwrap_or_else(|| panic!("add {folder} to the table in incidents.rs"));
+        // Only the file of a folder has `incidents` as its parent.
+        let parent = if path.is_dir() { "super::super::" } else { "super::" };
+        let code = code(&path).replace(parent, "incidents::").replace("crate::", "");
+        let imported = imports(&code.replace("incidents::", "crate::"));
+        let later = Vec::from_iter(order[position + 1..].iter().filter(|name| imported.contains(**name)));
+        assert!(later.is_empty(), "{folder} imports {later:?}");
+    }
+}

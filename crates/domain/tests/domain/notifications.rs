@@ -20,7 +20,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes::requests::ApprovalContext,
-    incidents::triage::Triage,
+    incidents::people::triage::Triage,
     notifications::{
         events::{Incident, findings::Announcement},
         outbox::advance,

@@ -12,7 +12,7 @@ use opsdeck_diagnosis::{
 };
 use opsdeck_domain::history::Sources;
 use opsdeck_domain::{
-    incidents::{findings::sanitized, redaction, report},
+    incidents::evidence::{findings::sanitized, redaction, report},
     postmortem::{
         PostMortemError,
         content::Facts,

@@ -11,7 +11,7 @@ use opsdeck_domain::{
     fixes::Observed,
     incidents::{
         lifecycle::{NoIncident, SkippedFinding},
-        origin,
+        record::origin,
     },
     notifications::silences::Silences,
     views::{why, workloads::View},

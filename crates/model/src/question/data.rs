@@ -10,7 +10,7 @@ use opsdeck_api::{
     fix::Fix,
     graph::{IncidentGraph, SeriesView},
 };
-use opsdeck_domain::incidents::report::headline;
+use opsdeck_domain::incidents::evidence::report::headline;
 
 const MAX_LINE_BYTES: usize = 600;
 /// The clues and the checks take their room from the log.

@@ -13,7 +13,7 @@ use opsdeck_domain::{
     access::visibility::Visibility,
     fixes::parts,
     formats::text::shorten,
-    incidents::impact,
+    incidents::record::impact,
     instances::active::{ActiveInstance, InstanceChoice},
     masking,
     notifications::silences::Silences,
@@ -169,7 +169,7 @@ impl<'a> Context<'a> {
     pub(super) fn issue_title<K: Indexed>(&self, object: &K, issue: &str) -> Option<String> {
         let namespace = object.namespace();
         let found = self.get::<Issue>(namespace, Some(issue).filter(|name| !name.is_empty())?)?;
-        opsdeck_domain::incidents::origin::cause(found)?;
+        opsdeck_domain::incidents::record::origin::cause(found)?;
         let readers = self.visibility_of(K::KIND, namespace, object.name());
         let title = || shorten(&masking::text(&found.spec.description), MAX_TITLE_CHARS);
         (readers == self.visibility_of(Kind::Issue, namespace, issue)).then(title)

@@ -3,7 +3,7 @@
 use super::{Context, Indexed, Tables, project::Visible as _, table::ObjectId, upsert, writer::Edit};
 use jiff::Timestamp;
 use opsdeck_api::member::is_share;
-use opsdeck_domain::{access::tenancy, incidents::report, views::shares};
+use opsdeck_domain::{access::tenancy, incidents::evidence::report, views::shares};
 use opsdeck_resources::{AIInsight, Issue, Kind, Object, Typed as _};
 use std::{collections::BTreeSet, sync::Arc};
 

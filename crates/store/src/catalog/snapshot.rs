@@ -6,7 +6,7 @@ use jiff::Timestamp;
 use opsdeck_api::access::Scope;
 use opsdeck_domain::{
     access::{tenancy, visibility::Visibility},
-    incidents::report::insight_name,
+    incidents::evidence::report::insight_name,
     instances::active::InstanceChoice,
 };
 use opsdeck_resources::{
@@ -49,7 +49,7 @@ impl Snapshot {
     }
 
     /// Returns the saved log rules of all namespaces, whatever the scope.
-    pub fn log_rules(&self) -> &opsdeck_domain::incidents::log_rules::SavedRules {
+    pub fn log_rules(&self) -> &opsdeck_domain::incidents::evidence::log_rules::SavedRules {
         &self.tables.log_rules
     }
 

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::access::Scope;
 use opsdeck_domain::{
-    access::visibility::Visibility, incidents::log_rules::SavedRules, instances::active::InstanceChoice,
+    access::visibility::Visibility, incidents::evidence::log_rules::SavedRules, instances::active::InstanceChoice,
     notifications::silences::Silences,
 };
 use opsdeck_resources::{

@@ -12,7 +12,7 @@ use kube::{
 use opsdeck_api::fix::Freeze;
 use opsdeck_domain::{
     fixes::{FixState, Plan, reported, signature},
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     storage::object::uid,
 };
 use opsdeck_macros::OpaqueDebug;

@@ -18,7 +18,7 @@ use crate::{
 use file::DatabaseFile;
 use jiff::Timestamp;
 use opsdeck_cluster::Clock;
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::{AuditEvent, Change, Kind, Object, Typed as _, manifest};
 use serde_json::Value;

@@ -2,7 +2,7 @@
 
 use crate::catalog::Catalog;
 use jiff::Timestamp;
-use opsdeck_domain::incidents::status::is_open;
+use opsdeck_domain::incidents::record::status::is_open;
 use opsdeck_resources::{Address, Object};
 use std::collections::BTreeMap;
 

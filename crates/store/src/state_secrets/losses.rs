@@ -7,7 +7,7 @@ use crate::{
 };
 use k8s_openapi::{ByteString, api::core::v1::Secret};
 use opsdeck_domain::{
-    incidents::{log_rules::stored::StoredRules, lost_state::Loss},
+    incidents::{evidence::log_rules::stored::StoredRules, lifecycle::lost_state::Loss},
     notifications::{channels::SharedState, silences::stored::StoredSilences},
 };
 

@@ -2,7 +2,7 @@
 
 use super::losses;
 use k8s_openapi::api::core::v1::Secret;
-use opsdeck_domain::incidents::lost_state::Loss;
+use opsdeck_domain::incidents::lifecycle::lost_state::Loss;
 use serde_json::Value;
 use std::time::Duration;
 use tokio::time::Instant;

@@ -1,7 +1,7 @@
 //! The kinds that have audited writes.
 
 use crate::catalog::Indexed;
-use opsdeck_domain::{approvals::vote, incidents::triage, postmortem, storage::planned_write::ChangedBy};
+use opsdeck_domain::{approvals::vote, incidents::people::triage, postmortem, storage::planned_write::ChangedBy};
 use opsdeck_resources::{
     AIInsight, ApprovalRequest, ChaosExperiment, Instance, Issue, PostMortem, Runbook, Typed as _,
 };

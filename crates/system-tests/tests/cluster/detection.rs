@@ -32,7 +32,7 @@ use opsdeck_controllers::{
     incidents::Detector,
     runtime::{Clock, Environment, Runtime},
 };
-use opsdeck_domain::incidents::triage::Triage;
+use opsdeck_domain::incidents::people::triage::Triage;
 use opsdeck_resources::{AIInsight, Change, Issue, IssueState, Kind, Typed as _, issue::annotation::RECOVERED_AT};
 use opsdeck_store::{
     catalog::Catalog,

@@ -12,7 +12,7 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::investigations::cipher;
 use opsdeck_domain::{
-    incidents::owners::Owners,
+    incidents::record::owners::Owners,
     views::analytics::{
         self, Bucket, ComplianceObjects, DEFAULT_CAPACITY_DAYS, DEFAULT_COMPLIANCE_DAYS, DEFAULT_COST_DAYS, Period,
         ReviewObjects, Scope, SummaryObjects,

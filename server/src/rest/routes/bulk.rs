@@ -20,7 +20,7 @@ use opsdeck_api::{
     phrase,
     request::{BulkApprovalBody, BulkBody, ObjectName, VoteBody},
 };
-use opsdeck_domain::incidents::triage::{self, Triage};
+use opsdeck_domain::incidents::people::triage::{self, Triage};
 use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
 use serde_json::{Map, Value};
 use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};

@@ -15,9 +15,8 @@ use opsdeck_api::{
 use opsdeck_cluster::journal::Entry;
 use opsdeck_domain::{
     formats::duration::parse_typed,
-    incidents::{owners::Owners, status::is_open},
-    views::changes::{Change, Culprits, items_with_history},
-    views::changes::{MAX_UPGRADE_TIME, deploys_of},
+    incidents::record::{owners::Owners, status::is_open},
+    views::changes::{Change, Culprits, MAX_UPGRADE_TIME, deploys_of, items_with_history},
 };
 use opsdeck_resources::{Typed as _, moment};
 use std::{cmp::Reverse, collections::BTreeSet, sync::Arc};

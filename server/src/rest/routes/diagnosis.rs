@@ -17,7 +17,10 @@ use opsdeck_controllers::investigations::{cipher, runs};
 use opsdeck_domain::{
     fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
-    incidents::{correction, earlier, ending, imports, redaction, related, report},
+    incidents::{
+        evidence::{earlier, redaction, related, report},
+        record::{correction, ending, imports},
+    },
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::{

@@ -15,7 +15,7 @@ use opsdeck_api::{
 };
 use opsdeck_controllers::doctor::{fix_rights, model, repositories};
 use opsdeck_domain::{
-    incidents::write_outage::WriteOutage,
+    incidents::lifecycle::write_outage::WriteOutage,
     maintenance::{doctor, retention::forecast},
 };
 use std::time::Duration;

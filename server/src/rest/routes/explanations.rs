@@ -15,8 +15,8 @@ use opsdeck_controllers::{
 use opsdeck_domain::{
     access::audit::AuditAction,
     incidents::{
+        evidence::redaction,
         explanations::{self, ExplanationRecord},
-        redaction,
     },
 };
 use opsdeck_resources::Issue;

@@ -13,7 +13,7 @@ use opsdeck_domain::{
         View,
         federation::{self, Correlation},
     },
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
 };
 use opsdeck_resources::{ClusterRegistration, Issue, Kind, Typed as _};
 use opsdeck_store::{

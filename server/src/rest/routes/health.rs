@@ -16,7 +16,7 @@ use axum::{
 use http::{StatusCode, header};
 use jiff::Timestamp;
 use opsdeck_controllers::{Name, instances};
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_resources::{Kind, moment};
 use opsdeck_store::source::SyncState;
 use serde::Serialize;

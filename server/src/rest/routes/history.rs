@@ -4,7 +4,7 @@ use crate::rest::{Error, freshness::Freshness, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
 use opsdeck_api::{List, change::ChangeItem, history::IncidentEvent, phrase};
-use opsdeck_domain::{history, incidents::status};
+use opsdeck_domain::{history, incidents::record::status};
 use opsdeck_resources::{Issue, Kind, RemediationPlan, Typed as _};
 use opsdeck_store::{fixes::of_incident, history::sources};
 

@@ -18,8 +18,8 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     incidents::{
-        history::state_history,
-        triage::{self, AlreadyResolved, Triage},
+        people::triage::{self, AlreadyResolved, Triage},
+        record::history::state_history,
     },
     notifications::{reminder, view},
 };

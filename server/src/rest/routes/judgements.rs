@@ -21,7 +21,7 @@ use opsdeck_controllers::retention::is_name_used;
 use opsdeck_domain::{
     access::audit::AuditAction,
     formats::text::typed_line,
-    incidents::{correction::MAX_CAUSE_CHARS, judgement},
+    incidents::{people::judgement, record::correction::MAX_CAUSE_CHARS},
 };
 use opsdeck_resources::{Address, Issue, ResourceRef, Severity, is_dns_label};
 

@@ -13,13 +13,15 @@ use opsdeck_domain::{
     access::audit::AuditAction,
     formats::text::{printable, typed_line},
     incidents::{
-        correction::MAX_CAUSE_CHARS,
-        judgement,
-        log_rules::{
-            self, patterns,
-            stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
+        evidence::{
+            log_rules::{
+                self, patterns,
+                stored::{DELETED_EVENT, Refusal, SAVED_EVENT, StoredRules},
+            },
+            redaction, report,
         },
-        redaction, report,
+        people::judgement,
+        record::correction::MAX_CAUSE_CHARS,
     },
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};

@@ -6,9 +6,11 @@ use opsdeck_api::{Phrase, Single, log::PodLog, phrase};
 use opsdeck_cluster::log_reader::{Interruption, LogError, RawLog};
 use opsdeck_domain::{
     incidents::{
-        logs::{self, LogChoice},
-        redaction, report,
-        status::is_open,
+        evidence::{
+            logs::{self, LogChoice},
+            redaction, report,
+        },
+        record::status::is_open,
     },
     masking::Unmasked,
 };

@@ -10,7 +10,10 @@ use opsdeck_api::{
     member::{IncidentMember, IncidentMembers},
     phrase,
 };
-use opsdeck_domain::incidents::{members, redaction, report, status};
+use opsdeck_domain::incidents::{
+    evidence::{members, redaction, report},
+    record::status,
+};
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
 use std::collections::BTreeSet;
 

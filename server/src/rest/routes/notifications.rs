@@ -16,7 +16,7 @@ use opsdeck_api::{
 use opsdeck_controllers::{Name, notifications::TestError};
 use opsdeck_domain::{
     access::audit::Author,
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     notifications::{
         channels::enabling_event,
         routing::route::Route,

@@ -6,7 +6,7 @@ use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Role, Single, incident::UNRESOLVED, investigation::IncidentObjects, phrase};
 use opsdeck_domain::{
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     views::workloads::objects::{NEEDS_SETTING, Search, add_notice},
 };
 use opsdeck_resources::{Issue, Typed as _};

@@ -13,7 +13,7 @@ use opsdeck_api::{
     overview::{Activity, Expiry, IncidentBrief, Overview},
 };
 use opsdeck_domain::{
-    incidents::{changes, ending, status},
+    incidents::record::{changes, ending, status},
     storage::{object::resource, wire},
     views::changes::{Change, marks},
 };

@@ -19,7 +19,7 @@ use opsdeck_controllers::tracker::{
 use opsdeck_diagnosis::profile;
 use opsdeck_domain::{
     access::audit::AuditAction,
-    incidents::correction,
+    incidents::record::correction,
     postmortem::{
         follow_ups,
         tracker::{self, Subject},

@@ -12,7 +12,7 @@ use opsdeck_api::{
     why::{Why, WhyAnswer, WhyQuestion},
 };
 use opsdeck_domain::{
-    incidents::{responses, status},
+    incidents::record::{responses, status},
     views::{shares, why},
 };
 use opsdeck_resources::{Issue, Typed as _};

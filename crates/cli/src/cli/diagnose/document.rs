@@ -9,7 +9,7 @@ use crate::cli::terminal;
 use axum::BoxError;
 use opsdeck_api::{clue::IncidentClue, diagnosis::Basis, graph::IncidentGraph};
 use opsdeck_diagnosis::{Finding, ResourceRef};
-use opsdeck_domain::incidents::{graph, report::stored_clue};
+use opsdeck_domain::incidents::evidence::{graph, report::stored_clue};
 use serde::Serialize;
 
 #[derive(Default, Serialize)]

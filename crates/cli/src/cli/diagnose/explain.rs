@@ -19,7 +19,7 @@ use opsdeck_api::{
     insight::SuggestedAction,
 };
 use opsdeck_diagnosis::{Cluster, Finding};
-use opsdeck_domain::incidents::report::of_finding;
+use opsdeck_domain::incidents::evidence::report::of_finding;
 use opsdeck_model::{Facts, Model, Question};
 use serde::Serialize;
 

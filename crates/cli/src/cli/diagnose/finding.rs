@@ -7,7 +7,7 @@ use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Change, Evidence, Finding};
 use opsdeck_domain::{
     formats::text::shorten_middle,
-    incidents::{
+    incidents::evidence::{
         graph,
         report::{self, Additions, Told},
     },

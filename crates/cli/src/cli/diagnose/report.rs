@@ -15,7 +15,7 @@ use jiff::Timestamp;
 use opsdeck_api::diagnosis::Basis;
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_diagnosis::{Cluster, Diagnosis, Finding, Hint, ResourceRef};
-use opsdeck_domain::incidents::{basis::basis, report::stored_clue};
+use opsdeck_domain::incidents::evidence::{basis::basis, report::stored_clue};
 use opsdeck_remediation::propose::proposals;
 use opsdeck_store::fixes::commands::{fix_command, fix_command_for};
 use std::{collections::BTreeMap, io, time::Duration};

@@ -23,7 +23,7 @@ use opsdeck_domain::{
         view,
         waiting::ENDS_AUTHENTICATION,
     },
-    incidents::basis::basis,
+    incidents::evidence::basis::basis,
 };
 use opsdeck_remediation::{
     Caution, PreparedFix, Risk,

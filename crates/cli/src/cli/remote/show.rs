@@ -20,7 +20,7 @@ use opsdeck_api::{
     investigation::IncidentInvestigations,
     why::{Why, WhyAnswer},
 };
-use opsdeck_domain::incidents::report::{Additions, deciding_line};
+use opsdeck_domain::incidents::evidence::report::{Additions, deciding_line};
 use serde_json::json;
 
 const MAX_EVENTS: &str = "12";

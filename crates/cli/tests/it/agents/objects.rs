@@ -4,7 +4,7 @@ use super::{LIMITED, assert_fails, call, problem_of, stdio::command, with_record
 use crate::test_app::{AGENT, KEYS, OPERATOR, TestApp, VIEWER, access_control};
 use jiff::Timestamp;
 use opsdeck_cluster::recording;
-use opsdeck_domain::{fixes::Observed, incidents::findings::find_problems};
+use opsdeck_domain::{fixes::Observed, incidents::evidence::findings::find_problems};
 use opsdeck_server::state::App;
 use opsdeck_store::source::sample;
 use opsdeck_testkit::mcp::StdioServer;

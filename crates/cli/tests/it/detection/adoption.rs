@@ -3,7 +3,7 @@
 use super::{MINUTE, Test, missing_image};
 use opsdeck_domain::{
     fixes::takeover,
-    incidents::{responses::is_acknowledged, signals, triage::Triage},
+    incidents::{evidence::signals, people::triage::Triage, record::responses::is_acknowledged},
 };
 use opsdeck_resources::{Address, Change, Issue, IssueState, Kind, Typed as _, Verb};
 use opsdeck_store::source::Source as _;

@@ -1,7 +1,7 @@
 //! The diagnosis and the incidents that others have opened.
 
 use super::{Test, missing_image};
-use opsdeck_domain::incidents::origin::{ALERT_CAUSE, SLO_CAUSE};
+use opsdeck_domain::incidents::record::origin::{ALERT_CAUSE, SLO_CAUSE};
 use opsdeck_domain::storage::stored::keys::ALERTS;
 use opsdeck_resources::{IssueState, Typed as _, issue::CAUSE_LABEL};
 use opsdeck_testkit::fixtures::incident;

@@ -2,7 +2,7 @@
 
 use super::{MINUTE, Test, missing_image};
 use opsdeck_diagnosis::{Change, FIELD_MANAGER, ResourceRef};
-use opsdeck_domain::incidents::earlier;
+use opsdeck_domain::incidents::evidence::earlier;
 
 #[tokio::test]
 async fn next_incident_lists_repair_by_hand() {

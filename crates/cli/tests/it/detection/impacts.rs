@@ -2,7 +2,7 @@
 
 use super::*;
 use opsdeck_domain::{
-    incidents::{lifecycle::OldProblems, responses::is_acknowledged},
+    incidents::{lifecycle::OldProblems, record::responses::is_acknowledged},
     storage::stored::keys::IMPACT,
 };
 use opsdeck_resources::Verb;

@@ -4,8 +4,8 @@ use super::{MINUTE, START, Test, missing_image};
 use jiff::Timestamp;
 use opsdeck_controllers::incidents::stored_recoveries;
 use opsdeck_diagnosis::{Cluster, Recoveries, diagnose};
-use opsdeck_domain::incidents::annotations;
-use opsdeck_domain::incidents::{changes, lifecycle::IncidentTracker, report};
+use opsdeck_domain::incidents::record::annotations;
+use opsdeck_domain::incidents::{evidence::report, lifecycle::IncidentTracker, record::changes};
 use opsdeck_resources::{AIInsight, Issue, IssueState, Typed as _, issue::annotation};
 use serde_json::{Value, json};
 

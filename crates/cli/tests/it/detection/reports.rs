@@ -365,7 +365,7 @@ async fn incident_has_texts_of_team_rule() {
 
 #[tokio::test]
 async fn signature_covers_command_and_address() {
-    use opsdeck_domain::{incidents::report, maintenance::records::signature::RecordKey};
+    use opsdeck_domain::{incidents::evidence::report, maintenance::records::signature::RecordKey};
     let key = RecordKey::derive(b"key").unwrap();
     let mut signed = refused_login().await.objects::<AIInsight>().remove(0);
     let parse = |text: &str| serde_json::from_str::<AIInsight>(text).unwrap();

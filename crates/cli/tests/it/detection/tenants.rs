@@ -2,7 +2,7 @@
 
 use super::{Test, missing_image};
 use opsdeck_controllers::incidents::write_incidents;
-use opsdeck_domain::incidents::observation::Observation;
+use opsdeck_domain::incidents::evidence::observation::Observation;
 use opsdeck_resources::{AIInsight, Address, Change, Kind, Typed as _, Verb};
 use opsdeck_store::{
     source::{Batch, CommitFuture, Source, WriteError, embedded::Embedded},

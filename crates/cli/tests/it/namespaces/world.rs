@@ -14,7 +14,7 @@ use opsdeck_domain::{
         FixRecord, FixState, IncidentRef, Mode, Observed, Origin, Plan, Proposed, Settings, incident::Incident, mirror,
         waiting,
     },
-    incidents::findings::status,
+    incidents::evidence::findings::status,
     notifications::silences::stored::StoredSilences,
 };
 use opsdeck_remediation::{FieldChange, ObjectRef, Operation, PreparedFix, Request, Rights, fields};

@@ -20,12 +20,16 @@ use opsdeck_domain::{
         requests::ApprovalContext, waiting,
     },
     incidents::{
-        ending::{self, Ending},
+        evidence::{
+            observation::{Observation, StoredIncidents},
+            report::insight_name,
+        },
         lifecycle::{IncidentTracker, IncidentWrite},
-        observation::{Observation, StoredIncidents},
-        report::insight_name,
-        status::is_open,
-        triage::Triage,
+        people::triage::Triage,
+        record::{
+            ending::{self, Ending},
+            status::is_open,
+        },
     },
     notifications::{
         self, events, outbox,

@@ -3,7 +3,7 @@
 use super::{Directory, FOR_PAGE};
 use opsdeck_channels::{Acknowledgement, Channel, InvalidSettings};
 use opsdeck_domain::{
-    incidents::{responses, status::is_open},
+    incidents::record::{responses, status::is_open},
     notifications::{
         record::{DeliveryRecord, alert::PagerAlert},
         routing::route::Route,

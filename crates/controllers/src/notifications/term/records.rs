@@ -10,7 +10,7 @@ use futures_util::FutureExt as _;
 use jiff::Timestamp;
 use opsdeck_domain::{
     formats::duration::later,
-    incidents::{
+    incidents::record::{
         impact::{affects_other_tenants, with_found_severity},
         responses,
         status::is_open,

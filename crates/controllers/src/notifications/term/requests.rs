@@ -16,7 +16,7 @@ use opsdeck_api::{
     notification::{DeliveryState, EventKind},
 };
 use opsdeck_channels::{Outcome, TRIGGER_TIME, Verdict};
-use opsdeck_domain::incidents::{responses::root_of, status::is_open};
+use opsdeck_domain::incidents::record::{responses::root_of, status::is_open};
 use opsdeck_domain::notifications::{
     pagers::Request,
     record::{

@@ -4,7 +4,7 @@ use super::*;
 use jiff::SignedDuration;
 use opsdeck_api::{access::Scope, incident::NUMBER_LABEL};
 use opsdeck_domain::{
-    incidents::{origin::DECLARED_CAUSE, triage::Triage},
+    incidents::{people::triage::Triage, record::origin::DECLARED_CAUSE},
     notifications::routing::route::GROUP_PAGES,
 };
 use opsdeck_resources::{Address, Change, Issue, Verb};

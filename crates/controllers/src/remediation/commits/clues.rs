@@ -5,7 +5,7 @@ use opsdeck_api::diagnosis::IncidentDiagnosis;
 use opsdeck_diagnosis::{Cause, Change};
 use opsdeck_domain::{
     fixes::FixSubject,
-    incidents::{annotations, report::deciding_line},
+    incidents::{evidence::report::deciding_line, record::annotations},
 };
 use opsdeck_gitops::commits::suspects::{Clues, is_by_owner, only_starts_pods};
 use opsdeck_remediation::{Query, Selector};

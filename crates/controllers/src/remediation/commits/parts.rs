@@ -6,7 +6,10 @@ use crate::remediation::reconcile::{Interruption, Worker};
 use opsdeck_diagnosis::Finding;
 use opsdeck_domain::{
     fixes::{FixSubject, incident::Incident, parts::Parts},
-    incidents::{changes, commits, report},
+    incidents::{
+        evidence::{commits, report},
+        record::changes,
+    },
 };
 use opsdeck_resources::Address;
 use opsdeck_store::{catalog::Snapshot, lock};

@@ -8,7 +8,7 @@ use opsdeck_api::{
     phrase,
 };
 use opsdeck_cluster::lease::LEASE_DURATION;
-use opsdeck_domain::{fixes::mirror::freeze_event, incidents::redaction};
+use opsdeck_domain::{fixes::mirror::freeze_event, incidents::evidence::redaction};
 use opsdeck_resources::Invalid;
 use opsdeck_store::{fixes::Control, source::WriteError};
 use std::time::Duration;

@@ -14,7 +14,7 @@ use opsdeck_domain::{
         pull_request::{self, PullRequest},
         view,
     },
-    incidents::report,
+    incidents::evidence::report,
     masking::Credentials,
 };
 use opsdeck_gitops::{

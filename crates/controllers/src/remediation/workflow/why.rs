@@ -5,7 +5,7 @@ use crate::remediation::propose::is_held_by_commit;
 use opsdeck_api::why::{WhyAnswer, WhyQuestion};
 use opsdeck_domain::{
     fixes::{FixSubject, IncidentRef, NoFix, Observed, incident::Incident, parts},
-    incidents::{responses::merged_into, status::outage},
+    incidents::record::{responses::merged_into, status::outage},
     views::why,
 };
 use opsdeck_resources::{Issue, RemediationPlan, Runbook, Typed as _};

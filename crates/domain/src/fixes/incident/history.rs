@@ -3,7 +3,7 @@
 use super::Incident;
 use crate::{
     fixes::{FixRecord, FixState, NoFix, Origin, Plan, Proposed, Step, StepKind, view},
-    incidents::limits,
+    incidents::record::limits,
 };
 use jiff::SignedDuration;
 use opsdeck_api::{Phrase, phrase};

@@ -4,7 +4,7 @@ use crate::{
     access::principal::Principal,
     approvals::approver,
     fixes::revert::Revert,
-    incidents::origin::{self, ALERT_CAUSE, SLO_CAUSE, cause},
+    incidents::record::origin::{self, ALERT_CAUSE, SLO_CAUSE, cause},
 };
 use opsdeck_api::{Phrase, Phrases, fix::Suggester};
 use opsdeck_diagnosis::ResourceRef;

@@ -1,11 +1,10 @@
 //! Collects the remarks on a fix until it starts, and takes back the approvals that they outdate.
 
 use super::{INCIDENT_KIND, Opinion, digest, is_note_in};
-use crate::incidents::annotations;
 use crate::{
     fixes::{FixRecord, FixState, StepKind, incident::Incident},
     formats::text::clean,
-    incidents::status::outage,
+    incidents::record::{annotations, status::outage},
 };
 use jiff::Timestamp;
 use opsdeck_api::{

@@ -1,7 +1,7 @@
 //! The remarks on a fix as one reader may see them.
 
 use super::{Opinion, Remarks, StoredRemark};
-use crate::{fixes::view, incidents::redaction};
+use crate::{fixes::view, incidents::evidence::redaction};
 use opsdeck_api::{
     Phrase, Phrases, ResourceRef,
     access::Scope,

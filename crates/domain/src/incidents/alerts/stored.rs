@@ -146,7 +146,7 @@ pub(super) fn has_running_fix(issue: &Issue) -> bool {
 
 /// Severities are ordered from critical to low.
 pub(crate) fn is_as_severe(id: AlertId, issue: &Issue) -> bool {
-    id.severity() <= crate::incidents::correction::found_severity(issue)
+    id.severity() <= crate::incidents::record::correction::found_severity(issue)
 }
 
 impl AlertRecord {

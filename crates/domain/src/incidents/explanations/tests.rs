@@ -7,9 +7,10 @@ use super::{
 };
 use crate::{
     incidents::{
-        alerts, changes,
-        explanation::{id, lacks_cause},
-        triage,
+        alerts,
+        explanations::explanation::{id, lacks_cause},
+        people::triage,
+        record::changes,
     },
     storage::{stored::keys, wire},
 };

@@ -13,12 +13,14 @@ use super::{
 use crate::{
     incidents::{
         alerts::stored::has_room,
-        annotations::{self, Edit},
-        impact::{self, Closing, Impact},
-        observation::StoredIncidents,
-        origin,
-        state::State,
-        status::closed_at,
+        evidence::observation::StoredIncidents,
+        record::{
+            annotations::{self, Edit},
+            impact::{self, Closing, Impact},
+            origin,
+            state::State,
+            status::closed_at,
+        },
     },
     storage::object::{conditional, whole_second},
 };

@@ -1,7 +1,10 @@
 //! Tells whether a finding is the fault of an incident that has ended, or another one.
 
 use super::insight_address;
-use crate::incidents::{annotations::recovered_at, changes, observation::StoredIncidents, report};
+use crate::incidents::{
+    evidence::{observation::StoredIncidents, report},
+    record::{annotations::recovered_at, changes},
+};
 use opsdeck_api::diagnosis::EvidenceOrigin;
 use opsdeck_diagnosis::{Change, Finding, is_same_error};
 use opsdeck_resources::Issue;

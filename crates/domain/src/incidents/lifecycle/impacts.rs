@@ -4,19 +4,24 @@ use super::{
     IncidentWrite, OldProblems, RECOVERY_TIME, closing,
     matching::{Incidents, is_unverifiable},
 };
-use crate::incidents::observation::{Observation, StoredIncidents, is_deleted, problem_of_finding};
 use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
-        annotations::{self, Edit},
-        correction, earlier,
-        ending::Ending,
-        impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at, id},
-        origin,
-        owners::{self, Owners},
-        recovery::{self, Health},
-        responses,
-        status::{is_open, opened_at},
+        evidence::{
+            earlier,
+            observation::{Observation, StoredIncidents, is_deleted, problem_of_finding},
+        },
+        lifecycle::recovery::{self, Health},
+        record::{
+            annotations::{self, Edit},
+            correction,
+            ending::Ending,
+            impact::{HEALTHY_TIME, Impact, MAX_SPREAD_BYTES, Merge, RECORD, Spread, alert_ends_at, id},
+            origin,
+            owners::{self, Owners},
+            responses,
+            status::{is_open, opened_at},
+        },
     },
     storage::{
         imported,

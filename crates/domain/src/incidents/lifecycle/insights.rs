@@ -1,9 +1,17 @@
 //! The writes that create the AIInsight of an incident, and keep it up to date.
 
 use super::matching::Incidents;
-use crate::incidents::observation::{Observation, StoredIncidents};
 use crate::{
-    incidents::{annotations::cause_changed_at, graph, insight, measure::Measure, members, origin, report, status},
+    incidents::{
+        evidence::{
+            graph, insight,
+            measure::Measure,
+            members,
+            observation::{Observation, StoredIncidents},
+            report,
+        },
+        record::{annotations::cause_changed_at, origin, status},
+    },
     storage::{
         object::{MANAGED_BY_LABEL, MANAGER, is_managed},
         planned_write::annotations_patch,

@@ -1,9 +1,11 @@
 //! Tells which problems are older than the installation of Opsdeck.
 
 use crate::incidents::{
-    impact::{self, Impact, OldFault},
-    observation::Observation,
-    origin, status,
+    evidence::observation::Observation,
+    record::{
+        impact::{self, Impact, OldFault},
+        origin, status,
+    },
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Finding, ResourceRef};

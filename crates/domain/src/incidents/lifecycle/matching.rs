@@ -6,14 +6,10 @@ use super::{
     table::Seen,
 };
 use crate::incidents::{
-    adoption::Foreign,
     alerts::stored::is_firing,
-    annotations,
-    containment::is_contained,
-    observation::{Observation, StoredIncidents, problem_of_finding},
-    origin,
-    state::State,
-    status::is_open,
+    evidence::observation::{Observation, StoredIncidents, problem_of_finding},
+    lifecycle::adoption::Foreign,
+    record::{annotations, containment::is_contained, origin, state::State, status::is_open},
 };
 use opsdeck_diagnosis::{Cause, Finding};
 use opsdeck_resources::{Issue, ResourceRef, Typed as _, issue::CAUSE_LABEL};

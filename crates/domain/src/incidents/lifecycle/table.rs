@@ -2,7 +2,7 @@
 //! write. The actions of people, proven fixes and alerts change an incident elsewhere.
 
 use super::NoIncident;
-use crate::incidents::state::{Closure, Problem, State};
+use crate::incidents::record::state::{Closure, Problem, State};
 
 /// The part of one diagnosis that concerns one incident.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -107,7 +107,7 @@ pub(super) fn transition(state: &State, seen: Seen) -> Transition {
 #[cfg(test)]
 mod tests {
     use super::*;
-    use crate::incidents::ending::Ending;
+    use crate::incidents::record::ending::Ending;
     use opsdeck_testkit::fixtures::noon;
 
     #[test]

@@ -6,13 +6,9 @@ use super::{
 };
 use crate::incidents::{
     alerts::stored::is_firing,
-    annotations,
-    measure::Measure,
-    observation::Observation,
-    origin,
-    recovery::{self, Health},
-    state::State,
-    status,
+    evidence::{measure::Measure, observation::Observation},
+    lifecycle::recovery::{self, Health},
+    record::{annotations, origin, state::State, status},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::Issue;

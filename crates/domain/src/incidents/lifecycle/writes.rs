@@ -10,13 +10,16 @@ use crate::{
     access::audit::AuditAction,
     formats::text::shorten,
     incidents::{
-        adoption,
-        annotations::{self, Edit, cause_changed_at, recovered_at},
-        changes, correction, ending, impact, manifest, measure, members,
-        observation::{Observation, StoredIncidents},
-        origin, owners, recovery,
-        signals::risk_score,
-        status,
+        evidence::{
+            measure, members,
+            observation::{Observation, StoredIncidents},
+            signals::risk_score,
+        },
+        lifecycle::{adoption, manifest, recovery},
+        record::{
+            annotations::{self, Edit, cause_changed_at, recovered_at},
+            changes, correction, ending, impact, origin, owners, status,
+        },
     },
     storage::{object::conditional, planned_write::PlannedWrite},
 };

@@ -6,7 +6,7 @@
 
 use super::sealing;
 use crate::{
-    incidents::report,
+    incidents::evidence::report,
     storage::{cipher::Cipher, stored::keys},
 };
 use hmac::{Hmac, KeyInit as _, Mac as _};

@@ -2,10 +2,9 @@ use super::{
     signature::{RecordKey, TrustedRecords},
     *,
 };
-use crate::incidents::annotations;
 use crate::{
     fixes::requests::operator::approved_diff,
-    incidents::imports,
+    incidents::record::{annotations, imports},
     storage::stored::{
         RecordKind,
         keys::{self, DELIVERIES, FIXED_SHARES},
@@ -32,7 +31,7 @@ fn released_records_are_read_whole() {
     check(&explanations::record::RECORD, include_str!("released/explanation.json"));
     check(&spending::RECORD, include_str!("released/model-usage.json"));
     check(
-        &crate::incidents::correction::RECORD,
+        &crate::incidents::record::correction::RECORD,
         include_str!("released/correction.json"),
     );
     let silences = RecordKind::<notifications::silences::stored::StoredSilences>::new("silences", 1, usize::MAX);
@@ -57,7 +56,9 @@ fn unreadable_records_are_reported_and_kept() {
     for key in FIXED_SHARES.map(|(key, _)| key) {
         assert_eq!(unreadable(&damaged(key), None), Some(Unreadable::Damaged { key }));
     }
-    assert!(crate::incidents::triage::comment(&damaged(annotations::COMMENTS.key), "text", "mira", noon()).is_err());
+    assert!(
+        crate::incidents::people::triage::comment(&damaged(annotations::COMMENTS.key), "text", "mira", noon()).is_err()
+    );
     let found: Vec<Change> = changes::RECORD.decode(include_str!("released/changes.json")).unwrap();
     assert_eq!(changes::updated(&damaged(keys::CHANGES), &found), None);
     let question = explanations::ExplanationRecord::new("a", "small", None, noon());

@@ -3,7 +3,7 @@
 use super::{Counts, DAY, Periods, Removal, Subject, deletion, format_period, incident::Incident};
 use crate::{
     access::{audit, session},
-    incidents::imports,
+    incidents::record::imports,
 };
 use jiff::Timestamp;
 use opsdeck_resources::{

@@ -1,10 +1,12 @@
 //! An incident with the objects that are deleted together with it.
 
 use super::{ClosedIncident, Objects, deletion};
-use crate::incidents::annotations;
 use crate::{
     fixes::requests::operator::side_effects,
-    incidents::status::{closed_at, is_open},
+    incidents::record::{
+        annotations,
+        status::{closed_at, is_open},
+    },
     storage::object::conditional,
 };
 use jiff::Timestamp;

@@ -2,7 +2,10 @@
 
 use super::{Objects, incident::Incident};
 use crate::{
-    incidents::{alerts::stored::is_firing, origin, state::State, status::closed_at},
+    incidents::{
+        alerts::stored::is_firing,
+        record::{origin, state::State, status::closed_at},
+    },
     monitoring::slo::{self, plan::Plan},
     notifications::{
         self,

@@ -4,7 +4,7 @@ use super::{
     incidents::{SERVICE_LABEL, SIGNAL},
     plan::{Plan, Readings},
 };
-use crate::incidents::{drilled::real_periods, ending::is_discarded, status::outage};
+use crate::incidents::record::{drilled::real_periods, ending::is_discarded, status::outage};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_resources::{Issue, ServiceLevelObjectiveSpec, Signal, Typed as _, vocabulary::IndicatorType};
 

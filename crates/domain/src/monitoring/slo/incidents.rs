@@ -13,19 +13,21 @@ use crate::{
     access::audit::{self, Author},
     incidents::{
         alerts::stored::is_firing,
-        ending::Ending,
-        imported,
-        lifecycle::{create_insight, insight_address},
-        manifest::issue_name,
-        origin::SLO_CAUSE,
-        status::{closed_at, detected, is_open, resolved},
+        lifecycle::{
+            create_insight, imported, insight_address,
+            manifest::{issue_name, set_title},
+        },
+        record::{
+            ending::Ending,
+            origin::{self, SLO_CAUSE},
+            status::{closed_at, detected, is_open, resolved},
+        },
     },
     storage::{
         object::{self, MANAGED_BY_LABEL, MANAGER, conditional, is_managed, uid},
         planned_write::PlannedWrite,
     },
 };
-use crate::{incidents::manifest::set_title, incidents::origin};
 use jiff::Timestamp;
 use opsdeck_api::phrase;
 use opsdeck_resources::{

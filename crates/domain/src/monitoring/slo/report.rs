@@ -6,10 +6,9 @@ use super::{
 };
 use crate::{
     formats::{duration, text::shorten},
-    incidents::report::encode_slots,
+    incidents::evidence::report::encode_slots,
     masking,
-    storage::stored::keys::REPORT,
-    storage::stored::keys::REPORT_SLOTS,
+    storage::stored::keys::{REPORT, REPORT_SLOTS},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{

@@ -1,7 +1,7 @@
 //! The objects of other teams that a root affects, as the notice to one channel sees them.
 
 use crate::{
-    incidents::impact::{Impact, Spread},
+    incidents::record::impact::{Impact, Spread},
     notifications::{
         record::alert::AlertKey,
         routing::{

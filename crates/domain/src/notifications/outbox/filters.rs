@@ -5,7 +5,7 @@
 
 use super::{pairs, selection};
 use crate::{
-    incidents::{responses, status::is_open},
+    incidents::record::{responses, status::is_open},
     notifications::{
         events::{self, Event, Incident},
         pagers::is_paged,

@@ -7,10 +7,12 @@ use super::notices;
 use crate::{
     formats::duration::later,
     incidents::{
-        drilled,
-        impact::{self, Impact, Spread},
-        imported::is_unconfirmed,
-        responses::Concern,
+        lifecycle::imported::is_unconfirmed,
+        record::{
+            drilled,
+            impact::{self, Impact, Spread},
+            responses::Concern,
+        },
     },
     notifications::{
         events::{Incident, affected},

@@ -6,10 +6,11 @@
 use crate::{
     formats::duration::later,
     incidents::{
-        correction,
-        impact::{self, HEALTHY_TIME, Impact},
-        imported::is_unconfirmed,
-        lifecycle::RECOVERY_TIME,
+        lifecycle::{RECOVERY_TIME, imported::is_unconfirmed},
+        record::{
+            correction,
+            impact::{self, HEALTHY_TIME, Impact},
+        },
     },
     notifications::{
         events::{

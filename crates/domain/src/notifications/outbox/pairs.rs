@@ -7,7 +7,7 @@
 use crate::{
     fixes::{self, FixState},
     formats::duration::later,
-    incidents::{origin, status::is_open},
+    incidents::record::{origin, status::is_open},
     notifications::{
         events::{Event, Incident},
         pacing::is_read_by_people,

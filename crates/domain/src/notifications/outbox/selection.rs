@@ -1,7 +1,7 @@
 //! Decides which chats and webhooks get an event, and when the throttle of a policy holds it back.
 
 use crate::{
-    incidents::owners,
+    incidents::record::owners,
     notifications::{
         events::Event,
         pacing,

@@ -12,7 +12,7 @@ use super::{
 };
 use crate::{
     formats::duration::later,
-    incidents::impact,
+    incidents::record::impact,
     notifications::{
         pacing,
         record::{

@@ -5,7 +5,7 @@
 
 use crate::{
     formats::duration::later,
-    incidents::{
+    incidents::record::{
         impact, owners,
         status::{self, is_open},
     },

@@ -6,7 +6,7 @@ use super::{
     table::{AlertRequest, Answer, Facts, Ring, Row, Step},
 };
 use crate::{
-    incidents::{impact, status},
+    incidents::record::{impact, status},
     notifications::{
         events::affected,
         record::{

@@ -1,7 +1,7 @@
 //! Knows which incidents hold each key, and so what a request about a shared alert may change.
 
 use crate::{
-    incidents::{impact::Impact, responses::failed_at, status::is_open},
+    incidents::record::{impact::Impact, responses::failed_at, status::is_open},
     notifications::record::{
         DeliveryRecord,
         alert::{AlertKey, AlertState, Pager, PagerAlert},

@@ -5,7 +5,7 @@
 
 use super::Holders;
 use crate::{
-    incidents::responses,
+    incidents::record::responses,
     notifications::{
         events::Incident,
         record::{

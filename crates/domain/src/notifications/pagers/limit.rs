@@ -6,7 +6,7 @@
 use super::holders::{IncidentKey, key_of};
 use crate::{
     formats::duration::later,
-    incidents::origin,
+    incidents::record::origin,
     notifications::{
         pacing::{COLLECTING_TIME, WINDOW},
         record::alert::Batch,

@@ -5,7 +5,7 @@
 use super::{Inputs, need::Situation, table::REPEAT_INTERVAL};
 use crate::{
     formats::duration::later,
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
     notifications::{
         events::{self, Incident, OPERATOR_STATE},
         record::{

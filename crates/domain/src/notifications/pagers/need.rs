@@ -1,12 +1,12 @@
 //! Decides whether an incident needs a person from a pager now.
 
-use crate::incidents::state::State;
 use crate::{
     formats::duration::later,
-    incidents::{
+    incidents::record::{
         impact::{self, Impact, Spread},
         origin,
         responses::Concern,
+        state::State,
         status::{self, is_open},
     },
     notifications::{

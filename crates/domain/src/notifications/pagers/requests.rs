@@ -5,7 +5,7 @@ use super::{
     holders::{IncidentKey, key_of},
 };
 use crate::{
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
     notifications::record::{
         DeliveryRecord, Entry,
         alert::{AlertKey, AlertState},

@@ -5,7 +5,7 @@ use super::{
     alert::{AlertKey, Batch},
 };
 use crate::{
-    incidents::{correction, impact::Impact, status::is_open},
+    incidents::record::{correction, impact::Impact, status::is_open},
     notifications::routing::{is_pager, opens_alert},
     storage::object::whole_second,
 };

@@ -3,8 +3,7 @@
 //! Everybody who may edit an Issue can write them, under any name. So they are limited in number,
 //! reach only the channels that know the incident, and never a pager.
 
-use crate::incidents::annotations;
-use crate::incidents::correction;
+use crate::incidents::record::{annotations, correction};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{incident::Comment, notification::EventKind};
 use opsdeck_resources::{Issue, moment};

@@ -4,7 +4,7 @@
 //! `shop-eu/web` have the same. With it, one team could acknowledge or resolve the page of another.
 
 use super::DeliveryRecord;
-use crate::incidents::origin::moved_from;
+use crate::incidents::record::origin::moved_from;
 use opsdeck_resources::{Issue, Typed as _};
 use serde::{Deserialize, Serialize};
 

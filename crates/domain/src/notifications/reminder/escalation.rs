@@ -12,12 +12,11 @@ use super::{
     counts::{Count, Counted},
     reference,
 };
-use crate::incidents::state::State;
 use crate::{
     access::audit::AuditAction,
     fixes::{self, FixState},
     formats::duration,
-    incidents::{drilled, impact, responses::Concern, status::is_open},
+    incidents::record::{drilled, impact, responses::Concern, state::State, status::is_open},
     masking,
 };
 use jiff::{SignedDuration, Timestamp};

@@ -1,7 +1,7 @@
 //! Chooses the EscalationPolicy and the IncidentSLA of an incident.
 
 use crate::{
-    incidents::owners,
+    incidents::record::owners,
     notifications::{
         reminder::sla::Terms,
         routing::{

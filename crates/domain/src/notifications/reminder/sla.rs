@@ -15,7 +15,7 @@ use super::{
 use crate::{
     access::audit::AuditAction,
     formats::duration,
-    incidents::{
+    incidents::record::{
         drilled,
         ending::{self, is_discarded},
         status::{closed_at, outage},

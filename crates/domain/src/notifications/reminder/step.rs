@@ -3,7 +3,7 @@
 use super::{Policies, RECORD, ReminderRecord};
 use crate::{
     access::audit::AuditAction,
-    incidents::imported::is_unconfirmed,
+    incidents::lifecycle::imported::is_unconfirmed,
     notifications::reminder::{escalation, sla},
     storage::{
         imported, object,
@@ -22,7 +22,7 @@ pub struct Inputs<'a> {
     pub requests: &'a [&'a ApprovalRequest],
     /// The plans of the incident.
     pub plans: &'a [&'a RemediationPlan],
-    /// The result of [`joined`](crate::incidents::responses::joined).
+    /// The result of [`joined`](crate::incidents::record::responses::joined).
     pub joined: &'a [&'a Issue],
     /// The start of this replica, or the last time at which the ChatCLI operator did this work.
     pub responsible_since: Timestamp,

@@ -2,7 +2,10 @@
 
 use crate::{
     access::tenancy,
-    incidents::{origin, owners, signals},
+    incidents::{
+        evidence::signals,
+        record::{origin, owners},
+    },
 };
 use opsdeck_resources::{Issue, ResourceRef, Severity, Typed as _};
 

@@ -3,7 +3,7 @@
 use super::schedule;
 use crate::{
     formats::{duration::later, text::clean},
-    incidents::{origin, triage::snooze_length},
+    incidents::{people::triage::snooze_length, record::origin},
 };
 use jiff::{SignedDuration, Timestamp, Zoned};
 use opsdeck_api::{

@@ -3,7 +3,7 @@
 use super::{Facts, Silences, facts::reference, names};
 use crate::{
     fixes::Observed,
-    incidents::{origin, status::is_open},
+    incidents::record::{origin, status::is_open},
     storage::wire,
 };
 use jiff::Timestamp;

@@ -8,7 +8,7 @@ use crate::{
         view,
     },
     formats::text::inert,
-    incidents::redaction,
+    incidents::evidence::redaction,
     notifications::{events::Incident, record::Entry},
 };
 use opsdeck_api::access::Scope;

@@ -1,6 +1,6 @@
 //! The impact of an incident in numbers that are true when a message is sent.
 
-use crate::incidents::graph;
+use crate::incidents::evidence::graph;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     diagnosis::IncidentDiagnosis,

@@ -3,7 +3,7 @@
 use super::message::IncidentFacts;
 use crate::{
     formats::text::clean,
-    incidents::impact::Impact,
+    incidents::record::impact::Impact,
     notifications::{
         events::affected::{objects, owner},
         record::Entry,

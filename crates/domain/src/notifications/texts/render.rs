@@ -9,12 +9,6 @@ use super::{
     template,
     topic::{self, Topic},
 };
-use crate::incidents::impact::Impact;
-use crate::incidents::responses;
-use crate::incidents::{
-    annotations,
-    incident::{self, Root},
-};
 use crate::{
     fixes,
     formats::{
@@ -22,11 +16,18 @@ use crate::{
         text::{self, clean},
     },
     incidents::{
-        alerts, correction,
-        ending::{self, Ending},
-        origin, owners, redaction,
-        report::{self, Additions, deciding_line},
-        share_name,
+        alerts,
+        evidence::{
+            redaction,
+            report::{self, Additions, deciding_line},
+        },
+        record::{
+            annotations, correction,
+            ending::{self, Ending},
+            impact::Impact,
+            incident::{self, Root},
+            origin, owners, responses, share_name,
+        },
     },
     notifications::{
         events::{Incident, Request, findings},

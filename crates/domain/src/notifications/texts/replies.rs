@@ -6,7 +6,7 @@ use crate::{
     approvals::evaluate::Evaluation,
     fixes::{FixState, Plan, approval::plan_of, remarks::QuoteRights, view},
     formats::text::clean,
-    incidents::{responses, status},
+    incidents::record::{responses, status},
     notifications::{
         events::Incident,
         record::{DeliveryRecord, Entry},

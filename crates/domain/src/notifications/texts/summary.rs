@@ -6,7 +6,7 @@ use super::{
 };
 use crate::{
     formats::text::shorten,
-    incidents::status::CLOSED_STATES,
+    incidents::record::status::CLOSED_STATES,
     notifications::{
         record::{
             Entry,

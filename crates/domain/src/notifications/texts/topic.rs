@@ -2,7 +2,7 @@
 
 use crate::{
     fixes::{self, FixState},
-    incidents::{incident, state::State},
+    incidents::record::{incident, state::State},
     notifications::{
         events::{Incident, Request},
         record::Entry,

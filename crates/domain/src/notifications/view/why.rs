@@ -6,10 +6,11 @@
 use crate::{
     fixes::view::masked_phrase,
     incidents::{
-        impact,
-        imported::awaits_confirmation,
-        responses,
-        status::{self, is_open},
+        lifecycle::imported::awaits_confirmation,
+        record::{
+            impact, responses,
+            status::{self, is_open},
+        },
     },
     notifications::{
         events::{self, OPERATOR_STATE},

@@ -10,7 +10,7 @@ use super::{
 };
 use crate::{
     fixes::outline,
-    incidents::{ending::is_discarded, history::is_only_proposed, status::outage},
+    incidents::record::{ending::is_discarded, history::is_only_proposed, status::outage},
     notifications::reminder::{ReminderRecord, sla::Promise},
 };
 use opsdeck_api::{

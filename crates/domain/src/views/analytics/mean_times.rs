@@ -1,7 +1,7 @@
 //! Mean time to detect and mean time to resolve per day. Chaos experiments are excluded.
 
 use super::{Mean, Scope, day, elapsed};
-use crate::incidents::{
+use crate::incidents::record::{
     ending::{self, Ending},
     origin::is_chaos,
     status::outage,
@@ -32,7 +32,7 @@ pub(super) fn time_to_detect(issue: &Issue) -> i128 {
     let (began_at, created) = (outage(issue).began_at, issue.created_or_zero());
     match issue
         .label(CAUSE_LABEL)
-        .filter(|_| !crate::incidents::origin::is_adopted(issue))
+        .filter(|_| !crate::incidents::record::origin::is_adopted(issue))
     {
         Some(_) => elapsed(began_at, created),
         None => elapsed(created, began_at),

@@ -3,7 +3,7 @@
 //! incident counts for each of its strategies.
 
 use super::{Mean, Scope, elapsed};
-use crate::incidents::{history::is_only_proposed, status};
+use crate::incidents::record::{history::is_only_proposed, status};
 use opsdeck_api::analytics::RemediationStat;
 use opsdeck_resources::{Issue, IssueState, RemediationPlan, Typed};
 use std::{

@@ -8,7 +8,7 @@ use super::{
 };
 use crate::{
     formats::duration::later,
-    incidents::owners,
+    incidents::record::owners,
     investigations::record,
     storage::{cipher::Cipher, wire},
 };

@@ -4,7 +4,7 @@ use super::{
     Scope, elapsed,
     remediation::{Counts, most_frequent_first, strategy},
 };
-use crate::{fixes::signature, incidents::history::is_only_proposed};
+use crate::{fixes::signature, incidents::record::history::is_only_proposed};
 use opsdeck_api::analytics::RemediationStat;
 use opsdeck_resources::{PlanState, RemediationPlan};
 use std::collections::BTreeMap;

@@ -2,7 +2,7 @@
 
 use super::{Scope, increment};
 use crate::{
-    incidents::{history::is_only_proposed, origin::is_chaos, status},
+    incidents::record::{history::is_only_proposed, origin::is_chaos, status},
     monitoring::slo,
 };
 use opsdeck_api::analytics::AnalyticsSummary;

@@ -6,7 +6,7 @@ use crate::{
         duration::{self, later},
         text::{clean, shorten},
     },
-    incidents::{
+    incidents::record::{
         ending::{self, Ending},
         origin, owners,
         status::is_open,

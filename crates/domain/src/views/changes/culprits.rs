@@ -1,6 +1,6 @@
 //! The changes to which the evidence of incidents points.
 
-use crate::incidents::{
+use crate::incidents::record::{
     changes,
     ending::{self, Ending},
 };

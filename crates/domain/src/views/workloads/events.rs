@@ -4,7 +4,7 @@ use super::manifest::{object_name, objects};
 use crate::{
     fixes::Observed,
     formats::text::{printable, shorten},
-    incidents::report::resource,
+    incidents::evidence::report::resource,
     masking::Credentials,
 };
 use opsdeck_api::{

@@ -4,7 +4,7 @@ use super::mask::mask;
 use crate::{
     fixes::Observed,
     formats::text::{printable, shorten},
-    incidents::report::resource,
+    incidents::evidence::report::resource,
     masking::{MASK, UnmaskedObject},
 };
 use opsdeck_api::{

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::{
     formats::text::clean,
-    incidents::report::{pod, resource},
+    incidents::evidence::report::{pod, resource},
 };
 use opsdeck_api::{
     node::{NodeDetail, NodePod},

@@ -3,8 +3,8 @@
 use super::{Joined, Opened, Outcome, Repeated, Store, inventory};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::incidents::{
-    from_alerts::anomaly::{Correlation, alert},
-    signals,
+    evidence::signals,
+    lifecycle::from_alerts::anomaly::{Correlation, alert},
 };
 use opsdeck_resources::{Anomaly, Severity};
 use opsdeck_testkit::fixtures::noon;

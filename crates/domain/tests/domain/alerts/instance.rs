@@ -3,7 +3,7 @@
 use super::{Store, inventory};
 use jiff::SignedDuration;
 use opsdeck_diagnosis::{Diagnosis, ResourceRef};
-use opsdeck_domain::incidents::from_alerts::instance::{Endings, Health, Reported, Reporter};
+use opsdeck_domain::incidents::lifecycle::from_alerts::instance::{Endings, Health, Reported, Reporter};
 use opsdeck_resources::Severity;
 use opsdeck_testkit::fixtures::noon;
 use serde_json::json;
@@ -141,7 +141,7 @@ fn contradicted_alert_opens_nothing() {
     let (mut feed, list) = (Feed::new(), [missed, reported("PodNotReady")]);
     assert!(feed.read(3, &list, Checkout::Healthy).is_empty());
     assert_eq!(feed.read(1, &list, Checkout::Troubled), ["Detected"]);
-    let selects = |signal| opsdeck_domain::incidents::signals::matches(&feed.store.issues[0], signal);
+    let selects = |signal| opsdeck_domain::incidents::evidence::signals::matches(&feed.store.issues[0], signal);
     assert_eq!(["pod_not_ready", "cronjob_missed"].map(selects), [true, false]);
 }
 

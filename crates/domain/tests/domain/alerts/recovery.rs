@@ -47,7 +47,7 @@ fn outage_ends_with_its_alerts() {
     store.send(&[firing("Slow", 5)]);
     assert_eq!(store.issues[0].annotation(RECOVERED_AT), None);
     assert_eq!(
-        opsdeck_domain::incidents::annotations::served_periods(&store.issues[0]),
+        opsdeck_domain::incidents::record::annotations::served_periods(&store.issues[0]),
         [(minute(1), minute(5))]
     );
 }

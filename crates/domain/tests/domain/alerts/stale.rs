@@ -10,7 +10,7 @@ use opsdeck_domain::incidents::{
         listing::{ListedAlerts, Listing},
         stored::{alerts, is_firing, state},
     },
-    from_alerts::evidence::AlertEvidence,
+    lifecycle::from_alerts::evidence::AlertEvidence,
 };
 use opsdeck_resources::{
     Typed as _, Verb,

@@ -11,9 +11,9 @@ use opsdeck_domain::{
         incident::Incident, waiting,
     },
     incidents::{
-        from_alerts::evidence::{AlertEvidence, MAX_WORKLOADS},
-        origin::ALERT_CAUSE,
-        report,
+        evidence::report,
+        lifecycle::from_alerts::evidence::{AlertEvidence, MAX_WORKLOADS},
+        record::origin::ALERT_CAUSE,
     },
 };
 use opsdeck_remediation::{PreparedFix, Progress, Rights, Risk};
@@ -361,7 +361,7 @@ fn recovered_signals_prove_despite_silence() {
 
 #[test]
 fn declared_incident_gets_evidence_without_proposal() {
-    let declared = alerted(None).labelled(CAUSE_LABEL, opsdeck_domain::incidents::origin::DECLARED_CAUSE);
+    let declared = alerted(None).labelled(CAUSE_LABEL, opsdeck_domain::incidents::record::origin::DECLARED_CAUSE);
     let observed = observed(&declared, noon());
     let write = observed.alerts.of(&declared).unwrap().next_write(&declared, None);
     let write = format!("{write:?}");

@@ -4,7 +4,7 @@ use jiff::SignedDuration;
 use opsdeck_api::diagnosis::{IncidentCommit, NoRevert};
 use opsdeck_domain::{
     fixes::revert::{Revert, meant_to_stay},
-    incidents::commits::{self, CommitRecord},
+    incidents::evidence::commits::{self, CommitRecord},
 };
 use opsdeck_resources::{AIInsight, Verb};
 use opsdeck_testkit::fixtures::{self, noon};

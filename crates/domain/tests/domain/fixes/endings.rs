@@ -6,11 +6,13 @@ use opsdeck_diagnosis::{Cluster, Diagnosis, diagnose};
 use opsdeck_domain::{
     fixes::{Execution, FixState, FixSubject, Origin, incident::Incident, mirror},
     incidents::{
-        ending::{self, Ending},
+        evidence::{
+            observation::{Observation, StoredIncidents},
+            redaction,
+        },
         lifecycle::{IncidentTracker, IncidentWrite},
-        observation::{Observation, StoredIncidents},
-        redaction,
-        triage::Triage,
+        people::triage::Triage,
+        record::ending::{self, Ending},
     },
     storage::planned_write::PlannedWrite,
     views::analytics::{Scope, mttr},

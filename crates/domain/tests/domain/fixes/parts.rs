@@ -13,7 +13,10 @@ use opsdeck_domain::{
         revert::{self, RevertOffer},
         waiting,
     },
-    incidents::{changes, commits, findings::sanitized},
+    incidents::{
+        evidence::{commits, findings::sanitized},
+        record::changes,
+    },
     storage::stored::keys,
 };
 use opsdeck_remediation::{DiffLine, LineChange, Rights};

@@ -5,7 +5,10 @@ use opsdeck_api::{diagnosis::IncidentDiagnosis, investigation::RunEnding};
 use opsdeck_domain::{
     drills::{DrillRecord, Run},
     fixes::{FixState, signature::Signer},
-    incidents::{commits, drilled, report},
+    incidents::{
+        evidence::{commits, report},
+        record::drilled,
+    },
     investigations,
     maintenance::records::signature::{RecordKey, TrustedRecords},
     storage::stored::keys,

@@ -2,7 +2,7 @@
 
 use super::{Case, minutes};
 use opsdeck_domain::{
-    incidents::report,
+    incidents::evidence::report,
     notifications::{
         channels::status::Tally,
         texts::{

@@ -6,7 +6,7 @@ use super::{
     minutes,
 };
 use opsdeck_api::{incident::Comment, notification::EventKind::*};
-use opsdeck_domain::incidents::annotations;
+use opsdeck_domain::incidents::record::annotations;
 use opsdeck_domain::{notifications::outbox::can_have_news, storage::stored::keys};
 use opsdeck_resources::{
     ChannelType::{Email, Pagerduty, Slack, Webhook},

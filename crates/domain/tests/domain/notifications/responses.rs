@@ -2,7 +2,7 @@
 
 use super::*;
 use EventKind::{Acknowledged, Escalated, MoreSevere, Opened, Resolved};
-use opsdeck_domain::{incidents::responses::is_acknowledged, storage::stored::keys::IMPACT};
+use opsdeck_domain::{incidents::record::responses::is_acknowledged, storage::stored::keys::IMPACT};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack},
     Severity,

@@ -6,7 +6,7 @@ use opsdeck_domain::{
     approvals::vote::NewVote,
     drills::{DrillRecord, Run, Settings, Situation, approval, incident::unmark, report, stress, target::Target, vote},
     fixes::signature::Signer,
-    incidents::{
+    incidents::record::{
         drilled::real_periods,
         origin::{ALERT_CAUSE, is_chaos},
     },

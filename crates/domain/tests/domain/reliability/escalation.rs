@@ -1,7 +1,7 @@
 use super::world::{World, minute, scoped};
 use jiff::SignedDuration;
 use opsdeck_domain::{
-    incidents::{impact::with_found_severity, triage::Triage},
+    incidents::{people::triage::Triage, record::impact::with_found_severity},
     notifications::{
         reminder::{self, Audience, Scoped, escalation},
         routing::route::Route,

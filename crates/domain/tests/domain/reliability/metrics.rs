@@ -1,6 +1,6 @@
 use super::{escalation, sla};
 use opsdeck_domain::{
-    incidents::triage::Triage,
+    incidents::people::triage::Triage,
     views::metrics::{self, Sample},
 };
 use opsdeck_resources::{ActionType, ApprovalState, PlanState};

@@ -7,7 +7,7 @@ use opsdeck_api::reminder::DeadlineState::{self, Breached, Met, Running};
 use opsdeck_domain::{
     access::principal::Principal,
     fixes::{FixRecord, IncidentRef, Origin, Proposed},
-    incidents::{judgement, triage::Triage},
+    incidents::people::{judgement, triage::Triage},
     notifications::reminder::{self, Audience, sla},
     storage::stored::keys,
 };

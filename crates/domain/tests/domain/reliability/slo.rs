@@ -1,7 +1,7 @@
 use super::world::{apply, minute};
 use jiff::SignedDuration;
 use opsdeck_domain::{
-    incidents::{judgement, report},
+    incidents::{evidence::report, people::judgement},
     monitoring::slo::{
         self, downtime, incidents,
         plan::{Failure, Measurement, Plan},

@@ -3,7 +3,7 @@
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::{
     access::audit::AuditAction,
-    incidents::triage::Triage,
+    incidents::people::triage::Triage,
     notifications::reminder::{self, Inputs, Policies, Reminder, ReminderRecord, Scoped, counts::Tracked},
     storage::planned_write::PlannedWrite,
     views::metrics::{self, Sample},

@@ -9,7 +9,7 @@ use opsdeck_domain::{
         approval::{effect, unverified_evaluation},
     },
     fixes::requests::{ApprovalContext, item::approval_item},
-    incidents::redaction,
+    incidents::evidence::redaction,
     storage::object,
 };
 use opsdeck_resources::{ApprovalPolicy, ApprovalRequest, ApprovalState, Typed as _};

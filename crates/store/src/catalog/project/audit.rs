@@ -6,7 +6,7 @@ use opsdeck_api::{Phrase, audit::AuditEventItem, phrase};
 use opsdeck_domain::{
     access::{audit::person_of, principal::person_id},
     fixes::reported,
-    incidents::redaction,
+    incidents::evidence::redaction,
     masking,
     storage::wire,
 };

@@ -14,7 +14,10 @@ use opsdeck_api::{
 use opsdeck_domain::{
     fixes,
     formats::text,
-    incidents::{incident::Incident, members, redaction, report},
+    incidents::{
+        evidence::{members, redaction, report},
+        record::incident::Incident,
+    },
     masking, notifications,
     storage::wire,
 };

@@ -3,7 +3,7 @@
 use super::{Context, Project, Projection};
 use opsdeck_api::insight::{InsightItem, RULES_PROVIDER, SuggestedAction};
 use opsdeck_domain::{
-    incidents::{redaction, report},
+    incidents::evidence::{redaction, report},
     masking,
     storage::wire,
 };

@@ -9,7 +9,7 @@ use opsdeck_api::{
     postmortem::{AffectedResource, ExecutedAction, Feedback, PostMortemItem},
 };
 use opsdeck_domain::{
-    incidents::status::is_open,
+    incidents::record::status::is_open,
     masking,
     postmortem::{content, editing, follow_ups, redacted},
     storage::{object::is_managed, wire},

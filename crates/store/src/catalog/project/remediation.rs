@@ -8,7 +8,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes::{self, FixRecord, signature, takeover, view, waiting::CHANGED_BY_OTHERS},
-    incidents::redaction,
+    incidents::evidence::redaction,
     masking,
     storage::wire,
 };

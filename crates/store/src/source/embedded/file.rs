@@ -2,7 +2,7 @@
 
 use super::StoreError;
 use crate::lock;
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use std::{
     fs, io,
     os::unix::fs::MetadataExt as _,

@@ -7,7 +7,7 @@ use super::{
 };
 use crate::source::{Batch, CatalogUpdate, WriteError, remove_annotation};
 use opsdeck_cluster::Clock;
-use opsdeck_domain::{incidents::write_outage::WriteOutage, storage::stored::keys};
+use opsdeck_domain::{incidents::lifecycle::write_outage::WriteOutage, storage::stored::keys};
 use opsdeck_resources::{Address, Change, Kind, Object, Verb, validation_errors};
 use rusqlite::{Connection, ErrorCode, OptionalExtension, Transaction, TransactionBehavior, params};
 use serde_json::Value;

@@ -5,7 +5,7 @@
 use super::{WRITE_TIMEOUT, api, within};
 use crate::{lock, source::WriteError};
 use kube::{Client, api::PostParams};
-use opsdeck_domain::incidents::write_outage::WriteOutage;
+use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_resources::{Address, Kind};
 use std::{
     collections::BTreeMap,

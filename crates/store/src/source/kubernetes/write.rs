@@ -11,7 +11,7 @@ use kube::{
     api::{DeleteParams, DynamicObject, Patch, PatchParams, PostParams, Preconditions},
     core::Status,
 };
-use opsdeck_domain::{incidents::write_outage::WriteOutage, maintenance::restore::is_unfinished};
+use opsdeck_domain::{incidents::lifecycle::write_outage::WriteOutage, maintenance::restore::is_unfinished};
 use opsdeck_resources::{Address, Change, Invalid, Kind, ObjectMeta, Verb};
 use serde_json::Value;
 use std::{error::Error as _, iter, time::Duration};

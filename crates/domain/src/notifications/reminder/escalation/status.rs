@@ -1,8 +1,8 @@
 //! The status of an EscalationPolicy.
 
 use super::{EscalationState, channels};
-use crate::incidents::annotations;
 use crate::{
+    incidents::record::annotations,
     notifications::{
         reminder::{
             Scoped,

@@ -1,8 +1,11 @@
 //! Finds the first reaction of a person to an incident.
 
-use crate::incidents::annotations;
-use crate::incidents::responses;
-use crate::{approvals::evaluate::AUTO_APPROVER, fixes::signature, notifications::reminder::Inputs};
+use crate::{
+    approvals::evaluate::AUTO_APPROVER,
+    fixes::signature,
+    incidents::record::{annotations, responses},
+    notifications::reminder::Inputs,
+};
 use jiff::Timestamp;
 use opsdeck_resources::{Issue, moment};
 

@@ -1,0 +1,4 @@
+//! The changes that people make to an incident.
+
+pub mod judgement;
+pub mod triage;

@@ -1,0 +1,364 @@
+//! Decides for which outage, and for whom, an acknowledgement or a snooze counts.
+//!
+//! Ana acknowledges `shop/web` at `high`. It becomes `critical`, so her acknowledgement stops
+//! counting. No code has to remove it for that, because it is stored with what she has seen. A
+//! tenant can write any annotation, so these values are part of the signed [`Impact`].
+
+use super::{
+    annotations::{self, Edit},
+    impact::{self, Impact},
+    origin,
+    status::{closed_at, is_open, opened_at, outage},
+};
+use crate::storage::planned_write::PlannedWrite;
+use jiff::{SignedDuration, Timestamp};
+use opsdeck_api::access::Scope;
+use opsdeck_resources::{Issue, Severity, Typed as _, Verb, moment};
+use serde::{Deserialize, Serialize};
+
+/// An older incident was about something else, even if a root explains it now.
+const MAX_JOINED_AGE: SignedDuration = SignedDuration::from_mins(15);
+/// An incident can be closed for its root shortly before that is open.
+const MAX_JOIN_LEAD: SignedDuration = SignedDuration::from_mins(1);
+/// Further patterns are left out, which costs at most a second page.
+const MAX_RIGHTS_BYTES: usize = 1000;
+
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Response {
+    Acknowledgement,
+    Snooze,
+}
+
+/// The values of the present acknowledgement and snooze.
+#[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
+#[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
+#[serde(default)]
+pub(crate) struct ResponseRecord {
+    acknowledgement: Option<Values>,
+    snooze: Option<Values>,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+struct Values {
+    /// The time in the annotations. With another one, kubectl has replaced the response.
+    time: String,
+    opened_at: Timestamp,
+    severity: Severity,
+    rights: Rights,
+    /// Others can reopen an incident without changing its `opened_at`.
+    #[serde(default)]
+    was_closed: bool,
+}
+
+#[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
+#[serde(rename_all = "camelCase")]
+enum Rights {
+    Cluster,
+    /// The namespace of the Issue, and those that match these patterns.
+    Namespaces(Vec<String>),
+}
+
+/// The outage for which a channel or a policy would call somebody.
+#[derive(Debug)]
+pub struct Concern<'a> {
+    pub issue: &'a Issue,
+    /// The result of [`joined`].
+    pub joined: &'a [&'a Issue],
+    pub severity: &'a Severity,
+    /// The failing namespaces that the channel or the policy selects.
+    pub namespaces: Vec<String>,
+}
+
+// === impl Response ===
+
+impl Response {
+    const ALL: [Self; 2] = [Self::Acknowledgement, Self::Snooze];
+
+    /// Stores the values of a response through the API in the same write. `time` is the one that
+    /// the write stores, or None if it removes the response.
+    pub(crate) fn add_values(
+        self,
+        mut write: PlannedWrite,
+        time: Option<Timestamp>,
+        issue: &Issue,
+        scope: &Scope,
+    ) -> PlannedWrite {
+        let mut impact = Impact::of(issue);
+        let earlier = match self {
+            // A team must not narrow the acknowledgement of an admin by repeating it.
+            Self::Acknowledgement => self.current(issue),
+            Self::Snooze => None,
+        };
+        let rights = Rights::of(scope, earlier.map(|values| values.rights));
+        let values = time.map(|time| Values::new(issue, &moment::format(time), rights));
+        if std::mem::replace(impact.responses.get_mut(self), values) == *impact.responses.get_mut(self) {
+            return write;
+        }
+        // Without its values, the response has the rights of kubectl.
+        if let (Ok(text), Verb::Patch(patch)) = (impact::RECORD.write(issue, &impact), &mut write.verb) {
+            Edit::new().record(&impact::RECORD, Some(text)).add_to(patch);
+        }
+        write
+    }
+
+    fn current(self, issue: &Issue) -> Option<Values> {
+        self.values(issue).filter(|values| values.is_current(issue))
+    }
+
+    /// Returns None without the annotation. An edit with kubectl has no stored values at first.
+    fn values(self, issue: &Issue) -> Option<Values> {
+        let given = match self {
+            Self::Acknowledgement => annotations::given_acknowledgement(issue)?,
+            Self::Snooze => annotations::given_snooze(issue)?,
+        };
+        let stored = Impact::of(issue).responses.get_mut(self).take();
+        if let Some(values) = stored.filter(|values| values.time == given.id) {
+            return Some(values);
+        }
+        let mut values = Values::new(issue, given.id, Rights::Namespaces(Vec::new()));
+        if given.covers_cluster {
+            values.rights = Rights::Cluster;
+        }
+        if let Some(at) = given.given_at.filter(|at| *at >= issue.created_or_zero()) {
+            values.opened_at = values.opened_at.min(at);
+        }
+        Some(values)
+    }
+
+    /// Adds the removal of the responses that an incident has to an edit.
+    pub(crate) fn remove_all(edit: Edit, issue: &Issue) -> Edit {
+        let given = Self::ALL
+            .into_iter()
+            .filter(|response| response.values(issue).is_some());
+        given.fold(edit, |edit, response| response.remove(edit))
+    }
+
+    fn remove(self, edit: Edit) -> Edit {
+        match self {
+            Self::Acknowledgement => edit.without_acknowledgement(),
+            Self::Snooze => edit.without_snooze(),
+        }
+    }
+}
+
+// === impl ResponseRecord ===
+
+impl ResponseRecord {
+    pub(crate) fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// Stores the values of edits with kubectl, and returns the removal of each response that no
+    /// longer counts, so that kubectl shows the same as the dashboard.
+    pub(crate) fn update(&mut self, issue: &Issue) -> Edit {
+        let mut edit = Edit::new();
+        for response in Response::ALL {
+            let (stored, values) = (self.get_mut(response).take(), response.values(issue));
+            match values {
+                Some(mut values) if values.is_current(issue) => {
+                    values.was_closed = !is_open(issue);
+                    *self.get_mut(response) = Some(values);
+                }
+                None if stored.is_none() => {}
+                _ => edit = response.remove(edit),
+            }
+        }
+        edit
+    }
+
+    fn get_mut(&mut self, response: Response) -> &mut Option<Values> {
+        match response {
+            Response::Acknowledgement => &mut self.acknowledgement,
+            Response::Snooze => &mut self.snooze,
+        }
+    }
+}
+
+// === impl Values ===
+
+impl Values {
+    fn new(issue: &Issue, time: &str, rights: Rights) -> Self {
+        Self {
+            time: time.to_owned(),
+            opened_at: opened_at(issue),
+            severity: impact::paged_severity(issue),
+            rights,
+            was_closed: !is_open(issue),
+        }
+    }
+
+    fn is_current(&self, issue: &Issue) -> bool {
+        // Severities are ordered from critical to low.
+        let is_same = self.opened_at >= opened_at(issue) && self.severity <= issue.spec.severity;
+        !is_open(issue) || (is_same && !self.was_closed)
+    }
+}
+
+// === impl Rights ===
+
+impl Rights {
+    fn of(scope: &Scope, earlier: Option<Self>) -> Self {
+        let (Scope::Namespaces(own), Self::Namespaces(mut patterns)) =
+            (scope, earlier.unwrap_or(Self::Namespaces(Vec::new())))
+        else {
+            return Self::Cluster;
+        };
+        patterns.retain(|pattern| !own.contains(pattern));
+        let mut bytes = 0;
+        let fitting = own.iter().cloned().chain(patterns).take_while(|pattern| {
+            bytes += pattern.len() + r#""","#.len();
+            bytes <= MAX_RIGHTS_BYTES
+        });
+        Self::Namespaces(fitting.collect())
+    }
+
+    fn include(&self, namespaces: &[String], issue: &Issue) -> bool {
+        let Self::Namespaces(patterns) = self else {
+            return true;
+        };
+        // Whoever may change the Issues of Opsdeck's namespace is an admin.
+        let is_of_admin = patterns.is_empty() && Impact::of(issue).spread.is_some_and(|spread| !spread.is_of_tenant);
+        let (scope, own) = (Scope::Namespaces(patterns.clone()), &issue.spec.resource.namespace);
+        is_of_admin || namespaces.iter().all(|it| it == own || scope.contains(it))
+    }
+}
+
+// === impl Concern ===
+
+impl<'a> Concern<'a> {
+    /// Returns the concern of somebody who is responsible for all namespaces.
+    pub fn whole(issue: &'a Issue, joined: &'a [&'a Issue]) -> Self {
+        // A root without a namespace belongs to the teams that it has affected, also as it
+        // recovers.
+        let has_namespace = !issue.spec.resource.namespace.is_empty();
+        let spread = Impact::of(issue)
+            .spread
+            .filter(|spread| spread.ended_at.is_none() || !has_namespace);
+        let mut namespaces: Vec<_> = spread.unwrap_or_default().namespaces.into_keys().collect();
+        namespaces.push(issue.spec.resource.namespace.clone());
+        namespaces.retain(|namespace| !namespace.is_empty());
+        Self {
+            issue,
+            joined,
+            severity: &issue.spec.severity,
+            namespaces,
+        }
+    }
+
+    #[must_use]
+    pub fn limited_to(mut self, selects: impl Fn(&str) -> bool) -> Self {
+        self.namespaces.retain(|namespace| selects(namespace));
+        self
+    }
+
+    pub fn is_acknowledged(&self) -> bool {
+        self.responded(Response::Acknowledgement).next().is_some()
+    }
+
+    /// Returns the time of the latest acknowledgement that counts. One with kubectl can lack its
+    /// time, and is then older than everything.
+    pub(crate) fn acknowledged_at(&self) -> Option<Timestamp> {
+        let time = |issue: &Issue| annotations::acknowledgement(issue)?.at;
+        let acknowledged = self.responded(Response::Acknowledgement);
+        acknowledged.map(|issue| time(issue).unwrap_or_default()).max()
+    }
+
+    pub fn snoozed_until(&self, now: Timestamp) -> Option<Timestamp> {
+        let ends = self.responded(Response::Snooze);
+        ends.filter_map(|issue| snooze_end(issue, now)).max()
+    }
+
+    /// Returns the incidents whose response counts.
+    fn responded(&self, response: Response) -> impl Iterator<Item = &'a Issue> {
+        let mut issues = beginnings(self.issue, self.joined);
+        // Whoever has answered a later incident has not seen the page of the root.
+        issues.retain(|it| failed_at(it) <= opened_at(self.issue));
+        let issues = [self.issue].into_iter().chain(issues);
+        issues.filter(move |issue| {
+            let counts = |it: Values| it.severity <= *self.severity && it.rights.include(&self.namespaces, issue);
+            response.current(issue).is_some_and(counts)
+        })
+    }
+}
+
+/// Returns whether somebody has acknowledged the present outage at its severity.
+pub fn is_acknowledged(issue: &Issue) -> bool {
+    Response::Acknowledgement.current(issue).is_some()
+}
+
+/// Returns the end of the snooze. None if it has expired, or was for an earlier outage or a lower
+/// severity.
+pub fn snooze_end(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    let until = annotations::snooze(issue)?.until;
+    (until > now && Response::Snooze.current(issue).is_some()).then_some(until)
+}
+
+/// Returns whether the acknowledgement of an incident counts for all namespaces that it affects.
+pub fn is_fully_acknowledged(issue: &Issue) -> bool {
+    is_acknowledged(issue) && Concern::whole(issue, &[]).is_acknowledged()
+}
+
+/// Returns the end of a snooze that counts for all namespaces that the incident affects.
+pub(crate) fn snoozed_until(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
+    snooze_end(issue, now)?;
+    Concern::whole(issue, &[]).snoozed_until(now)
+}
+
+/// Returns the incidents that have merged into `root`, in any of its outages.
+pub fn merged_into<'a>(root: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Vec<&'a Issue> {
+    let Some(spread) = Impact::of(root).spread else {
+        return Vec::new();
+    };
+    let is_merged = |issue: &&Issue| Impact::of(issue).merge.is_some_and(|merge| merge.root == spread.root);
+    issues.filter(is_merged).collect()
+}
+
+/// Returns the open incident in which the outage of `merged` continues.
+pub fn root_of<'a>(merged: &Issue, issues: impl Iterator<Item = &'a Issue>) -> Option<&'a Issue> {
+    let merge = Impact::of(merged).merge.filter(|merge| merge.ended_at.is_none())?;
+    let is_root = |issue: &&Issue| Impact::of(issue).spread.is_some_and(|spread| spread.root == merge.root);
+    issues.filter(|issue| is_open(issue)).find(is_root)
+}
+
+/// Returns those of the merged incidents that were the beginning of the root's present outage.
+pub fn joined<'a>(root: &Issue, merged: &[&'a Issue]) -> Vec<&'a Issue> {
+    let start = opened_at(root);
+    // An older victim of a root that has returned is left over from its last outage.
+    let max_age = if start > root.created_or_zero() {
+        impact::HEALTHY_TIME
+    } else {
+        MAX_JOINED_AGE
+    };
+    let is_of_outage = |issue: &&Issue| {
+        start.duration_since(failed_at(issue)) < max_age
+            && closed_at(issue).is_none_or(|at| start.duration_since(at) < MAX_JOIN_LEAD)
+            && !impact::is_old(issue)
+    };
+    merged.iter().copied().filter(is_of_outage).collect()
+}
+
+/// Returns those of the `joined` incidents whose page has been one for the root's outage.
+///
+/// `cart` crashes from its own bug, and joins its database when that fails later. Whoever has
+/// answered the page of `cart` has not seen the outage of the database.
+pub fn beginnings<'a>(root: &Issue, joined: &[&'a Issue]) -> Vec<&'a Issue> {
+    let is_same_outage = |issue: &Issue| Impact::of(issue).merge.is_some_and(|merge| merge.is_same_outage);
+    // The members of a shared change or error all have the same fault.
+    let is_of_root =
+        |issue: &&Issue| !origin::has_own_cause(issue) || origin::problem(root).has_parts() || is_same_outage(issue);
+    // A person has closed the root while it failed, and another outage has begun meanwhile. The root
+    // was known before, so it is no cause that shows late.
+    let has_returned_after = |issue: &Issue| {
+        let (created, began) = (root.created_or_zero(), opened_at(issue));
+        created < began && began <= opened_at(root) && outage(root).relapsed_at().is_none()
+    };
+    let beginnings = joined.iter().copied().filter(is_of_root);
+    beginnings.filter(|issue| !has_returned_after(issue)).collect()
+}
+
+/// Returns the start of the latest failure of an incident. Unlike [`opened_at`], it outlasts the
+/// closing.
+pub(crate) fn failed_at(issue: &Issue) -> Timestamp {
+    opened_at(issue).max(outage(issue).relapsed_at().unwrap_or_default())
+}
