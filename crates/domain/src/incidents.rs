@@ -11,7 +11,7 @@
 //! | [`explanations`] | The questions to a language model |
 //! | [`people`] | Acknowledge, snooze, assign, comment, resolve, reopen, dismiss and declare |
 //!
-//! [`crate::postmortem`] reads all of them.
+//! The modules `history` and `postmortem` of this crate read all of them.
 
 pub mod alerts;
 pub mod evidence;

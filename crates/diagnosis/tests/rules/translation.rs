@@ -71,9 +71,9 @@ fn only_marked_values_are_translated() {
 }
 
 #[test]
-fn unknown_part_keeps_whole_text_english() {
+fn unknown_part_stays_english() {
     let text = phrase!("Otherwise: {}", Phrase::from("Ask a colleague."));
-    assert_eq!(text.translate(&look_up), "Otherwise: Ask a colleague.");
+    assert_eq!(text.translate(&look_up), "Caso contrário: Ask a colleague.");
 }
 
 #[test]

@@ -212,7 +212,10 @@ fn modules_import_only_those_above() {
             let code = std::fs::read_to_string(&path).unwrap_or_default();
             let imports = code.split("\nuse ").skip(1).filter_map(|rest| rest.split(';').next());
             let own: Vec<_> = imports
-                .filter(|it| it.starts_with("crate") || it.starts_with("super"))
+                .filter_map(|import| match import.strip_prefix("crate") {
+                    Some(path) => Some(path.split_once("notifications::")?.1),
+                    None => import.strip_prefix("super"),
+                })
                 .collect();
             for later in &order[position + 1..] {
                 let names_it = |import: &&str| import.contains(&format!("{later}::"));

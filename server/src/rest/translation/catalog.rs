@@ -58,7 +58,10 @@ mod tests {
 
     #[test]
     fn sentence_with_its_values_is_unknown() {
-        assert!(look_up("The container {} needs more memory than its limit.").is_some());
-        assert_eq!(look_up("The container api needs more memory than its limit."), None);
+        assert!(look_up("The container {} needs more memory than its node has left.").is_some());
+        assert_eq!(
+            look_up("The container api needs more memory than its node has left."),
+            None
+        );
     }
 }

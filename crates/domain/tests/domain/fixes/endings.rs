@@ -216,7 +216,7 @@ fn proven_fix_ends_incident_and_containment() {
     assert_eq!(ending::of(&issue), Some(Ending::Fixed));
     let conditions = issue.status.unwrap().conditions;
     let reasons = Vec::from_iter(conditions.iter().map(|condition| &condition.reason));
-    assert_eq!(reasons, ["ContainmentEnded", "Fixed"]);
+    assert_eq!(reasons, ["ContainmentEnded", "Fixed", "ForTranslation"]);
 }
 
 #[test]

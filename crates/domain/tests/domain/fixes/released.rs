@@ -25,20 +25,20 @@ use std::{
 /// The file of each `RecordKind`, and a fixture that has such a record.
 const KINDS: [(&str, &str); 22] = [
     ("incidents/alerts/stored.rs", "alerts.json"),
-    ("incidents/correction.rs", "correction.json"),
+    ("incidents/record/correction.rs", "correction.json"),
     ("drills/record.rs", "objects/drill.json"),
     ("incidents/explanations/record.rs", "explanation.json"),
     ("incidents/explanations/spending.rs", "model-usage.json"),
     ("fixes/sealed.rs", "objects/fix.json"),
     ("fixes/signature.rs", "objects/fix.json"),
-    ("incidents/changes.rs", "changes.json"),
-    ("incidents/commits.rs", "objects/commits.json"),
-    ("incidents/drilled.rs", "objects/drilled.json"),
-    ("incidents/impact.rs", "impact.json"),
-    ("incidents/imports.rs", "namespace-counts.json"),
-    ("incidents/report.rs", "objects/insight.json"),
-    ("incidents/report/phrases.rs", "objects/insight.json"),
-    ("incidents/annotations.rs", "comments.json"),
+    ("incidents/record/changes.rs", "changes.json"),
+    ("incidents/evidence/commits.rs", "objects/commits.json"),
+    ("incidents/record/drilled.rs", "objects/drilled.json"),
+    ("incidents/record/impact.rs", "impact.json"),
+    ("incidents/record/imports.rs", "namespace-counts.json"),
+    ("incidents/evidence/report.rs", "objects/insight.json"),
+    ("incidents/evidence/report/phrases.rs", "objects/insight.json"),
+    ("incidents/record/annotations.rs", "comments.json"),
     ("investigations/record.rs", "objects/run.json"),
     ("notifications/record.rs", "notifications.json"),
     ("postmortem/follow_ups.rs", "follow-ups.json"),
@@ -72,6 +72,17 @@ fn assert_whole(stored: &Value, read: &impl Serialize) {
     let mut lost = json_patch::diff(stored, &json!(read)).0;
     lost.retain(|operation| !matches!(operation, json_patch::PatchOperation::Add(_)));
     assert_eq!(lost, []);
+}
+
+/// Replaces the texts that an earlier release has stored as the keys of their slots.
+fn with_hashed_phrases(mut record: Value) -> Value {
+    for (name, member) in record.as_object_mut().into_iter().flatten() {
+        *member = match name.as_str() {
+            "phrases" => json!(serde_json::from_value::<opsdeck_api::Phrases>(member.take()).unwrap()),
+            _ => with_hashed_phrases(member.take()),
+        };
+    }
+    record
 }
 
 /// Returns the name of a file once for each record kind that it declares.
@@ -156,7 +167,15 @@ fn run_opens_whole() {
 fn encrypted_fix_opens_whole() {
     let plan: RemediationPlan = object("fix");
     let record = Signer::new(KEY).verify(&plan).unwrap();
-    assert_whole(&object("fix-decrypted"), &record);
+    assert_whole(&with_hashed_phrases(object("fix-decrypted")), &record);
+    assert!(
+        record
+            .fix()
+            .unwrap()
+            .phrases
+            .get("Roll back checkout to revision 11")
+            .has_values()
+    );
     assert_eq!(record.state(), FixState::Undoing);
     // Votes count only for this hash.
     let approved = &record.approval.as_ref().unwrap().hash;

@@ -308,7 +308,10 @@ fn overlapping_incidents_count_once() {
     store(&mut objective, Ok(Measurement::complete(plan, readings)), 0);
     let status = objective.status.unwrap();
     assert!(status.active_alerts.is_empty());
-    assert_eq!(status.conditions.last().unwrap().reason, "PrometheusNotEvaluated");
+    assert_eq!(
+        status.conditions.iter().nth_back(1).unwrap().reason,
+        "PrometheusNotEvaluated"
+    );
 }
 
 #[test]
