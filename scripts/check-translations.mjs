@@ -48,7 +48,7 @@ for (const path of paths.filter((path) => /\/src\/.*\.rs$/.test(path) && !/\/tes
   }
 }
 for (const key of Object.keys(ofServer)) {
-  if (used.has(key)) continue;
+  if (used.has(capitalized(key))) continue;
   console.error(`${SERVER_FILE}: no code has "${key}". Delete it, or move it to ${STORED_FILE} if objects store it`);
   process.exitCode = 1;
 }

@@ -6,7 +6,7 @@ use axum::{
     body::Bytes,
     extract::{FromRequest, Request},
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{Phrase, phrase};
 use opsdeck_domain::formats::text::printable;
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
@@ -82,7 +82,7 @@ fn without_nulls(body: &[u8]) -> Result<Value, Error> {
         Ok(Value::Null) => Map::new(),
         Ok(Value::Object(members)) => members,
         Ok(_) => return Err(invalid("body", "expected a JSON object")),
-        Err(error) => return Err(invalid("body", &error.to_string())),
+        Err(error) => return Err(invalid("body", Phrase::verbatim(error))),
     };
     members.retain(|_, value| !value.is_null());
     Ok(Value::Object(members))
@@ -91,19 +91,19 @@ fn without_nulls(body: &[u8]) -> Result<Value, Error> {
 fn invalid_field(error: &serde_path_to_error::Error<serde_json::Error>) -> Error {
     let (field, cause) = (error.path().to_string(), error.inner().to_string());
     if cause.starts_with("unknown field") || cause.starts_with("missing field") {
-        return invalid(&field, &cause);
+        return invalid(&field, Phrase::verbatim(cause));
     }
     // The error of serde contains the value, which may be a secret.
     if let Some((_, variants)) = cause.rsplit_once("`, expected ")
         && cause.starts_with("unknown variant")
     {
-        return invalid(&field, &format!("{field} must be {variants}"));
+        return invalid(&field, phrase!("{field} must be {variants}"));
     }
-    invalid(&field, &format!("{field} has the wrong type, see the API reference"))
+    invalid(&field, phrase!("{field} has the wrong type, see the API reference"))
 }
 
-fn invalid(field: &str, message: &str) -> Error {
-    Error::invalid(field, phrase!("invalid request body: {message}"))
+fn invalid(field: &str, message: impl Into<Phrase>) -> Error {
+    Error::invalid(field, phrase!("invalid request body: {}", message.into()))
 }
 
 #[cfg(test)]

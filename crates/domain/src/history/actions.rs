@@ -249,13 +249,13 @@ fn add_closure(draft: &mut Draft, issue: &Issue, closure: &Closure) {
 }
 
 /// Only the words of a controller are translated, and limited to the reader's namespaces.
-fn add_with_words<'a>(
-    draft: &'a mut Draft,
+fn add_with_words(
+    draft: &mut Draft,
     at: Timestamp,
     actor: EventActor,
     kind: Happening,
     words: Phrase,
-) -> &'a mut IncidentEvent {
+) -> &mut IncidentEvent {
     let event = draft.add(at, actor, kind);
     if !event.is_by_person() {
         event.detail = words;

@@ -24,7 +24,7 @@ pub(super) fn add_deliveries(draft: &mut Draft, issue: &Issue, scope: &Scope) {
             _ => Happening::Escalated,
         };
         if let Some(at) = moment::parse(&reminder.at) {
-            draft.add(end_of_second(at), EventActor::OPSDECK, kind).detail = reminder.text.into();
+            draft.add(end_of_second(at), EventActor::OPSDECK, kind).detail = reminder.text;
         }
     }
     // A pending delivery still changes.

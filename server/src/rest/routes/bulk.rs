@@ -68,7 +68,7 @@ pub(crate) async fn update_incidents(
         }
     });
     let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
-    respond(&request, attempt, items)
+    respond(request, attempt, items)
 }
 
 /// Approve several requests
@@ -107,7 +107,7 @@ pub(crate) async fn approve_several(
         bulk_item(request, attempt, item.namespace, item.name, result.map(drop))
     });
     let items = results.buffered(MAX_CONCURRENT_VOTES).collect().await;
-    respond(&request, attempt, items)
+    respond(request, attempt, items)
 }
 
 /// Logs one line for all unknown names, because a request can have hundreds.

@@ -50,7 +50,7 @@ pub(crate) async fn judge_finding(
         } else {
             verdict::withdraw(issue, &cause)
         };
-        write.map_err(|error| Error::not_possible(error.to_string()))
+        write.map_err(Error::not_possible)
     };
     request
         .update_object(issue, AuditAction::IssueCorrected, state_cause)

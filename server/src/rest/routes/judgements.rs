@@ -65,7 +65,7 @@ pub(crate) async fn correct_incident(
     let by = request.caller.principal.name.clone();
     let rule = move |issue: &Issue, now| {
         let plan = judgement::correct(issue, severity.as_ref(), cause.as_deref(), &by, now);
-        plan.map_err(|error| Error::not_possible(error.to_string()))
+        plan.map_err(Error::not_possible)
     };
     Ok(request.write_response(&*request.update(&name, AuditAction::IssueCorrected, rule).await?))
 }

@@ -117,9 +117,8 @@ pub(crate) async fn name_incident_cause(
     } else if !advice.is_empty() {
         cause = with_advice(&cause, &advice)?;
     }
-    let correct = move |issue: &Issue, now| {
-        judgement::correct(issue, None, Some(&cause), &by, now).map_err(|error| Error::not_possible(error.to_string()))
-    };
+    let correct =
+        move |issue: &Issue, now| judgement::correct(issue, None, Some(&cause), &by, now).map_err(Error::not_possible);
     Ok(request.write_response(&*request.update(&name, AuditAction::IssueCorrected, correct).await?))
 }
 

@@ -103,7 +103,7 @@ impl ApiRequest {
     /// Returns the reason why no message about an incident was sent.
     pub(super) async fn why_nobody_is_told(&self, issue: &Issue) -> Phrase {
         if opsdeck_api::member::is_share(opsdeck_resources::Typed::name(issue)) {
-            return opsdeck_domain::views::shares::no_page().into();
+            return opsdeck_domain::views::shares::no_page();
         }
         let (channels, routes) = self.channels_for_caller().await;
         view::why_nobody(issue, &channels, &routes, self.now)

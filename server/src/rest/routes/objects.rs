@@ -111,7 +111,7 @@ pub(crate) async fn get_incident_objects(Path(name): Path<String>, request: ApiR
             ..search(request, Some(issue.namespace()), "object")
         };
         respond(
-            &request,
+            request,
             match request.app.observed() {
                 _ if !request.may_read_manifests(issue.namespace()) => none(NO_ROLE),
                 _ if !is_open(&issue) => none("Objects are shown only for open incidents."),

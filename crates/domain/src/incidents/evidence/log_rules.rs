@@ -7,6 +7,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     WorkloadKind,
     log_rule::{LogRule, RuleScope},
+    phrase,
 };
 use opsdeck_diagnosis::LogRules;
 use opsdeck_resources::{Invalid, ResourceRef, moment};
@@ -92,7 +93,7 @@ pub fn check(rule: &LogRule) -> Result<(), Invalid> {
         "title" => Invalid::new("cause", "the cause is too long for a rule: use up to 80 characters"),
         "advice" => Invalid::new("advice", "a rule needs advice of up to 500 characters"),
         "any" => Invalid::new("text", "the text is too long: use up to 200 characters"),
-        _ => Invalid::new(key, format!("{key} {message}")),
+        _ => Invalid::new(key, phrase!("{key} {message:tr}")),
     })
 }
 

@@ -104,6 +104,6 @@ pub(crate) fn take<'a>(
     let all = incidents.iter().flat_map(|incident| &incident.record.counts);
     let waiting: Vec<_> = all.filter(|count| count.waits_for(policy)).collect();
     let batch = waiting.iter().map(|count| count.batch).max().or(policy.counted_batch());
-    conditions.set(COUNTED, true, "Counted", &batch.unwrap_or(0).to_string());
+    conditions.set(COUNTED, true, "Counted", batch.unwrap_or(0).to_string());
     waiting.into_iter().map(|count| &count.event).collect()
 }

@@ -144,7 +144,7 @@ fn check_window(window: &SilenceWindow) -> Result<(), Invalid> {
     for day in &window.days {
         let days = vec![day.clone()];
         let checked = schedule(&SilenceWindow { days, ..window.clone() });
-        checked.map_err(|error| Invalid::new("window", format!("invalid window on {day:.20}: {error}")))?;
+        checked.map_err(|error| Invalid::new("window", phrase!("invalid window on {day:.20}: {error}")))?;
     }
     Ok(())
 }
@@ -168,5 +168,5 @@ fn require(is_valid: bool, field: &str, message: impl Into<Phrase>) -> Result<()
 }
 
 fn expect(is_valid: bool, field: &str, expected: &str) -> Result<(), Invalid> {
-    require(is_valid, field, &format!("invalid {field}: expected {expected}"))
+    require(is_valid, field, phrase!("invalid {field}: expected {expected:tr}"))
 }
