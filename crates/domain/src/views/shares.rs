@@ -45,7 +45,6 @@ use opsdeck_resources::{
     AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, IssueStatus, ObjectMeta, Severity, StringMap, Typed as _,
     issue::CAUSE_LABEL, moment,
 };
-use serde_json::json;
 use std::collections::BTreeSet;
 
 /// Returns the object of a namespace's share in the incident about `root`.
@@ -234,9 +233,10 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
             object: Some(member.resource.clone()),
         })
     };
+    let cause = explanation(members);
     let report = IncidentDiagnosis {
         checked_at,
-        cause: explanation(members),
+        cause: cause.to_string(),
         certainty: Some(Certainty::Likely),
         evidence: speaker.and_then(fact).into_iter().collect(),
         affected: (members.iter().take(report::MAX_AFFECTED))
@@ -256,22 +256,25 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
     insight.metadata = ObjectMeta {
         namespace: share.metadata.namespace.clone(),
         creation_timestamp: share.metadata.creation_timestamp.clone(),
-        annotations: Some([(keys::REPORT.to_owned(), json!(report).to_string())].into()),
+        annotations: Some(string_map([
+            (keys::REPORT, report::RECORD.encode(None, &report).ok().as_deref()),
+            (keys::REPORT_SLOTS, Some(&report::encode_slots(&cause, None, []))),
+        ])),
         ..insight.metadata
     };
     insight
 }
 
 /// Describes the present state. The text of a workload is outdated once that has recovered.
-fn explanation(members: &[IncidentMember]) -> String {
+fn explanation(members: &[IncidentMember]) -> Phrase {
     let down: Vec<_> = members.iter().filter(|it| it.recovered_at.is_none()).collect();
     if down.is_empty() {
-        return phrase!("The affected workloads have recovered.").into();
+        return phrase!("The affected workloads have recovered.");
     }
     match down.iter().find_map(|it| it.detail.clone()) {
-        Some(detail) => detail.into(),
-        None if down.len() < members.len() => phrase!("Some of the affected workloads are still down.").into(),
-        None => phrase!("A problem outside your namespaces affects these workloads.").into(),
+        Some(detail) => detail,
+        None if down.len() < members.len() => phrase!("Some of the affected workloads are still down."),
+        None => phrase!("A problem outside your namespaces affects these workloads."),
     }
 }
 
