@@ -8,7 +8,7 @@ use crate::{
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{access::Scope, member::is_share};
 use opsdeck_domain::{
-    access::audit::Author,
+    access::{audit::Author, visibility::Visibility},
     fixes::{outline, parts},
     formats::duration::later,
     incidents::{
@@ -159,10 +159,13 @@ pub(crate) async fn write_postmortem(
 fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Facts<'a> {
     let own = Scope::Namespaces(vec![issue.namespace().to_owned()]);
     let evidence = quoted_facts(&redaction::report(issue, snapshot.insight_of(issue), &own));
-    let scope = match issue.spec.resource.namespace.as_str() {
-        _ if issue.namespace() != snapshot.own_namespace() => own,
-        "" => Scope::Cluster,
-        subject => Scope::Namespaces(vec![issue.namespace().to_owned(), subject.to_owned()]),
+    let readers = Visibility::namespace(issue.namespace()).and(Visibility::of_resource(&issue.spec.resource));
+    let scope = if issue.namespace() != snapshot.own_namespace() {
+        own
+    } else if readers == Visibility::cluster() {
+        Scope::Cluster
+    } else {
+        Scope::Namespaces(readers.namespaces().map(str::to_owned).collect())
     };
     Facts {
         sources: sources(snapshot, issue, scope),

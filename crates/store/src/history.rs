@@ -18,7 +18,7 @@ pub fn sources<'a>(snapshot: &'a Snapshot, issue: &'a Issue, scope: Scope) -> So
     let (namespace, name, report) = (issue.namespace(), issue.name(), snapshot.insight_of(issue));
     let mut workloads = relatives::workloads(report);
     workloads.retain(|workload| scope.contains(&workload.namespace));
-    let joined = relatives::joined(issue, candidates(snapshot, issue, &workloads));
+    let joined = relatives::joined(issue, candidates(snapshot, issue, &workloads, &scope));
 
     // The names under which fixes are stored, by their namespace.
     let mut names: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
@@ -78,9 +78,14 @@ fn candidates<'a>(
     snapshot: &'a Snapshot,
     root: &Issue,
     workloads: &[ResourceRef],
+    scope: &Scope,
 ) -> impl Iterator<Item = &'a Issue> + use<'a> {
     let mut found = Vec::new();
-    let namespaces: BTreeSet<_> = workloads.iter().map(|workload| workload.namespace.as_str()).collect();
+    let mut namespaces: BTreeSet<_> = workloads.iter().map(|workload| workload.namespace.as_str()).collect();
+    // A group of several namespaces is stored in that of Opsdeck.
+    if *scope == Scope::Cluster && !workloads.is_empty() {
+        namespaces.insert(snapshot.own_namespace());
+    }
     for namespace in namespaces {
         let own = workloads.iter().filter(|workload| workload.namespace == namespace);
         let in_namespace = Selection::default().filter("namespace", [namespace]);

@@ -218,7 +218,9 @@ impl IncidentTracker {
         }
         let since = watch.serving_since.unwrap_or(now);
         let (ending, text) = match (table::transition(&state, seen), health) {
-            (Transition::Recover, _) => return Some(IncidentWrite::Update(Edit::new().recovered(since).write(issue))),
+            (Transition::Recover, _) => {
+                return Some(IncidentWrite::Update(recovery::recovered(issue, since).write(issue)));
+            }
             (Transition::Relapse, _) => return writes::relapse(issue, None, now).map(IncidentWrite::Update),
             (Transition::Resolve, _) => (
                 recovery::ending(issue, cluster),

@@ -206,9 +206,9 @@ fn event_of_entry(entry: &TimelineEntry) -> Option<IncidentEvent> {
     let (actor, kind, note) = match entry.detail.split_once(": ") {
         Some((by, text)) if entry.kind == COMMENT_ENTRY => (EventActor::person(by), Happening::Commented, text),
         _ => {
-            let kind = Happening::Recorded {
-                entry: entry.kind.clone(),
-            };
+            // Earlier releases have another name for a proposal.
+            let entry_type = entry.kind.replace("fix_proposed", "remediation_proposed");
+            let kind = Happening::Recorded { entry: entry_type };
             (EventActor::external(""), kind, entry.detail.as_str())
         }
     };
@@ -262,7 +262,7 @@ fn entry_type(event: &IncidentEvent) -> String {
         Happening::Started | Happening::Relapsed => "problem_started".into(),
         Happening::FixReported => opsdeck_api::audit::REPORTED_FIX.into(),
         Happening::Fix {
-            step: FixStep::Approved | FixStep::Rejected,
+            step: FixStep::Approved,
             ..
         } => "approval_voted".into(),
         Happening::Fix { step, .. } => match snake_case(&json!(step)) {

@@ -5,12 +5,12 @@ use super::{
     picture, status_write, story,
 };
 use crate::{
-    access::audit::AuditAction,
+    access::{audit::AuditAction, visibility::Visibility},
     fixes::{self, FixState},
     history,
     incidents::record::{
-        correction,
-        ending::{self, is_discarded},
+        annotations, correction,
+        ending::{self, Ending, is_discarded},
         status::closed_at,
     },
     storage::{
@@ -20,7 +20,9 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::history::{Happening, IncidentEvent};
-use opsdeck_resources::{ActionType, Address, Change, Issue, Kind, PostMortem, Severity, Typed as _, Verb, moment};
+use opsdeck_resources::{
+    ActionType, Address, Change, Issue, Kind, PostMortem, RemediationPlan, Severity, Typed as _, Verb, moment,
+};
 use serde_json::json;
 
 /// Annotation with the [`edition`] that a post-mortem describes. On the Issue, it keeps a deleted
@@ -76,11 +78,11 @@ fn add_later_actions(facts: &Facts<'_>, postmortem: &PostMortem) -> Option<PostM
         .iter()
         .any(|event| matches!(event.kind, Happening::Omitted { .. }));
     let last = events.last().map(|event| &event.at);
-    let mut news = history::events(&facts.sources);
+    let mut news = present_events(facts);
     news.retain(|event| {
         let is_known =
             events.iter().any(|stored| story::is_same(stored, event)) || (is_full && Some(&event.at) <= last);
-        story::is_told(event) && event.is_by_person() && !is_known
+        event.is_by_person() && !is_known
     });
     if news.is_empty() {
         return None;
@@ -89,12 +91,42 @@ fn add_later_actions(facts: &Facts<'_>, postmortem: &PostMortem) -> Option<PostM
     Some(PostMortemWrite::Content(AuditAction::PostMortemUpdated, write))
 }
 
-/// Returns the present events, and the stored ones of people whose audit events are pruned.
-fn all_events(facts: &Facts<'_>, postmortem: &PostMortem) -> Vec<IncidentEvent> {
+/// Returns the events that a post-mortem tells of. A team learns that a node was drained, but the
+/// reasons of the votes are for those who may see that fix.
+fn present_events(facts: &Facts<'_>) -> Vec<IncidentEvent> {
+    let is_visible = |plan: &RemediationPlan| {
+        let subject = fixes::outline(plan).map_or(Visibility::namespace(plan.namespace()), |fix| fix.visibility());
+        subject.with_actions(&plan.spec.actions).is_in(&facts.sources.scope)
+    };
     let mut events = history::events(&facts.sources);
     events.retain(story::is_told);
+    for event in &mut events {
+        if plan_of(event, facts).is_some_and(|plan| !is_visible(plan)) {
+            event.note.clear();
+        }
+    }
+    events
+}
+
+fn plan_of<'a>(event: &IncidentEvent, facts: &Facts<'a>) -> Option<&'a RemediationPlan> {
+    let Happening::Fix { fix, .. } = &event.kind else {
+        return None;
+    };
+    let mut plans = facts.sources.plans.iter().copied();
+    plans.find(|plan| plan.name() == fix.name && plan.namespace() == fix.namespace)
+}
+
+/// Retention can delete the fix of a member or of a joined incident before the incident.
+fn is_of_deleted_fix(event: &IncidentEvent, facts: &Facts<'_>) -> bool {
+    matches!(event.kind, Happening::Fix { .. }) && plan_of(event, facts).is_none()
+}
+
+/// Returns the present events, and the stored ones whose audit events or fixes are deleted.
+fn all_events(facts: &Facts<'_>, postmortem: &PostMortem) -> Vec<IncidentEvent> {
+    let mut events = present_events(facts);
     let mut earlier = story::events(postmortem);
-    earlier.retain(|stored| stored.is_by_person() && !events.iter().any(|event| story::is_same(stored, event)));
+    earlier.retain(|stored| stored.is_by_person() || is_of_deleted_fix(stored, facts));
+    earlier.retain(|stored| !events.iter().any(|event| story::is_same(stored, event)));
     events.append(&mut earlier);
     events.sort_by(|a, b| a.at.cmp(&b.at));
     events
@@ -121,6 +153,14 @@ fn next_edition(
         return Some(PostMortemWrite::Plain(create(issue)));
     };
     if !is_managed(postmortem) {
+        return None;
+    }
+    // With fewer fixes, another edition of the same resolution would know less.
+    let stored_events = story::events(postmortem);
+    let is_same_resolution = |stored: &str| stored.starts_with(&moment::format(resolved_at));
+    if postmortem.annotation(EDITION).is_some_and(is_same_resolution)
+        && stored_events.iter().any(|event| is_of_deleted_fix(event, facts))
+    {
         return None;
     }
     let is_written = postmortem.annotation(EDITION) == Some(&edition);
@@ -157,8 +197,13 @@ fn edition(facts: &Facts<'_>, resolved_at: Timestamp) -> String {
     let stated = correction::of(facts.sources.issue)
         .filter(|it| it.cause.is_some() && moment::parse(&it.at) >= Some(resolved_at));
     let stated = stated.map(|it| format!("/{}", it.at)).unwrap_or_default();
+    // On a cluster, the name of the person arrives with a second write.
+    let issue = facts.sources.issue;
+    let is_by_person = matches!(ending::of(issue), Some(Ending::Manual | Ending::Dismissed));
+    let is_unnamed = is_by_person && annotations::resolved_by(issue).is_none();
+    let unnamed = if is_unnamed { "/unnamed" } else { "" };
     format!(
-        "{}/{}{undone}{stated}",
+        "{}/{}{undone}{stated}{unnamed}",
         moment::format(resolved_at),
         facts.applied_plans().count()
     )

@@ -134,6 +134,28 @@ async fn early_undo_starts_second_outage() {
 }
 
 #[tokio::test]
+#[ignore = "slow: waits for the proof of a fix"]
+async fn reopening_of_healthy_workload_starts_no_outage() {
+    let case = Case::new().await;
+    case.approve().await;
+    wait_until("the fix resolves", async || case.get("")["ending"] == "Fixed").await;
+    let ended_at = case.get("")["status"]["endedAt"].take();
+    let has_served = async || {
+        jiff::Timestamp::now().as_second() > text(&ended_at).parse::<jiff::Timestamp>().unwrap().as_second() + 1
+    };
+    wait_until("the workload has served", has_served).await;
+    case.act("/reopen", json!({"reason": "We still need the cause."}));
+    wait_until("it waits", async || case.get("")["status"]["waitsFor"] == "Resolution").await;
+    let status = case.get("")["status"].take();
+    assert_eq!([&status["endedAt"], &status["recoveries"]], [&ended_at, &Value::Null]);
+    let events = case.preview.get(ADMIN, &route(&case.item, "/events")).text;
+    assert!(
+        events.contains(r#""reopened""#) && !events.contains("relapsed"),
+        "{events}"
+    );
+}
+
+#[tokio::test]
 async fn resolution_ends_snooze_and_keeps_assignee() {
     let case = Case::new().await;
     case.act("/snooze", json!({"duration": "2h"}));

@@ -4,7 +4,7 @@ use crate::{
     incidents::{
         evidence::{
             earlier,
-            measure::Measure,
+            measure::{MAX_RECOVERY_LAG, Measure},
             observation::{Observation, find, is_deleted},
             report,
         },
@@ -52,6 +52,19 @@ pub(crate) fn relapse(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -
     let mut periods = annotations::served_periods(issue);
     periods.push(period);
     edit.served(&periods[periods.len().saturating_sub(MAX_SERVED_PERIODS)..])
+}
+
+/// Returns the edit that ends an outage. A person can reopen an incident whose workload still
+/// serves. That has started no outage, so the earlier recovery counts again.
+pub(crate) fn recovered(issue: &Issue, since: Timestamp) -> Edit {
+    let reopened_at = annotations::reopening(issue).and_then(|reopening| reopening.at);
+    let mut periods = annotations::served_periods(issue);
+    match periods.pop() {
+        Some((from, to)) if Some(to) == reopened_at && since.duration_since(to) < MAX_RECOVERY_LAG => {
+            Edit::new().served(&periods).recovered(from)
+        }
+        _ => Edit::new().recovered(since),
+    }
 }
 
 fn served_period(issue: &Issue, since: Option<Timestamp>, now: Timestamp) -> Option<(Timestamp, Timestamp)> {

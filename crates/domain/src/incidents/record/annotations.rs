@@ -332,6 +332,9 @@ impl Edit {
     }
 
     pub(crate) fn served(self, periods: &[(Timestamp, Timestamp)]) -> Self {
+        if periods.is_empty() {
+            return self.remove(&[key::SERVED]);
+        }
         let text = |(from, to): &(_, _)| format!("{}/{}", moment::format(*from), moment::format(*to));
         self.set(key::SERVED, periods.iter().map(text).collect::<Vec<_>>().join(","))
     }

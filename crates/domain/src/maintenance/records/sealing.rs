@@ -66,8 +66,11 @@ fn open_impact(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Value = serde_json::from_str(record).ok()?;
     let spread = record.get_mut("spread")?.as_object_mut()?;
     let sealed = spread.remove(SEALED)?;
-    let names: Option<Map<String, Value>> = cipher.decrypt(SEALED, sealed.as_str()?);
-    spread.extend(names.unwrap_or_default());
+    // After a rollback, an earlier release has stored newer names beside the sealed ones.
+    if !spread.contains_key(NAMES[0]) {
+        let names: Option<Map<String, Value>> = cipher.decrypt(SEALED, sealed.as_str()?);
+        spread.extend(names.unwrap_or_default());
+    }
     Some(record.to_string())
 }
 
@@ -128,13 +131,18 @@ fn open_notices(record: &str, cipher: &Cipher) -> Option<String> {
     let mut record: Map<String, Value> = serde_json::from_str(record).ok()?;
     let sealed = record.remove(SEALED)?;
     let notices: Notices = cipher.decrypt(keys::DELIVERIES, sealed.as_str()?).unwrap_or_default();
+    // After a rollback, an earlier release has stored newer notices beside the sealed ones.
     let entries = record.get_mut("deliveries")?.as_array_mut()?;
     for (position, entry) in notices.entries {
-        entries.insert(position.min(entries.len()), entry);
+        if entries.iter().all(|other| other["id"] != entry["id"]) {
+            entries.insert(position.min(entries.len()), entry);
+        }
     }
     for (name, members) in notices.maps {
         let map = record.entry(name).or_insert_with(|| json!({})).as_object_mut()?;
-        map.extend(members);
+        for (key, value) in members {
+            map.entry(key).or_insert(value);
+        }
     }
     Some(Value::Object(record).to_string())
 }

@@ -154,6 +154,44 @@ fn postmortem_names_approvers_and_undo() {
 }
 
 #[test]
+fn postmortem_outlasts_deleted_fix() {
+    let issue = fixtures::incident().critical().resolved();
+    let issue = issue.with(|issue| issue.status.as_mut().unwrap().resolved_at = Some(noon()));
+    let postmortem = fixtures::postmortem().labelled("app.kubernetes.io/managed-by", "opsdeck");
+    let next = |plans: Vec<&RemediationPlan>, postmortem: &opsdeck_resources::PostMortem| {
+        let sources = Sources {
+            plans,
+            ..Sources::new(&issue, Scope::Cluster)
+        };
+        let facts = Facts {
+            sources,
+            cluster: "prod",
+            evidence: String::new(),
+        };
+        next_write(&facts, Some(postmortem), noon(), noon())
+    };
+    with_incident(&[], |incident| {
+        let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
+        record.change.as_mut().unwrap().results.push(None);
+        fixtures::force_state(&mut record, FixState::Fixed);
+        let mut plan = plan_with(&record);
+        plan.metadata.labels = postmortem.metadata.labels.clone();
+        let Some(PostMortemWrite::Content(_, write)) = next(vec![&plan], &postmortem) else {
+            panic!("the content is not written");
+        };
+        let mut stored = json!(*postmortem);
+        for verb in [Some(write.verb), write.follow_up].into_iter().flatten() {
+            let (Verb::Patch(patch) | Verb::PatchStatus(patch)) = verb else {
+                panic!("not a patch");
+            };
+            json_patch::merge(&mut stored, &patch);
+        }
+        assert!(stored["status"]["timeline"].to_string().contains("Fix approved"));
+        assert!(next(Vec::new(), &serde_json::from_value(stored).unwrap()).is_none());
+    });
+}
+
+#[test]
 fn pull_request_withdraws_the_request() {
     with_incident(&[], |incident| {
         let item = |record: &FixRecord| {
