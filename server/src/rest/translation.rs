@@ -192,7 +192,7 @@ fn translate_insight(snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
     let insight = snapshot.table::<AIInsight>().get(&item.namespace, &item.name)?;
     let phrases = report::phrases(issue.stored(), Some(&**insight.stored()));
     let translate = |text: &str| in_portuguese(&phrases.get(text));
-    for analysis in [&mut item.analysis, &mut item.log_analysis] {
+    let translate_analysis = |analysis: &str| {
         let (conclusion, facts) = QuotedEvidence::split(analysis);
         let mut parts = Vec::new();
         if !conclusion.is_empty() {
@@ -202,8 +202,11 @@ fn translate_insight(snapshot: &Snapshot, item: &[u8]) -> Option<Vec<u8>> {
             let source = translate(&fact.source);
             parts.push(QuotedEvidence { source, ..fact }.to_string());
         }
-        *analysis = parts.join("\n\n");
-    }
+        parts.join("\n\n")
+    };
+    item.analysis = translate_analysis(&item.analysis);
+    // This one has no conclusion before its facts.
+    item.log_analysis = translate_analysis(&format!("\n\n{}", item.log_analysis));
     for recommendation in &mut item.recommendations {
         // The later lines are a command.
         let end = recommendation.find('\n').unwrap_or(recommendation.len());
