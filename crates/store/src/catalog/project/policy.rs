@@ -4,10 +4,11 @@ use super::{Context, Project, Projection, Visible};
 use opsdeck_api::{Number, policy::PolicyItem};
 use opsdeck_domain::{approvals::terms::requires_sign_in, masking, storage::wire};
 use opsdeck_resources::{ApprovalPolicy, EscalationPolicy, IncidentSLA, NotificationPolicy, Stored, Typed};
+use serde::Serialize;
 use serde_json::{Value, json};
 
 /// A kind whose API responses contain the stored object.
-pub trait Policy: Typed {
+pub trait Policy: Typed + Serialize {
     fn stored(&self) -> &Stored;
 
     /// Returns the texts that the search finds besides the name.
@@ -17,6 +18,18 @@ pub trait Policy: Typed {
 pub fn policy_item<P: Policy>(policy: &P) -> PolicyItem {
     let stored = policy.stored();
     let mut shown = json!({"spec": stored.spec, "status": stored.status});
+    // Only the parsed conditions have phrases, which a response can translate.
+    let parsed = json!(policy);
+    for (index, condition) in parsed["status"]["conditions"]
+        .as_array()
+        .into_iter()
+        .flatten()
+        .enumerate()
+    {
+        if let Some(message) = shown.pointer_mut(&format!("/status/conditions/{index}/message")) {
+            message.clone_from(&condition["message"]);
+        }
+    }
     masking::policy(&mut shown);
     remove_zero_fractions(&mut shown);
     let mut part = |name: &str| Some(shown[name].take()).filter(|part| *part != Value::Null);
@@ -100,6 +113,7 @@ impl Policy for IncidentSLA {
 mod tests {
     use super::{Policy, policy_item};
     use opsdeck_resources::{EscalationPolicy, IncidentSLA, Kind, NotificationPolicy, Object, Typed};
+    use serde::Serialize;
     use serde_json::{Value, json};
     use std::sync::Arc;
 
