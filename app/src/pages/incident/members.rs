@@ -141,6 +141,9 @@ fn row(member: &IncidentMember, details: &IncidentDetails, has_owners: bool, has
     };
     let state = match &member.recovered_at {
         Some(_) => view! { <State label=StateLabel::new(Tone::Good, Icon::Check, "Recovered") /> },
+        None if details.incident.status.problem_persists => {
+            view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, "Down when resolved") /> }
+        }
         None if !details.incident.is_open() => view! { <span class="dim">{tr("Unknown")}</span> },
         None => {
             view! { <State label=StateLabel::new(Tone::Bad, Icon::Cross, "Down") /> " " <Age at=member.since.clone() /> }

@@ -191,7 +191,11 @@ fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) ->
     } else {
         phrase!("{} was affected.", label(subject, subject))
     }];
-    if let Some(length) = incident.outage.duration().filter(|length| length.is_positive()) {
+    let has_ended = incident
+        .state
+        .closure()
+        .is_none_or(|closure| !closure.problem_persists());
+    if has_ended && let Some(length) = incident.outage.duration().filter(|length| length.is_positive()) {
         sentences.push(phrase!("The outage lasted {}.", duration::format(length)));
     }
     if let Some(replicas) = report.replicas.filter(|replicas| replicas.ready < replicas.desired) {

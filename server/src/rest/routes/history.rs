@@ -95,6 +95,9 @@ fn deploys(request: &ApiRequest, issue: &Issue) -> Vec<ChangeItem> {
 }
 
 fn page(request: &ApiRequest, mut events: Vec<IncidentEvent>) -> Result<Response, Error> {
+    if request.params.get("format") == Some("csv") {
+        return Err(Error::invalid("format", phrase!("{} must be {}", "format", "json")));
+    }
     match request.params.get("machinery") {
         None | Some("true") => {}
         Some("false") => events.retain(|event| !event.machinery),

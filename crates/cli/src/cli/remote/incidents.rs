@@ -193,6 +193,11 @@ pub(super) fn pending_approvals(namespace: &str) -> Query {
     Query::parse("state=Pending&expired=false").with("namespace", namespace)
 }
 
+/// Returns whether the workload of an open incident serves again, so its diagnosis tells of the past.
+pub(super) fn is_healthy(incident: &IncidentItem) -> bool {
+    incident.is_open() && incident.status.ended_at.is_some()
+}
+
 pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
     let title = incident.description.lines().next().unwrap_or_default();
     let title = format!("{}  {title}", reference(incident));
@@ -245,7 +250,8 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
             .join(", ")
             .replace('\n', " ")],
     );
-    text.entry("Cause: ", [&incident.cause_summary]);
+    let label = if is_healthy(incident) { "Cause was: " } else { "Cause: " };
+    text.entry(label, [&incident.cause_summary]);
     text.entry("Error: ", incident.shared.iter().map(|it| &it.error));
     if let Some(correction) = &incident.correction {
         let label = if correction.is_confirmation() {

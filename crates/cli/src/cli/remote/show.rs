@@ -79,7 +79,9 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
         members::write(text, &members);
         write_changes(text, &diagnosis, &incident.resource.namespace);
         text.entry("Not seen: ", diagnosis.unread.iter().map(UnreadKind::line));
-        text.entry("Advice: ", diagnosis.fix.iter().map(|fix| fix.marked_text()));
+        if !super::incidents::is_healthy(&incident) {
+            text.entry("Advice: ", diagnosis.fix.iter().map(|fix| fix.marked_text()));
+        }
         let is_listed = |fix: &&Fix| members.iter().any(|it| it.fix.as_ref() == Some(*fix));
         let own = fixes
             .items
@@ -117,7 +119,7 @@ fn write_changes(text: &mut Text, diagnosis: &IncidentDiagnosis, home: &str) {
 
 fn write_history(text: &mut Text, history: &List<IncidentEvent>) {
     let earlier = history.metadata.total_count.saturating_sub(history.items.len() as u64);
-    let earlier = (earlier > 0).then(|| format!("({earlier} earlier events are in the Timeline tab)"));
+    let earlier = (earlier > 0).then(|| format!("(Earlier events in the Timeline tab: {earlier})"));
     let lines = history.items.iter().map(|event| {
         let at = event.at.parse::<Timestamp>().unwrap_or_default();
         format!(

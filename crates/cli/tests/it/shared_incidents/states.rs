@@ -85,7 +85,7 @@ async fn resolved_share_claims_no_recovery() {
         .get(TEAM, &format!("/incidents/analytics/{}", text(&share["name"])))
         .text;
     assert!(page.contains("Resolved by an admin") && page.contains("still present at the last check"));
-    assert!(!page.contains("has recovered"));
+    assert!(!page.contains("has recovered") && page.contains("Down when resolved"));
     assert_only_own("page", &page);
     assert_only_own("item", &share.to_string());
 }
@@ -108,7 +108,9 @@ async fn reopened_incident_shows_healthy_workload() {
     assert_eq!([&status["stage"], &status["waitsFor"]], ["Recovering", "Resolution"]);
     assert_eq!(incident["reopened"]["reason"], "It still fails.");
     assert!(case.page().contains("stays open until a person resolves it"));
-    assert!(case.show().contains("Status: Healthy, waiting for a person"));
+    let shown = case.show();
+    assert!(shown.contains("Status: Healthy, waiting for a person") && shown.contains("Cause was: "));
+    assert!(!shown.contains("Advice: "), "{shown}");
     case.act("/resolve", json!({}));
     assert_eq!(case.get("")["status"]["problemPersists"], Value::Null);
 }
