@@ -23,7 +23,7 @@ use std::{
 };
 
 /// The file of each `RecordKind`, and a fixture that has such a record.
-const KINDS: [(&str, &str); 22] = [
+const KINDS: [(&str, &str); 23] = [
     ("incidents/alerts/stored.rs", "alerts.json"),
     ("incidents/record/correction.rs", "correction.json"),
     ("drills/record.rs", "objects/drill.json"),
@@ -42,6 +42,7 @@ const KINDS: [(&str, &str); 22] = [
     ("investigations/record.rs", "objects/run.json"),
     ("notifications/record.rs", "notifications.json"),
     ("postmortem/follow_ups.rs", "follow-ups.json"),
+    ("postmortem/story.rs", "objects/story.json"),
     ("postmortem/picture.rs", "objects/picture.json"),
     ("notifications/reminder.rs", "reminders.json"),
     ("fixes/requests/operator/approved_diff.rs", "approved-diff.json"),
@@ -154,6 +155,16 @@ fn picture_opens_whole() {
     let picture: opsdeck_api::postmortem::IncidentPicture = object("picture");
     assert_whole(&object("picture"), &picture);
     assert!(!picture.diagnosis.path.is_empty());
+}
+
+#[test]
+fn story_opens_whole() {
+    let stored: Value = object("story");
+    let postmortem = opsdeck_testkit::fixtures::postmortem().annotated("opsdeck.io/story", &stored.to_string());
+    assert_whole(
+        &stored["events"],
+        &opsdeck_domain::postmortem::story::events(&postmortem),
+    );
 }
 
 #[test]
