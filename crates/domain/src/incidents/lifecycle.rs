@@ -42,12 +42,7 @@ use crate::{
     access::{audit::AuditAction, tenancy},
     incidents::{
         evidence::observation::{Observation, StoredIncidents},
-        record::{
-            annotations::{Edit, recovered_at},
-            ending::Ending,
-            state::State,
-            status,
-        },
+        record::{annotations::recovered_at, ending::Ending, state::State, status},
     },
     storage::planned_write::PlannedWrite,
 };

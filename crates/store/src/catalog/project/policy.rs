@@ -113,7 +113,6 @@ impl Policy for IncidentSLA {
 mod tests {
     use super::{Policy, policy_item};
     use opsdeck_resources::{EscalationPolicy, IncidentSLA, Kind, NotificationPolicy, Object, Typed};
-    use serde::Serialize;
     use serde_json::{Value, json};
     use std::sync::Arc;
 
