@@ -22,6 +22,8 @@ pub const SILENT_CLUSTER_CAUSE: &str = "ClusterUnreachable";
 pub const DECLARED_CAUSE: &str = "Declared";
 /// The cause of the incident about a time in which Opsdeck could not write to its cluster.
 pub const WRITE_OUTAGE_CAUSE: &str = "ClusterNotWritable";
+/// The resolution of an incident that a person has resolved without a text.
+pub const DEFAULT_RESOLUTION: &str = "Manually resolved via dashboard";
 /// The cause of the incident about emptied Secrets of Opsdeck.
 pub const LOST_STATE_CAUSE: &str = "StateLost";
 

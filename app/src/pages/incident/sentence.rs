@@ -53,8 +53,8 @@ pub(super) fn sentence(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, i
 /// Tells who has closed the incident and in which words, and then what is known of the problem.
 fn closed(incident: &IncidentItem) -> AnyView {
     let is_manual = incident.ending == Some(IncidentEnding::Manual);
-    let note =
-        (is_manual && !incident.resolution.is_empty()).then(|| view! { " " <q>{incident.resolution.to_string()}</q> });
+    let has_words = !["", opsdeck_api::incident::DEFAULT_RESOLUTION].contains(&incident.resolution.as_str());
+    let note = (is_manual && has_words).then(|| view! { " " <q>{incident.resolution.to_string()}</q> });
     let is_watched = incident.ending != Some(IncidentEnding::Unwatched);
     let problem = (incident.status.problem_persists && is_watched)
         .then(|| tr(" The problem was still present at the last check."));

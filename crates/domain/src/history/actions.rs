@@ -8,10 +8,7 @@ use super::{Draft, end_of_second};
 use crate::{
     access::audit::AuditAction,
     fixes::reported,
-    incidents::{
-        people::triage::DEFAULT_RESOLUTION,
-        record::{annotations, ending::Ending, incident::Incident, origin, state::Closure},
-    },
+    incidents::record::{annotations, ending::Ending, incident::Incident, origin, state::Closure},
     masking,
     storage::object::MANAGER,
 };
@@ -259,7 +256,7 @@ fn add_with_words(
     let event = draft.add(at, actor, kind);
     if !event.is_by_person() {
         event.detail = words;
-    } else if words != DEFAULT_RESOLUTION {
+    } else if words != opsdeck_api::incident::DEFAULT_RESOLUTION {
         event.note = words.into();
     }
     event

@@ -58,6 +58,12 @@ impl<'a> Facts<'a> {
         plans.filter(|(_, status)| status.started_at.is_some())
     }
 
+    /// Returns the description of the incident, without a full stop.
+    pub(super) fn problem(&self) -> Phrase {
+        let description = &self.sources.issue.spec.description;
+        description.edited(|text| text.trim_end_matches('.').to_owned())
+    }
+
     /// Returns the last fix of Opsdeck that has helped, also if it was undone afterwards.
     pub(super) fn proven_fix(&self) -> Option<FixRecord> {
         let is_proven = |record: &FixRecord| {
@@ -100,7 +106,7 @@ pub(super) fn status(
     });
     masking::json_value(&mut status);
     let mut sentences: Vec<_> = summary.into_iter().flatten().chain(cause).chain(impact).collect();
-    sentences.push(issue.spec.description.trim_end_matches('.').into());
+    sentences.push(facts.problem());
     for record in facts.applied_records() {
         let phrases = fixes::view::phrases(&record);
         sentences.extend([phrases.get(&record.title()), phrases.get(&record.message)]);

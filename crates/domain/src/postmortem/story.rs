@@ -67,6 +67,7 @@ pub fn translate_item(postmortem: &PostMortem, item: &mut PostMortemItem, transl
             item.translations.insert(field.to_owned(), translated(text));
         }
     }
+    item.title = translated(&item.title);
     for action in &mut item.actions_executed {
         action.detail = translated(&action.detail);
     }

@@ -23,9 +23,8 @@ const MAX_ACTIONS: usize = 8;
 
 /// Returns the sentences of each paragraph.
 pub(super) fn paragraphs(facts: &Facts<'_>, incident: &Incident, events: &[IncidentEvent]) -> Vec<Vec<Phrase>> {
-    let problem = facts.sources.issue.spec.description.trim_end_matches('.');
     let mut paragraphs = vec![
-        vec![phrase!("{}.", Phrase::from(problem)), length(incident)],
+        vec![phrase!("{}.", facts.problem()), length(incident)],
         reason(facts, incident),
         responses(incident, events),
     ];

@@ -171,6 +171,22 @@ async fn resolution_ends_snooze_and_keeps_assignee() {
 }
 
 #[tokio::test]
+async fn postmortem_translates_its_problem() {
+    let case = Case::new().await;
+    case.act("/resolve", json!({}));
+    assert!(!case.page().contains("<q>Manually"));
+    let path = format!(
+        "/api/v1/postmortems/pm-{}?namespace=travel&lang=pt-BR",
+        text(&case.item["name"])
+    );
+    let get = || case.preview.get(ADMIN, &path).body["spec"].take();
+    wait_until("it is written", async || get()["translations"]["summary"].is_string()).await;
+    let postmortem = get();
+    assert!(text(&postmortem["title"]).ends_with("booking-api: falta de memória"));
+    assert!(text(&postmortem["translations"]["summary"]).starts_with("booking-api: falta de memória. "));
+}
+
+#[tokio::test]
 async fn approved_fix_waits_for_no_approval() {
     let case = Case::new().await;
     case.post("/api/v1/fix-settings/freeze", json!({"reason": "Sale"}));

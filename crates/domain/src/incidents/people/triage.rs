@@ -23,9 +23,6 @@ use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{Phrased, access::Scope, incident::Comment};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 
-/// Default text of a resolution.
-pub(crate) const DEFAULT_RESOLUTION: &str = "Manually resolved via dashboard";
-
 /// An action on an incident.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub enum Triage {
@@ -172,7 +169,11 @@ pub fn resolve(issue: &Issue, how: &str, by: &str, now: Timestamp) -> Result<Pla
     if let Some(resolved) = resolved(issue) {
         return Err(resolved);
     }
-    let resolution = if how.is_empty() { DEFAULT_RESOLUTION } else { how };
+    let resolution = if how.is_empty() {
+        opsdeck_api::incident::DEFAULT_RESOLUTION
+    } else {
+        how
+    };
     Ok(end(issue, Ending::Manual, resolution, by, now))
 }
 
