@@ -23,7 +23,7 @@ use opsdeck_domain::{
     incidents::{
         evidence::observation::Observation,
         lifecycle::{IncidentTracker, update_graph},
-        record::{origin, status::is_open},
+        record::{annotations, origin, state::State, status::is_open},
     },
     storage::object::{conditional, is_managed, whole_second},
 };
@@ -120,7 +120,14 @@ impl Simulator {
             let parts = observed.diagnosis.findings.iter().filter(|it| it.part_of.is_some());
             origin::problem(issue).has_parts() && is_open(issue) && parts.count() < shop::SHARED.len()
         };
-        if !has_news && !snapshot.believed_issues().any(is_recovering) {
+        // A person can reopen an incident whose workload serves.
+        let has_no_problem = |issue: &Issue| {
+            annotations::reopening(issue).is_some()
+                && State::of(issue) == State::Open
+                && (observed.diagnosis.findings.iter()).all(|finding| finding.resource != origin::problem(issue))
+        };
+        let is_due = |issue: &Issue| is_recovering(issue) || has_no_problem(issue);
+        if !has_news && !snapshot.believed_issues().any(is_due) {
             return update_graphs(observation, context).await;
         }
         write_incidents(&mut self.tracker, observation, &context.catalog, &context.writer).await

@@ -269,7 +269,7 @@ proptest! {
         let over = after(&issue, resolve(&issue, &how, &by, now).unwrap());
         let (before, status) = (issue.status.clone().unwrap_or_default(), over.status.clone().unwrap());
         prop_assert_eq!(status.state, IssueState::Resolved);
-        prop_assert_eq!(&status.resolution, if how.is_empty() { DEFAULT_RESOLUTION } else { &how });
+        prop_assert_eq!(&status.resolution, if how.is_empty() { opsdeck_api::incident::DEFAULT_RESOLUTION } else { &how });
         prop_assert_eq!(status.requires_human_action, before.requires_human_action);
         prop_assert_eq!(status.required_action, before.required_action);
         prop_assert_eq!(status.remediation_attempts, before.remediation_attempts);
