@@ -164,11 +164,16 @@ fn suspected_change(known: Option<IncidentChange>, found: Option<IncidentChange>
     if is_replaced { found } else { known.or(found) }
 }
 
-/// Returns the workloads that are starting, or have a problem of their own.
+/// Returns the workloads that are starting, have a problem of their own, or fail by another root.
 fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
     let diagnosis = observation.diagnosis;
     let findings = diagnosis.findings.iter().chain(&diagnosis.unsettled);
-    let with_problem = findings.filter(|it| it.is_relevant()).map(|it| &it.resource);
+    let with_problem = findings.filter(|it| it.is_relevant()).flat_map(|finding| {
+        let victims = finding.effects.iter().map(|effect| &effect.resource);
+        victims
+            .filter(|victim| !finding.has_released(victim))
+            .chain([&finding.resource])
+    });
     with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
 }
 
