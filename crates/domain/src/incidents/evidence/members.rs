@@ -4,7 +4,7 @@
 use super::{observation::Observation, report};
 use crate::{
     formats::text::{clean, shorten},
-    incidents::record::{annotations, owners::Owners},
+    incidents::record::{annotations, origin, owners::Owners},
 };
 use jiff::Timestamp;
 use opsdeck_api::{
@@ -82,7 +82,7 @@ pub(crate) fn updated(
         };
         members.insert(id, next);
     }
-    let unready = unready(observation);
+    let unready = unready(issue, observation);
     for (id, member) in &mut members {
         let resource = &member.resource;
         if !failing.contains(id) && !unready.contains(&(&*resource.kind, &*resource.namespace, &*resource.name)) {
@@ -165,16 +165,25 @@ fn suspected_change(known: Option<IncidentChange>, found: Option<IncidentChange>
 }
 
 /// Returns the workloads that are starting, have a problem of their own, or fail by another root.
-fn unready<'a>(observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
+fn unready<'a>(issue: &Issue, observation: Observation<'a>) -> BTreeSet<(&'a str, &'a str, &'a str)> {
     let diagnosis = observation.diagnosis;
     let findings = diagnosis.findings.iter().chain(&diagnosis.unsettled);
-    let with_problem = findings.filter(|it| it.is_relevant()).flat_map(|finding| {
-        let victims = finding.effects.iter().map(|effect| &effect.resource);
-        victims
-            .filter(|victim| !finding.has_released(victim))
-            .chain([&finding.resource])
+    let (root, relevant) = (origin::problem(issue), findings.filter(|it| it.is_relevant()));
+    let with_problem = relevant.clone().map(|it| &it.resource);
+    let victims = relevant.filter(|other| other.resource != root).flat_map(|other| {
+        let fails = |workload: &&ResourceRef| {
+            other
+                .effects
+                .iter()
+                .any(|effect| effect.resource == **workload && effect.failing_since.is_some())
+        };
+        other.affected.iter().filter(fails)
     });
-    with_problem.chain(&diagnosis.starting).map(ResourceRef::key).collect()
+    with_problem
+        .chain(victims)
+        .chain(&diagnosis.starting)
+        .map(ResourceRef::key)
+        .collect()
 }
 
 /// Keeps one explanation for each namespace, if possible of a workload that is still down. Rows come
