@@ -174,6 +174,7 @@ fn postmortem_outlasts_deleted_fix() {
         let mut record = FixRecord::clone(&approved(fix(Risk::Low), &incident).record);
         record.change.as_mut().unwrap().results.push(None);
         fixtures::force_state(&mut record, FixState::Fixed);
+        record.end(FixState::Fixed, "It has helped.", noon());
         let mut plan = plan_with(&record);
         plan.metadata.labels = postmortem.metadata.labels.clone();
         let Some(PostMortemWrite::Content(_, write)) = next(vec![&plan], &postmortem) else {
@@ -186,7 +187,8 @@ fn postmortem_outlasts_deleted_fix() {
             };
             json_patch::merge(&mut stored, &patch);
         }
-        assert!(stored["status"]["timeline"].to_string().contains("Fix approved"));
+        let timeline = stored["status"]["timeline"].to_string();
+        assert!(timeline.contains("Fix completed"), "{timeline}");
         assert!(next(Vec::new(), &serde_json::from_value(stored).unwrap()).is_none());
     });
 }
