@@ -41,6 +41,7 @@ pub fn phrased(input: TokenStream) -> TokenStream {
         Ok(arms) => (&item.ident, arms),
         Err(error) => return error.into_compile_error().into(),
     };
+    // `expect` would fail for each type whose generated code triggers none of these lints.
     TokenStream::from(quote! {
         #[allow(dead_code, unused_variables, clippy::all, clippy::pedantic)]
         impl #name {

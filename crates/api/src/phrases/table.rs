@@ -67,7 +67,7 @@ impl From<BTreeMap<String, Vec<Slot>>> for Phrases {
     }
 }
 
-/// Returns the FNV-1a hash. After a collision, the slots fit no template and the text stays English.
+/// Returns the FNV-1a hash. After a collision, no template fits and the text stays English.
 fn key(text: &str) -> String {
     let step = |hash: u32, byte: u8| (hash ^ u32::from(byte)).wrapping_mul(0x0100_0193);
     format!("{KEY_PREFIX}{:08x}", text.bytes().fold(0x811c_9dc5, step))

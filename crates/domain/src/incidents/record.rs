@@ -1,4 +1,4 @@
-//! What is stored with an Issue, as typed values. `incident` puts them together.
+//! The stored data of an Issue, as typed values. `incident` puts them together.
 
 pub mod annotations;
 pub mod changes;

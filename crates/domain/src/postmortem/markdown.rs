@@ -16,7 +16,8 @@ static BLOCK_MARKUP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^[-+=]|^[0-
 static PLAIN_URL: LazyLock<Regex> =
     LazyLock::new(|| Regex::new(r"^https?://[A-Za-z0-9._~:/?#@!$&+,;=%-]+$").expect("a valid pattern"));
 
-/// Returns the document for an item with its events. Texts from the cluster are masked, and never become markup.
+/// Returns the document for an item with its events. Texts from the cluster are masked, and
+/// never become markup.
 pub fn markdown(item: &PostMortemItem) -> String {
     let resource = &item.resource;
     let facts = [

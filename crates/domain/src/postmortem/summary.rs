@@ -64,7 +64,8 @@ fn length(incident: &Incident) -> Phrase {
     }
 }
 
-/// Prefers the words of a person, and then the suspected change. The diagnosis describes the present.
+/// Prefers the words of a person, and then the suspected change, because the diagnosis describes
+/// the present.
 fn reason(facts: &Facts<'_>, incident: &Incident) -> Vec<Phrase> {
     let sources = &facts.sources;
     if let Some(correction) = &incident.responses.correction

@@ -193,7 +193,7 @@ pub(super) fn pending_approvals(namespace: &str) -> Query {
     Query::parse("state=Pending&expired=false").with("namespace", namespace)
 }
 
-/// Returns whether the workload of an open incident serves again, so its diagnosis tells of the past.
+/// Returns whether the workload of an open incident serves again, which outdates its diagnosis.
 pub(super) fn is_healthy(incident: &IncidentItem) -> bool {
     incident.is_open() && incident.status.ended_at.is_some()
 }

@@ -31,7 +31,7 @@ pub(crate) fn updated(issue: &Issue, found: &[Change]) -> Option<String> {
     RECORD.write_shrinking(issue, &mut all, keep_a_new_one).ok()
 }
 
-/// Returns the changes of a finding together with those that its incident has stored, if it has one.
+/// Returns the changes of a finding together with those that its incident has stored.
 pub fn with_found(issue: Option<&Issue>, found: &[Change]) -> Vec<Change> {
     let stored = issue.map(stored).unwrap_or_default();
     let mut all = stored.clone();
