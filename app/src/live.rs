@@ -44,8 +44,9 @@ pub(crate) struct Live {
 
 impl Change {
     pub(crate) fn affects(self, path: &str) -> bool {
-        // These lines cost many reads of the cluster, and move only while the user follows them.
-        if matches_route("/workloads/{name}/logs", path.split('?').next().unwrap_or_default()) {
+        // These routes cost many reads of the cluster or of Git, so only the user reloads them.
+        let route = path.split('?').next().unwrap_or_default();
+        if matches_route("/workloads/{name}/logs", route) || matches_route("/incidents/{name}/code", route) {
             return false;
         }
         match self {

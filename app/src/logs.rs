@@ -54,17 +54,24 @@ pub(crate) fn logs() -> AnyView {
         if is_shared {
             return ().into_any();
         }
-        let mut pods = match diagnosis.get().await {
-            Ok(diagnosis) => diagnosis.pods,
+        let diagnosis = match diagnosis.get().await {
+            Ok(diagnosis) => diagnosis,
             Err(error) => return view! { <ErrorNotice what=tr("the log") error=error /> },
         };
         let log = log.get().await;
-        pods.retain(|pod| pod.namespace == object.get_untracked().0);
-        content(
-            pods.iter().map(|pod| [pod.name.as_str(); 2]).collect(),
-            log,
-            &location(),
-        )
+        let stored = diagnosis.logs().map(|log| (&log.namespace, &log.pod));
+        let mut pods = Vec::new();
+        for (namespace, name) in diagnosis
+            .pods
+            .iter()
+            .map(|pod| (&pod.namespace, &pod.name))
+            .chain(stored)
+        {
+            if *namespace == object.get_untracked().0 && !pods.contains(&[name.as_str(); 2]) {
+                pods.push([name.as_str(); 2]);
+            }
+        }
+        content(pods, log, &location())
     });
     view! {
         <div class="stack logs">

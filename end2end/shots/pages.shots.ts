@@ -18,7 +18,7 @@ test.describe(() => {
     await page.goto(preview.url);
     await signIn(page, KEY.operator);
     await hydrated(page);
-    await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(5);
+    await expect(page.getByRole("link", { name: "Review fix" })).toHaveCount(6);
     await page.screenshot({ path: README_SCREENSHOT });
 
     const incident = await page.getByRole("link", { name: "booking-api: out of memory" }).first().getAttribute("href");
@@ -32,9 +32,17 @@ test.describe(() => {
       changes: "/changes",
       "dependency-logs": "/workloads/travel/numbering?tab=logs",
       restart: "/workloads/travel/numbering/restart",
+      // The last one, because its fix changes the other pages.
+      "code-error": await page.getByRole("link", { name: /^basket: / }).first().getAttribute("href"),
     };
     for (const [name, path] of Object.entries({ incident, silences: "/silences", analytics: "/analytics", ...guide })) {
       await open(page, `${preview.url}${path}`);
+      if (name === "code-error") {
+        await page.getByRole("button", { name: "Approve", exact: true }).click();
+        await expect(page.getByRole("region", { name: "Next: fix the bug" })).toContainText("main", { timeout: 30_000 });
+        await page.reload();
+        await expect(page.locator(".touches")).toBeVisible();
+      }
       if (name === "unknown-cause") {
         await page.screenshot({ path: `${MANUAL_IMAGES}/model-finding.png` });
         await page.getByRole("region", { name: "Why" }).screenshot({ path: `${MANUAL_IMAGES}/why.png` });

@@ -27,6 +27,36 @@ test("tour leads from overview to resolved incident", async ({ page }) => {
   await expect(main).toContainText("fare-rules");
 });
 
+test("tour keeps the stack trace after the rollback", async ({ page, browser }) => {
+  await using preview = await startPreview();
+  await page.goto(preview.url);
+  await signIn(page, KEY.admin);
+  await hydrated(page);
+  await page.getByRole("main").getByRole("link", { name: /^basket: / }).first().click();
+  const [trace, commits] = ["Stack trace", "Commits"].map((name) => page.getByRole("region", { name }));
+  await expect(trace.locator(".failing")).toContainText('amount = subtotal * coupon["percent"] // 100');
+  await expect(commits.locator(".touches")).toContainText("Simplify coupon discounts");
+  await page.getByRole("button", { name: "Approve", exact: true }).click();
+  await expect(page.locator(".title .state")).toHaveText("Resolved", { timeout: 30_000 });
+  await expect(trace).toContainText("deleted");
+  await expect(trace).toContainText("src/basket/pricing.py:8");
+  await expect(page.getByRole("region", { name: "Next: fix the bug" })).toContainText("still on main");
+  expect(await findViolations(page)).toEqual([]);
+  await trace.getByRole("link", { name: "Raw" }).click();
+  await expect(trace).toContainText("Traceback (most recent call last):");
+
+  for (const key of [KEY.operator, KEY.viewer]) {
+    await using context = await browser.newContext({ javaScriptEnabled: false, extraHTTPHeaders: { "X-API-Key": key } });
+    const plain = await context.newPage();
+    await plain.goto(page.url().split("?")[0]);
+    await expect(plain.getByRole("region", { name: "Stack trace" })).toContainText("/app/basket/pricing.py:8");
+    const link = plain.getByRole("link", { name: "Show the commits and the source" });
+    await expect(link).toHaveCount(key === KEY.viewer ? 0 : 1);
+    await (key === KEY.viewer ? plain.goto(`${plain.url()}?code=true`) : link.click());
+    await expect(plain.getByText("Simplify coupon discounts")).toHaveCount(key === KEY.viewer ? 0 : 1);
+  }
+});
+
 test("tour solves the unknown cause", { tag: "@slow" }, async ({ page }) => {
   test.slow();
   await using preview = await startPreview();

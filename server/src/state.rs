@@ -13,13 +13,14 @@ use crate::{
 };
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_api::diagnosis::DiagnosisStatus;
+use opsdeck_api::{diagnosis::DiagnosisStatus, stored_log::IncidentLog};
 use opsdeck_cluster::{executor::Executor, journal::Journal, log_reader::LogReader};
 use opsdeck_controllers::{
     alerts::Intake, explanations::Explainer, notifications::Directory, remediation::Latest, retention,
     runtime::Statuses,
 };
 use opsdeck_diagnosis::{Cluster, ResourceRef, WorkloadPod};
+use opsdeck_gitops::code::trace::UnmaskedCode;
 use opsdeck_macros::OpaqueDebug;
 use opsdeck_resources::Change;
 use opsdeck_store::{
@@ -95,6 +96,8 @@ pub struct App {
     pub links: Vec<opsdeck_api::link::LinkTemplate>,
     /// Writes the logs of the preview.
     pub log_simulator: Option<LogSimulator>,
+    /// Stands for the Git server of the preview.
+    pub code_simulator: Option<CodeSimulator>,
     /// The changes that the watches have seen, in all namespaces and not masked.
     pub journal: Journal,
     pub silences: SilenceStore,
@@ -138,6 +141,8 @@ pub struct Shutdown {
 
 pub type AppState = Arc<App>;
 
+/// Returns the files and commits of a stored error.
+pub type CodeSimulator = fn(&IncidentLog) -> Option<UnmaskedCode>;
 /// Returns the log of a pod of a workload until a time.
 pub type LogSimulator = fn(&Cluster, &ResourceRef, &WorkloadPod, Timestamp) -> String;
 
@@ -224,6 +229,7 @@ impl App {
             is_local: false,
             links: Vec::new(),
             log_simulator: None,
+            code_simulator: None,
             journal: Journal::default(),
             silences: SilenceStore::default(),
             log_rules: RuleStore::default(),

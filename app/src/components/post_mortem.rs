@@ -31,7 +31,10 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
     let texts = texts
         .into_iter()
         .filter(|(_, text)| !text.is_empty())
-        .map(|(label, text)| view! { <h3>{label}</h3> <p class="pre">{text}</p> });
+        .map(|(label, text)| {
+            let class = if label == tr("Evidence") { "quote" } else { "pre" };
+            view! { <h3>{label}</h3> <p class=class>{text}</p> }
+        });
     let fix = |fix: &ExecutedAction| format!("{}: {}", signal_label(&fix.result), fix.description());
     let fixes = post_mortem.actions_executed.iter().map(fix).collect();
     let lists = [

@@ -59,6 +59,21 @@ impl<T: DeserializeOwned + 'static> ApiResource<T> {
         convert(&*data(self.resource).await?)
     }
 
+    /// Returns the key and the data of the last load, for a view that does not wait for it. It is
+    /// None on the server.
+    pub(crate) fn latest(self) -> Signal<Option<(String, Result<T, ApiError>)>>
+    where
+        T: Send + Sync,
+    {
+        let latest = RwSignal::new(None);
+        Effect::new(move || {
+            if let Some(Loaded { key, data, .. }) = self.resource.get() {
+                latest.set(Some((key, data.and_then(|data| convert(&data)))));
+            }
+        });
+        latest.into()
+    }
+
     /// Returns the same data as another type, which can leave out what a view does not need.
     pub(crate) fn read_as<U>(self) -> ApiResource<U> {
         ApiResource {

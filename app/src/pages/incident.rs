@@ -2,6 +2,7 @@
 
 mod alerts;
 mod clues;
+mod code;
 mod deadlines;
 pub(crate) mod diagnosis;
 mod elsewhere;
@@ -17,6 +18,7 @@ mod overview;
 pub(crate) mod path;
 mod rates;
 mod sentence;
+mod stack_trace;
 mod tabs;
 mod workload;
 
@@ -41,6 +43,7 @@ use opsdeck_api::{
     List, Query, Single,
     approval::ApprovalItem,
     audit::{AuditEventItem, REPORTED_FIX},
+    code::IncidentCode,
     diagnosis::{Certainty, DiagnosisStatus, IncidentDiagnosis},
     explanation::IncidentExplanations,
     fix::IncidentFixes,
@@ -68,6 +71,10 @@ struct IncidentDetails {
     events: outages::Events,
     incident: IncidentItem,
     diagnosis: IncidentDiagnosis,
+    code: code::Code,
+    code_path: String,
+    /// None unless the URL asks for the code.
+    loaded_code: Option<Result<IncidentCode, ApiError>>,
     /// None after the problem, or if the object is no workload.
     workload: Option<WorkloadDetail>,
     notifications: IncidentNotifications,
@@ -130,6 +137,7 @@ fn page(logs: Option<AnyView>) -> AnyView {
         move || format!("{} {}", route("")(), position.get()),
         |api, key, _| outages::load_events(api, key),
     );
+    let code = code::Code::new(route("/code"), position);
     let why = use_spec(route("/why"));
     let related =
         move |list: &'static str| move || object.with(|(namespace, name)| issue_query(namespace, name).on(list));
@@ -155,12 +163,20 @@ fn page(logs: Option<AnyView>) -> AnyView {
             &mut errors,
         );
         insights.retain(|insight| insight.provider != RUN_PROVIDER);
+        let diagnosis: IncidentDiagnosis = loaded(tr("the diagnosis"), report.get().await, &mut errors);
+        let (code_path, mut loaded_code) = (untrack(route("/code")), None);
+        if diagnosis.has_code && tab.get_untracked() == Tab::Overview {
+            loaded_code = code.request(code_path.clone(), &position.get_untracked()).await;
+        }
         Ok(IncidentDetails {
+            code,
+            code_path,
+            loaded_code,
             members: loaded(tr("the workloads"), members.get().await, &mut errors),
             selection,
             events: loaded(tr("the events"), events.get().await, &mut errors),
             incident,
-            diagnosis: loaded(tr("the diagnosis"), report.get().await, &mut errors),
+            diagnosis,
             workload: workload.get().await.unwrap_or_default(),
             notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
             explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),

@@ -1,12 +1,13 @@
 //! The diagnosis: its state, and what it knows about an incident.
 
 use crate::{
-    Number, Phrase, ResourceRef,
+    Number, Phrase, ResourceRef, WorkloadKind,
     alert::IncidentAlert,
     clue::{IncidentCheck, IncidentClue},
     dependency::PathStep,
     fleet::FailureElsewhere,
     graph::IncidentGraph,
+    stored_log::IncidentLog,
 };
 use serde::{Deserialize, Serialize};
 use std::{collections::BTreeMap, fmt};
@@ -200,9 +201,13 @@ pub enum Blame {
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(default, rename_all = "camelCase")]
 pub struct IncidentDiagnosis {
-    /// Time at which replicas, pods, events and log were read.
+    /// Time of which the cause, the evidence and the events speak.
     #[schema(format = DateTime)]
     pub checked_at: Option<String>,
+    /// Time at which the replicas or the pods were read, if that was after `checkedAt`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub updated_at: Option<String>,
     /// Time since which the problem is not found any more.
     #[schema(format = DateTime)]
     pub gone_since: Option<String>,
@@ -210,6 +215,9 @@ pub struct IncidentDiagnosis {
     pub replicas: Option<ReplicaCount>,
     /// Explains the problem. Empty if the diagnosis has not opened the incident.
     pub cause: String,
+    /// The name of the cause that `cause` explains, such as `OutOfMemory`.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub cause_name: Option<String>,
     /// From 0 to 1.
     pub confidence: Number,
     /// Present if the rules of Opsdeck have made the diagnosis, except in earlier releases.
@@ -260,7 +268,14 @@ pub struct IncidentDiagnosis {
     pub pods: Vec<IncidentPod>,
     /// Newest first. At most 10.
     pub events: Vec<KubernetesEvent>,
+    /// The first error as it first appeared, or else the end of a log.
     pub log: Option<IncidentLog>,
+    /// The other distinct errors. With `log`, at most 3 for each namespace, and 32 KiB in all.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub further_logs: Vec<IncidentLog>,
+    /// The caller may ask `/incidents/{name}/code` for the source and the commits of a stack trace.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_code: bool,
     /// Firing alerts come first. At most 10.
     pub alerts: Vec<IncidentAlert>,
     /// Number of all alerts.
@@ -299,6 +314,38 @@ pub struct IncidentDiagnosis {
     #[serde(skip_serializing_if = "Vec::is_empty")]
     #[schema(ignore, value_type = Vec<Object>)]
     pub members: Vec<crate::member::IncidentMember>,
+}
+
+impl IncidentDiagnosis {
+    pub fn logs(&self) -> impl Iterator<Item = &IncidentLog> + Clone {
+        self.log.iter().chain(&self.further_logs)
+    }
+
+    pub fn logs_mut(&mut self) -> impl Iterator<Item = &mut IncidentLog> {
+        self.log.iter_mut().chain(&mut self.further_logs)
+    }
+
+    pub fn set_logs(&mut self, logs: Vec<IncidentLog>) {
+        let mut logs = logs.into_iter();
+        (self.log, self.further_logs) = (logs.next(), logs.collect());
+    }
+
+    pub fn retain_logs(&mut self, keep: impl Fn(&IncidentLog) -> bool) {
+        let logs = self.log.take().into_iter().chain(self.further_logs.drain(..));
+        let kept = logs.filter(keep).collect();
+        self.set_logs(kept);
+    }
+
+    /// Returns the first error, preferably one with a stack trace, and then one of the present cause.
+    /// The errors of other workloads count only if `subject` has none, and is no workload.
+    pub fn main_error(&self, subject: &ResourceRef) -> Option<&IncidentLog> {
+        let is_about = |log: &&IncidentLog| log.error.as_ref().is_some_and(|error| error.workload == *subject);
+        let has_own = WorkloadKind::is_top_level(&subject.kind) || self.logs().any(|log| is_about(&log));
+        let errors = self
+            .logs()
+            .filter(|log| log.error.is_some() && (!has_own || is_about(log)));
+        errors.min_by_key(|log| (log.trace.is_none(), log.error.as_ref().map(|error| error.superseded)))
+    }
 }
 
 #[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
@@ -570,21 +617,4 @@ pub struct KubernetesEvent {
     pub count: i32,
     #[schema(format = DateTime)]
     pub time: Option<String>,
-}
-
-/// A part of the log that the diagnosis has read: the lines around the deciding one, or the end.
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
-#[serde(rename_all = "camelCase")]
-pub struct IncidentLog {
-    pub namespace: String,
-    pub pod: String,
-    pub container: String,
-    /// The log is that of the run before the last restart.
-    pub previous: bool,
-    /// Oldest first. At most 100 lines and 8 KiB.
-    pub lines: Vec<String>,
-    /// Position of the deciding line in `lines`, from 0.
-    pub deciding_line: Option<usize>,
-    /// Number of lines that the diagnosis has read.
-    pub total_lines: usize,
 }

@@ -46,6 +46,7 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     ("/incidents/{name}/diagnosis", &["Issue", "AIInsight"]),
     // A tried fix allows a new question.
     ("/incidents/{name}/explanations", &["Issue", "RemediationPlan"]),
+    ("/incidents/{name}/code", &["Issue", "AIInsight"]),
     ("/incidents/{name}/logs", &["Issue", "AIInsight"]),
     ("/incidents/{name}/investigations", &["Issue", "AIInsight"]),
     ("/incidents/{name}/history", &["Issue", "RemediationPlan", "AuditEvent"]),

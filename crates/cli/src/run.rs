@@ -12,7 +12,7 @@ mod source;
 use crate::config::{Config, SourceConfig};
 use axum::BoxError;
 use jiff::Timestamp;
-use opsdeck_controllers::{Name, lost_state, sample_log, write_sample_finding};
+use opsdeck_controllers::{Name, lost_state, sample_code, sample_log, write_sample_finding};
 use opsdeck_server::{
     auth::{key_reload::LoadedKeys, key_store::KeyStore},
     http::{
@@ -20,7 +20,7 @@ use opsdeck_server::{
         router::router,
     },
     replies, rest,
-    state::{App, AppState, Installation, LogSimulator, Shutdown, SignInLink},
+    state::{App, AppState, CodeSimulator, Installation, LogSimulator, Shutdown, SignInLink},
     telemetry::metrics::{ConnectionMetrics, Metrics},
 };
 use opsdeck_store::{
@@ -152,6 +152,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         is_local: matches!(config.source, SourceConfig::Diagnosed(_)),
         links: config.links.clone(),
         log_simulator: matches!(config.source, SourceConfig::Sample { .. }).then_some(sample_log as LogSimulator),
+        code_simulator: matches!(config.source, SourceConfig::Sample { .. }).then_some(sample_code as CodeSimulator),
         journal,
         fleet,
         sign_in_hint: matches!(config.source, SourceConfig::Sample { .. }).then_some(PREVIEW_HINT),

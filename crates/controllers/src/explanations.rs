@@ -109,7 +109,8 @@ impl Explainer {
 /// Returns the facts that every viewer of an incident may see.
 pub fn facts(issue: &Issue, catalog: &Catalog) -> Facts {
     let snapshot = catalog.snapshot();
-    let report = redaction::report(issue, snapshot.insight_of(issue), &explanations::audience(issue));
+    let mut report = redaction::report(issue, snapshot.insight_of(issue), &explanations::audience(issue));
+    opsdeck_domain::incidents::evidence::errors::read_traces(&mut report);
     Facts::of_issue(issue, report, fixes(issue, catalog))
 }
 

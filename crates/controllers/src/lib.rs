@@ -41,7 +41,7 @@ mod replay;
 #[path = "../tests/testing/mod.rs"]
 mod testing;
 
-pub use simulator::{SimulatedCluster, sample_log, write_sample_finding, write_sample_history};
+pub use simulator::{SimulatedCluster, sample_code, sample_log, write_sample_finding, write_sample_history};
 
 use incidents::{Detector, Relocation};
 use opsdeck_api::controller::ControllerStatus;

@@ -12,7 +12,7 @@ use opsdeck_domain::{
     fixes::{outline, parts},
     formats::duration::later,
     incidents::{
-        evidence::{redaction, report::quoted_facts},
+        evidence::{errors::read_traces, redaction, report::quoted_facts},
         record::annotations,
     },
     postmortem::{
@@ -20,7 +20,10 @@ use opsdeck_domain::{
         tracker,
         writing::{self, PostMortemWrite},
     },
-    storage::object::{is_managed, whole_second},
+    storage::{
+        object::{is_managed, whole_second},
+        wire,
+    },
 };
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
@@ -158,7 +161,6 @@ pub(crate) async fn write_postmortem(
 /// namespace tells of the fixes and the incidents in others.
 fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Facts<'a> {
     let own = Scope::Namespaces(vec![issue.namespace().to_owned()]);
-    let evidence = quoted_facts(&redaction::report(issue, snapshot.insight_of(issue), &own));
     let readers = Visibility::namespace(issue.namespace()).and(Visibility::of_resource(&issue.spec.resource));
     let scope = if issue.namespace() != snapshot.own_namespace() {
         own
@@ -167,6 +169,9 @@ fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Fact
     } else {
         Scope::Namespaces(readers.namespaces().map(str::to_owned).collect())
     };
+    let mut report = redaction::report(issue, snapshot.insight_of(issue), &scope);
+    read_traces(&mut report);
+    let evidence = quoted_facts(&report, &wire::resource(&issue.spec.resource));
     Facts {
         sources: sources(snapshot, issue, scope),
         cluster,

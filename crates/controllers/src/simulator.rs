@@ -2,12 +2,14 @@
 //! data, and diagnoses the simulated cluster.
 
 mod cluster;
+mod code;
 mod finding;
 mod history;
 mod logs;
 mod signals;
 
 pub use cluster::SimulatedCluster;
+pub use code::sample_code;
 pub use finding::write_sample_finding;
 pub use history::write_sample_history;
 pub use logs::sample_log;

@@ -10,13 +10,13 @@ use crate::{
     remediation::access::{connect, general_credential},
     tracker::Target,
 };
-use opsdeck_api::phrase;
+use opsdeck_api::{phrase, stored_log::PodRelease};
 use opsdeck_cluster::{blocking, executor::FixCluster};
-use opsdeck_diagnosis::{Cluster, ResourceRef, workload_versions};
+use opsdeck_diagnosis::{COMMIT_ANNOTATION, Cluster, ResourceRef, workload_versions};
 use opsdeck_domain::{fixes::Observed, storage::object::resource, views::workloads::revisions::possible_commit_in_tag};
 use opsdeck_gitops::{
     Error,
-    code::{COMMIT_ANNOTATION, Code, Release, grant::Grant},
+    code::{Code, Release, grant::Grant},
     registration::Registration,
 };
 use opsdeck_resources::SourceRepository;
@@ -65,7 +65,7 @@ pub fn releases(observed: &Observed, workload: &ResourceRef) -> Vec<Release> {
     if !versions.is_empty() {
         return versions
             .iter()
-            .map(|version| release(version.number, &version.template))
+            .map(|version| of_template(version.number, &version.template))
             .collect();
     }
     // A Job has a template, but no revisions.
@@ -75,14 +75,25 @@ pub fn releases(observed: &Observed, workload: &ResourceRef) -> Vec<Release> {
         workload.key() == ("Job", namespace, name)
     });
     let template = job.and_then(|job| job.spec.as_ref()).map(|spec| &spec.template);
-    vec![release(None, &json!(template))]
+    vec![of_template(None, &json!(template))]
 }
 
-fn release(number: Option<i64>, template: &Value) -> Release {
-    let annotation = template["metadata"]["annotations"][COMMIT_ANNOTATION].as_str();
-    let image = template["spec"]["containers"][0]["image"].as_str();
-    let commit = annotation.or(image.and_then(possible_commit_in_tag)).map(str::to_owned);
-    Release { number, commit }
+fn of_template(revision: Option<i64>, template: &Value) -> Release {
+    let text = |value: &Value| value.as_str().map(str::to_owned);
+    release(&PodRelease {
+        revision,
+        image: text(&template["spec"]["containers"][0]["image"]).unwrap_or_default(),
+        commit: text(&template["metadata"]["annotations"][COMMIT_ANNOTATION]),
+    })
+}
+
+pub fn release(pod: &PodRelease) -> Release {
+    let commit = pod.commit.as_deref().or(possible_commit_in_tag(&pod.image));
+    Release {
+        number: pod.revision,
+        commit: commit.map(str::to_owned),
+        tag: pod.tag().map(str::to_owned),
+    }
 }
 
 /// Limits the time of all requests of one read together.

@@ -3,6 +3,7 @@
 //! `lines` parses a line by the formats of `formats`, and `records` joins it with its continuation
 //! lines. `grouping` counts the records that say the same. `judge` tells how severe and specific a
 //! record is, and `summary` ranks the records of a whole log. `built_in` and `team` then name them.
+//! For people, `occurrence` cuts an error out of its log, and `traces` reads its frames.
 
 pub(crate) mod built_in;
 pub(crate) mod bursts;
@@ -16,6 +17,7 @@ pub(crate) mod lines;
 mod matcher;
 pub(crate) mod messages;
 mod names;
+pub(crate) mod occurrence;
 pub(crate) mod pattern;
 mod pattern_file;
 pub(crate) mod programs;
@@ -30,6 +32,7 @@ pub(crate) mod stacks;
 pub(crate) mod summary;
 pub(crate) mod team;
 mod times;
+pub(crate) mod traces;
 pub(crate) mod vocabulary;
 pub(crate) mod wording;
 pub(crate) mod words;

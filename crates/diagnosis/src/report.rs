@@ -2,6 +2,7 @@
 
 mod decisions;
 mod diagnosis;
+pub(crate) mod errors;
 mod finding;
 pub(crate) mod health;
 pub(crate) mod inspection;

@@ -7,16 +7,15 @@ mod commits;
 pub mod frame;
 pub mod grant;
 pub mod masked;
+pub mod trace;
 
 pub use commits::UnmaskedCommits;
 
 use crate::{Error, commits::History as _, edit::MAX_FILE_BYTES, forge::Repository, refuse};
 use opsdeck_api::workload::source::SourceFile;
+use opsdeck_diagnosis::COMMIT_ANNOTATION;
 use opsdeck_masking::{Credentials, SerializeGuard, Unmasked};
 use std::{fmt, ops::RangeInclusive, sync::Arc};
-
-/// Names the commit of the code, on a pod template.
-pub const COMMIT_ANNOTATION: &str = "opsdeck.io/commit";
 
 const HASH_CHARS: RangeInclusive<usize> = 7..=64;
 const MAX_LINES: usize = 60;
@@ -27,6 +26,8 @@ pub struct Release {
     pub number: Option<i64>,
     /// The commit that the pod template names. It can be any text.
     pub commit: Option<String>,
+    /// The tag of the image, which can also be one in Git.
+    pub tag: Option<String>,
 }
 
 /// A branch of a granted repository.
@@ -109,6 +110,9 @@ impl Code {
     async fn look_up(&self, release: &Release) -> Result<Lookup, Error> {
         let is_hash = |text: &&str| HASH_CHARS.contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit());
         let Some(hash) = release.commit.as_deref().filter(is_hash).map(str::to_lowercase) else {
+            if let Some(commit) = self.tagged(release.tag.as_deref().unwrap_or_default()).await? {
+                return Ok(Lookup::Found(commit));
+            }
             return Ok(Lookup::Unknown(format!(
                 "Put the commit's hash into the annotation {COMMIT_ANNOTATION} of the pod template, or into the \
                  tag of the image."
@@ -126,6 +130,25 @@ impl Code {
              set spec.branch of a SourceRepository.",
             self.branch
         )))
+    }
+
+    /// Returns the commit of the Git tag `2.8.0` or `v2.8.0`. A shorter tag, such as `2.8` or
+    /// `latest`, moves from one image to the next.
+    async fn tagged(&self, tag: &str) -> Result<Option<String>, Error> {
+        let version = tag.strip_prefix('v').unwrap_or(tag);
+        let (numbers, _) = version.split_once('-').unwrap_or((version, ""));
+        let numbers: Vec<_> = numbers.split('.').map(str::parse::<u32>).collect();
+        let is_plain = !tag.contains("..") && tag.chars().all(|c| c.is_ascii_alphanumeric() || ".-_".contains(c));
+        if numbers.len() != 3 || numbers.iter().any(Result::is_err) || !is_plain {
+            return Ok(None);
+        }
+        for name in [format!("v{version}"), version.to_owned()] {
+            if let Some(commit) = self.repository.log(&name, "").await?.into_iter().next() {
+                let is_on_branch = self.repository.is_ancestor(&commit.id, &self.head).await?;
+                return Ok(is_on_branch.then_some(commit.id));
+            }
+        }
+        Ok(None)
     }
 }
 

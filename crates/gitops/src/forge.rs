@@ -9,12 +9,14 @@ mod github;
 mod gitlab;
 mod history;
 mod issues;
+mod pages;
 mod trees;
 
 pub use app::App;
 pub(crate) use files::BlobIds;
 pub(crate) use history::LOG_LENGTH;
 pub use issues::{Issues, NewIssue, RemoteIssue};
+pub(crate) use pages::Page;
 
 use crate::{
     Error,

@@ -9,7 +9,8 @@ pub(super) mod audit;
 pub(super) mod bulk;
 pub(super) mod changes;
 pub(super) mod clusters;
-pub(super) mod controllers;
+pub(super) mod code;
+mod controllers;
 pub(super) mod diagnosis;
 pub(super) mod doctor;
 pub(super) mod drills;
@@ -92,6 +93,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, || routes!(diagnosis::get_incident_diagnosis)),
         (VIEWER, || routes!(members::list_members)),
         (VIEWER, || routes!(logs::get_incident_logs)),
+        (AGENT, || routes!(code::get_incident_code)),
         (VIEWER, || routes!(incidents::list_incident_remediations)),
         (OPERATOR, || routes!(incidents::acknowledge_incident)),
         (OPERATOR, || routes!(incidents::unacknowledge_incident)),

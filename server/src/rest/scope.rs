@@ -37,12 +37,18 @@ impl ApiRequest {
         self.app.mcp || self.caller.grants.role_in(namespace) >= Some(Role::Operator)
     }
 
+    /// Returns the namespaces in which the caller may read live logs.
+    pub(super) fn scope_of_logs(&self) -> Scope {
+        let role = if self.app.mcp { Role::Viewer } else { Role::Operator };
+        self.caller.grants.scope(role)
+    }
+
     /// Follows [`Self::may_read_logs`]. The values of ConfigMaps are only for those who can vote,
     /// and viewers get no log of a workload without an incident.
     fn quote_rights(&self) -> QuoteRights {
         let operated = self.caller.grants.scope(Role::Operator);
         QuoteRights {
-            logs: if self.app.mcp { self.scope() } else { operated.clone() },
+            logs: self.scope_of_logs(),
             job_logs: self
                 .caller
                 .grants

@@ -13,10 +13,9 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Query, ResourceRef,
-    diagnosis::{
-        Blame, IncidentDiagnosis, IncidentEvidence, IncidentLog, IncidentPod, KubernetesEvent, NoRevert, Origin,
-    },
+    diagnosis::{Blame, IncidentDiagnosis, IncidentEvidence, IncidentPod, KubernetesEvent, NoRevert, Origin},
     incident::IncidentItem,
+    stored_log::IncidentLog,
 };
 
 /// The API server shortens `generateName` to this length before it adds the random suffix.
@@ -130,7 +129,10 @@ pub(super) fn evidence_panel(resource: &ResourceRef, diagnosis: &IncidentDiagnos
     let mut parts: Vec<_> = lists
         .map(|(title, rows)| view! { <h3>{title}</h3> {items(rows)} })
         .collect();
-    parts.extend(diagnosis.log.as_ref().map(log));
+    if diagnosis.log.is_some() {
+        parts.push(view! { <h3 id="stored-log">{tr("Log")}</h3> });
+    }
+    parts.extend(diagnosis.logs().map(log));
     if parts.is_empty() && diagnosis.certainty.is_none() {
         return None;
     }
@@ -230,10 +232,9 @@ fn log(log: &IncidentLog) -> AnyView {
     };
     let total = log.total_lines;
     // Names in a recording can contain anything, and the cluster of a recording may be gone.
-    let command =
-        (origin() == Origin::Cluster).then(|| format!("kubectl -n {namespace} logs {pod} -c {container}{flag}"));
+    let command = (origin() == Origin::Cluster && !log.pod_deleted)
+        .then(|| format!("kubectl -n {namespace} logs {pod} -c {container}{flag}"));
     view! {
-        <h3>{tr("Log")}</h3>
         <p class="dim">{tr_format!("Container {} of pod {}{}: {} of {} lines", container, pod, run, lines.len(), total)}</p>
         <div class="log" role="group" aria-label=tr("Log") tabindex="0">
             <pre class="quote">{rows.collect::<Vec<_>>()}</pre>

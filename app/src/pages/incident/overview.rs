@@ -1,7 +1,8 @@
 //! The first tab of an incident: the path, the graph and the fix, or the table of its workloads.
 
 use super::{
-    IncidentDetails, alerts, elsewhere, finding, graph, investigation, members, outages, path, sentence, tabs, workload,
+    IncidentDetails, alerts, code, elsewhere, finding, graph, investigation, members, outages, path, sentence, tabs,
+    workload,
 };
 use crate::{
     access::has_role,
@@ -25,7 +26,7 @@ use opsdeck_api::{
     Role,
     diagnosis::{Certainty, SuggestedFix},
     explanation::COPY_SUFFIX,
-    fix::IncidentFixes,
+    fix::{FixState, IncidentFixes},
     incident::{ALERT_CAUSE, Stage},
     insight::RULES_PROVIDER,
     remediation::RemediationDetail,
@@ -35,7 +36,19 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
     let (incident, diagnosis, fixes) = (&details.incident, &details.diagnosis, &details.fixes);
     let (summary, analysis) = work_of_operator(details);
     let (lacks_cause, is_waiting) = (details.lacks_cause(), fix::waiting(fixes).is_some());
-    let path = path::path(incident, diagnosis).filter(|_| workload::has_path(incident, diagnosis));
+    // After the outage, the bug matters more than the fix, which the path then names.
+    let (has_ended, mut error) = (incident.status.ended_at.is_some(), code::panels(details));
+    let leading_error = error.take_if(|_| has_ended || (lacks_cause && !is_waiting));
+    let proven = fixes
+        .items
+        .first()
+        .filter(|fix| fix.state == FixState::Fixed && fix.undoes.is_none());
+    let ending = path::Ending {
+        has_error: leading_error.is_some(),
+        fix: proven.filter(|_| has_ended && leading_error.is_some()),
+    };
+    let path = path::path(incident, diagnosis, ending).filter(|_| workload::has_path(incident, diagnosis));
+    let is_told = path.is_some() && ending.fix.is_some() && !incident.is_open();
     let table = members::table(details);
     let mut graph = graph::of_incident(incident, diagnosis, &graph::fix_times(fixes)).filter(|_| table.is_none());
     let clues = if details.shows_workload() {
@@ -69,18 +82,18 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
     let none = IncidentFixes::default();
     let fixes = if is_changeable { fixes } else { &none };
     view! {
-        {lead(details, path.is_some())} {notes(details)} {elsewhere::known_cause(diagnosis)}
+        {if is_told { None } else { lead(details, path.is_some()) }} {notes(details)} {elsewhere::known_cause(diagnosis)}
         {elsewhere::proven_restart(incident, diagnosis).filter(|_| !is_waiting)}
         {judgement::notes(incident, diagnosis.earlier_correction.clone())} {of_model(details)} {summary}
         {path} {elsewhere::notes(diagnosis)}
         {alerts::alerts_panel(diagnosis).filter(|_| incident.cause == ALERT_CAUSE)} {before}
-        {table}
+        {table} {leading_error}
         <div class="beside">
             {graph}
             {is_waiting.then(|| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
             {fix::fix_card(incident, fixes, advice.as_ref(), details.reported_fix.as_deref())}
         </div>
-        {after} {analysis} {tabs::model(details).filter(|_| needs_model(details))}
+        {error} {after} {analysis} {tabs::model(details).filter(|_| needs_model(details))}
         // Without a diagnosis, these parts are all that the page has.
         {incident.cause.is_empty().then(|| view! { {outages::all_events(details)} {tabs::facts(details)} })}
     }

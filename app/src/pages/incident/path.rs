@@ -8,11 +8,11 @@ use super::{
 use crate::{
     client::{Api, ApiError},
     components::{
-        format::{capitalize, format_certainty, format_percent, plural, resource_label, resource_name},
+        format::{capitalize, format_certainty, format_percent, join_names, plural, resource_label, resource_name},
         link::{external_link, is_workload, object_path, resource_href, use_object_name},
         path::{are_callers, steps},
         resource::use_api_with,
-        time::{MINUTE, parse_time, short_time_view},
+        time::{Ago, MINUTE, parse_time, short_time_view},
         title::headline,
     },
     tr, tr_format, view,
@@ -22,6 +22,8 @@ use opsdeck_api::{
     ResourceRef,
     dependency::{PathRole, PathStep, Relation},
     diagnosis::{Blame, Certainty, IncidentChange, IncidentDiagnosis},
+    fix::Fix,
+    graph::IncidentSeries,
     incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE},
     member::common_image,
     postmortem::{IncidentPicture, PostMortemItem},
@@ -30,8 +32,16 @@ use opsdeck_api::{
 const TEAM_RULE_CAUSE: &str = "TeamRuleMatched";
 const MAX_NAMED: usize = 3;
 
+/// The parts of the path that depend on the rest of the page.
+#[derive(Clone, Copy, Default)]
+pub(super) struct Ending<'a> {
+    /// The error stands right below the path.
+    pub has_error: bool,
+    pub fix: Option<&'a Fix>,
+}
+
 /// None if no cause is known. The alerts of an incident stand for its cause.
-pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, ending: Ending<'_>) -> Option<AnyView> {
     if diagnosis.cause.is_empty() || incident.cause == ALERT_CAUSE {
         return None;
     }
@@ -51,7 +61,8 @@ pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Op
     });
     Some(view! {
         <ol class="path" class:over=incident.status.ended_at.is_some() aria-label=tr("Path")>
-            {change.map(|it| change_column(it, incident))} {cause_column(incident, diagnosis)} {Vec::from(effects)}
+            {change.map(|it| change_column(it, incident))} {cause_column(incident, diagnosis, ending.has_error)}
+            {Vec::from(effects)} {ending.fix.map(fix_column)}
         </ol>
     })
 }
@@ -95,7 +106,20 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
     column(tr(if is_suspect { "Suspected change" } else { "Change" }), vec![stop])
 }
 
-fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
+fn fix_column(fix: &Fix) -> AnyView {
+    let approvers = fix.approval.iter().flat_map(|it| &it.approved_by).map(String::as_str);
+    let approvers = join_names(&approvers.collect::<Vec<_>>());
+    let stop = view! {
+        <div class="stop is-fix">
+            <a class="name" href="#fix" rel="external">{fix.title.clone()}</a>
+            <p class="dim">{tr_format!("Proposed by {}", fix.proposed_by)} {fix.applied_at.clone().map(|at| view! { ", " {tr("applied")} " " <Ago at=at /> })}</p>
+            {(!approvers.is_empty()).then(|| view! { <p class="dim">{tr_format!("Approved by {}", approvers)}</p> })}
+        </div>
+    };
+    column(tr("Fix"), vec![stop])
+}
+
+fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, has_error: bool) -> AnyView {
     // The words of a person can blame any object, so the box shows only what fails.
     let is_stated =
         incident.cause == TEAM_RULE_CAUSE || incident.correction.as_ref().is_some_and(|it| it.cause.is_some());
@@ -125,14 +149,22 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyVi
     } else {
         name(&incident.resource, incident)
     };
-    let age =
-        (incident.status.ended_at.is_none()).then(|| view! { " · " {tr("failing")} {duration(incident, diagnosis)} });
+    let time = |text: &str| parse_time(text).map(short_time_view);
+    let age = match &incident.status.ended_at {
+        Some(end) if has_error => Some(view! { " · " {time(&incident.status.began_at)} " – " {time(end)} }),
+        Some(_) => None,
+        None => Some(view! { " · " {tr("failing")} {duration(incident, diagnosis)} }),
+    };
+    let mut fact = diagnosis.evidence.first();
+    fact.take_if(|_| has_error);
+    let failed = (has_error && incident.status.ended_at.is_some()).then(|| failed_requests(incident, diagnosis));
     let stop = view! {
         <section class="stop is-cause" class:inferred=is_suspect aria-label=title>
             {subject}
             <span class="dim">{Vec::from_iter(certainty.into_iter().chain(replicas)).join(" · ")} {age}</span>
             <p class="pre">{text} {measured_at(incident, diagnosis)}</p>
-            {diagnosis.evidence.first().map(|fact| view! { <pre class="quote" title=capitalize(&fact.source)><span class="brief">{fact.text.clone()}</span></pre> })}
+            {failed.flatten().map(|text| view! { <p class="dim">{text}</p> })}
+            {fact.map(|fact| view! { <pre class="quote" title=capitalize(&fact.source)><span class="brief">{fact.text.clone()}</span></pre> })}
             {diagnosis.link.as_ref().and_then(|url| external_link(url, tr("Open the runbook")))}
         </section>
     };
@@ -150,12 +182,27 @@ fn group_name(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> String 
     })
 }
 
-/// Dates the diagnosis if the graph has a newer share of failed requests than its text.
-fn measured_at(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
-    let (graph, checked_at) = (diagnosis.graph.as_ref()?, parse_time(diagnosis.checked_at.as_deref()?)?);
-    let has_share = (graph.series.iter()).any(|it| it.resource == incident.resource && it.signal == "success_ratio");
-    let is_older = parse_time(&graph.until)? - checked_at > MINUTE && incident.status.ended_at.is_none();
-    (has_share && is_older)
+fn success_ratio<'a>(incident: &IncidentItem, diagnosis: &'a IncidentDiagnosis) -> Option<&'a IncidentSeries> {
+    let mut series = diagnosis.graph.iter().flat_map(|graph| &graph.series);
+    series.find(|it| it.resource == incident.resource && it.signal == "success_ratio")
+}
+
+fn failed_requests(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<String> {
+    let worst = success_ratio(incident, diagnosis)?
+        .worst
+        .filter(|worst| worst.0 < 1.0)?;
+    Some(tr_format!(
+        "Up to {} of requests failed.",
+        format_percent(1.0 - worst.0)
+    ))
+}
+
+/// Dates the text of the diagnosis if the replicas or the share of failed requests are newer.
+pub(super) fn measured_at(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
+    let checked_at = parse_time(diagnosis.checked_at.as_deref()?)?;
+    let graph = success_ratio(incident, diagnosis).and(diagnosis.graph.as_ref());
+    let has_newer_share = graph.and_then(|it| parse_time(&it.until)) > Some(checked_at + MINUTE);
+    ((has_newer_share || diagnosis.updated_at.is_some()) && incident.status.ended_at.is_none())
         .then(|| view! { " " <span class="dim">"(" {tr("as of ")} {short_time_view(checked_at)} ")"</span> })
 }
 
@@ -199,7 +246,7 @@ pub(crate) fn of_post_mortem() -> AnyView {
     let object = use_object_name();
     let key = move || object.with(|(namespace, name)| object_path("/postmortems", namespace, name, ""));
     use_api_with(key, |api, key, _| load(api, key)).view_or_empty(|it: IncidentPicture| {
-        let path = path(&it.incident, &it.diagnosis).filter(|_| !it.incident.cause.is_empty());
+        let path = path(&it.incident, &it.diagnosis, Ending::default()).filter(|_| !it.incident.cause.is_empty());
         view! { {path} {of_incident(&it.incident, &it.diagnosis, &it.fix_times)} }
     })
 }

@@ -1,8 +1,8 @@
 //! The tabs of an incident, and the content of those that only arrange panels.
 
 use super::{
-    IncidentDetails, alerts, deadlines, diagnosis, explanation, facts, investigation, members, outages, overview,
-    workload,
+    IncidentDetails, alerts, code, deadlines, diagnosis, explanation, facts, investigation, members, outages, overview,
+    stack_trace, workload,
 };
 use crate::{
     access::has_role,
@@ -43,6 +43,10 @@ impl Tab {
         found.map_or(Self::Overview, |(tab, ..)| *tab)
     }
 
+    pub(super) fn name(self) -> &'static str {
+        TABS[self as usize].1
+    }
+
     /// Returns the title of the document.
     pub(super) fn title(self, headline: String) -> String {
         match self {
@@ -57,7 +61,7 @@ impl Tab {
         if self == Self::Logs && incident.shared.is_none() {
             return format!("{page}/logs");
         }
-        Query::default().with("tab", TABS[self as usize].1).on(page)
+        Query::default().with("tab", self.name()).on(page)
     }
 }
 
@@ -93,8 +97,12 @@ fn changes(details: &IncidentDetails) -> Option<AnyView> {
 
 fn evidence(details: &IncidentDetails) -> Option<AnyView> {
     let (incident, report) = (&details.incident, &details.diagnosis);
+    let links = code::links(details, Tab::Evidence);
+    let traced = report.logs().filter(|log| log.trace.is_some());
+    let traces: Vec<_> = traced.filter_map(|log| stack_trace::panel(log, None, &links)).collect();
     any_of(vec![
         details.clues().panels(),
+        (!traces.is_empty()).then(|| traces.into_any()),
         alerts::alerts_panel(report).filter(|_| incident.cause != ALERT_CAUSE),
         diagnosis::evidence_panel(&incident.resource, report),
         workload::calls_panel(details.clues()),

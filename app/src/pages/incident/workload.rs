@@ -110,7 +110,9 @@ pub(super) fn has_path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -
 /// Renders what the diagnosis says about the problem, such as an exit code.
 fn symptom(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> Option<AnyView> {
     let has_text = incident.cause != ALERT_CAUSE && !diagnosis.cause.is_empty();
-    (has_text && !has_path(incident, diagnosis)).then(|| view! { <p class="dim pre">{diagnosis.cause.clone()}</p> })
+    (has_text && !has_path(incident, diagnosis)).then(
+        || view! { <p class="dim pre">{diagnosis.cause.clone()} {super::path::measured_at(incident, diagnosis)}</p> },
+    )
 }
 
 fn without_clues(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {

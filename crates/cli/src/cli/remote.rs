@@ -6,6 +6,7 @@ mod doctor;
 mod failed_values;
 mod incidents;
 mod instances;
+mod issue;
 mod keys;
 mod login;
 mod logins;
@@ -56,6 +57,8 @@ pub enum RemoteCommand {
     #[command(after_help = "Examples:\n  opsdeck show 7\n  opsdeck show checkout -n shop")]
     Show(IncidentArgs),
     /// Print the masked logs of all pods of a workload, merged by time.
+    ///
+    /// With the number of an incident, the errors that it has stored come first.
     #[command(after_help = "Example:\n  opsdeck logs payments -n billing --level error --follow")]
     Logs(logs::LogsArgs),
     /// List the fixes that are waiting for approval, most severe first.
@@ -136,6 +139,9 @@ pub enum RemoteCommand {
     /// Compare this week with the last, and list the open follow-ups.
     #[command(after_help = "Example:\n  opsdeck week -n shop")]
     Week(team::TeamArgs),
+    /// Open an issue about an incident, with its stack trace and commits. Shows the draft first.
+    #[command(after_help = "Examples:\n  opsdeck issue 7\n  opsdeck issue 7 --dry-run > issue.md")]
+    Issue(issue::IssueArgs),
     /// Print the post-mortem of an incident as Markdown.
     #[command(after_help = "Example:\n  opsdeck postmortem 7 > postmortem.md")]
     Postmortem(IncidentArgs),
@@ -190,6 +196,7 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
     match command {
         RemoteCommand::Approve(args) => return vote::run(args, Choice::Approve).await,
         RemoteCommand::Reject(args) => return vote::run(args, Choice::Reject).await,
+        RemoteCommand::Issue(args) => return issue::run(args).await,
         RemoteCommand::Doctor(args) => return doctor::run(args).await,
         RemoteCommand::Incidents(args) => incidents::list(args).await?,
         RemoteCommand::Approvals(args) => approvals::list(args).await?,

@@ -28,6 +28,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("GET", "/incidents/{name}/diagnosis", Role(Viewer)),
     ("GET", "/incidents/{name}/members", Role(Viewer)),
     ("GET", "/incidents/{name}/logs", Role(Viewer)),
+    ("GET", "/incidents/{name}/code", Role(Agent)),
     ("GET", "/incidents/{name}/remediation", Role(Viewer)),
     ("POST", "/incidents/{name}/acknowledge", Role(Operator)),
     ("POST", "/incidents/{name}/snooze", Role(Operator)),

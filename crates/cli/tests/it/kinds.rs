@@ -92,6 +92,8 @@ fn object_paths() -> Vec<String> {
     let reads = readable_paths().into_iter();
     // A draft is loaded once, so that no event replaces the text that a person edits.
     let reads = reads.filter(|path| !path.ends_with("/issue"));
+    // The code is read from Git once, and no event changes it.
+    let reads = reads.filter(|path| !path.ends_with("/code"));
     // These are only suggestions in a form, so they do not have to be current.
     let reads = reads.filter(|path| !["/namespaces", "/incidents/{name}/patterns"].contains(path));
     let reads = reads.filter(|path| !SERVER_ROUTES.contains(path) && !STATE_ROUTES.contains(path));

@@ -37,7 +37,8 @@ pages:
       | Timeout for reading a failing container's log | {crates/cluster/src/logs.rs::LOG_TIMEOUT} |
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
       | Patterns of a log | {crates/diagnosis/src/logs/grouping.rs::MAX_PATTERNS} |
-      | Lines that an incident stores | {crates/domain/src/incidents/evidence/report/log.rs::MAX_LINES} |
+      | Errors that an incident stores | {crates/domain/src/incidents/evidence/errors.rs::MAX_PER_NAMESPACE} for each namespace, in {crates/domain/src/incidents/evidence/errors.rs::MAX_BYTES} together, which is enough for 16 namespaces. One error takes up to {crates/diagnosis/src/logs/occurrence.rs::MAX_BYTES}. |
+      | Frames of a stack trace | {crates/diagnosis/src/logs/traces.rs::MAX_FRAMES} are shown. The source and the commits are read for {crates/gitops/src/code/trace.rs::MAX_FILES} files. |
       | Requests per second for the logs of ready pods | {crates/cluster/src/signals.rs::MAX_REQUESTS_PER_SECOND}, unless you set `signals.logRequestsPerSecond` |
       | File of log rules | {crates/diagnosis/src/logs/team.rs::MAX_RULES} rules in {crates/diagnosis/src/logs/team.rs::MAX_BYTES} |
       | Phrases in each list of a log rule | {crates/diagnosis/src/logs/team.rs::MAX_PHRASES}, each of {crates/diagnosis/src/logs/team.rs::MAX_PHRASE_CHARS} characters |

@@ -15,6 +15,7 @@ mod bulk_writes;
 mod channels;
 mod chatcli;
 mod clusters;
+mod code_error;
 mod command_line;
 mod compatibility;
 mod config_convert;

@@ -82,6 +82,7 @@ async fn responses_match_document() {
         // A stream does not end, and only a server with a cluster has logs, fixes and workloads.
         let of_cluster = [
             "/incidents/{name}/logs",
+            "/incidents/{name}/code",
             "/nodes/{name}",
             "/remediations/{name}/fix",
             "/remediations/{name}/patch",

@@ -7,16 +7,16 @@ use std::process::Command;
 
 const KEY: &str = "preview-operator";
 
-async fn start() -> ServerProcess {
+pub(crate) async fn start() -> ServerProcess {
     let server = ServerProcess::start(Command::new(binary()).args(["preview", "--samples", "own"])).await;
     let approvals = || get(server.address, "/api/v1/approvals?namespace=travel").body["metadata"]["totalCount"].take();
-    wait_until("the fixes wait", async || approvals() == 4).await;
+    wait_until("the fixes wait", async || approvals() == 5).await;
     server
 }
 
 /// Returns standard output and standard error.
 #[track_caller]
-fn run(server: &ServerProcess, key: &str, line: &str, status: i32) -> [String; 2] {
+pub(crate) fn run(server: &ServerProcess, key: &str, line: &str, status: i32) -> [String; 2] {
     let mut command = Command::new(binary());
     command.env_clear().env("OPSDECK_API_KEY", key);
     command.env("OPSDECK_SERVER", format!("http://{}", server.address));

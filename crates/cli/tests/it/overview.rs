@@ -52,7 +52,7 @@ async fn sample_cluster_is_listed_worst_first() {
     let server = ServerProcess::start(preview().args(["--samples", "own"])).await;
     let api = |path: &str| get(server.address, &format!("/api/v1/{path}")).body;
     let (overview, list) = (api("overview?since=7d")["spec"].take(), api("workloads?sort=health"));
-    let counts = json!({"Failing": 9, "Affected": 3, "Silenced": 1, "RollingOut": 2, "Healthy": 51});
+    let counts = json!({"Failing": 10, "Affected": 3, "Silenced": 1, "RollingOut": 2, "Healthy": 51});
     assert_eq!([&overview["workloads"], &list["counts"]], [&counts; 2]);
     assert_eq!(
         names(&overview["namespaces"])[..4],
@@ -62,8 +62,15 @@ async fn sample_cluster_is_listed_worst_first() {
     assert_eq!(names(&overview["activity"]["incidents"]).len(), 8);
     assert_eq!(overview["lastEnded"]["resource"]["name"], "thumbnails");
     assert_eq!(
-        names(&api("workloads?sort=health&namespace=travel")["items"])[..5],
-        ["booking-api", "itinerary", "tickets", "fare-search", "loyalty"]
+        names(&api("workloads?sort=health&namespace=travel")["items"])[..6],
+        [
+            "booking-api",
+            "itinerary",
+            "basket",
+            "tickets",
+            "fare-search",
+            "loyalty"
+        ]
     );
 
     let caller = api("workloads?health=Affected&owner=storefront")["items"][0].take();

@@ -115,6 +115,8 @@ fn log_line_stays_masked_in_code_block() {
         ..IncidentDiagnosis::default()
     };
     let facts = Facts {
+        error: None,
+        code: &[],
         notes: &[],
         title: "web",
         task: "",

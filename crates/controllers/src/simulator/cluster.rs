@@ -302,12 +302,13 @@ fn add_shop(cluster: &mut Cluster, journal: &Journal, now: Timestamp) -> Vec<sho
         cluster,
         &shop::failure(history::IMAGE, "sandbox", "load-generator", now),
     );
-    for new in shop::shared_objects(now).iter().filter(|it| it["kind"] == "Deployment") {
-        let old = serde_json::from_str(&new.to_string().replace("logship:2.0", "logship:1.9")).ok();
-        let time = new["metadata"]["managedFields"][0]["time"]
-            .as_str()
-            .and_then(|it| it.parse().ok());
-        journal.record_manifests(old.as_ref(), Some(new), "kubectl-set", time.unwrap_or(now));
+    let released = [shop::shared_objects(now), shop::code_error_objects(now)].concat();
+    for new in released.iter().filter(|it| it["kind"] == "Deployment") {
+        let old = new.to_string().replace("logship:2.0", "logship:1.9");
+        let old = serde_json::from_str(&old.replace("basket:2.8.0", "basket:2.7.3")).ok();
+        let write = &new["metadata"]["managedFields"][0];
+        let [manager, time] = ["manager", "time"].map(|member| write[member].as_str().unwrap_or_default());
+        journal.record_manifests(old.as_ref(), Some(new), manager, time.parse().unwrap_or(now));
     }
     let workloads = shop::workloads();
     for workload in &workloads {

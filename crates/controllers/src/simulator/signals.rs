@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Point, ResourceRef, Signal, Signals};
-use opsdeck_store::source::sample::{RECORDED_NAMESPACE, shop};
+use opsdeck_store::source::sample::{RECORDED_NAMESPACE, code_error, shop};
 
 const MIB: f64 = 1024.0 * 1024.0;
 /// The bytes that booking-api uses while it works.
@@ -52,6 +52,7 @@ pub(super) fn courses(workloads: &[shop::Workload]) -> Vec<Course> {
         add(unexplained(), Restarts, 0.0, 12, &[2., 4., 5., 5., 6., 6., 6., 6., 7.]);
         add(unexplained(), Signal::MemoryLimitRatio, 0.41, 0, &[]);
         add(unexplained(), Signal::CpuThrottled, 0.0, 0, &[]);
+        add(recorded(code_error::WORKLOAD), SuccessRatio, 1.0, 5, &[0.67]);
         for (namespace, name, _) in shop::SHARED {
             add(
                 ResourceRef::new("Deployment", namespace, name),

@@ -4,10 +4,12 @@ use super::{
     Target,
     text::{self, Facts},
 };
-use opsdeck_api::{access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL};
+use opsdeck_api::{
+    ResourceRef, access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, stored_log::IncidentLog,
+};
 use opsdeck_domain::incidents::record::annotations;
 use opsdeck_domain::{
-    incidents::evidence::{redaction, report::insight_name},
+    incidents::evidence::{errors::read_traces, redaction, report::insight_name},
     masking::Credentials,
     postmortem::tracker::Subject,
 };
@@ -24,7 +26,16 @@ pub struct Topic<K> {
     /// None if the incident of a post-mortem is deleted.
     pub incident: Option<Issue>,
     pub target: Target,
-    report: IncidentDiagnosis,
+    pub report: IncidentDiagnosis,
+}
+
+/// The facts of a draft that are not stored.
+#[derive(Clone, Copy, Debug)]
+pub struct Found<'a> {
+    /// The present images of the workload.
+    pub images: &'a [String],
+    /// The top frame in the repository and the commits of its release, one line each.
+    pub code: &'a [String],
 }
 
 /// The texts of a draft that differ between an incident and a follow-up.
@@ -52,20 +63,30 @@ impl<K: Subject> Topic<K> {
                 .get(namespace, &insight_name(row.stored()));
             redaction::report(row.stored(), insight.map(|it| &**it.stored()), scope)
         });
+        let mut report = report.unwrap_or_default();
+        // The readers of one team's repository must not get the logs of other teams.
+        let home = &target.workload.namespace;
+        report.retain_logs(|log| home.is_empty() || log.namespace == *home);
+        read_traces(&mut report);
         Self {
             incident: row.map(|row| Issue::clone(&row.object)),
-            report: report.unwrap_or_default(),
+            report,
             object,
             follow_up,
             target,
         }
     }
 
+    pub fn error(&self) -> Option<&IncidentLog> {
+        let (kind, namespace, name) = self.target.workload.key();
+        self.report.main_error(&ResourceRef::new(kind, namespace, name))
+    }
+
     /// Returns the masked title and text.
     pub fn draft(
         &self,
         wording: Wording<'_>,
-        images: &[String],
+        found: Found<'_>,
         cluster_name: Option<&str>,
         dashboard_url: Option<&str>,
         credentials: &Credentials,
@@ -84,7 +105,9 @@ impl<K: Subject> Topic<K> {
             summary: &summary,
             stated_cause: wording.stated_cause,
             report: &self.report,
-            images,
+            error: self.error(),
+            images: found.images,
+            code: found.code,
             link: link.as_deref(),
         };
         text::draft(facts, |text| credentials.mask(text))

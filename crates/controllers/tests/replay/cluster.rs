@@ -8,13 +8,13 @@ use super::{
     metrics::Metrics,
     nodes::{self, NODES, Nodes},
     objects::{self, Key, Objects, text},
-    timeline::{Action, Limits, NewDeployment, expand},
+    timeline::{Action, Limits, Loss, NewDeployment, expand},
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_domain::monitoring::prometheus::points::STEP_SECONDS;
 use serde_json::{Value, json};
 use std::{
-    collections::BTreeMap,
+    collections::{BTreeMap, BTreeSet},
     mem,
     sync::{Arc, Mutex},
 };
@@ -33,6 +33,9 @@ pub(super) struct Cluster {
     pub metrics: Metrics,
     /// The time that each request for a log takes.
     pub log_delay: std::time::Duration,
+    /// The workloads whose logs are empty, and those whose pods get no Events.
+    pub without_logs: BTreeSet<String>,
+    without_events: BTreeSet<String>,
     /// True after a step or a write, which can concern any Deployment.
     pub is_changed: bool,
     /// The writes of Opsdeck in this second.
@@ -77,6 +80,13 @@ impl Cluster {
             });
             if deployment.ready() != before {
                 news.push(format!("{name} has {} ready", deployment.ready()));
+            }
+        }
+        for workload in &self.without_events {
+            let is_own = |key: &Key| format!("{}/{}", key.name.0, key.name.1).starts_with(&format!("{workload}-"));
+            let events = self.objects.list("/api/v1/events").map(Key::of);
+            for event in events.filter(is_own).collect::<Vec<_>>() {
+                self.objects.delete(&event);
             }
         }
         if now.as_second() % STEP_SECONDS == 0 {
@@ -163,6 +173,22 @@ impl Cluster {
             Action::SlowLogs {} => {
                 let delay: SignedDuration = target.parse().map_err(|_| "use a time such as 1s")?;
                 self.log_delay = delay.unsigned_abs();
+            }
+            Action::Lose { what } => {
+                let deployment = self.deployments.get_mut(target).ok_or("name a `deployment`")?;
+                match what {
+                    Loss::Events => self.without_events.extend([target.to_owned()]),
+                    Loss::Logs => self.without_logs.extend([target.to_owned()]),
+                    Loss::Pods => {
+                        for pod in &mut deployment.pods {
+                            pod.deleted_at.get_or_insert(now);
+                        }
+                    }
+                }
+            }
+            Action::Print { lines } => {
+                let log = self.lines.entry(target.into()).or_default();
+                log.extend(lines.iter().map(|line| (now, line.clone())));
             }
             Action::Deployment(new) => self.create(target, new, now)?,
             Action::Rollout { image, env, replicas } => {

@@ -54,6 +54,8 @@ pub(super) enum Defect {
     /// The history has no snooze.
     LostAction,
     RepeatedAction,
+    /// A resolved incident has no stored errors.
+    ForgottenError,
     /// The history of a shared incident has no fixes.
     LostMemberFixes,
     /// The post-mortem has the votes, but no write.

@@ -216,3 +216,8 @@ cases:
     at 36s: [{person: shop/cart, does: reopen}]
     at 1m: [{approve: shop/cart}, {plant: always-broken}]
     end: 7m30s
+  resolved incident without its error:
+    error: "invariant 14"
+    at 5s: [*crash]
+    at 1m: [{person: shop/cart, does: resolve}, {plant: forgotten-error}]
+    end: 1m5s

@@ -24,7 +24,7 @@ const LENGTH: i64 = 100;
 const TOLERANCE_SECONDS: i64 = 15;
 
 /// Steps with their seconds.
-type Steps = Vec<(i64, Value)>;
+pub(super) type Steps = Vec<(i64, Value)>;
 
 #[test]
 fn first_seed_ignores_an_ended_fault() {
@@ -115,7 +115,7 @@ fn bursts(random: &mut Rng, fault: &Steps, length: i64) -> Steps {
     steps
 }
 
-fn play(steps: Steps, end: i64) -> Outcome {
+pub(super) fn play(steps: Steps, end: i64) -> Outcome {
     let cluster = vec![
         json!({"node": "node-1"}),
         json!({"deployment": WORKLOADS[0], "env": {"ORDERS_URL": "http://orders:8080"}}),
@@ -152,6 +152,6 @@ fn answer(outcome: &Outcome, start: i64) -> (Vec<String>, i64) {
     )
 }
 
-fn pick<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
+pub(super) fn pick<T: Copy, const N: usize>(random: &mut Rng, options: [T; N]) -> T {
     options[random.usize(..N)]
 }

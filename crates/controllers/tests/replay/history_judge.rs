@@ -6,7 +6,7 @@
 
 use super::{
     cluster::Cluster,
-    defects::Defects,
+    defects::{Defect, Defects},
     outcome::object_name,
     people::{Does, PERSON, object_of},
 };
@@ -20,7 +20,10 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     history,
-    incidents::{evidence::members, record::status::is_open},
+    incidents::{
+        evidence::{members, report},
+        record::status::is_open,
+    },
     postmortem::{story, writing},
 };
 use opsdeck_resources::{Issue, PostMortem, Typed as _, moment};
@@ -45,6 +48,8 @@ pub(super) struct HistoryJudge {
     failed: BTreeSet<String>,
     /// The last time at which any pod was not ready, or Opsdeck could not work.
     disturbed_at: Timestamp,
+    /// The errors that each incident has stored so far, by its UID.
+    errors: BTreeMap<Option<String>, BTreeSet<Vec<String>>>,
     /// The views change only with the catalog and with a step.
     judged: Option<(u64, usize)>,
 }
@@ -110,6 +115,7 @@ impl HistoryJudge {
         if std::mem::replace(&mut self.judged, state) == state && !has_settled {
             return Ok(());
         }
+        self.check_errors(&catalog.snapshot(), defects)?;
         for view in self.views(catalog, defects) {
             self.check_actions(&view, &view.events, "the history")?;
             self.check_share(&view)?;
@@ -194,6 +200,27 @@ impl HistoryJudge {
             }
         }
         views
+    }
+
+    /// Invariant 14: a stored error never changes, and stays until its incident is deleted.
+    fn check_errors(&mut self, snapshot: &Snapshot, defects: &Defects) -> Result<(), String> {
+        for issue in snapshot.objects::<Issue>().filter(|issue| !is_share(issue.name())) {
+            let Some(insight) = snapshot.insight_of(issue) else {
+                continue;
+            };
+            let report = report::stored(insight);
+            let logs = report.logs().filter(|log| log.error.is_some());
+            let mut errors: BTreeSet<_> = logs.map(|log| log.lines.clone()).collect();
+            if defects.has(Defect::ForgottenError) && !is_open(issue) {
+                errors.clear();
+            }
+            let known = self.errors.entry(issue.metadata.uid.clone()).or_default();
+            if let Some(lost) = known.difference(&errors).next() {
+                return Err(format!("invariant 14: {} has lost the error {lost:?}", issue.name()));
+            }
+            *known = errors;
+        }
+        Ok(())
     }
 
     /// Invariant 11: each step of a person is in the short view once, and no other.

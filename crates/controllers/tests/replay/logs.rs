@@ -28,7 +28,11 @@ pub(super) fn read(cluster: &Cluster, pod: &Value, query: &Texts, now: Timestamp
     let since = started.max(parameter("sinceTime").parse().unwrap_or_default());
     let (finished, metadata) = (time(&run["finishedAt"]), &pod["metadata"]);
     let (namespace, labels) = (text(&metadata["namespace"]), &metadata["labels"]);
-    let periods = cluster.periods(&format!("{namespace}/{}", text(&labels["app"])));
+    let workload = format!("{namespace}/{}", text(&labels["app"]));
+    if cluster.without_logs.contains(&workload) {
+        return (StatusCode::OK, String::new());
+    }
+    let periods = cluster.periods(&workload);
     let periods = Vec::from_iter(
         periods
             .iter()

@@ -14,6 +14,7 @@ mod history;
 mod history_judge;
 mod judge;
 mod logs;
+mod losses;
 mod metrics;
 mod months;
 mod nodes;
@@ -75,6 +76,9 @@ replays! {
     broken_caller_fails_no_later_release,
     broken_sidecar_is_one_incident,
     bursts_between_failures_get_replicas,
+    cause_of_cronjob_outlasts_its_pod,
+    clean_log_ends_the_stored_cause,
+    stack_trace_outlasts_rollback,
     cache_switchover_with_unready_clients_is_quiet,
     caller_failing_after_release_is_unclear,
     caller_of_replaced_server_pages_in_time,

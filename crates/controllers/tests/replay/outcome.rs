@@ -209,7 +209,17 @@ impl Outcome {
             .into_iter()
             .filter_map(|change| change.reason);
         let fact = reasons.fold(fact.to_string(), |text, reason| text + " " + &reason);
-        let stored = snapshot.insight_of(issue).map(report::stored).unwrap_or_default();
+        let mut stored = snapshot.insight_of(issue).map(report::stored).unwrap_or_default();
+        opsdeck_domain::incidents::evidence::errors::read_traces(&mut stored);
+        let errors = stored.logs().filter(|log| log.error.is_some()).map(|log| {
+            let top = log.trace.as_ref().and_then(|trace| trace.top_frame()?.place());
+            format!(
+                "{} at {}",
+                log.title().unwrap_or_default(),
+                top.as_deref().unwrap_or("no frame")
+            )
+        });
+        let origin = stored.evidence.first().and_then(|fact| fact.origin);
         let suspects = opsdeck_domain::incidents::record::changes::stored(issue).into_iter();
         let suspects: Vec<_> = suspects
             .filter(|it| it.blame.is_some())
@@ -222,6 +232,9 @@ impl Outcome {
             ("began", self.time(Some(status::outage(issue).began_at))),
             ("ended", self.time(status::outage(issue).ended_at)),
             ("evidence", report::deciding_line(&stored).into()),
+            ("origin", origin.map(|it| format!("{it:?}")).unwrap_or_default()),
+            ("certainty", stored.certainty.map_or("", |it| it.name()).into()),
+            ("errors", errors.collect::<Vec<_>>().join("; ")),
             ("suspects", suspects.join("; ")),
             ("kind", resource.kind.clone()),
             ("object", object_name(&resource.namespace, &resource.name)),

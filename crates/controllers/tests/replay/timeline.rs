@@ -10,7 +10,7 @@ use serde_json::{Map, Value, json};
 use std::{collections::BTreeMap, fs, path::Path};
 
 const BEHAVIORS: [&str; 6] = ["crash", "inject", "fail-pull", "unready", "log", "metric"];
-const ACTIONS: [&str; 25] = [
+const ACTIONS: [&str; 27] = [
     "node",
     "deployment",
     "silence",
@@ -18,6 +18,8 @@ const ACTIONS: [&str; 25] = [
     "not-ready",
     "unreachable",
     "slow-logs",
+    "lose",
+    "print",
     "drain",
     "recover",
     "apply",
@@ -86,6 +88,12 @@ pub(super) enum Action {
     NotReady {},
     Unreachable {},
     SlowLogs {},
+    Lose {
+        what: Loss,
+    },
+    Print {
+        lines: Vec<String>,
+    },
     Drain {},
     Recover {},
     Apply(Value),
@@ -150,6 +158,14 @@ pub(super) struct NewDeployment {
 pub(super) enum QuotaState {
     Full,
     Free,
+}
+
+#[derive(Clone, Copy, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub(super) enum Loss {
+    Events,
+    Logs,
+    Pods,
 }
 
 /// Limits a behavior to some pods, or to some time.

@@ -14,6 +14,8 @@ use crate::model::ResourceRef;
 pub const IGNORE_ANNOTATION: &str = "opsdeck.io/ignore";
 /// Annotation of a workload or a namespace with the URL of the repository for its issues.
 pub const REPOSITORY_ANNOTATION: &str = "opsdeck.io/repository";
+/// Annotation of a pod template with the commit of its code.
+pub const COMMIT_ANNOTATION: &str = "opsdeck.io/commit";
 /// Annotation of a ReplicaSet with the revision of its Deployment.
 pub const REVISION_ANNOTATION: &str = "deployment.kubernetes.io/revision";
 pub(crate) const CHANGE_CAUSE_ANNOTATION: &str = "kubernetes.io/change-cause";

@@ -122,6 +122,13 @@ impl<'a> Revision<'a> {
         }
     }
 
+    pub(crate) fn has_pod(&self, pod: &Pod) -> bool {
+        let labels = pod.metadata.labels.as_ref();
+        let hash = HASH_LABELS.iter().find_map(|key| labels?.get(*key));
+        controller(&pod.metadata).is_some_and(|owner| owner.name == self.name)
+            || hash.is_some_and(|hash| self.name.ends_with(hash.as_str()))
+    }
+
     pub(crate) fn has_had_number(&self, number: i64) -> bool {
         self.number == Some(number) || self.earlier_numbers.split(',').any(|it| it.parse() == Ok(number))
     }
@@ -193,14 +200,7 @@ pub(crate) fn of<'a>(index: &Index<'a>, workload: &Workload<'a>) -> Vec<Revision
     revisions.sort_by_key(|revision| Reverse((revision.number, revision.created, revision.name)));
     revisions.truncate(MAX_REVISIONS);
     for &pod in &workload.pods {
-        let labels = pod.metadata.labels.as_ref();
-        let hash = HASH_LABELS.iter().find_map(|key| labels?.get(*key));
-        let owner = controller(&pod.metadata);
-        let revision = revisions.iter_mut().find(|revision| {
-            owner.is_some_and(|owner| owner.name == revision.name)
-                || hash.is_some_and(|hash| revision.name.ends_with(hash.as_str()))
-        });
-        if let Some(revision) = revision {
+        if let Some(revision) = revisions.iter_mut().find(|revision| revision.has_pod(pod)) {
             revision.add_pod(index, workload, pod);
         }
     }

@@ -5,6 +5,8 @@
 
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
+use opsdeck_api::stored_log::FailedRequest;
+
 use super::{client_text, lines::without_colors, vocabulary::TEXTS};
 
 pub(crate) const METHODS: &[&str] = &["GET", "POST", "PUT", "PATCH", "DELETE", "HEAD", "OPTIONS"];
@@ -36,6 +38,27 @@ pub(crate) struct Request {
 /// Returns whether a line of an access log has a failed request.
 pub(crate) fn is_failed_request(line: &str) -> bool {
     Request::of(line).has_failed()
+}
+
+/// Returns the method, the path and the status of a line with a failed request.
+pub(super) fn failed_request(line: &str) -> Option<FailedRequest> {
+    let request = Request::of(line);
+    let status = request.status.filter(|_| request.has_failed())?;
+    let line = without_colors(line);
+    let words = line.split(|c: char| c.is_whitespace() || c == '"');
+    // In logfmt, a name precedes the value.
+    let values = words.map(|word| match word.split_once('=') {
+        Some((name, value)) if !name.starts_with('/') => value,
+        _ => word,
+    });
+    let values: Vec<_> = values.collect();
+    let method = values.iter().position(|value| METHODS.contains(value))?;
+    let mut nearest = values[method..].iter().chain(values[..method].iter().rev());
+    Some(FailedRequest {
+        method: values[method].to_owned(),
+        path: (*nearest.find(|value| value.starts_with('/'))?).to_owned(),
+        status,
+    })
 }
 
 impl Request {

@@ -56,8 +56,13 @@ pub(crate) fn signature_of(record: &Record<'_>) -> u64 {
 /// Returns whether two quotes are of one error: they differ only in numbers and identifiers, or
 /// have the same known cause.
 pub fn is_same_error(one: &str, other: &str) -> bool {
+    has_same_pattern(one, other) || cause(one).is_some_and(|known| cause(other) == Some(known))
+}
+
+/// Returns whether the first lines of two quotes differ only in numbers and identifiers.
+pub fn has_same_pattern(one: &str, other: &str) -> bool {
     let key = |quote: &str| signature(quote.lines().next().unwrap_or_default());
-    key(one) == key(other) || cause(one).is_some_and(|known| cause(other) == Some(known))
+    key(one) == key(other)
 }
 
 /// Returns the message of a line without time if it reports an error.

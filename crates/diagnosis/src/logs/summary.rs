@@ -270,6 +270,10 @@ impl Summary {
             })
     }
 
+    pub(crate) fn records(&self) -> &[Record<'static>] {
+        &self.records
+    }
+
     pub(crate) fn record(&self, fact: &LogFact) -> &Record<'static> {
         &self.records[fact.record]
     }

@@ -118,6 +118,13 @@ impl Cause {
         self.info().depth == Depth::Root
     }
 
+    /// Returns whether the cause says only that something fails. The rules fall back on such a cause
+    /// when they lack a log, an Event or a pod.
+    pub fn is_general(self) -> bool {
+        let info = self.info();
+        (info.depth < Depth::Root && info.changes.is_general) || self == Self::PodFailed
+    }
+
     /// Returns whether fewer or smaller pods would fit on the nodes or into the quota.
     pub fn is_lack_of_room(self) -> bool {
         self.info().lacks == Lack::Room

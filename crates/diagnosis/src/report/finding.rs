@@ -7,6 +7,7 @@ use opsdeck_api::{Phrase, dependency::PathStep, phrase};
 use serde::Serialize;
 
 use super::{
+    errors::{self, Quote},
     own_cause::has_own_cause,
     path,
     situation::{self, Situation},
@@ -189,6 +190,8 @@ impl Finding {
                 edit: Edit::open(index, &symptom.resource, &changed.collect::<Vec<_>>()),
                 ..situation::of(index, &symptom.resource, &symptom.affected)
             };
+            let quotes = errors::quotes(&symptom, &clues.best).chain(quotes_of_members(index, &symptom, &effects));
+            situation.errors = errors::of(index, &symptom.resource, quotes, &situation.logs);
             path = path::of(index, &symptom, suspect);
         }
         let mut checks = clues.checks;
@@ -323,6 +326,25 @@ impl Finding {
     pub fn is_relevant(&self) -> bool {
         symptom::is_relevant(self.severity, self.confidence)
     }
+}
+
+/// The callers in the namespace of a failing workload only repeat that it fails.
+fn quotes_of_members<'a>(
+    index: &Index<'_>,
+    symptom: &'a Symptom,
+    effects: &'a [Effect],
+) -> impl Iterator<Item = Quote<'a>> {
+    let is_workload = index.workload(&symptom.resource).is_some();
+    let members = effects
+        .iter()
+        .filter(move |it| !is_workload || it.resource.namespace != symptom.resource.namespace);
+    members.filter_map(|effect| {
+        Some(Quote {
+            object: &effect.resource,
+            text: effect.fact.as_ref()?,
+            count: 1,
+        })
+    })
 }
 
 fn unscheduled(effect: &Effect) -> Option<(ResourceRef, Timestamp)> {

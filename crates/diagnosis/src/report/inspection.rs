@@ -7,7 +7,10 @@ use foldhash::HashMap;
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, clue::Check};
 
-use super::situation::{self, Situation};
+use super::{
+    errors,
+    situation::{self, Situation},
+};
 use crate::{
     changes::{
         edit::Edit,
@@ -88,15 +91,17 @@ pub fn inspect(
         let Clues { best, mut checks } = clues::collect(&index, &symptom);
         checks.retain(|it| suspect.is_none() || it.check != Check::Deploy);
         let (ruled_out, inconclusive) = checks.into_iter().partition(CheckResult::rules_out);
+        let mut situation = Situation {
+            edit: Edit::open(&index, &workload.resource, &[]),
+            ..situation::of(&index, &workload.resource, &[])
+        };
+        situation.errors = errors::of(&index, &workload.resource, errors::quotes(&symptom, &best), &[]);
         let inspection = Inspection {
             clues: best,
             ruled_out,
             inconclusive,
             hold,
-            situation: Situation {
-                edit: Edit::open(&index, &workload.resource, &[]),
-                ..situation::of(&index, &workload.resource, &[])
-            },
+            situation,
             revision: workload.metadata.and_then(revision),
             changes,
             suspect,

@@ -5,14 +5,14 @@ use std::cmp::Reverse;
 use jiff::Timestamp;
 use opsdeck_api::{dependency::Relation, diagnosis::UnreadKind};
 
-use super::trends::Trend;
+use super::{errors::FirstError, trends::Trend};
 use crate::{
     changes::edit::Edit,
     facts::{
         Index, SourceState, Unread, Workload,
         event::{event_message, event_time, is_warning},
         lean::{Event, Pod},
-        metadata::name,
+        metadata::{created, name},
         pod::{ContainerView, containers, failure_reason, is_ready, node_name, phase},
     },
     model::{ContainerRef, ResourceRef},
@@ -35,6 +35,10 @@ pub struct Situation {
     pub events: Vec<EventSummary>,
     /// The containers of `pods` whose logs were read, failing ones first.
     pub logs: Vec<ContainerRef>,
+    /// The quoted errors as they first appeared, or else the end of a log.
+    pub errors: Vec<FirstError>,
+    /// The creation of the newest of `pods`.
+    pub newest_pod: Option<Timestamp>,
     /// The series that show the problem. Only findings have them.
     pub trends: Vec<Trend>,
     /// The latest change, if its effect is open. It can be the cause, or a repair.
@@ -86,6 +90,8 @@ pub(crate) fn of(index: &Index<'_>, resource: &ResourceRef, affected: &[Resource
             .map(|workload| (workload.ready, workload.desired)),
         events: events(index, resource, &pods),
         logs: logs.filter(|log| index.cluster.logs.runs(log).is_some()).collect(),
+        errors: Vec::new(),
+        newest_pod: pods.iter().filter_map(|pod| created(&pod.metadata)).max(),
         pods: pods.into_iter().map(pod_state).collect(),
         trends: Vec::new(),
         edit: None,

@@ -3,6 +3,7 @@
 mod container;
 mod interval;
 mod messages;
+mod occurrences;
 mod pattern;
 mod routes;
 mod timed;

@@ -69,9 +69,8 @@ fn names_cause(symptom: &Symptom) -> bool {
     if VERDICTS.contains(&symptom.cause) {
         return symptom.evidence.iter().any(names_error);
     }
-    let is_general = (info.depth < Depth::Root && info.changes.is_general) || symptom.cause == Cause::PodFailed;
     let is_guess = symptom.confidence <= MIN_CONFIDENCE;
-    if !is_general && !is_guess {
+    if !symptom.cause.is_general() && !is_guess {
         return true;
     }
     let has_class = logged_line(symptom).is_some_and(|line| cause(line).is_some() || remedy(line).is_some());

@@ -3,9 +3,11 @@
 pub mod basis;
 pub mod commits;
 pub mod earlier;
+pub mod errors;
 pub mod findings;
 pub mod graph;
 pub(crate) mod insight;
+pub(crate) mod knowledge;
 pub mod log_rules;
 pub mod logs;
 pub mod measure;

@@ -43,7 +43,7 @@ pub struct Facts<'a> {
     /// Limited to what every reader of the post-mortem may see.
     pub sources: Sources<'a>,
     pub cluster: &'a str,
-    /// The deciding line, as callers of the incident's namespace may see it.
+    /// The deciding fact and the first error, as every reader may see them.
     pub evidence: String,
 }
 

@@ -1,6 +1,6 @@
 //! A post-mortem as a Markdown document.
 
-use crate::masking;
+use crate::{formats::text::visible, masking};
 use opsdeck_api::{history::IncidentEvent, postmortem::PostMortemItem};
 use opsdeck_resources::moment;
 use regex::Regex;
@@ -45,7 +45,7 @@ pub fn markdown(item: &PostMortemItem) -> String {
         ("Summary", paragraphs(&item.summary)),
         ("Impact", paragraphs(&item.impact)),
         ("Cause", paragraphs(&item.root_cause)),
-        ("Evidence", paragraphs(&item.evidence)),
+        ("Evidence", code_block(&item.evidence)),
         ("Cause according to the review", paragraphs(corrected_cause)),
         ("Fixes", bullets(fixes)),
         ("Required action", paragraphs(&item.required_action)),
@@ -73,6 +73,14 @@ fn paragraphs(text: &str) -> String {
     let text = masking::text(text);
     let lines = text.lines().map(escape).filter(|line| !line.is_empty());
     lines.collect::<Vec<_>>().join("\n\n")
+}
+
+/// No line can end an indented block, so its text needs no escapes.
+fn code_block(text: &str) -> String {
+    let text = masking::text(text.trim());
+    let lines = text.lines().flat_map(|line| line.split('\r'));
+    let lines = lines.map(|line| format!("    {}", visible(line)).trim_end().to_owned());
+    lines.collect::<Vec<_>>().join("\n")
 }
 
 fn bullets(items: impl Iterator<Item = String>) -> String {

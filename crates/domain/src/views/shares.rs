@@ -38,6 +38,7 @@ use opsdeck_api::{
     insight::RULES_PROVIDER,
     member::IncidentMember,
     phrase,
+    stored_log::IncidentLog,
     why::{WhyAnswer, WhyQuestion},
 };
 use opsdeck_diagnosis::{Cause, Change};
@@ -61,12 +62,14 @@ pub fn of(root: &Issue, insight: &AIInsight, own_namespace: &str) -> Vec<(Issue,
         .as_ref()
         .max(graph_time)
         .and_then(|it| moment::parse(it));
+    let logs: Vec<_> = report.logs().cloned().collect();
     let mut all = members::of(root, report.members);
     all.retain(|it| it.resource.namespace != root.spec.resource.namespace);
     let share = |members: &[IncidentMember]| {
         let mut issue = issue(root, members, own_namespace)?;
         set_state(&mut issue, root, members, known_until);
-        let insight = self::insight(&issue, members, report.checked_at.clone());
+        let own = logs.iter().filter(|log| log.namespace == issue.namespace());
+        let insight = self::insight(&issue, members, own.cloned().collect(), report.checked_at.clone());
         Some((issue, insight))
     };
     let by_namespace = all.chunk_by(|a, b| a.resource.namespace == b.resource.namespace);
@@ -222,7 +225,7 @@ fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_
     edit.apply(share.metadata.annotations.get_or_insert_default());
 }
 
-fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>) -> AIInsight {
+fn insight(share: &Issue, members: &[IncidentMember], logs: Vec<IncidentLog>, checked_at: Option<String>) -> AIInsight {
     let speaker = members.iter().find(|it| it.detail.is_some());
     let fact = |member: &IncidentMember| {
         Some(IncidentEvidence {
@@ -234,7 +237,7 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
         })
     };
     let cause = explanation(members);
-    let report = IncidentDiagnosis {
+    let mut report = IncidentDiagnosis {
         checked_at,
         cause: cause.to_string(),
         certainty: Some(Certainty::Likely),
@@ -246,6 +249,7 @@ fn insight(share: &Issue, members: &[IncidentMember], checked_at: Option<String>
         members: members.to_vec(),
         ..IncidentDiagnosis::default()
     };
+    report.set_logs(logs);
     let mut spec = AIInsightSpec {
         provider: RULES_PROVIDER.into(),
         model: MANAGER.into(),

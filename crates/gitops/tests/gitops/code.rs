@@ -55,6 +55,7 @@ async fn open_with_forge(kind: Kind, commits: &[&[(&str, &str)]]) -> (Code, Arc<
 
 fn release(commit: &str) -> Release {
     Release {
+        tag: None,
         number: None,
         commit: Some(commit.into()),
     }
@@ -82,6 +83,36 @@ async fn file_is_read_at_running_commit() {
         let file = file(&open(kind, COMMITS).await, &id(0), "/app/shop/cart.py:2").await;
         assert_eq!(file.lines, ["1: def total():", "2:     return 1"]);
         assert!(file.notices.is_empty(), "{file:?}");
+    }
+}
+
+#[tokio::test]
+async fn stack_trace_marks_its_commit() {
+    let frames = ["/app/billing/rates.py", "/app/shop/cart.py"].map(|file| format!("  File \"{file}\", line 2, in f"));
+    let trace = opsdeck_diagnosis::read_stack_trace(&frames).unwrap();
+    for kind in KINDS {
+        let code = open(kind, COMMITS).await;
+        let read = code.trace(&trace, Some(&release(&id(0))), &release(&id(3))).await;
+        let found = read.unwrap().mask(&trace, &Arc::default());
+        let marks = found
+            .commits
+            .iter()
+            .map(|it| (&*it.title, it.touches.as_ref().and_then(|it| it.line)));
+        assert_eq!(marks.collect::<Vec<_>>(), [("Change 3", None), ("Change 1", Some(2))]);
+        let [top] = &found.frames[..] else { panic!("{found:?}") };
+        assert!(
+            top.url
+                .as_ref()
+                .unwrap()
+                .ends_with(&format!("/blob/{}/shop/cart.py#L2", id(3)))
+        );
+        assert_eq!(top.lines[1].text, "    return 1 / 0");
+        assert!(found.branch.unwrap().has_failing_line);
+
+        // The newest commit could have other lines.
+        let read = code.trace(&trace, None, &release(&id(COMMITS.len()))).await;
+        let found = read.unwrap().mask(&trace, &Arc::default());
+        assert!(found.frames.is_empty() && found.notices[0].contains("opsdeck.io/commit"));
     }
 }
 

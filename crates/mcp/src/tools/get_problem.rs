@@ -22,6 +22,7 @@ use opsdeck_api::{
     incident::IncidentItem,
     investigation::IncidentInvestigations,
     member::{IncidentMember, IncidentMembers},
+    stored_log::IncidentLog,
 };
 use opsdeck_masking::for_model;
 use schemars::JsonSchema;
@@ -29,6 +30,7 @@ use serde::{Deserialize, Serialize};
 
 /// Applies to each list of facts, and to the fixes.
 const MAX_ITEMS: usize = 5;
+const MAX_ERRORS: usize = 3;
 const MAX_CHECKS: usize = 10;
 const MAX_EVENTS: &str = "10";
 
@@ -77,6 +79,10 @@ struct Facts {
     signals: Vec<String>,
     /// The deciding fact comes first.
     evidence: Vec<String>,
+    /// The errors as they first appeared, each with the frames of the application, innermost first.
+    /// They outlast their pods. read_logs with the name of the pod has the logged lines.
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    errors: Vec<String>,
     /// The most telling facts, best first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     clues: Vec<String>,
@@ -222,6 +228,7 @@ impl From<&IncidentDiagnosis> for Facts {
             replicas: (diagnosis.replicas).map(|count| format!("{} of {} ready", count.ready, count.desired)),
             signals: first_lines(signals.map(describe_signal), MAX_ITEMS),
             evidence: first_lines(evidence, MAX_ITEMS),
+            errors: diagnosis.logs().filter_map(error).take(MAX_ERRORS).collect(),
             clues: clues.take(MAX_ITEMS).map(clue).collect(),
             ruled_out: first_lines(diagnosis.ruled_out.iter().map(check), MAX_CHECKS),
             changes: first_lines(diagnosis.changes.iter().map(change), MAX_ITEMS),
@@ -255,6 +262,27 @@ impl From<&Fix> for FixSummary {
             message: text::non_empty(&fix.message),
         }
     }
+}
+
+/// The evidence and the clues have the errors of one line.
+fn error(log: &IncidentLog) -> Option<String> {
+    let mut lines = log.summary();
+    if log.trace.is_none() {
+        let further = log.error.as_ref().and(log.error_lines().get(1..));
+        lines.extend(first_lines(
+            further.filter(|it| !it.is_empty())?.iter().cloned(),
+            MAX_CHECKS,
+        ));
+    }
+    let earlier = log.error.as_ref()?.earlier_release.as_ref();
+    lines.extend(earlier.map(|release| format!("The release before had image {}", release.image)));
+    Some(
+        lines
+            .iter()
+            .map(|line| text::short(line))
+            .collect::<Vec<_>>()
+            .join("\n"),
+    )
 }
 
 fn clue(clue: &IncidentClue) -> String {

@@ -6,14 +6,15 @@ use opsdeck_api::{
     ResourceRef,
     alert::IncidentAlert,
     clue::IncidentClue,
-    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvidence, IncidentLog, IncidentPod, KubernetesEvent},
+    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentEvidence, IncidentPod, KubernetesEvent},
     fix::Fix,
     graph::{IncidentGraph, SeriesView},
+    stored_log::IncidentLog,
 };
 use opsdeck_domain::incidents::evidence::report::headline;
 
 const MAX_LINE_BYTES: usize = 600;
-/// The clues and the checks take their room from the log.
+/// The clues, the checks and the stack traces take their room from the log.
 const MAX_LOG_BYTES: usize = 4500;
 /// Leaves room for the changes of fields.
 const MAX_COMMITS: usize = 3;
@@ -28,13 +29,20 @@ pub(super) fn incident(facts: &Facts) -> String {
     let checks = (diagnosis.ruled_out.iter()).map(|it| format!("{}: {}", it.check.label(), it.text));
     let clues = section("Clues, most telling first", 1300, diagnosis.clues.iter().map(clue))
         + &section("Ruled out", 400, checks);
-    let log_bytes = MAX_LOG_BYTES.saturating_sub(clues.len());
+    let traced = diagnosis.logs().filter(|log| log.trace.is_some());
+    let traces = section(
+        "Stack traces, innermost frame first",
+        1500,
+        traced.flat_map(IncidentLog::summary),
+    );
+    let log_bytes = MAX_LOG_BYTES.saturating_sub(clues.len() + traces.len());
     [
         section("Incident", 1300, summary(facts)),
         finding_of_rules(facts),
         section("Changes, most likely cause first", 1800, changes),
         section("Evidence", 1300, evidence),
         clues,
+        traces,
         section("Pods", 700, diagnosis.pods.iter().map(pod)),
         section("Events, newest first", 1500, diagnosis.events.iter().map(event)),
         section("Alerts", 700, diagnosis.alerts.iter().map(alert)),

@@ -14,8 +14,9 @@ mod vendors;
 
 use opsdeck_api::{
     ResourceRef,
-    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentLog, IncidentPod},
+    diagnosis::{IncidentChange, IncidentDiagnosis, IncidentPod},
     explanation::ModelAnswer,
+    stored_log::IncidentLog,
 };
 use opsdeck_model::{DEFAULT_ANSWER_TOKENS, Endpoint, Facts, Key, Model, Reply};
 use opsdeck_outgoing::Client;
@@ -113,6 +114,7 @@ fn facts(log: &[&str]) -> Facts {
             lines: log.iter().map(ToString::to_string).collect(),
             deciding_line: None,
             total_lines: log.len(),
+            ..IncidentLog::default()
         }),
         ..IncidentDiagnosis::default()
     };

@@ -1,5 +1,6 @@
 //! Sample objects of `opsdeck preview`, read from the manifests in `samples/`.
 
+pub mod code_error;
 pub mod shop;
 
 use include_dir::{Dir, File, include_dir};

@@ -44,7 +44,7 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 22] = [
+const FIX_ROUTES: [&str; 23] = [
     "/nodes/{name}",
     "/workloads/{name}",
     "/workloads/{name}/events",
@@ -58,6 +58,7 @@ const FIX_ROUTES: [&str; 22] = [
     "/investigations/stop",
     "/verdict",
     "/logs",
+    "/code",
     "/fixes",
     "/fix",
     "/undo",

@@ -18,9 +18,10 @@ use opsdeck_domain::{
     fixes::earlier::{certainty_after, proven_restart},
     fleet::Summary,
     incidents::{
-        evidence::{earlier, redaction, related, report},
+        evidence::{earlier, errors, redaction, related, report},
         record::{correction, ending, imports},
     },
+    storage::wire,
 };
 use opsdeck_resources::{AIInsight, AuditEvent, Issue, Typed as _, moment};
 use opsdeck_store::{
@@ -51,8 +52,8 @@ pub(crate) async fn get_diagnosis(request: ApiRequest) -> Result<Response, Error
 
 /// Get the cause of an incident with its evidence
 ///
-/// Contains impact, cause, changes, fix, pods, events and a part of the log. All members are empty
-/// for an incident of the ChatCLI operator.
+/// Contains impact, cause, changes, fix, pods, events and the first errors with their stack traces.
+/// All members are empty for an incident of the ChatCLI operator.
 #[utoipa::path(
     get,
     path = "/incidents/{name}/diagnosis",
@@ -65,7 +66,13 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let issue = request.find::<Issue>(snapshot, &name)?.stored();
         let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
         let insight = insight.map(|row| &**row.stored());
-        let mut report = redaction::report(issue, insight, &request.scope());
+        let mut report = redaction::report_with_logs(issue, insight, &request.scope(), &request.scope_of_logs());
+        errors::read_traces(&mut report);
+        if let Some(observed) = request.app.observed() {
+            errors::mark_deleted_pods(&mut report, &observed.cluster);
+        }
+        let error = report.main_error(&wire::resource(&issue.spec.resource));
+        report.has_code = error.is_some_and(|log| request.has_code(log));
         request.translate_report(&mut report, || report::phrases(issue, insight));
         if let (Some(access), Some(fix)) = (&request.app.fixes.read_only_access, &mut report.fix) {
             let facts = insight.and_then(|insight| report::stored(insight).command_facts);

@@ -52,7 +52,8 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored();
     let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+    let insight = insight.map(|row| &**row.stored());
+    let report = redaction::report_with_logs(issue, insight, &request.scope(), &request.scope_of_logs());
     let choice = LogChoice {
         pod: request.params.get("pod"),
         container: request.params.get("container"),
@@ -61,7 +62,7 @@ pub(crate) async fn get_incident_logs(Path(name): Path<String>, request: ApiRequ
     let lines = request.params.positive_integer("lines").unwrap_or(logs::DEFAULT_LINES);
     let filter = request.params.get("filter").unwrap_or_default().to_owned();
     let tail = if filter.is_empty() { TAIL_LINES } else { FILTERED_LINES };
-    let mut log = logs::select(&report, issue.namespace(), choice).map_err(not_found)?;
+    let mut log = logs::select(&report, issue.namespace(), is_open(issue), choice).map_err(not_found)?;
     let (mut lacks_start, mut gaps) = (false, Vec::<Phrase>::new());
     let (text, credentials) = match read_current(&request, issue, &log, tail).await {
         Ok(current) => {

@@ -14,7 +14,7 @@ use opsdeck_api::{
 use opsdeck_controllers::tracker::{
     NO_REPOSITORIES, Target,
     opening::{self, OpenError, Opened, Requester},
-    topic::{Topic, Wording},
+    topic::{Found, Topic, Wording},
 };
 use opsdeck_diagnosis::profile;
 use opsdeck_domain::{
@@ -29,6 +29,8 @@ use opsdeck_domain::{
 use opsdeck_resources::{Issue, PostMortem, ResourceRef, Typed as _};
 use opsdeck_store::writer::Writable;
 use std::sync::Arc;
+
+const NO_COMMITS: &str = "The commits could not be read. The page of the incident has the reason.";
 
 /// Get the draft of an issue about an incident
 ///
@@ -189,7 +191,19 @@ async fn write_draft<K: Subject>(
         request.app.cluster_name.as_deref(),
         request.app.notifications.dashboard_url.as_deref(),
     );
-    Ok(topic.draft(wording, &images, cluster, url, &request.app.credentials(namespace)))
+    let code = match topic.error().filter(|log| request.has_code(log)) {
+        // The draft is of use without the commits.
+        Some(log) => match request.read_code(log, &topic.report).await {
+            Ok(code) => code.summary(),
+            Err(_) => vec![NO_COMMITS.to_owned()],
+        },
+        None => Vec::new(),
+    };
+    let found = Found {
+        images: &images,
+        code: &code,
+    };
+    Ok(topic.draft(wording, found, cluster, url, &request.app.credentials(namespace)))
 }
 
 async fn open<K: Subject + Writable>(

@@ -5,22 +5,25 @@ mod printed;
 use self::printed::Printed;
 use super::{
     CommonArgs,
-    client::{Client, Refusal},
-    names::{find_workload, workload_name},
+    client::{Client, Refusal, in_namespace},
+    names::{find_incident, find_workload, is_incident_number, workload_name},
     warn,
 };
 use crate::cli::{
     fix::FixFormat,
     print,
-    terminal::{PLAIN, RED, Text, YELLOW},
+    terminal::{BOLD, PLAIN, RED, Text, YELLOW},
 };
 use axum::BoxError;
 use clap::Args;
 use http::StatusCode;
 use opsdeck_api::{
     Query, ResourceRef,
+    diagnosis::IncidentDiagnosis,
+    stored_log::IncidentLog,
     workload::logs::{LogEntry, LogEntryLevel, WorkloadLogs},
 };
+use serde_json::json;
 use std::time::Duration;
 use tokio::time::sleep;
 
@@ -72,10 +75,25 @@ pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
         return Err("--follow prints only text: leave out --output json".into());
     }
     let (client, _) = Client::connect(&args.common.server).await?;
-    let workload = find_workload(&client, args.common.namespace.as_deref(), &args.workload).await?;
-    let logs: WorkloadLogs = client.get(&args.target(&workload, &args.tail.to_string())).await?;
+    let stored = stored_errors(&client, args).await?;
+    let (workload, logs) = match read(&client, args).await {
+        Ok(read) => read,
+        Err(error) if stored.is_empty() || args.follow => return Err(error),
+        Err(error) => {
+            warn(&format!("only the stored errors are shown: {error}"));
+            return (args.common).print(&json!({ "stored": stored }), |text| write_stored(text, &stored));
+        }
+    };
     warn_of_gaps(&logs, args);
-    args.common.print(&logs, |text| {
+    let mut report = json!(logs);
+    if !stored.is_empty() {
+        report["stored"] = json!(stored);
+    }
+    args.common.print(&report, |text| {
+        write_stored(text, &stored);
+        if !stored.is_empty() && !logs.records.is_empty() {
+            text.styled(BOLD, "The present logs:");
+        }
         if args.patterns {
             write_patterns(text, &logs);
         } else {
@@ -90,6 +108,35 @@ pub(super) async fn run(args: &LogsArgs) -> Result<(), BoxError> {
     }
     let target = args.target(&workload, FOLLOW_RECORDS) + "&scan=false";
     follow(&client, &target, &logs).await
+}
+
+async fn read(client: &Client, args: &LogsArgs) -> Result<(ResourceRef, WorkloadLogs), BoxError> {
+    let workload = find_workload(client, args.common.namespace.as_deref(), &args.workload).await?;
+    let logs = client.get(&args.target(&workload, &args.tail.to_string())).await?;
+    Ok((workload, logs))
+}
+
+/// Returns the errors of the incident that the argument names, unless an option selects lines.
+async fn stored_errors(client: &Client, args: &LogsArgs) -> Result<Vec<IncidentLog>, BoxError> {
+    let options = [&args.container, &args.search, &args.level, &args.since, &args.until];
+    let selects = options.iter().any(|it| it.is_some()) || !args.pod.is_empty() || args.patterns;
+    if selects || !is_incident_number(&args.workload) {
+        return Ok(Vec::new());
+    }
+    let incident = find_incident(client, args.common.namespace.as_deref(), &args.workload).await?;
+    let target = in_namespace(&format!("/incidents/{}/diagnosis", incident.name), &incident.namespace);
+    let diagnosis: IncidentDiagnosis = client.get(&target).await?;
+    Ok(diagnosis.logs().filter(|log| log.error.is_some()).cloned().collect())
+}
+
+fn write_stored(text: &mut Text, stored: &[IncidentLog]) {
+    for log in stored {
+        let time = log.error.as_ref().and_then(|error| error.time.as_ref());
+        let time = time.map(|time| format!(" at {time}")).unwrap_or_default();
+        let state = if log.pod_deleted { " (deleted)" } else { "" };
+        text.styled(BOLD, format!("First logged{time} by pod {}{state}:", log.pod));
+        text.verbatim("", &log.lines);
+    }
 }
 
 async fn follow(client: &Client, target: &str, first: &WorkloadLogs) -> Result<(), BoxError> {

@@ -3,7 +3,7 @@
 use super::{
     client::{Client, in_namespace},
     incidents::{IncidentArgs, write_incident},
-    members,
+    members, warn,
 };
 use crate::cli::{
     diagnose::finding::{format_age, write_additions},
@@ -14,6 +14,7 @@ use axum::BoxError;
 use jiff::Timestamp;
 use opsdeck_api::{
     List, Query,
+    code::IncidentCode,
     diagnosis::{Certainty, IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
     fix::{Fix, IncidentFixes},
     history::IncidentEvent,
@@ -24,6 +25,7 @@ use opsdeck_domain::incidents::evidence::report::{Additions, deciding_line};
 use serde_json::json;
 
 const MAX_EVENTS: &str = "12";
+const MAX_TRACES: usize = 3;
 const MAX_AFFECTED: usize = 5;
 
 pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
@@ -46,6 +48,13 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     let mut report =
         json!({"incident": incident, "diagnosis": diagnosis, "fixes": fixes, "investigation": run, "why": why});
     report["events"] = json!(history.items);
+    let mut code = Vec::new();
+    if diagnosis.has_code {
+        match client.get::<IncidentCode>(&target("code")).await {
+            Ok(found) => (report["code"], code) = (json!(found), found.summary()),
+            Err(error) => warn(&format!("the commits cannot be read: {error}")),
+        }
+    }
     if !members.is_empty() {
         report["members"] = json!(members);
     }
@@ -73,6 +82,10 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
         }
         text.entry("Evidence: ", [deciding_line(&diagnosis)]);
         write_additions(text, &Additions::of_report(&diagnosis), Timestamp::now());
+        for log in diagnosis.logs().filter(|log| log.trace.is_some()).take(MAX_TRACES) {
+            text.verbatim("Stack trace: ", log.summary());
+        }
+        text.verbatim("Code: ", code.iter().map(|line| line.replace('\n', " ")));
         if members.is_empty() {
             text.entry("Affected: ", [affected(&diagnosis)]);
         }

@@ -98,9 +98,9 @@ async fn report_has_pods_events_and_log() {
     });
     assert_eq!(report["events"], json!([event]));
     let log = &report["log"];
-    assert_eq!((&log["totalLines"], &log["decidingLine"]), (&json!(304), &json!(98)));
+    assert_eq!((&log["totalLines"], &log["decidingLine"]), (&json!(304), &json!(20)));
     assert_eq!(
-        log["lines"].as_array().unwrap()[97..],
+        log["lines"].as_array().unwrap()[19..],
         ["dial mysql://shop:***@db", DENIED, "bye"]
     );
 }
@@ -378,5 +378,36 @@ async fn signature_covers_command_and_address() {
         let mut insight = parse(&signed.to_string().replace(from, to));
         key.check_report(&insight.address(), insight.metadata.annotations.as_mut().unwrap());
         assert_eq!(report::stored(&insight).fix.unwrap().unverified, is_marked, "{to}");
+    }
+}
+
+#[tokio::test]
+async fn logs_of_other_namespaces_are_encrypted() {
+    use opsdeck_domain::{
+        incidents::evidence::report,
+        maintenance::records::signature::{RecordKey, protect_report},
+    };
+    let mut insight = refused_login().await.objects::<AIInsight>().remove(0);
+    let stored = &mut insight["metadata"]["annotations"]["opsdeck.io/report"];
+    let mut record: Value = serde_json::from_str(stored.as_str().unwrap()).unwrap();
+    let mut foreign = record["log"].clone();
+    (foreign["namespace"], foreign["lines"]) = ("bank".into(), json!(["the vault is sealed"]));
+    record["furtherLogs"] = json!([foreign]);
+    *stored = record.to_string().into();
+
+    let [key, other] = [b"key one", b"key two"].map(|secret| RecordKey::derive(secret).unwrap());
+    for (writer, reader, namespaces) in [
+        (Some(&key), &key, &["shop", "bank"][..]),
+        (Some(&key), &other, &["shop"]),
+        (None, &key, &["shop"]),
+    ] {
+        let address = serde_json::from_value::<AIInsight>(insight.clone()).unwrap().address();
+        let mut written = insight.clone();
+        protect_report(&address, &mut written, writer);
+        assert!(!written.to_string().contains("vault"));
+        let mut read: AIInsight = serde_json::from_value(written).unwrap();
+        reader.check_report(&address, read.metadata.annotations.as_mut().unwrap());
+        let report = report::stored(&read);
+        assert_eq!(report.logs().map(|log| &*log.namespace).collect::<Vec<_>>(), namespaces);
     }
 }

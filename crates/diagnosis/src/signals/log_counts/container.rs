@@ -6,12 +6,13 @@ use std::{
     ops::Range,
 };
 
-use jiff::Timestamp;
+use jiff::{SignedDuration, Timestamp};
 use serde::{Deserialize, Serialize};
 
 use super::{
     Pattern,
     interval::{INTERVAL, Interval, interval_of, time_of},
+    occurrences::{FirstLine, Occurrences, Sampled},
     routes::Routes,
     shorten_example,
     timed::{TimedLine, TimedLog},
@@ -38,6 +39,8 @@ const MAX_MIGRATIONS: usize = 4;
 const MIN_STALL_INTERVALS: usize = 6;
 /// This time before a stall shows the usual work.
 const USUAL_SECONDS: i64 = 60;
+/// An error that returns after this time can be a new fault, and gets a new first occurrence.
+const MIN_PAUSE: SignedDuration = SignedDuration::from_mins(2);
 
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(rename_all = "camelCase")]
@@ -68,6 +71,8 @@ pub(crate) struct ContainerCounts {
     pub wordings: Wordings,
     #[serde(default, skip_serializing_if = "Routes::is_empty")]
     pub routes: Routes,
+    #[serde(default, skip_serializing_if = "Occurrences::is_empty")]
+    occurrences: Occurrences,
 }
 
 impl ContainerCounts {
@@ -87,8 +92,9 @@ impl ContainerCounts {
         // A map that grows at its end has half-empty nodes, and a collected one has full ones.
         self.intervals = std::mem::take(&mut self.intervals).into_iter().collect();
         let mut durations = BTreeMap::<i64, Vec<f64>>::new();
-        let lines: Vec<_> = log.0.iter().filter(|line| covered.contains(&line.time)).collect();
-        let mut messages = Vec::new();
+        let all = log.0.iter().enumerate();
+        let (positions, lines): (Vec<_>, Vec<_>) = all.filter(|(_, line)| covered.contains(&line.time)).unzip();
+        let (mut messages, mut firsts) = (Vec::new(), Vec::<FirstLine>::new());
         for record in records(lines.iter().map(|line| line.text)) {
             let own = &lines[record.position..=record.position + record.continuation.len()];
             for (position, line) in own.iter().enumerate() {
@@ -125,6 +131,20 @@ impl ContainerCounts {
                     self.last_failures.insert(pod.into(), time);
                 }
 
+                if is_error {
+                    let key = of_team
+                        .as_ref()
+                        .map_or_else(|| signature_of(&record), |it| rule_key(it.0));
+                    let last = self.patterns.get(&key).map(Pattern::last_time);
+                    let is_counted = last.is_some() || of_team.is_some() || self.patterns.len() < MAX_PATTERNS;
+                    if is_counted && firsts.iter().all(|first| first.pattern != key) {
+                        firsts.push(FirstLine {
+                            pattern: key,
+                            position: positions[record.position + position],
+                            is_new: last.is_none_or(|last| time.duration_since(last) >= MIN_PAUSE),
+                        });
+                    }
+                }
                 if let Some((rule, message)) = of_team {
                     self.patterns
                         .entry(rule_key(rule))
@@ -135,6 +155,7 @@ impl ContainerCounts {
                 }
             }
         }
+        self.occurrences.add(pod, log, &firsts, &mask);
         self.wordings.add(pod, &messages, mask);
         for (start, durations) in durations {
             self.intervals.entry(start).or_default().add_durations(&durations);
@@ -148,6 +169,7 @@ impl ContainerCounts {
             }
         }
         self.wordings.merge(further.wordings);
+        self.occurrences.merge(further.occurrences);
         self.read_until.extend(further.read_until);
         self.last_failures.extend(further.last_failures);
         for (key, added) in further.patterns.into_iter().chain(further.warnings) {
@@ -168,6 +190,7 @@ impl ContainerCounts {
         for pattern in messages.chain(self.routes.patterns_mut()) {
             pattern.example = mask(&pattern.example);
         }
+        self.occurrences.mask(mask);
     }
 
     pub(super) fn prune(&mut self, keeps: impl Fn(Timestamp) -> bool) {
@@ -181,6 +204,7 @@ impl ContainerCounts {
             .retain(|it| self.read_until.contains_key(&it.pod));
         self.intervals.retain(|start, _| keeps(time_of(*start)));
         self.routes.prune(&keeps);
+        self.occurrences.prune(&keeps);
         for patterns in [&mut self.patterns, &mut self.warnings] {
             patterns.retain(|_, pattern| {
                 pattern.counts.retain(|start, _| keeps(time_of(*start)));
@@ -239,6 +263,13 @@ impl ContainerCounts {
     /// Returns whether the log ends without any work. The last interval is rarely complete.
     pub(super) fn is_idle(&self) -> bool {
         self.intervals.values().rev().take(2).all(|it| it.lines == 0)
+    }
+
+    /// Returns the first occurrence of the error whose example matches.
+    pub(crate) fn first_occurrence(&self, matches: impl Fn(&str) -> bool) -> Option<&Sampled> {
+        let all = self.patterns.iter().chain(&self.warnings);
+        let mut matching = all.filter(|(_, pattern)| matches(&pattern.example));
+        matching.find_map(|(key, _)| self.occurrences.of(*key))
     }
 
     /// Returns the start of the earliest interval that was read.

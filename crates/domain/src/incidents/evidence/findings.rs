@@ -1,6 +1,6 @@
 //! The findings of the diagnosis, as they may be shown and stored.
 
-use super::basis;
+use super::{basis, errors};
 use crate::{
     formats::text::{clean, printable, shorten},
     masking::{self, Credentials},
@@ -83,6 +83,10 @@ fn sanitize(finding: &mut Finding, credentials_of: &mut impl FnMut(&str) -> Arc<
     for effect in &mut finding.effects {
         let of_effect = credentials.clone().and(&credentials_of(&effect.resource.namespace));
         (effect.fact.iter_mut().chain([&mut effect.detail])).for_each(|text| mask(text, &of_effect));
+    }
+    for error in &mut finding.situation.errors {
+        let of_error = credentials.clone().and(&credentials_of(&error.container.namespace));
+        errors::mask(error, &of_error);
     }
     mask(&mut finding.detail, &quoted);
     for hold in &mut finding.holds {

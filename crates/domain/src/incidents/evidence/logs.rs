@@ -4,7 +4,8 @@ use crate::{
     formats::text::{printable, shorten},
     masking::{Credentials, Unmasked},
 };
-use opsdeck_api::{Phrase, diagnosis::IncidentDiagnosis, log::PodLog, phrase};
+use opsdeck_api::{Phrase, diagnosis::IncidentDiagnosis, log::PodLog, phrase, stored_log::IncidentLog};
+use opsdeck_diagnosis::decode_log_fields;
 
 pub const DEFAULT_LINES: usize = 50;
 pub const MAX_LINES: usize = 200;
@@ -23,14 +24,22 @@ pub struct LogChoice<'a> {
 ///
 /// Only pods in the namespace of the incident count, because everybody who can write custom
 /// resources there can write the report.
-pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>) -> Result<PodLog, Phrase> {
-    let quoted = report.log.as_ref().filter(|log| log.namespace == namespace);
+pub fn select(
+    report: &IncidentDiagnosis,
+    namespace: &str,
+    is_open: bool,
+    choice: LogChoice<'_>,
+) -> Result<PodLog, Phrase> {
+    let stored = report.logs().filter(|log| log.namespace == namespace);
     let own = report.pods.iter().filter(|pod| pod.namespace == namespace);
     let mut pods: Vec<_> = own.map(|pod| pod.name.as_str()).collect();
-    if let Some(log) = quoted {
+    let current = pods.clone();
+    for log in stored.clone().collect::<Vec<_>>().into_iter().rev() {
         pods.retain(|pod| *pod != log.pod);
         pods.insert(0, &log.pod);
     }
+    // During an outage, the pod that fails now comes before the one that it has replaced.
+    pods.sort_by_key(|pod| is_open && !current.contains(pod));
     let first = pods.first().ok_or("the incident has no pods in its namespace")?;
     let pod = choice.pod.unwrap_or(first);
     if !pods.contains(&pod) {
@@ -39,6 +48,7 @@ pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>
             pods.join(", ")
         ));
     }
+    let quoted = stored.min_by_key(|log| log.pod != pod);
     let container = choice.container.or(quoted.map(|log| log.container.as_str()));
     let is_quoted_previous =
         quoted.is_some_and(|log| log.previous && log.pod == pod && Some(&*log.container) == container);
@@ -52,11 +62,18 @@ pub fn select(report: &IncidentDiagnosis, namespace: &str, choice: LogChoice<'_>
 
 /// Returns the lines that the report keeps of the selected log.
 pub fn stored(report: &IncidentDiagnosis, selected: &PodLog) -> Option<String> {
-    let log = report.log.as_ref()?;
-    let is_selected = log.pod == selected.pod
-        && Some(&log.container) == selected.container.as_ref()
-        && log.previous == selected.previous;
-    is_selected.then(|| log.lines.join("\n"))
+    let is_selected = |log: &&IncidentLog| {
+        (&log.pod, Some(&log.container), log.previous)
+            == (&selected.pod, selected.container.as_ref(), selected.previous)
+    };
+    // A stack trace in a JSON field would be cut with its line.
+    let readable = |line: &String| match line.len() {
+        0..=MAX_LINE_CHARS => line.clone(),
+        _ => decode_log_fields(line).into_owned(),
+    };
+    let parts = report.logs().filter(is_selected);
+    let parts = parts.map(|log| log.lines.iter().map(readable).collect::<Vec<_>>().join("\n"));
+    parts.reduce(|earlier, later| format!("{earlier}\n…\n{later}"))
 }
 
 /// Masks a log, and returns its last lines that contain `filter` in any case and fit the limits.
@@ -75,7 +92,7 @@ pub fn masked_end(log: &Unmasked, filter: &str, max_lines: usize, credentials: &
 }
 
 /// Cuts long lines, and returns the first lines that fit into both limits.
-pub(crate) fn first_lines(lines: impl Iterator<Item: AsRef<str>>, max_lines: usize, max_bytes: usize) -> Vec<String> {
+fn first_lines(lines: impl Iterator<Item: AsRef<str>>, max_lines: usize, max_bytes: usize) -> Vec<String> {
     let mut bytes = 0;
     let lines = lines.take(max_lines).map(|line| shorten(line.as_ref(), MAX_LINE_CHARS));
     let fitting = lines.take_while(|line| {
@@ -107,6 +124,7 @@ mod tests {
         select(
             &report(),
             "shop",
+            true,
             LogChoice {
                 pod,
                 ..LogChoice::default()
@@ -122,6 +140,14 @@ mod tests {
         let other = select_pod(Some("a")).unwrap();
         assert_eq!((other.container.as_deref(), other.previous), (Some("app"), false));
         assert_eq!(stored(&report(), &other), None);
+    }
+
+    #[test]
+    fn open_incident_prefers_a_present_pod() {
+        let mut report = report();
+        report.pods.retain(|pod| pod.name != "b");
+        let default = |is_open| select(&report, "shop", is_open, LogChoice::default()).unwrap().pod;
+        assert_eq!([default(true), default(false)], ["a", "b"]);
     }
 
     #[test]

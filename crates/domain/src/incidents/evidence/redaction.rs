@@ -8,7 +8,7 @@ mod diagnosis;
 mod responses;
 
 pub use self::{
-    diagnosis::{insight, members, report},
+    diagnosis::{insight, members, report, report_with_logs},
     responses::{diagnosis_status, fix, fix_settings},
 };
 use crate::{

@@ -7,7 +7,6 @@ mod additions;
 mod clues;
 pub(crate) mod commands;
 mod legacy;
-mod log;
 pub(crate) mod mentions;
 mod phrases;
 
@@ -21,7 +20,7 @@ pub(crate) use self::{
     legacy::{command_namespaces, parse_resource},
     phrases::encode_slots,
 };
-use super::{commits, graph, measure::NO_DATA, members};
+use super::{commits, errors, graph, measure::NO_DATA, members};
 use crate::{
     formats::text::{clean, shorten},
     incidents::{
@@ -45,7 +44,9 @@ use opsdeck_api::{
     insight::QuotedEvidence,
     member::IncidentMember,
 };
-use opsdeck_diagnosis::{Change, Cluster, Command, EventSummary, Evidence, Finding, PodState, Situation};
+use opsdeck_diagnosis::{
+    Change, Cluster, Command, EventSummary, Evidence, Finding, FirstError, PodState, Situation, is_same_error,
+};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
@@ -64,10 +65,13 @@ const MIN_UPDATE_INTERVAL: SignedDuration = SignedDuration::from_secs(30);
 /// People watch the workloads of a shared incident recover one by one.
 const MIN_MEMBERS_INTERVAL: SignedDuration = SignedDuration::from_secs(5);
 const MAX_EVIDENCE: usize = 5;
+const MAX_EVENTS: usize = 10;
 pub(crate) const MAX_AFFECTED: usize = 20;
 const MAX_TEXT_CHARS: usize = 1500;
 const MAX_NAME_CHARS: usize = 253;
 const MAX_LINE_CHARS: usize = 400;
+/// The start of a quote by which its line is found.
+const QUOTE_BYTES: usize = 60;
 
 /// Returns the name of the AIInsight that has the report of an incident.
 pub fn insight_name(issue: &Issue) -> String {
@@ -106,17 +110,23 @@ pub fn of(issue: &Issue, insight: Option<&AIInsight>) -> IncidentDiagnosis {
 
 /// Returns the deciding fact, which the page quotes. Of a log, that is one line.
 pub fn deciding_line(report: &IncidentDiagnosis) -> &str {
-    let origin = report.evidence.first().and_then(|fact| fact.origin);
-    let log = report
-        .log
-        .as_ref()
-        .filter(|_| origin.is_none_or(|it| it == EvidenceOrigin::Log));
-    let line = log.and_then(|log| log.lines.get(log.deciding_line?));
+    let mut lines = report.logs().filter_map(|log| log.lines.get(log.deciding_line?));
+    let line = match report.evidence.first() {
+        Some(fact) if fact.origin.is_some_and(|origin| origin != EvidenceOrigin::Log) => return fact.text.trim(),
+        Some(fact) if fact.origin.is_some() => {
+            // The stored line can be of an earlier cause, and a quote can lack the end of its line.
+            let first = fact.text.lines().next().unwrap_or_default().trim();
+            let start = &first[..first.floor_char_boundary(QUOTE_BYTES)];
+            lines.find(|line| line.contains(start) && line.len() <= MAX_LINE_CHARS)
+        }
+        _ => lines.next(),
+    };
     (line.or(report.evidence.first().map(|fact| &fact.text))).map_or("", |line| line.trim())
 }
 
-/// Returns the deciding fact and the clues that add something to it, each as a paragraph.
-pub fn quoted_facts(report: &IncidentDiagnosis) -> String {
+/// Returns the deciding fact, the clues that add something to it, and the error of `subject` with
+/// its frames, each as a paragraph.
+pub fn quoted_facts(report: &IncidentDiagnosis, subject: &ResourceRef) -> String {
     let mut facts = vec![deciding_line(report).to_owned()];
     facts.extend(
         Additions::of_report(report)
@@ -124,6 +134,14 @@ pub fn quoted_facts(report: &IncidentDiagnosis) -> String {
             .iter()
             .map(|clue| headline(&clue.text)),
     );
+    if let Some(log) = report.main_error(subject) {
+        let quotes = [log.title(), log.error.as_ref().map(|error| error.message.as_str())];
+        let is_repeated = |fact: &String| quotes.iter().flatten().any(|quote| is_same_error(fact, quote));
+        if log.trace.is_some() || !facts.iter().any(is_repeated) {
+            facts.retain(|fact| !is_repeated(fact));
+            facts.push(log.summary().join("\n"));
+        }
+    }
     facts.join("\n\n").trim().to_owned()
 }
 
@@ -150,11 +168,15 @@ pub(crate) fn quotes(facts: &[IncidentEvidence]) -> (String, String) {
 
 /// Returns the report of a finding that has no incident, with its changes.
 pub fn of_finding(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagnosis {
-    IncidentDiagnosis {
+    let mut report = IncidentDiagnosis {
         changes: finding.changes.iter().map(change).collect(),
         graph: graph::of_finding(finding, now),
         ..report(finding, cluster, now)
-    }
+    };
+    let found = &finding.situation.errors;
+    report.set_logs(errors::updated(&report, found, &finding.resource.namespace));
+    errors::read_traces(&mut report);
+    report
 }
 
 /// Returns the report of an insight. It lacks the changes, which are part of the Issue.
@@ -172,18 +194,24 @@ pub(crate) fn has_stale_members(insight: &AIInsight) -> bool {
 /// does not remove the mark.
 fn read(insight: &AIInsight) -> Option<IncidentDiagnosis> {
     let mut report = RECORD.read(insight).ok().flatten()?;
-    if insight.annotation(DIGEST) == Some(UNVERIFIED) {
+    if !is_verified(insight) {
         report.fix.iter_mut().for_each(|fix| fix.unverified = true);
         report.link = None;
         // They would appear in the lists of other namespaces.
         report.members.clear();
+        report.retain_logs(|log| log.namespace == insight.namespace());
     }
     Some(report)
+}
+
+pub(crate) fn is_verified(insight: &AIInsight) -> bool {
+    insight.annotation(DIGEST) != Some(UNVERIFIED)
 }
 
 /// Returns the annotations that store the report of a finding. `next_graph` gets the stored graph,
 /// and returns None to keep it.
 pub(crate) fn annotations(
+    home: &str,
     insight: Option<&AIInsight>,
     finding: &Finding,
     members: Vec<IncidentMember>,
@@ -191,15 +219,68 @@ pub(crate) fn annotations(
     now: Timestamp,
     next_graph: impl FnOnce(Option<&IncidentGraph>) -> Option<IncidentGraph>,
 ) -> Option<Value> {
-    let earlier = insight.and_then(|insight| stored(insight).graph);
-    let report = IncidentDiagnosis {
-        graph: next_graph(earlier.as_ref()).or(earlier),
+    let earlier = insight.map(stored).unwrap_or_default();
+    let mut report = IncidentDiagnosis {
         members,
         ..report(finding, cluster, now)
     };
+    report.set_logs(errors::updated(&earlier, &finding.situation.errors, home));
+    keep_warnings(&mut report, &earlier, &finding.resource.namespace);
+    report.graph = next_graph(earlier.graph.as_ref()).or(earlier.graph);
     let mut annotations = to_annotations(insight, &report, &digest(finding), now)?;
     annotations[keys::REPORT_SLOTS] = phrases::slots_of_finding(finding).into();
     Some(annotations)
+}
+
+/// Adds the stored warnings that have expired. The redaction knows the namespace of an event only
+/// from the pods beside it, so this is limited to the reports about one namespace.
+fn keep_warnings(report: &mut IncidentDiagnosis, earlier: &IncidentDiagnosis, namespace: &str) {
+    if earlier.pods.iter().any(|pod| pod.namespace != namespace) {
+        return;
+    }
+    for warning in earlier.events.iter().filter(|event| event.warning) {
+        let is_new = report.events.iter().all(|event| event.reason != warning.reason);
+        if is_new && report.events.len() < MAX_EVENTS {
+            report.events.push(warning.clone());
+        }
+    }
+    report.events.sort_by(|a, b| b.time.cmp(&a.time));
+}
+
+/// Returns the annotations that keep the stored cause, and take only the replicas, the pods, the
+/// members and new errors from a finding. None if these are no news, or are not due.
+pub(crate) fn with_present(
+    insight: &AIInsight,
+    finding: &Finding,
+    members: Vec<IncidentMember>,
+    now: Timestamp,
+) -> Option<Value> {
+    let (mut report, found) = (read(insight)?, &finding.situation.errors);
+    let mut present = of_situation(&finding.situation, now);
+    // The pods tell the redaction which of the stored events are foreign.
+    let mut pods = report.pods.iter().chain(&present.pods);
+    if pods.any(|pod| pod.namespace != finding.resource.namespace) {
+        present.pods.clone_from(&report.pods);
+    }
+    let has_new_errors = has_due_errors(insight, &report, found, now);
+    let has_new_state = (present.replicas, &present.pods) != (report.replicas, &report.pods);
+    let has_new_members = members::have_news(&report.members, &members) && may_update_members(insight, now);
+    if !has_new_errors && !has_new_members && !(has_new_state && may_update(insight, now)) {
+        return None;
+    }
+    if has_new_errors {
+        report.set_logs(errors::updated(&report, found, insight.namespace()));
+    }
+    let is_gone = |pod: &IncidentPod| present.pods.iter().all(|other| other.name != pod.name);
+    if report.pods.iter().any(is_gone)
+        && let Some(fix) = report.fix.as_mut().filter(|fix| fix.read_only)
+    {
+        // Such a command shows the log or the state of a pod.
+        fix.command = None;
+    }
+    (report.replicas, report.pods, report.members) = (present.replicas, present.pods, members);
+    report.updated_at = present.checked_at;
+    to_annotations(Some(insight), &report, "", now)
 }
 
 /// Returns the annotation with the graph that `next_graph` returns for the stored one. The time of
@@ -241,6 +322,7 @@ pub(crate) fn with_replicas(
         text: text.into(),
         ..IncidentEvidence::default()
     }));
+    report.updated_at = Some(moment::format(now));
     // No finding has the empty digest, so the next one writes the report again.
     is_new.then(|| to_annotations(Some(insight), &report, "", now))?
 }
@@ -253,6 +335,10 @@ pub(crate) fn is_outdated(
     changed_at: Option<Timestamp>,
     now: Timestamp,
 ) -> bool {
+    let found = &finding.situation.errors;
+    if !found.is_empty() && read(insight).is_some_and(|stored| has_due_errors(insight, &stored, found, now)) {
+        return true;
+    }
     let is_from_before = changed_at.is_some() && written_at(insight) <= changed_at;
     (is_from_before || may_update(insight, now))
         && (insight.annotation(DIGEST) != Some(digest(finding).as_str()) || has_new_clues(insight, finding, now))
@@ -283,6 +369,19 @@ pub(crate) fn to_annotations(
 
 fn written_at(insight: &AIInsight) -> Option<Timestamp> {
     insight.annotation(WRITTEN_AT).and_then(moment::parse)
+}
+
+/// A rollback can delete the pod at any moment, so a new error does not wait. Those of other
+/// namespaces do: without the signing key they are never stored, and would be news in each pass.
+pub(crate) fn has_due_errors(
+    insight: &AIInsight,
+    stored: &IncidentDiagnosis,
+    found: &[FirstError],
+    now: Timestamp,
+) -> bool {
+    let is_own = |error: &FirstError| error.container.namespace == insight.namespace();
+    let is_due = may_update(insight, now) || found.iter().any(|error| is_own(error) && errors::is_new(stored, error));
+    is_due && errors::have_news(stored, found)
 }
 
 fn may_update(insight: &AIInsight, now: Timestamp) -> bool {
@@ -330,6 +429,7 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
     let mut report = IncidentDiagnosis {
         cause: shorten(finding.detail.trim(), MAX_TEXT_CHARS),
         confidence: ((f64::from(finding.confidence) * 100.0).round() / 100.0).into(),
+        cause_name: Some(finding.cause.name().to_owned()),
         certainty: Some(finding.certainty),
         revision: finding.revision,
         fix: finding.fix.as_ref().map(|fix| SuggestedFix {
@@ -352,7 +452,6 @@ fn report(finding: &Finding, cluster: &Cluster, now: Timestamp) -> IncidentDiagn
         affected: finding.affected.iter().take(MAX_AFFECTED).map(resource).collect(),
         affected_count: finding.affected.len(),
         path: finding.path.iter().cloned().map(step).collect(),
-        log: log::excerpt(finding, cluster),
         ..of_situation(&finding.situation, now)
     };
     // A restart only loads what has changed elsewhere.

@@ -4,7 +4,7 @@ use super::matching::Incidents;
 use crate::{
     incidents::{
         evidence::{
-            graph, insight,
+            graph, insight, knowledge,
             measure::Measure,
             members,
             observation::{Observation, StoredIncidents},
@@ -76,9 +76,13 @@ pub(super) fn update_insight(
     let current = (stored.insight_at)(&insight_address(issue));
     let known = members::stored(current);
     let members = members::updated(issue, &known, Some(finding), observation, stored.own_namespace);
+    if let Some(current) = current.filter(|insight| knowledge::outlasts(issue, insight, finding, now)) {
+        let write = report::with_present(current, finding, members, now).map(|it| annotate_insight(issue, it));
+        return write.or_else(|| update_graph(issue, current, trends, observation, stored.own_namespace));
+    }
     let has_new_members = members::have_news(&known, &members);
     let annotations = |insight| {
-        report::annotations(insight, finding, members, cluster, now, |earlier| {
+        report::annotations(issue.namespace(), insight, finding, members, cluster, now, |earlier| {
             graph::updated(issue, earlier, trends, cluster, stored.own_namespace, now)
         })
     };

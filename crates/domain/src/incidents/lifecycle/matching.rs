@@ -3,11 +3,15 @@
 use super::{
     NoIncident, SkippedFinding, closing,
     faults::{self, Fault},
+    insight_address,
     table::Seen,
 };
 use crate::incidents::{
     alerts::stored::is_firing,
-    evidence::observation::{Observation, StoredIncidents, problem_of_finding},
+    evidence::{
+        knowledge,
+        observation::{Observation, StoredIncidents, problem_of_finding},
+    },
     lifecycle::adoption::Foreign,
     record::{annotations, containment::is_contained, origin, state::State, status::is_open},
 };
@@ -56,9 +60,16 @@ impl<'a> Matches<'a> {
         observation: Observation<'a>,
         stored: &StoredIncidents<'_>,
     ) -> Self {
-        let latest = latest_incidents(believed);
+        let mut latest = latest_incidents(believed);
         let (findings, skipped) = distinct_findings(observation, believed);
         let present: BTreeSet<_> = findings.iter().copied().map(problem_of_finding).collect();
+        for finding in findings.iter().filter(|finding| finding.cause.is_general()) {
+            if let Some(problem) = better_known(finding, &latest, &present, observation, stored)
+                && let Some(issue) = latest.remove(&problem)
+            {
+                latest.insert(problem_of_finding(finding), issue);
+            }
+        }
         let mut absent = latest.clone();
         absent.retain(|problem, issue| !present.contains(problem) && !is_unverifiable(issue, observation));
         let of_alerts = (believed.iter().copied()).filter(|issue| origin::is_from_alert(issue) && is_open(issue));
@@ -133,6 +144,31 @@ impl<'a> Candidates<'a> {
             None => self.of_alerts.remove(&resource).or_else(|| self.foreign.take(finding)),
         }
     }
+}
+
+/// Returns the problem of a lasting incident whose cause a finding lacks only for want of data. The
+/// finding then continues that incident, and does not change its cause.
+fn better_known(
+    finding: &Finding,
+    latest: &Incidents<'_>,
+    present: &BTreeSet<(ResourceRef, String)>,
+    observation: Observation<'_>,
+    stored: &StoredIncidents<'_>,
+) -> Option<(ResourceRef, String)> {
+    let own = problem_of_finding(finding);
+    let lasts = |issue: &Issue| is_open(issue) || State::of(issue).problem_ended_at().is_none();
+    if latest.get(&own).is_some_and(|issue| lasts(issue)) {
+        return None;
+    }
+    let following = latest.range((own.0.clone(), String::new())..);
+    let mut of_object = following.take_while(|((resource, _), _)| *resource == own.0);
+    let (problem, _) = of_object.find(|(problem, issue)| {
+        let knows_more = |insight| knowledge::outlasts(issue, insight, finding, observation.time);
+        !present.contains(*problem)
+            && lasts(issue)
+            && (stored.insight_at)(&insight_address(issue)).is_some_and(knows_more)
+    })?;
+    Some(problem.clone())
 }
 
 /// Returns whether the diagnosis can no longer see the problem of an incident.

@@ -1,5 +1,5 @@
 //! Encrypts the parts of records that name other namespaces, because a tenant can read the
-//! annotations of its Issue with kubectl.
+//! annotations of its Issue and its AIInsight with kubectl.
 
 use crate::storage::{cipher::Cipher, stored::keys};
 use opsdeck_resources::StringMap;
@@ -17,6 +17,11 @@ const SEALED: &str = "sealed";
 /// The member of the impact with the rights of the people who have responded, and its sealed form.
 const RESPONSES: &str = "responses";
 const SEALED_RESPONSES: &str = "sealedResponses";
+
+/// The members of a report with the stored logs, and the sealed ones of other namespaces.
+const LOG: &str = "log";
+const FURTHER_LOGS: &str = "furtherLogs";
+const SEALED_LOGS: &str = "sealedLogs";
 
 /// Returns the new text of a record, or None if the record stays as it is.
 type Conversion = fn(&str, &Cipher) -> Option<String>;
@@ -39,6 +44,55 @@ pub(super) fn open(annotations: &mut StringMap, cipher: &Cipher) {
     convert(annotations, keys::IMPACT, open_impact, cipher);
     convert(annotations, keys::IMPACT, open_responses, cipher);
     convert(annotations, keys::DELIVERIES, open_notices, cipher);
+}
+
+/// Returns a report without the plain logs of namespaces other than `home`, or None if it has none.
+/// Without a cipher, those logs are dropped.
+pub(super) fn seal_logs(report: &str, home: &str, cipher: Option<&Cipher>) -> Option<String> {
+    let mut report: Map<String, Value> = serde_json::from_str(report).ok()?;
+    let (own, foreign): (Vec<_>, Vec<_>) = take_logs(&mut report)
+        .into_iter()
+        .partition(|log| log["namespace"] == home);
+    if foreign.is_empty() {
+        return None;
+    }
+    put_logs(&mut report, own);
+    report.extend(cipher.map(|cipher| (SEALED_LOGS.to_owned(), cipher.encrypt(SEALED_LOGS, &foreign).into())));
+    Some(Value::Object(report).to_string())
+}
+
+/// Logs under another key are dropped.
+pub(super) fn open_logs(report: &str, cipher: &Cipher) -> Option<String> {
+    // Most reports have no such logs, and are not parsed.
+    if !report.contains(SEALED_LOGS) {
+        return None;
+    }
+    let mut report: Map<String, Value> = serde_json::from_str(report).ok()?;
+    let sealed = report.remove(SEALED_LOGS)?;
+    let mut logs = take_logs(&mut report);
+    logs.extend(
+        cipher
+            .decrypt::<Vec<Value>>(SEALED_LOGS, sealed.as_str()?)
+            .unwrap_or_default(),
+    );
+    put_logs(&mut report, logs);
+    Some(Value::Object(report).to_string())
+}
+
+fn take_logs(report: &mut Map<String, Value>) -> Vec<Value> {
+    let mut logs: Vec<_> = report.remove(LOG).into_iter().filter(Value::is_object).collect();
+    if let Some(Value::Array(further)) = report.remove(FURTHER_LOGS) {
+        logs.extend(further);
+    }
+    logs
+}
+
+fn put_logs(report: &mut Map<String, Value>, logs: Vec<Value>) {
+    let mut logs = logs.into_iter();
+    report.insert(LOG.into(), logs.next().into());
+    if logs.len() > 0 {
+        report.insert(FURTHER_LOGS.into(), logs.collect());
+    }
 }
 
 fn convert(annotations: &mut StringMap, key: &str, conversion: Conversion, cipher: &Cipher) {

@@ -48,6 +48,19 @@ fn is_covered(key: &str) -> bool {
     is_signed(key) || key == keys::IMPORTED_AT
 }
 
+/// Encrypts the logs of other namespaces in a manifest or a merge patch of an AIInsight, and signs
+/// its report. Without a key, it removes those logs.
+pub fn protect_report(address: &Address, object: &mut Value, key: Option<&RecordKey>) {
+    let cipher = key.map(RecordKey::cipher);
+    let report = object["metadata"]["annotations"][keys::REPORT].as_str();
+    if let Some(sealed) = report.and_then(|text| sealing::seal_logs(text, &address.namespace, cipher.as_ref())) {
+        object["metadata"]["annotations"][keys::REPORT] = sealed.into();
+    }
+    if let Some(key) = key {
+        key.sign_report(address, object);
+    }
+}
+
 // === impl RecordKey ===
 
 impl RecordKey {
@@ -72,12 +85,17 @@ impl RecordKey {
         }
     }
 
-    /// Marks the report of an AIInsight, unless it has a valid signature.
+    /// Marks the report of an AIInsight, unless it has a valid signature. Decrypts its logs.
     pub fn check_report(&self, address: &Address, annotations: &mut StringMap) {
         let signature = annotations.get(keys::SIGNATURE).and_then(|it| hex::decode(it).ok());
         let mac = annotations.get(keys::REPORT).map(|text| self.report_mac(address, text));
         if mac.is_some_and(|mac| mac.verify_slice(&signature.unwrap_or_default()).is_err()) {
             annotations.insert(report::DIGEST.into(), report::UNVERIFIED.into());
+        }
+        if let Some(report) = annotations.get_mut(keys::REPORT)
+            && let Some(opened) = sealing::open_logs(report, &self.cipher())
+        {
+            *report = opened;
         }
     }
 

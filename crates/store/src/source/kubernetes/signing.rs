@@ -8,7 +8,7 @@ use jiff::Timestamp;
 use kube::Client;
 use opsdeck_domain::{
     maintenance::{
-        records::signature::{Admission, RecordKey, TrustedRecords, is_signed},
+        records::signature::{Admission, RecordKey, TrustedRecords, is_signed, protect_report},
         restore::is_unfinished,
     },
     notifications::channels::SharedState,
@@ -147,10 +147,8 @@ impl Signing {
 
     /// Adds the signature to a change of signed records.
     pub(super) async fn sign(&self, change: &mut Change) {
-        if let (Kind::AIInsight, Verb::Create(object) | Verb::Patch(object)) = (change.address.kind, &mut change.verb)
-            && let Some(key) = self.key().await
-        {
-            key.sign_report(&change.address, object);
+        if let (Kind::AIInsight, Verb::Create(object) | Verb::Patch(object)) = (change.address.kind, &mut change.verb) {
+            protect_report(&change.address, object, self.key().await.as_ref());
         }
         let (Kind::Issue, Verb::Patch(patch)) = (change.address.kind, &mut change.verb) else {
             return;

@@ -2,7 +2,7 @@
 
 mod rollouts;
 
-use super::{RECORDED_NAMESPACE, parse, read_recording, recorded_objects, resolve_times, text};
+use super::{RECORDED_NAMESPACE, code_error, parse, read_recording, recorded_objects, resolve_times, text};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_cluster::recording::Recording;
 use serde::Deserialize;
@@ -55,15 +55,25 @@ pub struct LogLines {
     pub workloads: BTreeMap<String, Vec<String>>,
 }
 
-/// Returns the recording with the failures in `samples/unknown-cause` and `samples/shared-change`.
+/// Returns the recording with the failures in `samples/unknown-cause`, `samples/code-error` and
+/// `samples/shared-change`.
 pub fn recording(now: Timestamp) -> Recording {
-    let generated = for_each_shared("shared-change/workload.yaml") + &for_each_shared("shared-change/log.txt");
-    read_recording(&["recording", "unknown-cause"], &generated, now)
+    let shared = for_each_shared("shared-change/workload.yaml") + &for_each_shared("shared-change/log.txt");
+    read_recording(
+        &["recording", "unknown-cause"],
+        &(code_error::recording() + &shared),
+        now,
+    )
 }
 
 /// Returns the objects of the workloads that the shared change has broken.
 pub fn shared_objects(now: Timestamp) -> Vec<Value> {
     parse(&resolve_times(&for_each_shared("shared-change/workload.yaml"), now))
+}
+
+/// Returns the objects of the workload whose release has a bug.
+pub fn code_error_objects(now: Timestamp) -> Vec<Value> {
+    parse(&resolve_times(text(code_error::OBJECTS), now))
 }
 
 fn for_each_shared(file: &str) -> String {
@@ -81,6 +91,7 @@ fn for_each_shared(file: &str) -> String {
 pub fn changeable_objects(now: Timestamp) -> Vec<Value> {
     let mut objects = recorded_objects(now);
     objects.extend(parse(&resolve_times(text("unknown-cause/tickets.yaml"), now)));
+    objects.extend(code_error_objects(now));
     objects.extend(shared_objects(now));
     let rows = workloads().into_iter().filter(|it| it.namespace == RECORDED_NAMESPACE);
     objects.extend(rows.flat_map(|it| it.objects(now)));

@@ -3,12 +3,12 @@ shown:
   api admin: &operator
     [env, env-url, args, old-revision, template-annotation, workload-annotation, service-annotation, pod-annotation,
      namespace-annotation, config, old-config, config-url, config-file, config-pair, secret, custom-resource,
-     custom-pair, custom-status, event, termination, log, log-url, log-json, job, one-off-pod, helm-description,
+     custom-pair, custom-status, event, termination, log, log-url, log-json, frame, job, one-off-pod, helm-description,
      code, old-code, commit, call, terraform, chart-secret, alert, runbook]
   api operator: *operator
   api team: *operator
   api agent: [env, args, old-revision, workload-annotation, config, event, termination, log, alert, one-off-log]
-  api viewer: [env, args, old-revision, workload-annotation, config, event, termination, log, alert]
+  api viewer: [env, args, old-revision, workload-annotation, config, event, termination, log, frame, alert]
   download admin: [log]
   page admin: &page [env, args, old-revision, workload-annotation, config, event, termination, log]
   page operator: *page
@@ -33,12 +33,12 @@ shown:
   channel Chat(Mattermost): *channel
   recording: [env, args, old-revision, event, termination, log, job, job-log, one-off-pod, one-off-log]
   diagnose: [env, event, termination, log]
-  backup: [log, alert, runbook]
+  backup: [log, frame, alert, runbook]
   log: [env]
 
 # The places whose markers an exit must not show. A remark on the fix quotes these logs.
 withheld:
-  api viewer: &runs [job-log, one-off-log]
+  api viewer: &runs [job-log, one-off-log, code]
   download viewer: *runs
   page viewer: *runs
   mcp viewer: *runs

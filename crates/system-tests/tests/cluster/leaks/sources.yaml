@@ -13,6 +13,9 @@ logs:
     INFO connecting to postgres://app:«log-url»@seen-log-url-here/orders
     INFO {"user": "seen-log-json-here", "password": "«log-json»"}
     INFO the former login was «old-revision», and the broker has «config-url»
+    Traceback (most recent call last):
+      File "/app/cart.py", line 2, in login
+        connect("seen-frame-here", password="«frame»")
     FATAL: seen-log-here has refused password=«log» and «env»
   migrate: |
     converted seen-job-log-here with password=«job-log»

@@ -8,9 +8,10 @@ use opsdeck_api::{
     workload::source::{SourceCommits, SourceFile},
 };
 use opsdeck_controllers::source_code::{SourceCode, in_time, releases};
+use opsdeck_diagnosis::{Cluster, ResourceRef};
 use opsdeck_domain::masking::Credentials;
 use opsdeck_gitops::code::{
-    Release,
+    Code, Release,
     frame::MAX_FRAME_BYTES,
     grant::{Grant, not_granted},
 };
@@ -18,11 +19,16 @@ use std::sync::Arc;
 
 const BUSY: &str = "too much source code is being read at the same time; try again";
 
-/// The code that a request may read.
-struct Source {
+/// The repository that a request may read for a workload.
+pub(in crate::rest::routes) struct SourceAccess {
     code: Arc<SourceCode>,
     grant: Grant,
     namespace: String,
+}
+
+/// A workload with its code.
+struct Source {
+    access: SourceAccess,
     /// Newest first. Never empty.
     releases: Vec<Release>,
     credentials: Arc<Credentials>,
@@ -50,10 +56,8 @@ pub(crate) async fn get_workload_source(Path(name): Path<String>, request: ApiRe
     let frame = frame(&request)?.ok_or_else(|| Error::invalid("path", "pass a path, or a frame of a stack trace"))?;
     let release = &source.releases[source.position(&request, "revision")?.unwrap_or_default()];
     let line = request.params.positive_integer("line");
-    let limits = &request.app.load_limits.source_code;
-    let permits = limits.acquire(&request.team(), &source.namespace).await;
-    let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
-    let read = async { source.code.open(source.grant).await?.file(release, frame, line).await };
+    let permits = source.access.acquire(&request).await?;
+    let read = async { source.access.open().await?.file(release, frame, line).await };
     let file = in_time(read).await.map_err(refused)?;
     let respond = move |request: &ApiRequest| {
         let _permits = permits;
@@ -86,11 +90,9 @@ pub(crate) async fn list_workload_commits(Path(name): Path<String>, request: Api
     let from = source.position(&request, "from")?.unwrap_or(to + 1);
     let (earlier, later) = (source.releases.get(from), &source.releases[to]);
     let (frame, page) = (frame(&request)?, request.params.positive_integer("page").unwrap_or(1));
-    let limits = &request.app.load_limits.source_code;
-    let permits = limits.acquire(&request.team(), &source.namespace).await;
-    let permits = permits.ok_or_else(|| Error::too_many(BUSY))?;
+    let permits = source.access.acquire(&request).await?;
     let read = async {
-        let code = source.code.open(source.grant).await?;
+        let code = source.access.open().await?;
         code.commits(earlier, later, frame, page).await
     };
     let commits = in_time(read).await.map_err(refused)?;
@@ -111,10 +113,9 @@ fn frame(request: &ApiRequest) -> Result<Option<&str>, Error> {
     Ok(frame)
 }
 
-impl Source {
-    fn find(request: &ApiRequest, name: &str) -> Result<Self, Error> {
-        let Target { observed, resource, .. } = Target::find(request, name)?;
-        let namespace = resource.namespace.clone();
+impl SourceAccess {
+    pub(in crate::rest::routes) fn of(request: &ApiRequest, workload: &ResourceRef) -> Result<Self, Error> {
+        let namespace = workload.namespace.clone();
         if !request.may_read_manifests(&namespace) {
             return Err(Error::forbidden(
                 "insufficient permissions: source code needs the operator role, or agent with --mcp",
@@ -124,13 +125,31 @@ impl Source {
         let code = code.ok_or_else(|| refused(not_granted(&namespace)))?;
         // An admin's SourceRepository also limits the callers who cannot see it.
         let snapshot = request.unrestricted_catalog().snapshot();
-        let grant = code.grant(&resource, &observed.cluster, &snapshot).map_err(refused)?;
+        let (observed, unknown) = (request.app.observed(), Cluster::default());
+        let cluster = observed.as_ref().map_or(&unknown, |it| &it.cluster);
+        let grant = code.grant(workload, cluster, &snapshot).map_err(refused)?;
+        Ok(Self { code, grant, namespace })
+    }
+
+    /// Returns the permits for one read, which must be held until its result is masked.
+    pub(in crate::rest::routes) async fn acquire(&self, request: &ApiRequest) -> Result<impl Send + use<>, Error> {
+        let limits = &request.app.load_limits.source_code;
+        let permits = limits.acquire(&request.team(), &self.namespace).await;
+        permits.ok_or_else(|| Error::too_many(BUSY))
+    }
+
+    pub(in crate::rest::routes) async fn open(&self) -> Result<Code, opsdeck_gitops::Error> {
+        self.code.open(self.grant.clone()).await
+    }
+}
+
+impl Source {
+    fn find(request: &ApiRequest, name: &str) -> Result<Self, Error> {
+        let Target { observed, resource, .. } = Target::find(request, name)?;
         Ok(Self {
-            code,
-            grant,
+            access: SourceAccess::of(request, &resource)?,
             releases: releases(&observed, &resource),
-            credentials: observed.cluster.credentials(&namespace),
-            namespace,
+            credentials: observed.cluster.credentials(&resource.namespace),
         })
     }
 

@@ -43,7 +43,7 @@ pub fn of(report: &IncidentDiagnosis, text: Option<&str>) -> IncidentPatterns {
 
     let text = text.or(patterns.first().map(|it| it.text.as_str()));
     let text = text.unwrap_or_default().trim().to_owned();
-    let log = report.log.iter().flat_map(|it| &it.lines).map(String::as_str);
+    let log = report.logs().flat_map(|it| &it.lines).map(String::as_str);
     let mut lines: BTreeSet<&str> = log.collect();
     for line in facts.iter().flat_map(|(fact, _)| fact.lines()) {
         if !lines.iter().any(|stored| stored.contains(line)) {

@@ -2,7 +2,10 @@
 
 use super::{includes, mask_objects, scope_of};
 use crate::{
-    incidents::evidence::report::{self as stored, MAX_AFFECTED},
+    incidents::evidence::{
+        errors,
+        report::{self as stored, MAX_AFFECTED},
+    },
     storage::stored::keys::REPORT,
 };
 use opsdeck_api::{
@@ -22,7 +25,13 @@ const RUNBOOK_ANNOTATIONS: [&str; 2] = [
 
 /// Returns the report of an incident without what it says about objects outside the scope.
 pub fn report(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope) -> IncidentDiagnosis {
-    let report = stored::of(issue, insight);
+    report_with_logs(issue, insight, scope, &Scope::Namespaces(Vec::new()))
+}
+
+/// Like [`report`], for a caller who may read the live logs of the namespaces in `logs`.
+pub fn report_with_logs(issue: &Issue, insight: Option<&AIInsight>, scope: &Scope, logs: &Scope) -> IncidentDiagnosis {
+    let mut report = stored::of(issue, insight);
+    errors::limit_context(&mut report, logs);
     let mut report = match scope {
         Scope::Cluster => report,
         Scope::Namespaces(_) => limit_report(report, insight, scope),
@@ -100,7 +109,7 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
         foreign_pods.iter().any(|foreign| Some(foreign.name.as_str()) == pod)
     };
     report.events.retain(|event| !is_foreign(event));
-    report.log = report.log.filter(|log| scope.contains(&log.namespace));
+    report.retain_logs(|log| scope.contains(&log.namespace));
     report.members = members(report.members, scope);
     report.changes.retain(|change| includes(scope, &change.resource));
     report.path.retain(|step| includes(scope, &step.resource));

@@ -5,7 +5,7 @@ use crate::{
     formats::text::printable,
     incidents::{
         alerts::{self, notes::SUPERSEDED, stale::superseded_jobs, stored::AlertRecord},
-        evidence::{findings::mask_changes, graph, report},
+        evidence::{errors, findings::mask_changes, graph, report},
         lifecycle::{adoption::follows_diagnosis, annotate_insight, create_insight},
         record::{changes, origin, status::is_open},
     },
@@ -14,7 +14,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
-    diagnosis::{IncidentDiagnosis, SuggestedFix},
+    diagnosis::{EvidenceOrigin, IncidentDiagnosis, SuggestedFix},
     phrase,
 };
 use opsdeck_diagnosis::{Blame, Cluster, Command, Edit, Finding, Inspection, ResourceRef, inspect, shares};
@@ -77,6 +77,14 @@ impl AlertEvidence {
             }
             for event in &mut inspection.situation.events {
                 event.message = credentials.mask(&printable(&event.message));
+            }
+            for error in &mut inspection.situation.errors {
+                errors::mask(
+                    error,
+                    &credentials
+                        .clone()
+                        .and(&cluster.credentials(&error.container.namespace)),
+                );
             }
             let clues = inspection.clues.iter_mut().map(|it| (&mut it.text, &it.object));
             let checks = inspection
@@ -157,7 +165,18 @@ impl AlertedWorkload {
             return Some(annotate(issue, json!({ keys::CHANGES: changes })));
         }
         let (mut report, trends) = (self.report(issue), &self.inspection.situation.trends);
-        let earlier = insight.and_then(|insight| report::stored(insight).graph);
+        let (stored, found) = (
+            insight.map(report::stored).unwrap_or_default(),
+            &self.inspection.situation.errors,
+        );
+        let has_new_errors = insight.is_some_and(|it| report::has_due_errors(it, &stored, found, self.time));
+        report.set_logs(errors::updated(&stored, found, issue.namespace()));
+        // Without any clue, the pods or their logs are missing.
+        let mut kept_clues = stored.clues;
+        let can_be_lost = |origin| matches!(origin, EvidenceOrigin::Log | EvidenceOrigin::Event);
+        kept_clues.retain(|clue| report.clues.is_empty() && can_be_lost(clue.origin));
+        report.clues.extend(kept_clues.iter().cloned());
+        let (earlier, no_slots) = (stored.graph, Phrase::default());
         let next = graph::updated(issue, earlier.as_ref(), trends, &Cluster::default(), "", self.time);
         let is_graph_due = next.is_some() && graph::is_due(issue, earlier.as_ref(), self.time);
         report.graph = next.or(earlier);
@@ -174,7 +193,7 @@ impl AlertedWorkload {
         let annotations = |insight| {
             let mut annotations = report::to_annotations(insight, &report, &digest, self.time)?;
             let clues = self.inspection.clues.iter().flat_map(|it| [&it.source, &it.text]);
-            let texts = clues.chain(
+            let texts = clues.chain(kept_clues.iter().flat_map(|_| [&no_slots; 2])).chain(
                 self.inspection
                     .ruled_out
                     .iter()
@@ -197,7 +216,7 @@ impl AlertedWorkload {
             let verb = Verb::PatchStatus(json!({ "status": status }));
             return Some(Change::unconditional(insight.address(), verb));
         }
-        let is_due = is_graph_due || report::is_due(insight, &digest, self.time);
+        let is_due = is_graph_due || has_new_errors || report::is_due(insight, &digest, self.time);
         Some(annotate_insight(issue, is_due.then(|| annotations(Some(insight)))??))
     }
 
