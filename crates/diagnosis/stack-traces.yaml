@@ -77,7 +77,7 @@
 
 - runtime: Node.js
   frames:
-    - '\bat (?:async )?(?:(?<function>[^()\n]+) \()?(?:file://)?(?<file>(?:node:|/|[A-Z]:\\|webpack[\w-]*:)[^()\n]*?|[\w/.-]+\.[cm]?[jt]sx?):(?<line>\d+):\d+\)?(?: \{)?,?$'
+    - '\bat (?:async )?(?:(?<function>[^()\n]+) \()?(?:file://)?(?<file>(?:node:|https?:|/|[A-Z]:\\|webpack[\w-]*:)[^()\n]*?|[\w/.-]+\.[cm]?[jt]sx?):(?<line>\d+):\d+\)?(?: \{)?,?$'
   error: '(\b\w*(?:Error|Exception)\b(?: \[\w+\])?: .*)$'
   cause: '\[cause\]: |^\s*[Cc]aused by:|^cause:$'
   libraries:

@@ -17,6 +17,7 @@ from helpers import REQUEST_TIMEOUT, TIMEOUT, create_namespace, objects, reset_c
 from test_logs import free_address, opsdeck
 
 NOBODY = 65534
+OWN_NAMESPACE = "chatcli-system"
 GOOD, BAD = "1.4.0", "1.5.0"
 KEYS = "- {key: operator-key, role: operator}\n- {key: viewer-key, role: viewer}"
 FILES = {
@@ -214,7 +215,9 @@ def test_evidence_outlasts_pods_and_restart(gitea, tmp_path):
     reset_cluster()
     create_namespace("shop")
     run(f"{os.environ['OPSDECK_BIN']} crds | kubectl apply --server-side -f -")
-    run(f"kubectl create secret generic git --from-literal url={gitea.url} --from-literal token={gitea.token}")
+    run(f"kubectl create namespace {OWN_NAMESPACE}")
+    secret = f"git --from-literal url={gitea.url} --from-literal token={gitea.token}"
+    run(f"kubectl -n {OWN_NAMESPACE} create secret generic {secret}")
     (tmp_path / "keys").write_text(KEYS)
     commits = release_both_versions(gitea)
     create_workloads(gitea.url)
@@ -242,7 +245,7 @@ def test_evidence_outlasts_pods_and_restart(gitea, tmp_path):
             assert (diagnosis["certainty"], diagnosis["log"]["podDeleted"]) == (known[workload], True)
             page, draft = server.page(workload), server.part(workload, "issue")["text"]
             assert place in page and "no clues" not in page, page
-            assert re.search(f"{commits[title][:7]} *{title}[^C]*Changed the failing line", page), page
+            assert re.search(f"{commits[title][:7]} *{title}[0-9:]+ UTCChanged the failing line", page), page
             assert f"Commit {commits[title][:7]} by ana: {title} (changed {place})" in draft, draft
             assert "Traceback (most recent call last):" in draft, draft
 

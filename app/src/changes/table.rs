@@ -3,6 +3,7 @@
 use crate::{
     components::{
         diff::diff_view,
+        format::image_tags,
         health::shape,
         link::resource_href,
         time::{parse_time, short_time_view},
@@ -91,16 +92,8 @@ fn what(first: &ChangeItem, fields: &[ChangeItem]) -> AnyView {
     }
 }
 
-/// Returns both tags if only the tag of an image has changed. The diff has the whole names.
-fn image_tags(change: &ChangeItem) -> Option<(&str, &str)> {
-    let [from, to] = [&change.from, &change.to].map(|image| image.as_deref()?.rsplit_once(':'));
-    let ((old_name, old_tag), (name, tag)) = (from?, to?);
-    let is_tag = change.field.ends_with(".image") && old_name == name && !name.contains('@') && !tag.contains('/');
-    is_tag.then_some((old_tag, tag))
-}
-
 fn summary(change: &ChangeItem) -> AnyView {
-    if let Some((before, after)) = image_tags(change) {
+    if let Some((before, after)) = image_tags(&change.field, [&change.from, &change.to]) {
         return view! { {tr_format!("image {} → ", before)} <b>{after.to_owned()}</b> };
     }
     let text = change.summary.to_string();

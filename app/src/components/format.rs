@@ -275,6 +275,14 @@ pub(crate) fn short_description(description: &str) -> &str {
         .map_or(description, |(_, short)| short)
 }
 
+/// Returns both tags if only the tag of an image has changed. The diff has the whole names.
+pub(crate) fn image_tags<'a>(field: &str, values: [&'a Option<String>; 2]) -> Option<(&'a str, &'a str)> {
+    let [from, to] = values.map(|image| image.as_deref()?.rsplit_once(':'));
+    let ((old_name, old_tag), (name, tag)) = (from?, to?);
+    let is_tag = field.ends_with(".image") && old_name == name && !name.contains('@') && !tag.contains('/');
+    is_tag.then_some((old_tag, tag))
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -8,7 +8,9 @@ use super::{
 use crate::{
     client::{Api, ApiError},
     components::{
-        format::{capitalize, format_certainty, format_percent, join_names, plural, resource_label, resource_name},
+        format::{
+            capitalize, format_certainty, format_percent, image_tags, join_names, plural, resource_label, resource_name,
+        },
         link::{external_link, is_workload, object_path, resource_href, use_object_name},
         path::{are_callers, steps},
         resource::use_api_with,
@@ -95,11 +97,15 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
     let images = image(&change.from)
         .zip(image(&change.to))
         .filter(|(old, new)| old != new && incident.resource.is_group());
-    let summary = images.map_or_else(|| change.summary.to_string(), |(old, new)| format!("{old} → {new}"));
+    let summary = match (images, image_tags(&change.field, [&change.from, &change.to])) {
+        (Some((old, new)), _) => format!("{old} → {new}"),
+        (None, Some((old, new))) => tr_format!("image {} → ", old) + new,
+        (None, None) => change.summary.to_string(),
+    };
     let stop = view! {
         <div class="stop is-change" class:inferred=is_suspect>
             {subject}
-            <p class="mono brief">{summary}</p>
+            <p class="mono brief" title=change.summary.to_string()>{summary}</p>
             <p class="dim">{change.time.as_deref().and_then(parse_time).map(short_time_view)} {by}</p>
         </div>
     };

@@ -66,7 +66,7 @@ pub(super) fn panel(log: &IncidentLog, code: Option<&IncidentCode>, links: &Link
                     {request}
                     <dt>{tr("Pod")}</dt>
                     <dd>
-                        <code>{log.pod.clone()}</code> " " {log.pod_deleted.then(|| view! { {tr("deleted")} " · " })}
+                        <code>{log.pod.clone()}</code> " " {log.pod_deleted.then(|| tr("deleted"))} " · "
                         <a class="go" href=links.stored_log.clone()>{tr("Stored log")}</a>
                     </dd>
                 </dl>

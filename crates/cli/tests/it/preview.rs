@@ -56,9 +56,9 @@ async fn last_samples_flag_selects_the_objects() {
             let body = get(server.address, &format!("/api/v1/{list}")).body;
             body["items"].as_array().expect("a list").len()
         };
-        let recorded = if has_operator_samples { 4 } else { 5 };
+        let recorded = if has_operator_samples { 4 } else { 6 };
         assert_eq!(count("incidents?namespace=travel"), recorded, "{flags}");
-        assert_eq!(count("incidents") > 12, has_operator_samples, "{flags}");
+        assert_eq!(count("incidents") > 13, has_operator_samples, "{flags}");
         assert_eq!(count("clusters") > 0, has_operator_samples, "{flags}");
         assert_eq!(count("instances"), instances, "{flags}");
     }

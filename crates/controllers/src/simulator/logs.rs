@@ -2,7 +2,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Cluster, ResourceRef, Series, Signal, WorkloadPod};
-use opsdeck_store::source::sample::shop;
+use opsdeck_store::source::sample::{code_error, shop};
 use std::{
     fmt::Write as _,
     hash::{DefaultHasher, Hash, Hasher as _},
@@ -28,6 +28,12 @@ pub fn sample_log(cluster: &Cluster, workload: &ResourceRef, pod: &WorkloadPod, 
     } else {
         LINES.workloads.get(&workload.name).unwrap_or(&LINES.routine)
     };
+    // The failures of this workload are in the recorded log of its pod, which no later pod repeats.
+    let failure = if workload.name == code_error::WORKLOAD {
+        routine
+    } else {
+        &LINES.failure
+    };
     let callee = failing_callee(cluster, workload, now);
     let successes = cluster.series(workload, Signal::SuccessRatio);
     let created = pod.created.unwrap_or_default().as_second();
@@ -42,7 +48,7 @@ pub fn sample_log(cluster: &Cluster, workload: &ResourceRef, pod: &WorkloadPod, 
         } else if (second.unsigned_abs() + hash(&pod.name) % PROBE_SECONDS).is_multiple_of(PROBE_SECONDS) {
             &LINES.probe
         } else if ((random("failure") % 100) as f64) < failed_percent(&successes, time) {
-            &LINES.failure
+            failure
         } else if random("warning").is_multiple_of(150) {
             &LINES.warning
         } else {

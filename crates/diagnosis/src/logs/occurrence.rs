@@ -20,11 +20,12 @@ const CONTEXT_LINES: usize = 20;
 const MAX_CONTEXT_CHARS: usize = 400;
 /// The lines that are kept of a log without an error.
 const END_LINES: usize = 100;
-/// The search for the start of an error goes so far back.
-const MAX_LINES_BEFORE: usize = 200;
-const MAX_ERROR_LINES: usize = 1000;
+/// The search for the start of an error goes so far back. The JVM prints up to 1024 frames.
+const MAX_LINES_BEFORE: usize = 1100;
+const MAX_ERROR_LINES: usize = 2200;
 /// Some programs print the headers of the request between an error and its stack trace.
 const MAX_LINES_BEFORE_FRAMES: usize = 15;
+const MAX_FOREIGN_RECORDS: usize = 3;
 /// The access log has the failed request within so many lines of its error.
 const MAX_REQUEST_DISTANCE: usize = 3;
 /// The rules quote long lines in part.
@@ -182,7 +183,16 @@ fn extent(lines: &[&str], position: usize) -> Range<usize> {
     let Some(quoted) = earlier.last() else {
         return position..position + 1;
     };
-    let mut first = earlier.len() - 1;
+    let last = earlier.len() - 1;
+    // The runtime merges stdout and stderr, so other lines can come between a trace and its error.
+    let mut near = (last.saturating_sub(MAX_FOREIGN_RECORDS + 1)..last).rev();
+    let traced = near.find(|at| quoted.is_exception && has_frames(&earlier[*at]));
+    let lacks_error =
+        |at: &usize| traces::lacks_end(&lines[offset + earlier[*at].position..offset + quoted.position].join("\n"));
+    let mut first = traced
+        .filter(lacks_error)
+        .filter(|_| !has_frames(quoted))
+        .unwrap_or(last);
     while first > 0 && belongs_to(&earlier[first], &earlier[first - 1]) {
         first -= 1;
     }
@@ -379,6 +389,46 @@ INFO order 42 confirmed"#;
         assert_eq!(trace.top_frame().unwrap().place().unwrap(), "/app/shop/stock.py:10");
         assert_eq!(trace.error, "KeyError: 'C-3'");
         assert_eq!(find_last_trace(&[&lines[..], &["INFO ready"]].concat()), None);
+    }
+
+    #[test]
+    fn top_frame_needs_the_start_of_its_trace() {
+        let frames = (1..=1024).map(|line| format!("\tat shop.Tree.walk(Tree.java:{line})"));
+        let log: Vec<_> = ["java.lang.StackOverflowError".to_owned()]
+            .into_iter()
+            .chain(frames)
+            .collect();
+        let lines: Vec<_> = log.iter().map(String::as_str).collect();
+        let top = |lines| {
+            traces::read(&Occurrence::of_error(lines, 900).error)?
+                .top_frame()?
+                .place()
+        };
+        assert_eq!(top(&lines).as_deref(), Some("Tree.java:1"));
+        assert_eq!(top(&lines[100..]), None);
+    }
+
+    #[test]
+    fn line_of_stdout_can_stand_anywhere() {
+        let trace = [
+            "Traceback (most recent call last):",
+            "  File \"/app/report.py\", line 3, in <module>",
+            "    print(sum(orders) / len(orders))",
+            "          ~~~~~~~~~~~~^~~~~~~~~~~~~",
+            "ZeroDivisionError: division by zero",
+        ];
+        for at in 0..=trace.len() {
+            let log = [&trace[..at], &["INFO reading the orders"], &trace[at..]]
+                .concat()
+                .join("\n");
+            let read = traces::read(&first(&log, trace[4]).error).unwrap_or_default();
+            let top = read.top_frame().and_then(|frame| frame.place());
+            assert_eq!(
+                (top.as_deref(), &*read.error),
+                (Some("/app/report.py:3"), trace[4]),
+                "{log}"
+            );
+        }
     }
 
     #[test]

@@ -65,7 +65,11 @@ pub fn read(lines: &[String]) -> Option<StackTrace> {
     // A pattern can also match within a JSON string, so the decoded text wins a tie.
     let readings = [&plain, &decoded].map(|text| Some((text, best_format(text)?)));
     let (text, (format, found)) = readings.into_iter().flatten().max_by_key(|(_, (_, it))| it.len())?;
-    Some(format.trace(text, found))
+    let begins_with_frame = found.first()?.bytes.start < line_end(text, 0);
+    let trace = format.trace(text, found);
+    // The start of such a trace was not read, so its innermost frames are unknown.
+    let lacks_start = begins_with_frame && trace.error.is_empty() && format.innermost == Innermost::First;
+    (!lacks_start).then_some(trace)
 }
 
 /// Returns the strings of a line in JSON or logfmt, each on lines of its own. A key ends with a
@@ -90,6 +94,13 @@ pub fn decode(line: &str) -> Cow<'_, str> {
 pub(super) fn has_frame(text: &str) -> bool {
     let mut patterns = FORMATS.iter().flat_map(|format| &format.frames);
     patterns.any(|pattern| pattern.0.is_match(text))
+}
+
+/// Returns whether a text has frames that their error has yet to follow.
+pub(super) fn lacks_end(text: &str) -> bool {
+    best_format(text).is_some_and(|(format, found)| {
+        format.innermost == Innermost::Last && format.trace(text, found).error.is_empty()
+    })
 }
 
 /// Returns whether a line begins a further exception of a chain.

@@ -174,13 +174,16 @@ impl Tool for GetProblem {
             true => available_actions(client, &incident.resource.kind).await?,
             false => Vec::new(),
         };
+        let mut facts = Facts::from(&diagnosis);
+        // They are the pods of the last diagnosis, which a fix has often replaced.
+        facts.pods.retain(|_| incident.status.ended_at.is_none());
         Ok(Details {
             note: DATA_NOTE,
             problem: Problem::from(&incident),
             url: client.backend.url(&object.page()),
             warnings,
             model_finding,
-            facts: Facts::from(&diagnosis),
+            facts,
             workloads: members.items.iter().map(member).collect(),
             history: history
                 .items

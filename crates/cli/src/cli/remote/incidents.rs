@@ -250,7 +250,11 @@ pub(super) fn write_incident(text: &mut Text, incident: &IncidentItem) {
             .join(", ")
             .replace('\n', " ")],
     );
-    let label = if is_healthy(incident) { "Cause was: " } else { "Cause: " };
+    let label = if incident.status.ended_at.is_some() {
+        "Cause was: "
+    } else {
+        "Cause: "
+    };
     text.entry(label, [&incident.cause_summary]);
     text.entry("Error: ", incident.shared.iter().map(|it| &it.error));
     if let Some(correction) = &incident.correction {
