@@ -228,7 +228,7 @@ def test_evidence_outlasts_pods_and_restart(gitea, tmp_path):
         wait_for(lambda: server.error("checkout"), "KeyError: 'percent'")
         run("kubectl -n shop rollout undo deployment/checkout")
         wait_for(lambda: server.error("report"), "ZeroDivisionError: division by zero")
-        run("kubectl -n shop patch cronjob report --patch '{\"spec\": {\"schedule\": \"0 0 1 1 *\"}}'")
+        run('kubectl -n shop patch cronjob report --patch \'{"spec": {"schedule": "0 0 1 1 *"}}\'')
         run("kubectl -n shop delete pods --selector app=report")
         run("kubectl -n shop delete events --all")
         wait_for(lambda: pods("api"), [f"localhost/orders:{GOOD}"] * 2)
@@ -244,7 +244,8 @@ def test_evidence_outlasts_pods_and_restart(gitea, tmp_path):
             diagnosis = server.part(workload, "diagnosis")
             assert (diagnosis["certainty"], diagnosis["log"]["podDeleted"]) == (known[workload], True)
             page, draft = server.page(workload), server.part(workload, "issue")["text"]
-            assert place in page and "no clues" not in page, page
+            assert place in page, page
+            assert "no clues" not in page, page
             assert re.search(f"{commits[title][:7]} *{title}[0-9:]+ UTCChanged the failing line", page), page
             assert f"Commit {commits[title][:7]} by ana: {title} (changed {place})" in draft, draft
             assert "Traceback (most recent call last):" in draft, draft

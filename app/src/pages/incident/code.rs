@@ -30,6 +30,8 @@ const PARAMETER: &str = "code";
 const MAX_OPEN_COMMITS: usize = 5;
 
 type Loaded = Result<IncidentCode, ApiError>;
+/// An API path with its result, which is None for the empty path.
+type Response = (String, Result<Option<IncidentCode>, ApiError>);
 
 /// The code of the incident in the URL.
 #[derive(Clone, Copy)]
@@ -37,7 +39,7 @@ pub(super) struct Code {
     resource: ApiResource<Option<IncidentCode>>,
     /// The API path that the browser is to load.
     wanted: RwSignal<String>,
-    latest: Signal<Option<(String, Result<Option<IncidentCode>, ApiError>)>>,
+    latest: Signal<Option<Response>>,
 }
 
 impl Code {

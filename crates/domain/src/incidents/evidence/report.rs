@@ -265,7 +265,8 @@ pub(crate) fn with_present(
     let has_new_errors = has_due_errors(insight, &report, found, now);
     let has_new_state = (present.replicas, &present.pods) != (report.replicas, &report.pods);
     let has_new_members = members::have_news(&report.members, &members) && may_update_members(insight, now);
-    if !has_new_errors && !has_new_members && !(has_new_state && may_update(insight, now)) {
+    let is_due = has_new_errors || has_new_members || (has_new_state && may_update(insight, now));
+    if !is_due {
         return None;
     }
     if has_new_errors {
