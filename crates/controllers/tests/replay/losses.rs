@@ -61,7 +61,7 @@ fn fault(random: &mut Rng, seed: u64) -> Steps {
         4 => json!({"crash": WORKLOAD, "lines": ["loading the prices"], "exit": 137, "reason": "OOMKilled"}),
         _ => json!({"unready": WORKLOAD}),
     };
-    if seed % 6 == 1 || (seed % 6 > 0 && random.bool()) {
+    if seed % 6 == 1 || (!seed.is_multiple_of(6) && random.bool()) {
         return vec![(START, fault)];
     }
     fault["revision"] = 2.into();
