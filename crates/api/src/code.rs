@@ -75,7 +75,7 @@ pub struct CodeCommit {
 #[serde(rename_all = "camelCase")]
 pub struct TouchedFrame {
     pub path: String,
-    /// Null if the commit has changed the file, and is not known to have changed the line of a frame.
+    /// Null if the commit has changed the file, but not provably the line of a frame.
     pub line: Option<usize>,
     /// The frame is the innermost one of the application.
     pub is_top: bool,

@@ -336,7 +336,7 @@ impl IncidentDiagnosis {
         self.set_logs(kept);
     }
 
-    /// Returns the first error, preferably one with a stack trace, and then one of the present cause.
+    /// Returns the first error. A stack trace wins, and then an error of the present cause.
     /// The errors of other workloads count only if `subject` has none, and is no workload.
     pub fn main_error(&self, subject: &ResourceRef) -> Option<&IncidentLog> {
         let is_about = |log: &&IncidentLog| log.error.as_ref().is_some_and(|error| error.workload == *subject);

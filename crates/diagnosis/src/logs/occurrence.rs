@@ -1,4 +1,4 @@
-//! Cuts one occurrence of an error out of a log: its records, its stack trace, and the lines around.
+//! Cuts one occurrence of an error out of a log, with its stack trace and the lines around it.
 
 use std::{cmp::Reverse, ops::Range};
 
@@ -392,7 +392,7 @@ INFO order 42 confirmed"#;
     }
 
     #[test]
-    fn top_frame_needs_the_start_of_its_trace() {
+    fn cut_trace_has_no_frames() {
         let frames = (1..=1024).map(|line| format!("\tat shop.Tree.walk(Tree.java:{line})"));
         let log: Vec<_> = ["java.lang.StackOverflowError".to_owned()]
             .into_iter()

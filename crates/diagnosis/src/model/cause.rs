@@ -118,7 +118,7 @@ impl Cause {
         self.info().depth == Depth::Root
     }
 
-    /// Returns whether the cause says only that something fails. The rules fall back on such a cause
+    /// Returns whether the cause says only that something fails. The rules fall back on it
     /// when they lack a log, an Event or a pod.
     pub fn is_general(self) -> bool {
         let info = self.info();

@@ -1,4 +1,4 @@
-//! Finds the first occurrence of each error that a finding quotes, and the release that has logged it.
+//! Finds the first occurrence of each error that a finding quotes, with its release.
 
 use std::{collections::BTreeMap, sync::Arc};
 

@@ -297,7 +297,7 @@ mod tests {
     }
 
     #[test]
-    fn main_error_is_that_of_the_present_cause() {
+    fn main_error_follows_the_cause() {
         let (mut report, subject) = (
             IncidentDiagnosis::default(),
             ResourceRef::new("Deployment", "shop", "web"),

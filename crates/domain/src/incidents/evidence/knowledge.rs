@@ -66,8 +66,8 @@ fn lacks_source(stored: &IncidentDiagnosis, finding: &Finding) -> bool {
     is_of_pod && !has_log && !finding.evidence.iter().any(|fact| fact.object.kind == "Pod")
 }
 
-/// Returns whether the workload is seen to fail without the stored error: its log is there and lacks
-/// it, or its crashed pods are ready.
+/// Returns whether the workload is seen to fail without the stored error: its log lacks it,
+/// or its crashed pods are ready.
 fn has_moved_on(stored: &IncidentDiagnosis, finding: &Finding, now: Timestamp) -> bool {
     let was_ready = stored
         .logs()
