@@ -38,6 +38,7 @@ pages:
       | Part of a line that the diagnosis reads | {crates/diagnosis/src/logs/lines.rs::MAX_LINE_BYTES} |
       | Patterns of a log | {crates/diagnosis/src/logs/grouping.rs::MAX_PATTERNS} |
       | Errors that an incident stores | {crates/domain/src/incidents/evidence/errors.rs::MAX_PER_NAMESPACE} for each namespace, in {crates/domain/src/incidents/evidence/errors.rs::MAX_BYTES} together, which is enough for 16 namespaces. One error takes up to {crates/diagnosis/src/logs/occurrence.rs::MAX_BYTES}. |
+      | Errors of ready pods that are kept for incidents to come | {crates/diagnosis/src/signals/log_counts.rs::MAX_OCCURRENCE_BYTES} for all namespaces. The oldest of the namespace with the most go first. |
       | Frames of a stack trace | {crates/diagnosis/src/logs/traces.rs::MAX_FRAMES} are shown. The source and the commits are read for {crates/gitops/src/code/trace.rs::MAX_FILES} files. |
       | Requests per second for the logs of ready pods | {crates/cluster/src/signals.rs::MAX_REQUESTS_PER_SECOND}, unless you set `signals.logRequestsPerSecond` |
       | File of log rules | {crates/diagnosis/src/logs/team.rs::MAX_RULES} rules in {crates/diagnosis/src/logs/team.rs::MAX_BYTES} |

@@ -40,7 +40,14 @@ fn check(seeds: Range<u64>) {
     let mut failures = Vec::new();
     for seed in seeds {
         let mut random = Rng::with_seed(seed);
-        let (fault, moment) = (fault(&mut random, seed), START + random.i64(95..160));
+        let fault = fault(&mut random, seed);
+        // While the old pods serve, the pod of a release gets more time to become ready.
+        let patience = if fault.iter().any(|(_, step)| step["unready"].is_string()) {
+            300
+        } else {
+            0
+        };
+        let moment = START + patience + random.i64(95..160);
         let losses = losses(&mut random, moment);
         let before = play(fault.clone(), moment);
         let after = play([fault, losses].concat(), moment + 200);

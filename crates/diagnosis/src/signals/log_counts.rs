@@ -9,19 +9,22 @@ mod routes;
 mod timed;
 pub(crate) mod wordings;
 
-use std::{collections::BTreeMap, ops::Range, sync::Arc};
+use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::Arc};
 
 use jiff::Timestamp;
 use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
-use self::interval::{Interval, time_of};
 pub use self::timed::TimedLog;
 pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, messages::Message, pattern::Pattern};
+use self::{
+    interval::{Interval, time_of},
+    occurrences::Occurrences,
+};
 use super::{Retention, Series};
 use crate::{
-    logs::{LogRules, sampled::error_weight},
-    model::{ContainerRef, ResourceRef, Signal},
+    logs::{LogRules, occurrence::Occurrence, sampled::error_weight},
+    model::{ContainerRef, ResourceRef, Signal, shares::remove_excess},
     signals,
 };
 
@@ -31,6 +34,8 @@ const PRUNE_DELAY: i64 = 60;
 const MANY_WORKLOADS: usize = 500;
 /// No rule takes fewer errors in a minute for a rise.
 const MIN_SUSPECT_ERRORS: u32 = 3;
+/// The first occurrences of the errors of all containers.
+const MAX_OCCURRENCE_BYTES: usize = 8 * 1024 * 1024;
 
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
@@ -251,6 +256,33 @@ impl LogCounts {
             }
             !containers.is_empty()
         });
+        self.limit_occurrences(MAX_OCCURRENCE_BYTES);
+    }
+
+    /// An incident stores a new error within a minute, so the old errors of the namespace with the
+    /// most text go first.
+    fn limit_occurrences(&mut self, max_bytes: usize) {
+        let all = || {
+            self.0.iter().flat_map(|(workload, containers)| {
+                (containers.iter()).map(move |(name, counts)| (workload, name, &counts.occurrences))
+            })
+        };
+        if all().map(|(.., it)| it.len()).sum::<usize>() * Occurrence::MAX_BYTES <= max_bytes {
+            return;
+        }
+        let mut kept: Vec<_> = all().filter(|(.., it)| !it.is_empty()).collect();
+        kept.sort_by_key(|(.., it)| Reverse(it.newest()));
+        let excess = remove_excess(&mut kept, max_bytes, |(workload, _, it)| {
+            (&workload.namespace, it.bytes())
+        });
+        let excess: Vec<_> = (excess.into_iter())
+            .map(|(workload, name, _)| (workload.clone(), name.clone()))
+            .collect();
+        for (workload, name) in excess {
+            if let Some(counts) = (self.0.get_mut(&workload)).and_then(|it| Arc::make_mut(it).get_mut(&name)) {
+                counts.occurrences = Occurrences::default();
+            }
+        }
     }
 
     pub(crate) fn containers(&self, workload: &ResourceRef) -> impl Iterator<Item = (&String, &ContainerCounts)> {
@@ -327,5 +359,37 @@ impl From<LogCounts> for Listed {
     fn from(counts: LogCounts) -> Self {
         let all = counts.0.into_iter();
         all.map(|(key, counts)| (key, Arc::unwrap_or_clone(counts))).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn noisy_namespace_loses_its_oldest_traces() {
+        let mut counts = LogCounts::default();
+        let workloads = [("quiet", "a"), ("noisy", "b"), ("noisy", "c"), ("noisy", "d")]
+            .map(|(namespace, name)| ResourceRef::new("Deployment", namespace, name));
+        for (second, workload) in (0..).zip(&workloads) {
+            let [start, end] = [second, second + 1].map(|it| Timestamp::from_second(it).unwrap());
+            let container = ContainerRef::new(&workload.namespace, "pod", "app");
+            let log = format!("{start} ERROR the price is missing\n");
+            counts.add(
+                workload,
+                &container,
+                start..end,
+                &log,
+                &LogRules::default(),
+                str::to_owned,
+            );
+        }
+        let bytes = |counts: &LogCounts, workload| counts.of_container(workload, "app").unwrap().occurrences.bytes();
+        let one = bytes(&counts, &workloads[0]);
+        counts.limit_occurrences(3 * one);
+        assert_eq!(
+            workloads.each_ref().map(|it| bytes(&counts, it) > 0),
+            [true, false, true, true]
+        );
     }
 }

@@ -72,7 +72,7 @@ pub(crate) struct ContainerCounts {
     #[serde(default, skip_serializing_if = "Routes::is_empty")]
     pub routes: Routes,
     #[serde(default, skip_serializing_if = "Occurrences::is_empty")]
-    occurrences: Occurrences,
+    pub(super) occurrences: Occurrences,
 }
 
 impl ContainerCounts {

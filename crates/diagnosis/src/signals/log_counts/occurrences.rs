@@ -39,6 +39,22 @@ impl Occurrences {
         self.0.is_empty()
     }
 
+    pub(super) fn len(&self) -> usize {
+        self.0.len()
+    }
+
+    pub(super) fn bytes(&self) -> usize {
+        self.0
+            .iter()
+            .flat_map(|it| it.occurrence.lines())
+            .map(String::len)
+            .sum()
+    }
+
+    pub(super) fn newest(&self) -> Option<Timestamp> {
+        self.0.iter().map(|it| it.time).max()
+    }
+
     pub(super) fn of(&self, pattern: u64) -> Option<&Sampled> {
         self.0.iter().find(|it| it.patterns.contains(&pattern))
     }

@@ -7,7 +7,7 @@ use super::{errors, report};
 use crate::incidents::record::{origin, status};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::diagnosis::{Certainty, EvidenceOrigin, IncidentDiagnosis};
-use opsdeck_diagnosis::Finding;
+use opsdeck_diagnosis::{Cause, Finding};
 use opsdeck_resources::{AIInsight, Issue, moment};
 
 /// After a rollback, the errors of the replaced pods stay in the signals for up to this time.
@@ -30,9 +30,12 @@ pub(crate) fn outlasts(issue: &Issue, insight: &AIInsight, finding: &Finding, no
     if cause != Some(finding.cause.name()) {
         // The pods of a new revision can fail in another way, without logging anything.
         let is_of_new_pods = is_changed && finding.evidence.iter().any(|fact| fact.object.kind == "Pod");
+        // The successor of a deleted pod is not ready at first, and shows the reason only later.
+        let is_young = |at| now.duration_since(at) <= MAX_ECHO_TIME;
+        let is_too_early = finding.cause == Cause::UnknownCause && finding.situation.newest_pod.is_some_and(is_young);
         return finding.cause.is_general()
             && !is_of_new_pods
-            && lacks_source(&stored, finding)
+            && (is_too_early || lacks_source(&stored, finding))
             && !has_moved_on(&stored, finding, now);
     }
     if is_changed && new_revision_fails(&stored, finding, now) {
