@@ -21,7 +21,7 @@ for (const type of ["input", "keydown", "pointerdown"]) {
   });
 }
 
-// app/src/session.rs sends this event. drafts.rs keeps the texts of all forms except the bulk form.
+// app/src/base/session.rs sends this event. drafts.rs keeps the texts of all forms except the bulk form.
 addEventListener("opsdeck-renew-session", function renew() {
   if (Date.now() < busyUntil) {
     setTimeout(renew, IDLE_CHECK_INTERVAL_MS);

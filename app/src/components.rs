@@ -1,56 +1,25 @@
-//! Components that pages share.
+//! Components that pages share. A group imports only those above it.
+//!
+//! | Group | Has |
+//! |---|---|
+//! | [`text`] | Words, numbers, times and links |
+//! | [`details`] | The values of one object: badges, fields and diffs |
+//! | [`charts`] | Charts |
+//! | [`data`] | Loading, live updates, and notices about missing data |
+//! | [`lists`] | Columns, filters and pages of a list |
+//! | [`form`] | Forms and operations |
+//! | [`installation`] | The state of the diagnosis, the controllers and the channels |
+//! | [`fixes`] | Proposals, plans and approval requests |
+//! | [`incidents`] | The parts of an incident and its post-mortem |
+//! | [`frame`] | The navigation and the top bar |
 
-pub(crate) mod action;
-pub(crate) mod approval;
-pub(crate) mod badge;
-pub(crate) mod bars;
-pub(crate) mod cell;
-pub(crate) mod channels;
-pub(crate) mod chart;
-pub(crate) mod cluster_name;
-pub(crate) mod comment;
-pub(crate) mod condition;
-pub(crate) mod controllers;
-pub(crate) mod copy;
-pub(crate) mod diagnosis;
-pub(crate) mod diff;
-pub(crate) mod field;
-pub(crate) mod figures;
-pub(crate) mod filter;
-pub(crate) mod fix;
-pub(crate) mod follow_up;
+pub(crate) mod charts;
+pub(crate) mod data;
+pub(crate) mod details;
+pub(crate) mod fixes;
 pub(crate) mod form;
-pub(crate) mod format;
 pub(crate) mod frame;
-pub(crate) mod health;
-pub(crate) mod icon;
-pub(crate) mod incident_chart;
-pub(crate) mod incident_summary;
-pub(crate) mod insight;
-pub(crate) mod judgement;
-pub(crate) mod link;
-pub(crate) mod live_rows;
-pub(crate) mod notice;
-pub(crate) mod object_actions;
-pub(crate) mod object_state;
-pub(crate) mod page_form;
-pub(crate) mod pager;
-pub(crate) mod panel;
-pub(crate) mod path;
-pub(crate) mod period;
-pub(crate) mod plan;
-pub(crate) mod post_mortem;
-pub(crate) mod proposal_link;
-pub(crate) mod refresh;
-pub(crate) mod related_objects;
-pub(crate) mod resource;
-pub(crate) mod search;
-pub(crate) mod sort;
-pub(crate) mod state_history;
-pub(crate) mod time;
-pub(crate) mod timeline;
-pub(crate) mod title;
-pub(crate) mod tool_links;
-pub(crate) mod tree;
-pub(crate) mod verdict;
-pub(crate) mod why;
+pub(crate) mod incidents;
+pub(crate) mod installation;
+pub(crate) mod lists;
+pub(crate) mod text;

@@ -1,6 +1,6 @@
 //! The words of the pages for values of the API, for the scripts in `app/js/`.
 
-use crate::components::format::{action_label, event_label};
+use crate::components::text::format::{action_label, event_label};
 use wasm_bindgen::prelude::wasm_bindgen;
 
 /// Returns the label of an action type, such as `ResizePVC`.

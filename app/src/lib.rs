@@ -1,5 +1,7 @@
 //! The dashboard. The server renders the pages (feature `ssr`) and the browser hydrates them
 //! (feature `hydrate`).
+//!
+//! Imports go one way: `routes` → `pages` → `components` → `base`.
 
 #![expect(unreachable_pub, reason = "the component macro makes the items it generates public")]
 
@@ -13,67 +15,44 @@ macro_rules! erased_view {
         ::leptos::prelude::IntoAny::into_any(::leptos::view! { $($nodes)* }.into_inner())
     };
 }
+pub(crate) use base::language::{tr, tr_format};
 pub(crate) use erased_view as view;
-pub(crate) use language::{tr, tr_format};
 
-mod access;
-mod cause;
-mod changes;
-mod client;
-mod clusters;
+mod base;
 mod components;
-mod declare;
-mod drills;
-#[cfg(feature = "ssr")]
-mod editor;
-#[cfg(feature = "ssr")]
-mod editor_field;
-#[cfg(feature = "ssr")]
-mod fix_editor;
-mod hydration;
-mod investigations;
 #[cfg(not(feature = "ssr"))]
 mod labels;
-mod language;
-mod live;
-mod logs;
 mod pages;
-#[cfg(feature = "ssr")]
-mod proposal_editor;
-#[cfg(feature = "ssr")]
-mod provider_failure;
 mod routes;
 #[cfg(feature = "ssr")]
-mod runbook_editor;
-mod session;
-mod settings;
 mod shell;
-mod silences;
-mod submission;
-mod theme;
-mod tracker;
-#[cfg(feature = "ssr")]
-mod wallboard;
-mod workloads;
 
-pub use components::cluster_name::lists_contexts;
-pub use language::Language;
+pub use base::{language::Language, page::PageContext, session::Session, submission::Submission, theme::Theme};
+pub use components::details::cluster_name::lists_contexts;
+pub use pages::settings::{Feature, Installation, PublicUrl};
 pub use routes::App;
-pub use session::Session;
-pub use settings::{Feature, Installation, PublicUrl};
-pub use shell::PageContext;
-pub use submission::Submission;
-pub use theme::Theme;
 
 #[cfg(feature = "ssr")]
 pub use {
-    client::ServerApi,
-    editor::Editor,
-    fix_editor::FixEditor,
-    proposal_editor::ProposalEditor,
-    provider_failure::ProviderFailure,
-    runbook_editor::{EditorChoices, RunbookEditor},
-    session::session,
-    shell::{Assets, PageStatus, shell},
-    wallboard::wallboard,
+    base::{
+        client::ServerApi,
+        page::{Assets, PageStatus},
+        session::session,
+    },
+    pages::{
+        editor::Editor,
+        fix_editor::FixEditor,
+        proposal_editor::ProposalEditor,
+        provider_failure::ProviderFailure,
+        runbook_editor::{EditorChoices, RunbookEditor},
+        wallboard::wallboard,
+    },
+    shell::shell,
 };
+
+/// Starts the dashboard. Called by `app/js/hydrate.js`.
+#[cfg(not(feature = "ssr"))]
+#[wasm_bindgen::prelude::wasm_bindgen]
+pub fn hydrate() -> js_sys::Promise {
+    base::hydration::start(|| leptos::prelude::IntoAny::into_any(App()))
+}

@@ -2,36 +2,38 @@
 
 use crate::{
     Session, Theme,
-    cause::cause,
-    changes::changes,
-    clusters::clusters,
-    components::{frame::Frame, refresh::Refresh, time::Clock},
-    declare::declare,
-    drills::drills,
-    hydration::with_cleanup,
-    investigations::investigations,
-    live::Live,
+    base::{hydration::with_cleanup, page::PageContext},
+    components::{
+        data::{live::Live, refresh::Refresh},
+        frame::Frame,
+        text::time::Clock,
+    },
     pages::{
         analytics::analytics,
         approval::Approval,
         approvals::Approvals,
+        cause::cause,
+        changes::changes,
+        clusters::clusters,
+        declare::declare,
+        drills::drills,
         fix::fix,
         incident::{incident, incident_logs},
+        investigations::investigations,
         list::ListPage,
         node::node,
         not_found::NotFound,
         object::ObjectPage,
         overview::Overview,
         reports::reports,
+        settings::{settings, share_installation},
         sign_in::SignIn,
+        silences::{new_silence, silences},
+        tracker::{follow_up_issue, incident_issue},
         unavailable::Unavailable,
+        workloads::{workload, workloads},
     },
-    settings::{settings, share_installation},
-    shell::PageContext,
-    silences::{new_silence, silences},
-    tracker::{follow_up_issue, incident_issue},
     view,
-    workloads::{workload, workloads},
 };
 use leptos::prelude::*;
 use leptos_meta::{Title, provide_meta_context};
@@ -61,7 +63,7 @@ pub fn App() -> impl IntoView {
     share_installation(page.session.is_ok());
     provide_context(page);
     #[cfg(not(feature = "ssr"))]
-    crate::session::adopt_upstream_key(session);
+    crate::base::session::adopt_upstream_key(session);
     view! {
         <Title formatter=|title| format!("{title} · Opsdeck") text="Console" />
         <Router base=base>

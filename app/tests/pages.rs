@@ -47,6 +47,8 @@ mod incomplete_data;
 mod instances;
 #[path = "pages/members.rs"]
 mod members;
+#[path = "pages/modules.rs"]
+mod modules;
 #[path = "pages/notifications.rs"]
 mod notifications;
 #[path = "pages/operations.rs"]

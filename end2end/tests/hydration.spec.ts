@@ -1,4 +1,4 @@
-// Pages are hydrated section by section: see app/src/hydration.rs.
+// Pages are hydrated section by section: see app/src/base/hydration.rs.
 import type { Page } from "@playwright/test";
 import { expect, hydrated, KEY, open, openTab, signIn, SIGNED_OUT, test } from "../fixtures.ts";
 import { startPreview } from "../server.ts";

@@ -4,17 +4,20 @@
 pub(crate) mod bulk;
 mod drafts;
 mod field;
+pub(crate) mod page_form;
 mod result;
 
 use crate::{
     Session,
-    access::{has_role, read_only_reason},
-    client::Api,
-    components::{
-        link::{href, object_href, object_path, use_query},
-        refresh::Refresh,
+    base::{
+        access::{has_role, read_only_reason},
+        client::Api,
+        page::PageContext,
     },
-    shell::PageContext,
+    components::{
+        data::refresh::Refresh,
+        text::link::{href, object_href, object_path, use_query},
+    },
     tr, view,
 };
 use drafts::Drafts;

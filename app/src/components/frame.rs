@@ -14,12 +14,14 @@ use self::{
 };
 use crate::{
     components::{
-        cluster_name::{cluster_badge, cluster_name, lists_contexts},
-        diagnosis::subject,
+        details::cluster_name::{cluster_badge, cluster_name, lists_contexts},
         form::{FormState, escape_html, focus},
-        icon::Icon,
-        link::{href, use_query},
-        search::Search,
+        installation::diagnosis::subject,
+        lists::search::Search,
+        text::{
+            icon::Icon,
+            link::{href, use_query},
+        },
     },
     tr, view,
 };
@@ -32,7 +34,7 @@ use opsdeck_api::whoami::WhoAmI;
 pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
     FormState::provide();
     #[cfg(not(feature = "ssr"))]
-    crate::live::connect(&user);
+    crate::components::data::live::connect(&user);
     focus_new_pages();
     let page = use_query().get_untracked().on(&use_location().pathname.get_untracked());
     let has_pages = !lists_contexts(&user.server.source);

@@ -6,10 +6,12 @@ mod trends;
 
 use crate::{
     components::{
-        filter::{TextFilter, period_tabs},
-        format::resource_name,
-        link::{api_href, href, use_query},
-        resource::use_spec,
+        data::resource::use_spec,
+        lists::filter::{TextFilter, period_tabs},
+        text::{
+            format::resource_name,
+            link::{api_href, href, use_query},
+        },
     },
     tr, tr_format, view,
 };

@@ -6,22 +6,29 @@ mod progress;
 mod reasons;
 
 use crate::{
-    client::{Api, ApiError},
+    base::client::{Api, ApiError},
     components::{
-        action::requested_steps,
-        approval::{MANAGED_BY, MANAGER, PATH, is_open, title},
-        badge::CHAOS_SAFETY,
-        badge::{Severity, State, StateLabel},
-        fix::single_card,
-        format::plural,
-        link::{href, object_href, object_path, use_object_name},
-        panel::panel,
-        plan::plan_panel,
-        related_objects::issue_query,
-        resource::{ApiResource, transition, use_api_with},
-        time::Ago,
-        timeline::{load_events_of_fix, timeline_panel},
-        title::headline,
+        data::resource::{ApiResource, transition, use_api_with},
+        details::{
+            action::requested_steps,
+            badge::{CHAOS_SAFETY, Severity, State, StateLabel},
+            panel::panel,
+        },
+        fixes::{
+            approval::{MANAGED_BY, MANAGER, PATH, is_open, title},
+            plan::plan_panel,
+        },
+        incidents::{
+            fix::single_card,
+            related_objects::issue_query,
+            timeline::{load_events_of_fix, timeline_panel},
+        },
+        text::{
+            format::plural,
+            link::{href, object_href, object_path, use_object_name},
+            time::Ago,
+            title::headline,
+        },
     },
     pages::object::{missing, use_title},
     tr, view,

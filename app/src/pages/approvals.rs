@@ -1,14 +1,17 @@
 //! List of approval requests: those that wait, those whose plan runs, and the history.
 
 use crate::components::{
-    approval::{ApprovalTable, PATH},
-    filter::TextFilter,
-    format::format_count,
-    link::{href, use_query},
-    notice::EmptyNotice,
-    pager::Pager,
-    panel::{panel, titled_panel},
-    resource::{ApiResource, use_api, use_count},
+    data::{
+        notice::EmptyNotice,
+        resource::{ApiResource, use_api, use_count},
+    },
+    details::panel::{panel, titled_panel},
+    fixes::approval::{ApprovalTable, PATH},
+    lists::{filter::TextFilter, pager::Pager},
+    text::{
+        format::format_count,
+        link::{href, use_query},
+    },
 };
 use crate::{tr, tr_format, view};
 use leptos::prelude::*;

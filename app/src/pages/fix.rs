@@ -1,18 +1,22 @@
 //! The address of a remediation plan. A fix that needs an approval has the page of that approval.
 
 use crate::{
-    client::{Api, ApiError},
+    base::{
+        client::{Api, ApiError},
+        page::set_status,
+    },
     components::{
-        field::incident_link,
-        fix::single_card,
-        link::{href, object_href, object_path, use_object_name},
-        plan::plan_panel,
-        related_objects::issue_query,
-        resource::{transition, use_api_with},
-        timeline::{load_events_of_fix, timeline_panel},
+        data::resource::{transition, use_api_with},
+        details::field::incident_link,
+        fixes::plan::plan_panel,
+        incidents::{
+            fix::single_card,
+            related_objects::issue_query,
+            timeline::{load_events_of_fix, timeline_panel},
+        },
+        text::link::{href, object_href, object_path, use_object_name},
     },
     pages::object::{missing, use_title},
-    shell::set_status,
     tr, view,
 };
 use leptos::prelude::*;

@@ -24,16 +24,20 @@ mod workload;
 
 use self::{members::Selection, tabs::Tab};
 use crate::{
-    client::{Api, ApiError},
+    base::client::{Api, ApiError},
     components::{
-        diagnosis::{has_gaps, unchecked},
-        fix,
+        data::resource::{ApiResource, POLL_INTERVAL, quiet_transition, transition, use_api, use_api_with, use_spec},
+        details::why::why_panel,
         form::bulk,
-        link::{encode_segment, href, is_workload, object_href, object_path, use_object_name, use_query_of},
-        related_objects::{issue_query, load_plans},
-        resource::{ApiResource, POLL_INTERVAL, quiet_transition, transition, use_api, use_api_with, use_spec},
-        title::headline,
-        why::why_panel,
+        incidents::{
+            fix,
+            related_objects::{issue_query, load_plans},
+        },
+        installation::diagnosis::{has_gaps, unchecked},
+        text::{
+            link::{encode_segment, href, is_workload, object_href, object_path, use_object_name, use_query_of},
+            title::headline,
+        },
     },
     pages::object::{missing, use_title},
     tr, view,
@@ -102,7 +106,7 @@ pub(crate) fn incident() -> AnyView {
 
 /// The logs have a path of their own, because their query selects a pod.
 pub(crate) fn incident_logs() -> AnyView {
-    page(Some(crate::logs::logs()))
+    page(Some(crate::pages::logs::logs()))
 }
 
 fn page(logs: Option<AnyView>) -> AnyView {

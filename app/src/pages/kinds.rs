@@ -14,11 +14,11 @@ mod slos;
 
 use self::effect::Effects;
 use crate::{
-    client::{ApiError, convert},
+    base::client::{ApiError, convert},
     components::{
-        cell::Cell,
-        field::{Fact, incident_link, non_empty},
-        link::{href, use_query},
+        details::field::{Fact, incident_link, non_empty},
+        lists::cell::Cell,
+        text::link::{href, use_query},
     },
     tr, view,
 };

@@ -4,25 +4,29 @@ mod filters;
 
 use self::filters::{filter_bar, state_tabs};
 use crate::{
-    access::{coverage, has_role_anywhere, limit},
-    client::ApiError,
-    components::{
-        cell::Cell,
-        copy::copy_button,
-        field::faint,
-        form::bulk::{all_pages_checkbox, page_checkbox, row_checkbox, selection_actions},
-        format::plural,
-        link::{api_href, href, object_href, use_query},
-        live_rows::{LiveRows, Row},
-        notice::{EmptyNotice, ErrorNotice},
-        pager::Pager,
-        period::{PERIOD_PARAMETERS, resolve_range},
-        refresh::Refresh,
-        resource::{ApiResource, quiet_transition, transition, use_api, use_count},
-        sort::SortHeader,
-        time::{Clock, format_rfc3339},
+    base::{
+        access::{coverage, has_role_anywhere, limit},
+        client::ApiError,
+        hydration::with_cleanup,
     },
-    hydration::with_cleanup,
+    components::{
+        data::{
+            live_rows::{LiveRows, Row},
+            notice::{EmptyNotice, ErrorNotice},
+            range::resolve_range,
+            refresh::Refresh,
+            resource::{ApiResource, quiet_transition, transition, use_api, use_count},
+        },
+        details::field::faint,
+        form::bulk::{all_pages_checkbox, page_checkbox, row_checkbox, selection_actions},
+        lists::{cell::Cell, pager::Pager, period::PERIOD_PARAMETERS, sort::SortHeader},
+        text::{
+            copy::copy_button,
+            format::plural,
+            link::{api_href, href, object_href, use_query},
+            time::{Clock, format_rfc3339},
+        },
+    },
     pages::{
         kinds::{
             KindView,

@@ -1,19 +1,19 @@
 //! The page of one node: its health, conditions, pods and events.
 
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        format::{capitalize, plural},
-        health,
-        icon::Icon,
-        link::{encode_segment, href, object_href},
-        object_state::{condition_row, event_row},
-        panel::titled_panel,
-        resource::{POLL_INTERVAL, use_spec},
-        time::DateTime,
+        data::resource::{POLL_INTERVAL, use_spec},
+        details::{health, panel::titled_panel},
+        incidents::object_state::{condition_row, event_row},
+        text::{
+            format::{capitalize, plural},
+            icon::Icon,
+            link::{NEW_SILENCE_PAGE, encode_segment, href, object_href},
+            time::DateTime,
+        },
     },
     pages::incident::diagnosis::{items, panel, pod},
-    silences::NEW_SILENCE_PAGE,
     tr, tr_format, view,
 };
 use leptos::prelude::*;

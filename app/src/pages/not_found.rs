@@ -1,6 +1,6 @@
 //! The page for unknown URLs.
 
-use crate::{components::link::href, shell::set_status, tr, view};
+use crate::{base::page::set_status, components::text::link::href, tr, view};
 use leptos::prelude::*;
 use leptos_meta::Title;
 

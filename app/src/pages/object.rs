@@ -1,16 +1,19 @@
 //! The page of one object, for kinds without a page of their own.
 
 use crate::{
-    client::ApiError,
+    base::{client::ApiError, hydration::with_cleanup},
     components::{
-        field::{facts, non_empty},
+        data::{
+            notice::ErrorNotice,
+            resource::{quiet_transition, transition, use_api},
+        },
+        details::{
+            field::{facts, non_empty},
+            panel::titled_panel,
+        },
         form::{ObjectRef, unsent_drafts},
-        link::{href, object_path, use_object_name},
-        notice::ErrorNotice,
-        panel::titled_panel,
-        resource::{quiet_transition, transition, use_api},
+        text::link::{href, object_path, use_object_name},
     },
-    hydration::with_cleanup,
     pages::{
         kinds::{KindView, ObjectView, effect::use_effects, use_kind},
         not_found::NotFound,

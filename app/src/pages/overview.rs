@@ -7,18 +7,24 @@ mod outlook;
 pub(crate) mod warnings;
 
 use crate::{
-    access::{coverage, limit},
+    base::access::{coverage, limit},
     components::{
-        channels::{CHANNELS_PATH, channel_notices},
-        controllers::who_acts,
-        diagnosis::{diagnosis_panel, failure, failure_notice, has_gaps, origin, outside_cause},
-        fix::freeze_notice,
-        format::plural,
-        icon::Icon,
-        link::{href, use_query},
-        notice::ErrorNotice,
-        resource::{ApiResource, quiet_transition, transition, use_api, use_api_with, use_count, use_spec},
-        time::{Clock, parse_time, time_view},
+        data::{
+            notice::ErrorNotice,
+            resource::{ApiResource, quiet_transition, transition, use_api, use_api_with, use_count, use_spec},
+        },
+        incidents::fix::freeze_notice,
+        installation::{
+            channels::{CHANNELS_PATH, channel_notices},
+            controllers::who_acts,
+            diagnosis::{diagnosis_panel, failure, failure_notice, has_gaps, origin, outside_cause},
+        },
+        text::{
+            format::plural,
+            icon::Icon,
+            link::{href, use_query},
+            time::{Clock, parse_time, time_view},
+        },
     },
     tr, tr_format, view,
 };

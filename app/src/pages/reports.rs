@@ -4,17 +4,25 @@ mod mean_times;
 
 use crate::{
     components::{
-        badge::Severity,
-        chart::StackedBar,
-        field::{Fact, fact_list},
-        figures::{cell, collapsed, table},
-        filter::{ChoiceFilter, TextFilter},
-        format::{action_label, format_count, format_dollars, format_part, format_percent, resource_label},
-        incident_chart::{IncidentChart, fill_days},
-        link::{href, object_href, use_query},
-        period::{invalid_date_notice, period_filters},
-        resource::{ApiResource, use_api},
-        time::{Ago, format_duration, format_utc, parse_time},
+        charts::{
+            chart::StackedBar,
+            incident_chart::{IncidentChart, fill_days},
+        },
+        data::resource::{ApiResource, use_api},
+        details::{
+            badge::Severity,
+            field::{Fact, fact_list},
+            figures::{cell, collapsed, table},
+        },
+        lists::{
+            filter::{ChoiceFilter, TextFilter},
+            period::{invalid_date_notice, period_filters},
+        },
+        text::{
+            format::{action_label, format_count, format_dollars, format_part, format_percent, resource_label},
+            link::{href, object_href, use_query},
+            time::{Ago, format_duration, format_utc, parse_time},
+        },
     },
     tr, tr_format, view,
 };

@@ -1,15 +1,15 @@
 //! The sign-in page. It replaces the requested page, and returns to it afterwards.
 
 use crate::{
-    client::{Api, ApiError},
+    base::{
+        client::{Api, ApiError},
+        page::{PageContext, set_status},
+    },
     components::{
         form::draft_texts,
-        format::capitalize,
         frame::{LanguageSwitch, ThemeSwitch},
-        icon::Icon,
-        link::href,
+        text::{format::capitalize, icon::Icon, link::href},
     },
-    shell::{PageContext, set_status},
     tr, tr_format, view,
 };
 use leptos::{ev::SubmitEvent, html::Input, prelude::*, task::spawn_local};

@@ -1,8 +1,8 @@
 //! The page for errors while the session is checked.
 
 use crate::{
-    client::ApiError,
-    components::{icon::Icon, notice::ErrorNotice},
+    base::client::ApiError,
+    components::{data::notice::ErrorNotice, text::icon::Icon},
     tr, view,
 };
 use leptos::prelude::*;

@@ -14,6 +14,7 @@ pub mod certificate;
 pub mod client;
 pub mod contradictions;
 pub mod fixtures;
+pub mod imports;
 #[cfg(feature = "system")]
 pub mod mcp;
 #[cfg(feature = "system")]

@@ -22,7 +22,7 @@ fn routes() -> BTreeSet<String> {
     let of_server = find(r#"\.route\(\s*"([^"]+)""#, include_str!("../../../server/src/pages.rs"));
     let mut routes: BTreeSet<_> = of_app.into_iter().chain(of_server).collect();
     routes.extend(WorkloadOperation::ALL.map(|it| format!("/workloads{OBJECT}/{}", it.as_str())));
-    let (_, tabs) = include_str!("../../../app/src/workloads.rs")
+    let (_, tabs) = include_str!("../../../app/src/pages/workloads.rs")
         .split_once("const TABS")
         .unwrap();
     let tabs = find(r#"\("(\w+)", "#, tabs.split_once("\n];").unwrap().0);

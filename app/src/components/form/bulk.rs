@@ -3,8 +3,8 @@
 
 use super::{FormState, ObjectRef, api_form, result::result_view};
 use crate::{
-    access::has_role,
-    components::{filter::browser::form_query, format::plural, live_rows::Row},
+    base::access::has_role,
+    components::{data::live_rows::Row, lists::filter::browser::form_query, text::format::plural},
     tr, tr_format, view,
 };
 use leptos::{

@@ -2,7 +2,7 @@
 //! it survives a reload, a lost connection and an expired session.
 
 use super::{FormState, ObjectRef, escape_html};
-use crate::{Submission, components::copy::copy_button, tr, view};
+use crate::{Submission, components::text::copy::copy_button, tr, view};
 use leptos::{html, prelude::*};
 use opsdeck_api::StringMap;
 use std::collections::BTreeMap;

@@ -3,12 +3,14 @@
 use super::{FormState, ObjectRef};
 use crate::{
     Submission,
-    client::{ApiError, convert},
+    base::client::{ApiError, convert},
     components::{
-        format::capitalize,
-        link::object_href,
-        refresh::Refresh,
-        time::{format_utc, parse_time},
+        data::refresh::Refresh,
+        text::{
+            format::capitalize,
+            link::object_href,
+            time::{format_utc, parse_time},
+        },
     },
     tr, tr_format, view,
 };

@@ -2,14 +2,18 @@
 
 use crate::{
     Language, Theme,
-    access::{limit, roles},
+    base::{
+        access::{limit, roles},
+        page::PageContext,
+    },
     components::{
         form::FormState,
-        icon::Icon,
-        link::{href, use_query},
-        time::{DateTime, ZoneSwitch},
+        text::{
+            icon::Icon,
+            link::{href, use_query},
+            time::{DateTime, ZoneSwitch},
+        },
     },
-    shell::PageContext,
     tr, view,
 };
 use leptos::prelude::*;

@@ -2,12 +2,16 @@
 
 use crate::{
     components::{
-        diagnosis::origin,
-        icon::Icon,
-        refresh::Refresh,
-        time::{Clock, DateTime},
+        data::{
+            live::{Connection, Live},
+            refresh::Refresh,
+        },
+        installation::diagnosis::origin,
+        text::{
+            icon::Icon,
+            time::{Clock, DateTime},
+        },
     },
-    live::{Connection, Live},
     tr, tr_format, view,
 };
 use leptos::prelude::*;

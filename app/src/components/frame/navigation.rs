@@ -1,7 +1,10 @@
 //! The links to all pages, with counts.
 
 use crate::{
-    components::{format::format_count, icon::Icon, link::href, resource::use_count},
+    components::{
+        data::resource::use_count,
+        text::{format::format_count, icon::Icon, link::href},
+    },
     tr, view,
 };
 use leptos::prelude::*;

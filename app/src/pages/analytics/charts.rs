@@ -2,10 +2,12 @@
 
 use crate::{
     components::{
-        chart::round_up,
-        figures::{cell, collapsed, table},
-        format::{format_count, plural},
-        time::{format_short_date, parse_time},
+        charts::chart::round_up,
+        details::figures::{cell, collapsed, table},
+        text::{
+            format::{format_count, plural},
+            time::{format_short_date, parse_time},
+        },
     },
     tr, tr_format, view,
 };

@@ -2,12 +2,14 @@
 
 use crate::{
     components::{
-        chart::StackedBar,
-        figures::collapsed,
-        follow_up::follow_up,
-        format::{capitalize, field_label, format_count, format_percent, plural, resource_name},
-        link::{href, object_href},
-        time::Ago,
+        charts::chart::StackedBar,
+        details::figures::collapsed,
+        incidents::follow_up::follow_up,
+        text::{
+            format::{capitalize, field_label, format_count, format_percent, plural, resource_name},
+            link::{href, object_href},
+            time::Ago,
+        },
     },
     tr, tr_format, view,
 };

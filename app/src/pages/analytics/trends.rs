@@ -1,7 +1,7 @@
 //! The figures of the period, each with its trend.
 
 use crate::{
-    components::{
+    components::text::{
         format::{format_count, format_percent},
         time::{HOUR, format_age, format_duration},
     },

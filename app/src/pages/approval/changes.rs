@@ -1,7 +1,10 @@
 //! Panel with the changes of the workload as a diff, and their consequences.
 
 use crate::{
-    components::{copy::Command, diff::diff_view, field::fact_list, format::resource_label},
+    components::{
+        details::{diff::diff_view, field::fact_list},
+        text::{copy::Command, format::resource_label},
+    },
     tr, view,
 };
 use leptos::prelude::*;

@@ -2,16 +2,22 @@
 
 use super::ApprovalDetails;
 use crate::{
-    access::{has_role, user_name},
+    base::access::{has_role, user_name},
     components::{
-        approval::{AUTO_APPROVER, Quorum, TimeLeft, approval_count, is_open, outcome, sign_in},
-        badge::{State, StateLabel},
-        cluster_name::cluster_badge,
-        copy::Command,
-        fix::{Remarks, briefing},
-        format::plural,
-        object_actions::{AllowedVotes, approval_actions},
-        time::{Ago, DateTime},
+        details::{
+            badge::{State, StateLabel},
+            cluster_name::cluster_badge,
+        },
+        fixes::approval::{AUTO_APPROVER, Quorum, TimeLeft, approval_count, is_open, outcome, sign_in},
+        incidents::{
+            fix::{Remarks, briefing},
+            object_actions::{AllowedVotes, approval_actions},
+        },
+        text::{
+            copy::Command,
+            format::plural,
+            time::{Ago, DateTime},
+        },
     },
     tr, tr_format, view,
 };

@@ -3,10 +3,12 @@
 use super::{ApprovalDetails, CHAOS_SAFETY};
 use crate::{
     components::{
-        approval::is_open,
-        badge::StateLabel,
-        format::plural,
-        time::{Clock, parse_time, time_view},
+        details::badge::StateLabel,
+        fixes::approval::is_open,
+        text::{
+            format::plural,
+            time::{Clock, parse_time, time_view},
+        },
     },
     tr, tr_format, view,
 };

@@ -3,11 +3,12 @@
 use super::ApprovalDetails;
 use crate::{
     components::{
-        approval::change_window,
-        figures::collapsed,
-        format::{format_certainty, format_percent, plural},
-        panel::panel,
-        title::translate_title,
+        details::{figures::collapsed, panel::panel},
+        fixes::approval::change_window,
+        text::{
+            format::{format_certainty, format_percent, plural},
+            title::translate_title,
+        },
     },
     tr, tr_format, view,
 };

@@ -2,7 +2,7 @@
 
 use super::diagnosis::{items, panel};
 use crate::{
-    components::{format::plural, link::external_link, time::Ago},
+    components::text::{format::plural, link::external_link, time::Ago},
     tr, tr_format, view,
 };
 use leptos::prelude::*;

@@ -2,8 +2,8 @@
 
 use super::{diagnosis::owner_of, rates::Rates};
 use crate::{
-    access::has_role,
-    components::{
+    base::access::has_role,
+    components::text::{
         format::{capitalize, plural},
         icon::Icon,
         link::{is_workload, resource_href, state_href, workload_href, workload_tab_href},

@@ -5,16 +5,21 @@
 
 use super::{IncidentDetails, stack_trace, tabs::Tab};
 use crate::{
-    client::ApiError,
+    base::client::ApiError,
     components::{
-        diff::diff_view,
-        format::plural,
-        link::external_link,
-        notice::ErrorNotice,
-        resource::{ApiResource, use_api_with},
-        time::{parse_time, short_time_view},
+        data::{
+            notice::ErrorNotice,
+            resource::{ApiResource, use_api_with},
+        },
+        details::diff::diff_view,
+        incidents::tracker,
+        text::{
+            format::plural,
+            link::external_link,
+            time::{parse_time, short_time_view},
+        },
     },
-    tr, tr_format, tracker, view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{

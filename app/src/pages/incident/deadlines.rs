@@ -1,12 +1,14 @@
 //! The escalation of an incident and the deadlines of its SLA, from its `IncidentNotifications`.
 
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        badge::{State, StateLabel, Tone},
-        icon::Icon,
-        link::object_href,
-        time::{Ago, DateTime},
+        details::badge::{State, StateLabel, Tone},
+        text::{
+            icon::Icon,
+            link::object_href,
+            time::{Ago, DateTime},
+        },
     },
     tr, tr_format, view,
 };

@@ -2,11 +2,13 @@
 
 use crate::{
     components::{
-        copy::Command,
-        diagnosis::origin,
-        format::{capitalize, plural, resource_label},
-        link::{href, is_workload, object_href, optional_link, resource_href, resource_link, state_href},
-        time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
+        installation::diagnosis::origin,
+        text::{
+            copy::Command,
+            format::{capitalize, plural, resource_label},
+            link::{href, is_workload, object_href, optional_link, resource_href, resource_link, state_href},
+            time::{Ago, Clock, DateTime, format_age, parse_time, time_view},
+        },
     },
     tr, tr_format, view,
 };

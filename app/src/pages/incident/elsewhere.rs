@@ -1,7 +1,7 @@
 //! The notices that come from other incidents, also from those of other clusters.
 
 use crate::{
-    components::{link::object_href, proposal_link::proposal_href},
+    components::{fixes::proposal_link::proposal_href, text::link::object_href},
     tr_format, view,
 };
 use leptos::prelude::*;

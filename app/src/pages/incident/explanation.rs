@@ -4,16 +4,17 @@
 
 use super::diagnosis::panel;
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        action::parameters,
-        copy::with_code,
-        figures::collapsed,
-        fix,
+        data::notice::settings_notice,
+        details::{action::parameters, figures::collapsed},
         form::{FormField, ObjectRef, Operation, operation_forms},
-        format::{action_label, capitalize, format_count, format_dollars},
-        notice::settings_notice,
-        time::Ago,
+        incidents::fix,
+        text::{
+            copy::with_code,
+            format::{action_label, capitalize, format_count, format_dollars},
+            time::Ago,
+        },
     },
     tr, tr_format, view,
 };

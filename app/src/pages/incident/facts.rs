@@ -1,13 +1,14 @@
 //! The details of an incident, beside its main column.
 
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        field::fact_list,
-        format::{person_name, signal_label},
-        link::{object_href, resource_link},
-        panel::titled_panel,
-        time::{Ago, DateTime, Until, format_duration},
+        details::{field::fact_list, panel::titled_panel},
+        text::{
+            format::{person_name, signal_label},
+            link::{object_href, resource_link},
+            time::{Ago, DateTime, Until, format_duration},
+        },
     },
     tr, tr_format, view,
 };

@@ -4,13 +4,15 @@
 
 use super::investigation::{ROUTE, run_href};
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        figures::collapsed,
-        fix,
-        link::{encode_segment, object_href, object_path, resource_link},
-        page_form::{hidden, page_form},
-        time::{Ago, parse_time},
+        details::figures::collapsed,
+        form::page_form::{hidden, page_form},
+        incidents::fix,
+        text::{
+            link::{encode_segment, object_href, object_path, resource_link},
+            time::{Ago, parse_time},
+        },
     },
     tr, tr_format, view,
 };

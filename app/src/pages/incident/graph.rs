@@ -3,9 +3,11 @@
 use super::outages::outages;
 use crate::{
     components::{
-        figures::collapsed,
-        format::{capitalize, format_percent},
-        time::{Clock, parse_time, short_time_view},
+        details::figures::collapsed,
+        text::{
+            format::{capitalize, format_percent},
+            time::{Clock, parse_time, short_time_view},
+        },
     },
     tr, tr_format, view,
 };

@@ -2,23 +2,26 @@
 
 use super::{IncidentDetails, tabs, tabs::Tab, workload};
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        badge::{Severity, State, StateLabel},
-        channels::type_label,
-        field::non_empty,
-        fix,
-        format::plural,
-        icon::Icon,
-        link::{cause_href, href, object_href},
-        object_actions::incident_actions,
-        proposal_link::proposal_buttons,
-        time::{Ago, format_age},
-        title::headline,
-        tool_links::tool_links,
+        details::{
+            badge::{Severity, State, StateLabel},
+            field::non_empty,
+            tool_links::tool_links,
+        },
+        fixes::proposal_link::proposal_buttons,
+        incidents::{fix, object_actions::incident_actions, tracker},
+        installation::channels::type_label,
+        text::{
+            format::plural,
+            icon::Icon,
+            link::{cause_href, href, object_href},
+            time::{Ago, format_age},
+            title::headline,
+        },
     },
     pages::kinds::incidents::acknowledgement,
-    tr, tr_format, tracker, view,
+    tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, Role, diagnosis::Certainty, why::WhyQuestion};

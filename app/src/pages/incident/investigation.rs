@@ -3,13 +3,15 @@
 use super::diagnosis::panel;
 use crate::{
     Session,
-    access::has_role,
-    client::{Api, ApiError},
-    components::{
+    base::{
+        access::has_role,
+        client::{Api, ApiError},
+        page::PageContext,
+    },
+    components::text::{
         format::capitalize,
         link::{encode_segment, href, object_href, object_path},
     },
-    shell::PageContext,
     tr, view,
 };
 use leptos::prelude::*;

@@ -2,18 +2,24 @@
 
 use super::{IncidentDetails, tabs::Tab};
 use crate::{
-    access::{has_role, user_name},
-    client::{Api, ApiError},
+    base::{
+        access::{has_role, user_name},
+        client::{Api, ApiError},
+    },
     components::{
-        badge::{State, StateLabel, Tone},
-        cluster_name::cluster_badge,
-        diff::changed_values,
-        fix::{preview, state_label},
+        details::{
+            badge::{State, StateLabel, Tone},
+            cluster_name::cluster_badge,
+            diff::changed_values,
+        },
         form::bulk::{approval_checkbox, approval_form, is_approving},
-        format::plural,
-        icon::Icon,
-        link::{object_href, object_path, optional_link, resource_href, workload_tab_href},
-        time::Age,
+        incidents::fix::{preview, state_label},
+        text::{
+            format::plural,
+            icon::Icon,
+            link::{object_href, object_path, optional_link, resource_href, workload_tab_href},
+            time::Age,
+        },
     },
     tr, tr_format, view,
 };

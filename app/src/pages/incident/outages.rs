@@ -2,13 +2,14 @@
 
 use super::{IncidentDetails, diagnosis::panel, graph, tabs::Tab};
 use crate::{
-    client::{Api, ApiError},
+    base::client::{Api, ApiError},
     components::{
-        channels,
-        link::object_path,
-        object_actions::note_form,
-        time::{format_age, parse_time, short_time_view},
-        timeline,
+        incidents::{object_actions::note_form, timeline},
+        installation::channels,
+        text::{
+            link::object_path,
+            time::{format_age, parse_time, short_time_view},
+        },
     },
     tr, tr_format, view,
 };

@@ -5,19 +5,22 @@ use super::{
     workload,
 };
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        approval,
-        comment::{newest_note, note_frame},
-        fix,
-        icon::Icon,
-        incident_summary::{IncidentSummary, NextStep, summarize},
-        insight::insight_panel,
-        judgement,
-        link::object_href,
-        object_actions::note_form,
-        plan::plan_panel,
-        post_mortem::post_mortem_panel,
+        fixes::{approval, plan::plan_panel},
+        incidents::{
+            fix,
+            incident_summary::{IncidentSummary, NextStep, summarize},
+            insight::insight_panel,
+            judgement,
+            object_actions::note_form,
+            post_mortem::post_mortem_panel,
+        },
+        text::{
+            comment::{newest_note, note_frame},
+            icon::Icon,
+            link::object_href,
+        },
     },
     tr, view,
 };

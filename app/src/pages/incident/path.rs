@@ -6,16 +6,19 @@ use super::{
     sentence::duration,
 };
 use crate::{
-    client::{Api, ApiError},
+    base::client::{Api, ApiError},
     components::{
-        format::{
-            capitalize, format_certainty, format_percent, image_tags, join_names, plural, resource_label, resource_name,
+        data::resource::use_api_with,
+        details::path::{are_callers, steps},
+        text::{
+            format::{
+                capitalize, format_certainty, format_percent, image_tags, join_names, plural, resource_label,
+                resource_name,
+            },
+            link::{external_link, is_workload, object_path, resource_href, use_object_name},
+            time::{Ago, MINUTE, parse_time, short_time_view},
+            title::headline,
         },
-        link::{external_link, is_workload, object_path, resource_href, use_object_name},
-        path::{are_callers, steps},
-        resource::use_api_with,
-        time::{Ago, MINUTE, parse_time, short_time_view},
-        title::headline,
     },
     tr, tr_format, view,
 };

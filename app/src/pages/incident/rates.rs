@@ -2,9 +2,11 @@
 
 use crate::{
     components::{
-        bars::scaled_bars,
-        format::plural,
-        time::{Clock, HOUR, parse_time, short_time_view},
+        charts::bars::scaled_bars,
+        text::{
+            format::plural,
+            time::{Clock, HOUR, parse_time, short_time_view},
+        },
     },
     tr_format, view,
 };

@@ -3,10 +3,12 @@
 use super::diagnosis::recorded_at;
 use crate::{
     components::{
-        format::{join_names, resource_label},
-        incident_summary,
-        path::{describe, steps},
-        time::{Ago, Clock, format_age, parse_time, time_view},
+        details::path::{describe, steps},
+        incidents::incident_summary,
+        text::{
+            format::{join_names, resource_label},
+            time::{Ago, Clock, format_age, parse_time, time_view},
+        },
     },
     tr, tr_format, view,
 };

@@ -1,7 +1,7 @@
 //! The stored errors of an incident: a stack trace with its source lines, or the lines as logged.
 
 use crate::{
-    components::{
+    components::text::{
         copy::copy_button,
         format::plural,
         link::external_link,

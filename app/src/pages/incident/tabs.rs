@@ -5,8 +5,11 @@ use super::{
     stack_trace, workload,
 };
 use crate::{
-    access::has_role,
-    components::{form::bulk, link::object_href, notice::ErrorNotice, state_history::state_history, why::why_panel},
+    base::access::has_role,
+    components::{
+        charts::state_history::state_history, data::notice::ErrorNotice, details::why::why_panel, form::bulk,
+        text::link::object_href,
+    },
     tr, view,
 };
 use leptos::prelude::*;

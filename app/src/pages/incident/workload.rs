@@ -5,16 +5,18 @@ use super::{
     graph,
 };
 use crate::{
-    access::has_role,
+    base::access::has_role,
     components::{
-        health::describe,
-        icon::Icon,
-        link::{cause_href, is_workload, object_href, resource_link, workload_tab_href},
-        proposal_link::proposal_buttons,
-        time::{parse_time, short_time_view},
+        details::health::describe,
+        fixes::proposal_link::proposal_buttons,
+        text::{
+            icon::Icon,
+            link::{cause_href, is_workload, object_href, resource_link, workload_tab_href},
+            time::{parse_time, short_time_view},
+        },
     },
+    pages::workloads::calls::calls,
     tr, tr_format, view,
-    workloads::calls::calls,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
@@ -150,7 +152,7 @@ fn next_steps(incident: &IncidentItem, clues: Clues<'_>) -> AnyView {
         {clues.workload.map(|_| proposal_buttons(workload, &query))}
         <span class="hand-over">
             {teach.map(|href| view! { <a class="btn teach" href=href rel="external">{Icon::Check.view()} {tr("I know the cause")}</a> })}
-            {crate::tracker::incident_link(incident, "btn")}
+            {crate::components::incidents::tracker::incident_link(incident, "btn")}
         </span>
     }
 }

@@ -3,12 +3,16 @@
 use super::{Cell, KindView, ObjectView, convert};
 use crate::{
     components::{
-        field::{date, plain, severity},
-        format::{event_label, field_label, signal_label},
-        link::{href, object_href},
-        panel::panel,
-        time::DateTime,
-        title::translate_title,
+        details::{
+            field::{date, plain, severity},
+            panel::panel,
+        },
+        text::{
+            format::{event_label, field_label, signal_label},
+            link::{href, object_href},
+            time::DateTime,
+            title::translate_title,
+        },
     },
     tr, tr_format, view,
 };

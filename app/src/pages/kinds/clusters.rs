@@ -2,7 +2,7 @@
 
 use super::{Cell, KindView, ObjectView, convert};
 use crate::{
-    components::{
+    components::details::{
         badge::StateLabel,
         field::{date, facts, mono, number, plain, state, words},
         panel::panel,

@@ -3,14 +3,18 @@
 
 use super::{KindView, instances::runner};
 use crate::{
-    client::Api,
+    base::client::Api,
     components::{
-        badge::{StateLabel, Tone},
-        channels::{self, CHANNELS_PATH},
-        field::non_empty,
-        icon::Icon,
-        notice::settings_notice,
-        resource::{ApiResource, use_api_with},
+        data::{
+            notice::settings_notice,
+            resource::{ApiResource, use_api_with},
+        },
+        details::{
+            badge::{StateLabel, Tone},
+            field::non_empty,
+        },
+        installation::channels::{self, CHANNELS_PATH},
+        text::icon::Icon,
     },
     tr, tr_format,
 };

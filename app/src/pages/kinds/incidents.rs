@@ -3,14 +3,20 @@
 use super::{Cell, HiddenFlag, KindView, convert};
 use crate::{
     components::{
-        badge::StateLabel,
-        channels::type_label,
-        diagnosis::{no_cluster_notice, origin},
-        field::{non_empty, plain},
-        format::{person_name, short_description},
-        search::Search,
-        time::{Ago, Until},
-        title::headline,
+        details::{
+            badge::StateLabel,
+            field::{non_empty, plain},
+        },
+        installation::{
+            channels::type_label,
+            diagnosis::{no_cluster_notice, origin},
+        },
+        lists::search::Search,
+        text::{
+            format::{person_name, short_description},
+            time::{Ago, Until},
+            title::headline,
+        },
     },
     tr, tr_format, view,
 };
@@ -53,7 +59,7 @@ fn above() -> AnyView {
     let notice = || no_cluster_notice("notice bad", tr("No cluster is connected. Nothing is watched."));
     view! {
         {(origin() == Origin::None).then(notice)}
-        {crate::declare::link()}
+        {crate::pages::declare::link()}
         // Phones have no search field in the top bar.
         <div class="search-phone"><Search id="list-search" /></div>
     }

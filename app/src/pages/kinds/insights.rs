@@ -3,9 +3,9 @@
 use super::{Cell, KindView, ObjectView, WIDE_NUMBER, convert, incident, lists_of_incident};
 use crate::{
     components::{
-        field::{date, faint, mono, plain},
-        format::{format_percent, plural},
-        insight::insight_panel,
+        details::field::{date, faint, mono, plain},
+        incidents::insight::insight_panel,
+        text::format::{format_percent, plural},
     },
     tr, tr_format,
 };

@@ -6,14 +6,16 @@ pub(crate) mod runner;
 use super::{Cell, Effects, KindView, ObjectView, convert};
 use crate::{
     components::{
-        badge::StateLabel,
-        condition::{Conditions, chain, first_problem, problem_label},
-        field::{date, faint, mono, plain, state, words},
-        figures::collapsed,
-        format::{format_count, join_names, plural},
-        health::pips,
-        panel::{panel, titled_panel},
-        resource::{ApiResource, quiet_transition, use_api, use_count},
+        data::resource::{ApiResource, quiet_transition, use_api, use_count},
+        details::{
+            badge::StateLabel,
+            condition::{Conditions, chain, first_problem, problem_label},
+            field::{date, faint, mono, plain, state, words},
+            figures::collapsed,
+            health::pips,
+            panel::{panel, titled_panel},
+        },
+        text::format::{format_count, join_names, plural},
     },
     tr, tr_format, view,
 };

@@ -2,15 +2,17 @@
 
 use super::{Cell, Effects, KindView, ObjectView, PERCENT, convert};
 use crate::{
-    client::ApiError,
+    base::client::ApiError,
     components::{
-        approval::sign_in,
-        badge::StateLabel,
-        channels,
-        field::{date, mono, number, plain, severity, state},
-        format::{format_number, join_names, plural, signal_label},
-        notice::settings_notice,
-        tree,
+        data::notice::settings_notice,
+        details::{
+            badge::StateLabel,
+            field::{date, mono, number, plain, severity, state},
+            tree,
+        },
+        fixes::approval::sign_in,
+        installation::channels,
+        text::format::{format_number, join_names, plural, signal_label},
     },
     tr, tr_format, view,
 };

@@ -3,13 +3,16 @@
 use super::{Cell, KindView, ObjectView, WIDE_NUMBER, convert, incident, lists_of_incident};
 use crate::{
     components::{
-        badge::StateLabel,
-        field::{date, mono, plain, severity, state},
-        format::{resource_label, resource_name},
-        link::{api_href, external_link, object_path},
-        post_mortem::post_mortem_panel,
-        timeline::timeline_panel,
-        tree,
+        details::{
+            badge::StateLabel,
+            field::{date, mono, plain, severity, state},
+            tree,
+        },
+        incidents::{post_mortem::post_mortem_panel, timeline::timeline_panel},
+        text::{
+            format::{resource_label, resource_name},
+            link::{api_href, external_link, object_path},
+        },
     },
     pages::incident::path::of_post_mortem,
     tr, tr_format, view,

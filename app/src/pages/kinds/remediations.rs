@@ -3,9 +3,11 @@
 use super::{Cell, HiddenFlag, KindView, WIDE_NUMBER, convert, incident};
 use crate::{
     components::{
-        badge::StateLabel,
-        field::{faint, number, plain},
-        time::{duration_between, parse_time},
+        details::{
+            badge::StateLabel,
+            field::{faint, number, plain},
+        },
+        text::time::{duration_between, parse_time},
     },
     tr, view,
 };

@@ -2,13 +2,17 @@
 
 use super::{Cell, KindView, ObjectView, WIDE_NUMBER, convert, related};
 use crate::{
-    access::{has_role, has_role_anywhere},
+    base::access::{has_role, has_role_anywhere},
     components::{
-        action::{numbered_step, parameters},
-        field::{date, mono, number, plain, severity, words},
-        format::{action_label, signal_label},
-        link::{href, object_href},
-        panel::panel,
+        details::{
+            action::{numbered_step, parameters},
+            field::{date, mono, number, plain, severity, words},
+            panel::panel,
+        },
+        text::{
+            format::{action_label, signal_label},
+            link::{href, object_href},
+        },
     },
     tr, tr_format, view,
 };

@@ -3,14 +3,18 @@
 use super::{Cell, KindView, ObjectView, PERCENT, WIDE_NUMBER, convert, related};
 use crate::{
     components::{
-        badge::{StateLabel, Tone},
-        chart::{StackedBar, line_chart},
-        copy::with_code,
-        field::{date, mono, number, plain, state, words},
-        figures::{cell, table},
-        format::{format_number, plural, signal_label},
-        icon::Icon,
-        panel::panel,
+        charts::chart::{StackedBar, line_chart},
+        details::{
+            badge::{StateLabel, Tone},
+            field::{date, mono, number, plain, state, words},
+            figures::{cell, table},
+            panel::panel,
+        },
+        text::{
+            copy::with_code,
+            format::{format_number, plural, signal_label},
+            icon::Icon,
+        },
     },
     tr, tr_format, view,
 };

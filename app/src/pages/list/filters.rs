@@ -3,10 +3,12 @@
 use super::{api_query, clear_filters_link, is_filtered};
 use crate::{
     components::{
-        filter::{ChoiceFilter, TextFilter, filter_control},
-        link::{href, use_query},
-        period::period_filters,
-        resource::use_count,
+        data::resource::use_count,
+        lists::{
+            filter::{ChoiceFilter, TextFilter, filter_control},
+            period::period_filters,
+        },
+        text::link::{href, use_query},
     },
     pages::kinds::KindView,
     tr, view,

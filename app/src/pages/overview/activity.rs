@@ -2,10 +2,12 @@
 
 use crate::{
     components::{
-        badge::severity_class,
-        format::{plural, resource_label},
-        link::{href, object_href},
-        time::{Clock, DAY, HOUR, format_age, format_short_date, format_time, parse_time},
+        details::badge::severity_class,
+        text::{
+            format::{plural, resource_label},
+            link::{href, object_href},
+            time::{Clock, DAY, HOUR, format_age, format_short_date, format_time, parse_time},
+        },
     },
     tr, tr_format, view,
 };

@@ -1,14 +1,18 @@
 //! The open incidents, each with its path.
 
 use crate::{
-    client::{Api, ApiError},
+    base::client::{Api, ApiError},
     components::{
-        badge::{Severity, State, StateLabel, severity_class},
-        format::format_count,
-        link::{href, object_href, object_path},
-        path::{Stops, short_path, stops},
-        time::{Age, Clock, parse_time, time_view},
-        title::headline,
+        details::{
+            badge::{Severity, State, StateLabel, severity_class},
+            path::{Stops, short_path, stops},
+        },
+        text::{
+            format::format_count,
+            link::{href, object_href, object_path},
+            time::{Age, Clock, parse_time, time_view},
+            title::headline,
+        },
     },
     pages::kinds::incidents::summary,
     tr, tr_format, view,

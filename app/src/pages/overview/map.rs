@@ -2,10 +2,14 @@
 
 use crate::{
     components::{
-        figures::collapsed,
-        format::plural,
-        health::{counted, describe, shape, tile, word},
-        link::{href, node_href},
+        details::{
+            figures::collapsed,
+            health::{counted, describe, shape, tile, word},
+        },
+        text::{
+            format::plural,
+            link::{href, node_href},
+        },
     },
     tr, tr_format, view,
 };

@@ -3,10 +3,14 @@
 use super::activity::subject;
 use crate::{
     components::{
-        field::non_empty,
-        health::{gauge, pips, reason, shape},
-        link::{href, object_href, workload_href},
-        time::{Ago, format_duration},
+        details::{
+            field::non_empty,
+            health::{gauge, pips, reason, shape},
+        },
+        text::{
+            link::{href, object_href, workload_href},
+            time::{Ago, format_duration},
+        },
     },
     tr, tr_format, view,
 };

@@ -1,7 +1,7 @@
 //! The problems of the installation.
 
 use crate::{
-    components::{format::format_count, notice::settings_notice},
+    components::{data::notice::settings_notice, text::format::format_count},
     tr, tr_format,
 };
 use leptos::prelude::*;

@@ -3,11 +3,13 @@
 use super::{duration, known_duration};
 use crate::{
     components::{
-        chart::{Bar, BarChart},
-        figures::{cell, collapsed, table},
-        format::{format_count, plural},
-        link::href,
-        time::{DAY, format_rfc3339, format_short_date, parse_time},
+        charts::chart::{Bar, BarChart},
+        details::figures::{cell, collapsed, table},
+        text::{
+            format::{format_count, plural},
+            link::href,
+            time::{DAY, format_rfc3339, format_short_date, parse_time},
+        },
     },
     tr, tr_format, view,
 };

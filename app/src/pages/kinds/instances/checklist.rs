@@ -2,10 +2,11 @@
 
 use crate::{
     components::{
-        badge::{State, StateLabel, Tone},
-        copy::with_code,
-        figures::collapsed,
-        icon::Icon,
+        details::{
+            badge::{State, StateLabel, Tone},
+            figures::collapsed,
+        },
+        text::{copy::with_code, icon::Icon},
     },
     tr, tr_format, view,
 };

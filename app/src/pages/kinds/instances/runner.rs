@@ -2,9 +2,9 @@
 
 use crate::{
     components::{
-        diagnosis::origin,
         form::{Form, ObjectRef, Operation, operation_forms},
-        format::join_names,
+        installation::diagnosis::origin,
+        text::format::join_names,
     },
     pages::kinds::effect::Effects,
     tr, tr_format, view,

@@ -1,0 +1,71 @@
+//! A follow-up of a post-mortem, with its operations.
+
+use crate::{
+    components::{
+        form::{Form, FormField, ObjectRef, Operation, operation_forms},
+        incidents::tracker,
+        text::link::object_href,
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::postmortem::{FollowUp, PostMortemItem};
+
+const VERB: &str = "update-follow-up";
+
+pub(crate) fn follow_ups(post_mortem: &PostMortemItem) -> Option<AnyView> {
+    let item = |it| follow_up(&post_mortem.namespace, &post_mortem.name, it, ().into_any());
+    let items: Vec<_> = post_mortem.follow_ups.iter().map(item).collect();
+    (!items.is_empty()).then(|| view! { <h3>{tr("Follow-ups")}</h3> <ul class="follow-ups">{items}</ul> })
+}
+
+/// Renders an item of a `<ul class="follow-ups">`. `note` follows the date.
+pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, note: AnyView) -> AnyView {
+    let forms = |section: &str, operation| {
+        let object = ObjectRef::new("/postmortems", namespace, post_mortem);
+        operation_forms(
+            object.in_section(&format!("{section}-{}", item.id)),
+            "",
+            vec![operation],
+        )
+    };
+    let id = FormField::hidden("id", &item.id);
+    let values = vec![id.clone(), FormField::hidden("done", &(!item.done).to_string())];
+    let label = if item.done {
+        tr("Mark as open")
+    } else {
+        tr("Mark as done")
+    };
+    let plan = Form {
+        consequence: ().into_any(),
+        fields: with_owner_and_date(id, item),
+        button: tr("Save").into(),
+    };
+    let owner = item.owner.clone().unwrap_or_else(|| tr("No owner").into());
+    let state = match &item.due {
+        _ if item.done => tr("done").into(),
+        Some(due) => tr_format!("due {}", due),
+        None => tr("no date").to_owned(),
+    };
+    let page = object_href("/postmortems", namespace, post_mortem);
+    let issue_form = (!item.done).then(|| format!("{page}/issue?followUp={}", item.id));
+    view! {
+        <li>
+            <div><p>{item.text.clone()}</p> <p class="dim">{format!("{owner} · {state}")} {note}</p></div>
+            {tracker::link(item.tracker_issue.as_ref(), namespace, issue_form, "btn")}
+            {forms("done", Operation::with_values(VERB, label, "", values))}
+            {forms("plan", Operation::with_form(VERB, "Owner and date", "", plan).filter(|_| !item.done))}
+        </li>
+    }
+}
+
+pub(crate) fn with_owner_and_date(first: FormField, item: &FollowUp) -> Vec<FormField> {
+    let field = |name, label, kind, value: &Option<String>| FormField::Optional {
+        name,
+        label,
+        kind,
+        value: value.clone().unwrap_or_default(),
+    };
+    let owner = field("owner", tr("Owner"), "text", &item.owner);
+    vec![first, owner, field("due", tr("Due date"), "date", &item.due)]
+}

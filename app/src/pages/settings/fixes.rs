@@ -1,0 +1,145 @@
+//! The rights, the mode and the limits of fixes, and the switch that freezes them.
+
+use super::{Data, Feature, fact, failure, form};
+use crate::{
+    PageContext,
+    base::access::{has_role, has_role_anywhere, limit},
+    components::{
+        incidents::fix::describe_freeze,
+        text::{
+            copy::with_code,
+            time::{Ago, format_duration},
+        },
+    },
+    tr, tr_format, view,
+};
+use leptos::prelude::*;
+use opsdeck_api::{
+    Role, Single,
+    fix::{FixSettings, Freeze},
+};
+
+const FREEZE: &str = "/fix-settings/freeze";
+const UNFREEZE: &str = "/fix-settings/unfreeze";
+
+pub(super) fn section() -> AnyView {
+    let settings = Data::current().fixes;
+    settings.view_or_error(tr("the settings"), |Single { spec, .. }| {
+        let notice = spec
+            .notice
+            .clone()
+            .map(|notice| view! { <p class="warn">{with_code(tr(&notice))}</p> });
+        if notice.is_some() && spec.rights == "none" {
+            return notice.into_any();
+        }
+        let controls = match has_role_anywhere(Role::Operator) {
+            true => freeze_form(),
+            false => view! { <p class="dim">{tr("Operators and admins may freeze fixes.")}</p> },
+        };
+        view! {
+            {notice}
+            <h3>{tr("Freeze")}</h3>
+            <p class="dim">{tr("During a freeze, Opsdeck changes no workloads. It still finds problems.")}</p>
+            {spec.freezes_hidden.then(|| view! {
+                <p class="notice">{with_code(tr("A freeze does not stop `opsdeck fix` in the terminals of your teams. Name their groups in `remediation.freezeReaders`."))}</p>
+            })}
+            {failure("/fix-settings/")}
+            {spec.freezes.iter().cloned().map(freeze).collect_view()}
+            {controls}
+            <h3>{tr("Rights and limits")}</h3>
+            {facts(&spec)}
+        }
+    })
+}
+
+/// Renders the link to the form that freezes fixes, if the section has one.
+pub(super) fn shortcut() -> AnyView {
+    Data::current().fixes.view_or_empty(|Single { spec, .. }| {
+        let has_form = has_role_anywhere(Role::Operator) && (spec.notice.is_none() || spec.rights != "none");
+        // `external`, because only the browser opens a `details` for a link.
+        has_form
+            .then(|| view! { <a class="btn" href="#fixes" rel="external">{tr("Freeze fixes")}</a> })
+            .into_any()
+    })
+}
+
+pub(super) fn describe_mode(settings: &FixSettings) -> &'static str {
+    match settings.mode.as_str() {
+        "observe" => tr("Opsdeck proposes fixes, and applies none."),
+        "auto" => tr("Opsdeck applies fixes by itself, unless the change needs a person or a rule asks for approval."),
+        _ => tr("A fix runs after its approval."),
+    }
+}
+
+fn facts(settings: &FixSettings) -> AnyView {
+    let rights = match settings.rights.as_str() {
+        "workloads" => tr("Opsdeck may change workloads, Services and autoscalers."),
+        "configmaps" => tr("Opsdeck may change workloads, Services, autoscalers and ConfigMaps."),
+        "all" => tr("Opsdeck may change workloads, nodes and configuration, and run commands in containers."),
+        _ => {
+            return view! {
+                <p>{tr("Opsdeck may change nothing in the cluster. It shows each fix with a command to copy. To let it apply approved fixes:")}</p>
+                {Feature::FIXES.view()}
+            };
+        }
+    };
+    let mode = describe_mode(settings);
+    let namespaces = match settings.namespaces.as_slice() {
+        [] => tr("All").to_owned(),
+        names => names.join(", "),
+    };
+    let soak = format_duration(settings.soak_seconds);
+    let set_by = |text: String, value: &'static str| view! { {text} <p class="mono small">{value}</p> };
+    view! {
+        <dl class="facts">
+            {fact(tr("Rights"), set_by(rights.into(), "permissions.remediation"))}
+            {fact(tr("Namespaces"), set_by(namespaces, "permissions.remediationNamespaces"))}
+            {fact(tr("Mode"), set_by(mode.into(), "remediation.mode"))}
+            {fact(tr("Verification"), set_by(tr_format!("The problem must not recur for {}.", soak), "remediation.soakTime"))}
+            {fact(
+                tr("Limit"),
+                set_by(tr_format!("Automatic fixes per hour: {}.", settings.max_automatic_per_hour), "remediation.maxAutomaticPerHour"),
+            )}
+        </dl>
+        <p class="dim">{tr("These are values of the Helm chart. For the flags, see ")} <code>"opsdeck serve --help"</code> "."</p>
+    }
+}
+
+fn freeze(freeze: Freeze) -> AnyView {
+    let text = describe_freeze(&freeze);
+    let may_end = has_role(Role::Operator, freeze.namespace.as_deref().unwrap_or_default());
+    let controls = view! {
+        <input type="hidden" name="namespace" value=freeze.namespace />
+        <button class="btn" type="submit">{tr("End freeze")}</button>
+    };
+    view! {
+        <div class="notice bad freeze">
+            <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
+            {may_end.then(|| form(UNFREEZE, "fixes", controls))}
+        </div>
+    }
+}
+
+fn freeze_form() -> AnyView {
+    let submission = expect_context::<PageContext>().submission;
+    let typed = submission.filter(|submission| submission.path == FREEZE);
+    let typed = typed.map(|submission| submission.values).unwrap_or_default();
+    let field = |name: &'static str, label: String, is_required: bool| {
+        let value = typed.get(name).cloned();
+        view! { <label>{label} <input type="text" name=name value=value required=is_required autocomplete="off" autocapitalize="off" /></label> }
+    };
+    let namespace = match limit(Role::Operator) {
+        Some(namespaces) => field("namespace", tr_format!("Namespace, one of {}", namespaces), true),
+        None => field(
+            "namespace",
+            tr("Namespace, or empty for the whole cluster").into(),
+            false,
+        ),
+    };
+    let controls = view! {
+        {namespace}
+        {field("reason", tr("Reason").into(), false)}
+        <button class="btn no" type="submit">{tr("Freeze fixes")}</button>
+    };
+    form(FREEZE, "fixes", controls)
+}
