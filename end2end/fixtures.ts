@@ -148,6 +148,7 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "node", address: "/nodes/worker-eu-01", texts: ["Conditions", "Ready"] },
     { name: "analytics", address: "/analytics", texts: ["Pages at night", "Noisiest workloads"] },
     { name: "reports", address: "/analytics/reports", texts: ["Most affected resources"] },
+    { name: "search", address: "/search?q=booking", texts: ["booking-api: out of memory"] },
     { name: "settings", address: "/settings", texts: [...names(approvalPolicies!), ...names(notifications!), "/api/v1/alerts"] },
     { name: "instances", address: "/instances", texts: names(instances) },
     { name: "instance", address: address("instances", instance), texts: [failedCondition(instance).message] },

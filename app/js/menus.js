@@ -3,31 +3,25 @@
 import { element, getList } from "./dom.js";
 
 const findField = (menu) => menu.querySelector(".typed input:not([type=hidden])");
-const usesUtc = () => localStorage.getItem("opsdeck_zone") === "utc";
 const findTimeOfDay = (field) => field.form.querySelector("[type=time]");
 
 /** The time of a date without one, so that a period includes its last day. */
-const DEFAULT_TIMES = { from: "00:00", to: "23:59:59" };
+const DEFAULT_TIMES = { from: "00:00:00", to: "23:59:59" };
 
-/** Turns the field for a time into pickers for date and time, in the time zone of the page. */
+/** Turns the field for a time into pickers. `period.rs` converts from and to the zone of the page. */
 function showDatePicker(field) {
-  const time = new Date(field.value);
-  const offset = usesUtc() ? 0 : time.getTimezoneOffset() * 60_000;
-  // Browsers read other texts differently from the server.
-  const local = /^\d{4}-.*T.*Z$/.test(field.value) && !isNaN(time) ? new Date(time - offset).toISOString() : "";
+  const [, date = "", time = ""] = /^(\d{4}-\d\d-\d\d)(?: ([\d:]+))?/.exec(field.value) ?? [];
   const timeOfDay = findTimeOfDay(field);
   field.type = "date";
-  field.value = local.slice(0, 10);
+  field.value = date;
   timeOfDay.parentElement.hidden = false;
-  timeOfDay.value = local.startsWith(DEFAULT_TIMES[field.name], 11) ? "" : local.slice(11, 16);
+  timeOfDay.value = time === DEFAULT_TIMES[field.name] ? "" : time.slice(0, 5);
 }
 
-/** Turns the pickers into a field with the time in UTC, as in the address of the page. */
 function hideDatePicker(field) {
-  const timeOfDay = findTimeOfDay(field).value || DEFAULT_TIMES[field.name];
-  const time = new Date(`${field.value}T${timeOfDay}${usesUtc() ? "Z" : ""}`);
+  const text = field.value && `${field.value} ${findTimeOfDay(field).value}`;
   field.type = "text";
-  field.value = isNaN(time) ? "" : time.toISOString().replace(".000", "");
+  field.value = text.trim();
 }
 
 async function suggestNamespaces(field) {

@@ -1,11 +1,7 @@
-// The dialog that searches objects, pages and actions.
+// The dialog with the results of the search page, and the actions of the current page.
 import { BASE, element, getList, press, tr, visible } from "./dom.js";
-import { label as labelOf } from "./hydrate.js";
 
-const MAX_RESULTS = 12;
-
-/** The kinds whose title is a code name, and the function for its label. */
-const CODE_TITLES = { ApprovalRequest: "actionLabel", AuditEvent: "eventLabel" };
+const MAX_RESULTS = 50;
 
 /** Removes case and accents. */
 const normalize = (text) => text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
@@ -21,7 +17,6 @@ export function openSearch(commands) {
       <p role="status"></p>
     </dialog>`);
   const [input, list, status] = dialog.children;
-  const pages = findPages();
   const actions = [...findActions(), ...Object.entries(commands).map(([label, run]) => ({ label, kind: tr("Action"), run }))];
   let search = new AbortController();
   let results = Promise.resolve();
@@ -60,22 +55,18 @@ export function openSearch(commands) {
     search = new AbortController();
     const { signal } = search;
     const words = normalize(input.value).split(/\s+/).filter(Boolean);
-    const matches = [...actions, ...pages, ...settings()].filter(({ label, detail = "" }) =>
-      words.every((word) => normalize(`${label} ${detail}`).includes(word)),
-    );
-    if (words.length === 0) return show(matches, "");
+    const matches = actions.filter(({ label }) => words.every((word) => normalize(label).includes(word)));
+    if (words.length === 0) show(matches, "");
     try {
-      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS, group: "incident", workloads: true });
-      const found = await getList(`search?${query}`, { signal });
-      const objects = await Promise.all(found.map((result) => describe(result, pages)));
+      const query = new URLSearchParams({ q: input.value, limit: MAX_RESULTS, dashboard: true, lang: document.documentElement.lang });
+      const found = (await getList(`search?${query}`, { signal })).map(describe);
       signal.throwIfAborted();
-      const count = matches.length + objects.length;
-      // A page or action whose name starts with the text is more likely than an object that contains it.
-      // Not so a task of the settings, because "api" is also a common name of workloads.
-      const isPrefix = ({ label, kind }) => kind !== tr("Settings") && normalize(label).startsWith(words[0]);
-      show([...matches.filter(isPrefix), ...objects, ...matches.filter((match) => !isPrefix(match))], count ? "" : tr("Nothing found."));
+      // An action whose name starts with the text is more likely than an object that contains it.
+      const isPrefix = ({ label }) => normalize(label).startsWith(words[0] ?? "");
+      const entries = [...matches.filter(isPrefix), ...found, ...matches.filter((match) => !isPrefix(match))];
+      show(entries, entries.length > 0 ? "" : tr("Nothing found."));
     } catch {
-      if (!signal.aborted) show(matches, tr("The search failed. Objects are missing."));
+      if (!signal.aborted) show(matches, tr("The search failed. Objects and pages are missing."));
     }
   }
 
@@ -100,51 +91,8 @@ export function openSearch(commands) {
   update();
 }
 
-/** @param {string} title A diagnosed incident has the title `NAME: TITLE OF THE CAUSE`. */
-function translateTitle(title) {
-  return title.replace(/: (.*)/, (_, cause) => `: ${tr(cause)}`);
-}
-
-async function describe({ kind, title, name, namespace, stateLabel, href }, pages) {
-  const url = BASE + href.slice(1);
-  // A workload or a node is known by its name, so the name is not repeated.
-  if (kind === "Node" || href.startsWith("/workloads/")) {
-    return { label: visible(name), kind: tr(kind), detail: visible([namespace, tr(stateLabel)].filter(Boolean).join(" · ")), href: url };
-  }
-  const list = pages.find((page) => url.startsWith(`${page.href.split("?")[0]}/`))?.label;
-  const detail = [kind !== "AuditEvent" && name, namespace, stateLabel && tr(stateLabel)].filter(Boolean).join(" · ");
-  const label = kind in CODE_TITLES && title !== name ? await labelOf(CODE_TITLES[kind], title) : translateTitle(title);
-  return { label: visible(label), kind: list, detail: visible(detail), href: url };
-}
-
-/** Returns the links of the navigation. On phones, some are in the page twice. */
-function findPages() {
-  const links = [...document.querySelectorAll(".rail nav a, .rail .foot a")];
-  const pages = links.map((link) => ({ label: (link.querySelector("span") ?? link).textContent, kind: tr("Page"), href: link.href, rel: link.rel }));
-  return [...new Map(pages.map((page) => [page.href, page])).values()];
-}
-
-/** Returns the tasks of the settings. The ids are those of `SECTIONS` in settings.rs. */
-function settings() {
-  return [
-    ["fixes", tr("Freeze fixes")],
-    ["fixes", tr("End freeze")],
-    ["notifications", tr("Notifications"), "Slack, Teams, PagerDuty, Opsgenie"],
-    ["alerts", tr("Alerts"), "Alertmanager, Grafana"],
-    ["doctor", tr("Check the installation"), "doctor"],
-    ["metrics", tr("Metrics"), "Prometheus"],
-    ["on-call", tr("On call")],
-    ["log-rules", tr("Log rules")],
-    ["links", tr("Issues and links"), "GitHub, GitLab, Gitea, Grafana, Argo CD"],
-    ["approval-rules", tr("Approval rules")],
-    ["model", tr("Model"), "LLM"],
-    ["agents", tr("Agents"), "MCP"],
-    ["keys", tr("API keys")],
-    ["access", tr("Single sign-on"), "SSO, OIDC"],
-    ["retention", tr("Retention")],
-    ["cluster", tr("Cluster and permissions"), "RBAC"],
-    ["controllers", tr("Controllers")],
-  ].map(([id, label, detail]) => ({ label, detail, kind: tr("Settings"), href: `${BASE}settings#${id}`, rel: "external" }));
+function describe({ href, display: { label, detail, category, external } }) {
+  return { label: visible(label), detail: visible(detail), kind: visible(category), href: BASE + href.slice(1), rel: external ? "external" : "" };
 }
 
 /** Returns the visible operations of the page, and the settings in the user menu. */

@@ -19,9 +19,17 @@ const KEYS = {
 const find = (selector) => document.querySelector(selector);
 const focusedRow = () => document.activeElement.closest("main tbody tr");
 
+/** A narrow window has no box in the top bar, and gets the dialog. */
 function focusSearch() {
-  find("#search")?.focus();
-  find("#search")?.select();
+  const box = [...document.querySelectorAll(".search input[name=q]")].find((field) => field.checkVisibility());
+  if (!box) return showSearch();
+  box.focus();
+  box.select();
+}
+
+function showSearch() {
+  // The sign-in page has no navigation.
+  if (find(".rail")) openSearch({ [tr("Keyboard shortcuts")]: showHelp });
 }
 
 function moveFocus(step) {
@@ -84,8 +92,7 @@ addEventListener("keydown", (event) => {
   if (find("dialog[open]") || event.isComposing) return;
   if ((event.ctrlKey || event.metaKey) && event.key.toLowerCase() === "k") {
     event.preventDefault();
-    // The sign-in page has no navigation.
-    if (find(".rail")) openSearch({ [tr("Keyboard shortcuts")]: showHelp });
+    showSearch();
     return;
   }
   // Text for an open form must not start an action, even if its field has no focus yet.

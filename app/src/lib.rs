@@ -45,6 +45,10 @@ pub use {
         proposal_editor::ProposalEditor,
         provider_failure::ProviderFailure,
         runbook_editor::{EditorChoices, RunbookEditor},
+        search::{
+            destinations::{FoundPages, find_pages},
+            wording::describe_results,
+        },
         wallboard::wallboard,
     },
     shell::shell,

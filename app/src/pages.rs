@@ -31,6 +31,7 @@ pub(crate) mod provider_failure;
 pub(crate) mod reports;
 #[cfg(feature = "ssr")]
 pub(crate) mod runbook_editor;
+pub(crate) mod search;
 pub(crate) mod settings;
 pub(crate) mod sign_in;
 pub(crate) mod silences;

@@ -26,6 +26,7 @@ use crate::{
         object::ObjectPage,
         overview::Overview,
         reports::reports,
+        search::search,
         settings::{settings, share_installation},
         sign_in::SignIn,
         silences::{new_silence, silences},
@@ -103,6 +104,7 @@ fn pages() -> AnyView {
             <Route path=path!("/silences/new") view=new_silence />
             <Route path=path!("/drills") view=drills />
             <Route path=path!("/nodes/:name") view=node />
+            <Route path=path!("/search") view=search />
             <Route path=path!("/settings") view=settings />
             <Route path=path!("/workloads") view=workloads />
             <Route path=path!("/workloads/:namespace/:name") view=workload />

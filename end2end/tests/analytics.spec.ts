@@ -60,7 +60,9 @@ test("new incidents can be grouped by week", async ({ page, api }) => {
   const weeks = await api.list("analytics/trends?groupBy=week");
   await open(page, "/analytics/reports?groupBy=week");
   await section(page, "New incidents").getByText("Show as table").click();
-  await expect(section(page, "New incidents").locator("tbody tr td").first()).toHaveText(weeks.at(-1)!["date"]);
+  const cells = section(page, "New incidents").locator("tbody tr td");
+  await expect(cells.nth(1)).toHaveText(String(weeks.at(-1)!["total"]));
+  expect(new Date(await cells.first().innerText()).getUTCDay(), "weeks start on Monday").toBe(1);
 });
 
 test("menus close without the bundle", async ({ page }) => {

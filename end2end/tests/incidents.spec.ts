@@ -26,7 +26,8 @@ test("a search can be shared by its address", async ({ page, api, context }) => 
   await open(page, "/incidents");
   await page.getByRole("searchbox", { name: "Search incidents" }).fill("payout");
   await page.keyboard.press("Enter");
-  await expect(page).toHaveURL(/q=payout/);
+  await page.getByRole("link", { name: "Filter the list of incidents by this text" }).click();
+  await expect(page).toHaveURL("/incidents?q=payout");
   const otherPage = await context.newPage();
   await otherPage.goto(page.url());
   await hydrated(otherPage);

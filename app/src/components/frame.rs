@@ -17,7 +17,7 @@ use crate::{
         details::cluster_name::{cluster_badge, cluster_name, lists_contexts},
         form::{FormState, escape_html, focus},
         installation::diagnosis::subject,
-        lists::search::Search,
+        lists::search::{SEARCH_PAGE, Search},
         text::{
             icon::Icon,
             link::{href, use_query},
@@ -71,7 +71,10 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                         <span>"Opsdeck"</span>
                     </a>
                     {cluster_badge()}
-                    {has_pages.then(|| view! { <Search id="search" /> })}
+                    {has_pages.then(|| view! {
+                        <Search id="search" />
+                        <a class="search-link" href=href(SEARCH_PAGE) aria-label=tr("Search")>{Icon::Lens.view()}</a>
+                    })}
                     <LiveStatus />
                     <AccountMenu user=user />
                 </header>

@@ -11,6 +11,7 @@ use crate::{
         text::{
             format::resource_name,
             link::{api_href, href, use_query},
+            time::{Clock, zone_note},
         },
     },
     tr, tr_format, view,
@@ -28,6 +29,7 @@ const MAX_CHIPS: usize = 6;
 const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 
 pub(crate) fn analytics() -> AnyView {
+    Clock::provide_server_zone();
     let query = use_query();
     let path = move || query.get().on("/analytics/review");
     let review = use_spec::<Review>(path).reload_every(RELOAD_INTERVAL);
@@ -47,6 +49,7 @@ pub(crate) fn analytics() -> AnyView {
                 <div class="chips" role="group" aria-label=tr("Filters")>
                     {review.view_or_empty(move |review| owners(&review.owners, &query.get_untracked()))}
                     <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
+                    {zone_note()}
                 </div>
                 {period_tabs(PATH, "days", PERIODS, "7")}
             </div>

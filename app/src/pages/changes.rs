@@ -20,7 +20,7 @@ use crate::{
             copy::with_code,
             format::{format_count, plural},
             link::{href, resource_link, use_query},
-            time::{Ago, format_utc, parse_time},
+            time::{Ago, Clock, parse_time},
         },
     },
     tr, tr_format, view,
@@ -81,7 +81,7 @@ fn headline(list: &ChangeList) -> AnyView {
     view! { <p class="state-now">{plural(list.metadata.total_count, "change", "changes")} {behind}</p> }
 }
 
-pub(crate) fn object_filters(path: &'static str) -> AnyView {
+fn object_filters(path: &'static str) -> AnyView {
     view! {
         <TextFilter path=path name="namespace" label="Namespace" hint="Exact value" />
         <TextFilter path=path name="kind" label="Kind" hint="Deployment" />
@@ -157,7 +157,7 @@ pub(crate) fn gaps(coverage: &ChangeCoverage) -> Option<AnyView> {
     if let Some(until) = coverage.dropped_until.as_deref().and_then(parse_time) {
         sentences.push(tr_format!(
             "Opsdeck ran out of room for changes, so some up to {} may be missing.",
-            format_utc(until)
+            Clock::current().date_and_time(until)
         ));
     }
     if !coverage.stored {

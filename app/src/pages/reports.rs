@@ -1,12 +1,13 @@
 //! The reports behind Analytics: one section for each report of the API.
 
+mod links;
 mod mean_times;
 
 use crate::{
     components::{
         charts::{
             chart::StackedBar,
-            incident_chart::{IncidentChart, fill_days},
+            incident_chart::{fill_days, incident_chart},
         },
         data::resource::{ApiResource, use_api},
         details::{
@@ -16,19 +17,20 @@ use crate::{
         },
         lists::{
             filter::{ChoiceFilter, TextFilter},
-            period::{invalid_date_notice, period_filters},
+            period::{invalid_date_notice, period_filters, with_utc_period},
         },
         text::{
             format::{action_label, format_count, format_dollars, format_part, format_percent, resource_label},
-            link::{href, object_href, use_query},
-            time::{Ago, format_duration, format_utc, parse_time},
+            link::{object_href, use_query},
+            time::{Ago, Clock, DAY, format_date, format_duration, parse_time, zone_note},
         },
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
-use mean_times::{mean_times, weekly_chart};
+use links::Filters;
+use mean_times::{mean_times, monday, weekly_chart};
 use opsdeck_api::{
     List, Number, Query, ResourceRef, Single,
     analytics::{
@@ -43,7 +45,7 @@ const PATH: &str = "/analytics/reports";
 const MAX_BARS: usize = 92;
 
 pub(crate) fn reports() -> AnyView {
-    let query = use_query();
+    let (query, clock) = (use_query(), Clock::provide_server_zone());
     view! {
         <Title text=tr("Reports") />
         <div class="title">
@@ -53,34 +55,35 @@ pub(crate) fn reports() -> AnyView {
             {period_filters(PATH).map(|(_, chip)| chip).collect_view()}
             <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
             <ChoiceFilter path=PATH name="groupBy" label="Chart" choices=&[("week", "by week")] default="by day" />
+            {zone_note()}
         </div>
-        {move || query.with(invalid_date_notice)}
+        {move || query.with(|query| invalid_date_notice(clock, query))}
         <div class="stack">{sections()}</div>
     }
 }
 
 fn sections() -> AnyView {
     view! {
-        {section("Summary", "summary", |report: Single<AnalyticsSummary>| Some(summary(&report.spec)))}
-        {section("New incidents", "trends", |list: List<TrendPoint>| new_incidents(list.items))}
+        {section("Summary", "summary", |report: Single<AnalyticsSummary>, filters| Some(summary(&report.spec, filters)))}
+        {section("New incidents", "trends", |list: List<TrendPoint>, filters| new_incidents(list.items, filters))}
         <div class="two">
-            {section("Time to repair (MTTR)", "mttr", |list: List<MeanPoint>| {
-                Some(view! { {mean_times(&list.items)?} {weekly_chart(&list.items)} })
+            {section("Time to repair (MTTR)", "mttr", |list: List<MeanPoint>, filters| {
+                Some(view! { {mean_times(&list.items)?} {weekly_chart(&list.items, filters)} })
             })}
-            {section("Time to detect (MTTD)", "mttd", |list: List<MeanPoint>| mean_times(&list.items))}
+            {section("Time to detect (MTTD)", "mttd", |list: List<MeanPoint>, _| mean_times(&list.items))}
         </div>
-        {section("Most affected resources", "top-resources", |list: List<TopResource>| top_resources(&list.items))}
-        {section("Actions of fixes", "fixes", |list: List<RemediationStat>| {
+        {section("Most affected resources", "top-resources", |list: List<TopResource>, filters| top_resources(&list.items, filters))}
+        {section("Actions of fixes", "fixes", |list: List<RemediationStat>, _| {
             let columns = ["Action", "Fixes", "Successful", "Success rate", "Average duration"];
-            success_rates(&columns, &list.items, |action| cell(action_label(action)))
+            success_rates(&columns, &list.items, &|action| cell(action_label(action)))
         })}
-        {section("Runbooks", "runbooks", |list: List<RemediationStat>| {
+        {section("Runbooks", "runbooks", |list: List<RemediationStat>, filters| {
             let columns = ["Runbook", "Fixes", "Successful", "Success rate", "Average duration"];
-            success_rates(&columns, &list.items, runbook_link)
+            success_rates(&columns, &list.items, &|name| runbook_link(name, filters))
         })}
-        {section("Compliance", "compliance", |report: Single<ComplianceReport>| compliance(&report.spec))}
-        {section("Capacity", "capacity", |list: List<CapacityForecast>| capacity(list.items))}
-        {section("AI cost", "cost", |report: Single<CostSummary>| cost(&report.spec))}
+        {section("Compliance", "compliance", |report: Single<ComplianceReport>, filters| compliance(&report.spec, filters))}
+        {section("Capacity", "capacity", |list: List<CapacityForecast>, _| capacity(list.items))}
+        {section("AI cost", "cost", |report: Single<CostSummary>, _| cost(&report.spec))}
     }
 }
 
@@ -89,12 +92,17 @@ fn sections() -> AnyView {
 fn section<T: DeserializeOwned + 'static>(
     heading: &'static str,
     route: &'static str,
-    body: fn(T) -> Option<AnyView>,
+    body: fn(T, &Filters) -> Option<AnyView>,
 ) -> AnyView {
-    let query = use_query();
-    let heading = tr(heading);
-    let report: ApiResource<T> = use_api(move || query.get().on(&format!("/analytics/{route}")));
-    report.view_or_error(heading, move |report| panel(heading, body(report)))
+    let (query, clock, heading) = (use_query(), Clock::current(), tr(heading));
+    let report: ApiResource<T> = use_api(move || {
+        let query = with_utc_period(clock, query.get()).with("timeZone", &clock.zone_name());
+        query.on(&format!("/analytics/{route}"))
+    });
+    report.view_or_error(heading, move |report| {
+        let filters = query.with_untracked(|query| Filters::new(clock, query));
+        panel(heading, body(report, &filters))
+    })
 }
 
 fn panel(heading: &'static str, body: Option<AnyView>) -> AnyView {
@@ -112,12 +120,13 @@ fn panel(heading: &'static str, body: Option<AnyView>) -> AnyView {
 }
 
 /// Leaves out the figures of features that are not in use.
-fn summary(summary: &AnalyticsSummary) -> AnyView {
+fn summary(summary: &AnalyticsSummary, filters: &Filters) -> AnyView {
     let incidents = |query: &str| {
         let query = Query::parse(query).with("snoozed", "all");
         let chaos = query.first("chaos").unwrap_or("all").to_owned();
-        query.with("chaos", &chaos).on("/incidents")
+        filters.in_period("/incidents", query.with("chaos", &chaos))
     };
+    let list = |path: &str, query: &str| filters.in_namespaces(path, Query::parse(query));
     let if_any = |count: u64| (count > 0).then(|| format_count(count));
     let part = |part: u64, whole: u64| (whole > 0).then(|| format_part(part, whole));
     let total = summary.total_issues;
@@ -133,19 +142,33 @@ fn summary(summary: &AnalyticsSummary) -> AnyView {
         linked("Contained", contained, &incidents("state=Contained")),
         linked("Critical", critical, &incidents("severity=critical")),
         linked("Chaos experiments", chaos, &incidents("chaos=true")),
-        linked("Fixes", if_any(summary.total_remediations), "/remediations"),
-        linked("Fix ready", pending, "/approvals?state=Pending"),
-        linked("Post-mortems with required actions", post_mortems, "/postmortems"),
-        linked("SLOs at risk", part(summary.slos_at_risk, summary.total_slos), "/slos"),
+        linked("Fixes", if_any(summary.total_remediations), &list("/remediations", "")),
+        linked("Fix ready", pending, &list("/approvals", "state=Pending")),
+        linked(
+            "Post-mortems with required actions",
+            post_mortems,
+            &filters.in_period("/postmortems", Query::default()),
+        ),
+        linked(
+            "SLOs at risk",
+            part(summary.slos_at_risk, summary.total_slos),
+            &list("/slos", ""),
+        ),
     ];
     let note = tr("Reports without data for these filters are not shown.");
     view! { {fact_list("facts body", rows)} <p class="body dim note">{note}</p> }
 }
 
-fn new_incidents(points: Vec<TrendPoint>) -> Option<AnyView> {
+fn new_incidents(mut points: Vec<TrendPoint>, filters: &Filters) -> Option<AnyView> {
     let start = |point: &TrendPoint| parse_time(&format!("{}T00:00:00Z", point.date));
-    let (first, last) = (start(points.first()?)?, start(points.last()?)?);
     let by_week = use_query().with_untracked(|query| query.first("groupBy") == Some("week"));
+    if by_week {
+        // The API counts ISO weeks from 1 January. The first one is that of 4 January.
+        for point in &mut points {
+            point.date = format_date(monday(start(point)? + 3 * DAY));
+        }
+    }
+    let (first, last) = (start(points.first()?)?, start(points.last()?)?);
     let rows = points.iter().rev().map(|point| {
         let severity = |name| cell(format_count(point.by_severity.get(name).copied().unwrap_or_default()));
         vec![
@@ -166,25 +189,27 @@ fn new_incidents(points: Vec<TrendPoint>) -> Option<AnyView> {
     } else {
         (fill_days(&points, first, last), 1)
     };
+    let link = |midnight| filters.incidents_of_days("chaos=all&snoozed=all", midnight, days);
+    let chart = (bars.len() <= MAX_BARS).then(|| incident_chart(&bars, &link));
     Some(view! {
-        {(bars.len() <= MAX_BARS)
-            .then(|| view! { <div class="body"><IncidentChart points=bars days=days /></div> })}
+        {chart.map(|chart| view! { <div class="body">{chart}</div> })}
         {collapsed(tr("Show as table"), table)}
     })
 }
 
-fn top_resources(resources: &[TopResource]) -> Option<AnyView> {
+fn top_resources(resources: &[TopResource], filters: &Filters) -> Option<AnyView> {
     if resources.is_empty() {
         return None;
     }
     let rows = resources.iter().map(|resource| {
-        let query = Query::parse("chaos=all&snoozed=all")
-            .with("q", &resource.name)
-            .with("namespace", &resource.namespace);
+        let mut query = Query::parse("chaos=all&snoozed=all").with("q", &resource.name);
+        if !filters.has_namespace() {
+            query = query.with("namespace", &resource.namespace);
+        }
         let label = resource_label(&ResourceRef::new(&resource.kind, "", &resource.name));
         vec![
             view! {
-                <a class="go" href=href(&query.on("/incidents"))>
+                <a class="go" href=filters.in_period("/incidents", query)>
                     {label}
                 </a>
                 <span class="faint">{(!resource.namespace.is_empty()).then(|| tr_format!(" in {}", resource.namespace))}</span>
@@ -196,7 +221,11 @@ fn top_resources(resources: &[TopResource]) -> Option<AnyView> {
     Some(table(&["Resource", "Incidents", "Last incident"], rows.collect()))
 }
 
-fn success_rates(columns: &[&'static str], stats: &[RemediationStat], label: fn(&str) -> AnyView) -> Option<AnyView> {
+fn success_rates(
+    columns: &[&'static str],
+    stats: &[RemediationStat],
+    label: &dyn Fn(&str) -> AnyView,
+) -> Option<AnyView> {
     if stats.is_empty() {
         return None;
     }
@@ -214,12 +243,12 @@ fn success_rates(columns: &[&'static str], stats: &[RemediationStat], label: fn(
 }
 
 /// Links to a search, because the namespace of the runbook is unknown.
-fn runbook_link(name: &str) -> AnyView {
-    let search = href(&Query::default().with("q", name).on("/runbooks"));
+fn runbook_link(name: &str, filters: &Filters) -> AnyView {
+    let search = filters.in_namespaces("/runbooks", Query::default().with("q", name));
     view! { <a class="go mono" href=search>{name.to_owned()}</a> }
 }
 
-fn compliance(report: &ComplianceReport) -> Option<AnyView> {
+fn compliance(report: &ComplianceReport, filters: &Filters) -> Option<AnyView> {
     let (times, approvals, slas) = (&report.sla_metrics, &report.approval_metrics, &report.incident_slas);
     let (incidents, requests) = (report.incident_metrics.total_incidents, approvals.total_requests);
     if slas.is_empty() && requests == 0 {
@@ -239,16 +268,27 @@ fn compliance(report: &ComplianceReport) -> Option<AnyView> {
         ]);
     }
     let audit_events = format_count(report.audit_summary.total_events);
+    let dates = Query::default()
+        .with("from", &report.period.start)
+        .with("to", &report.period.end);
     let withdrawn = approvals.withdrawn.unwrap_or_default();
     shown.extend([
-        linked("Approvals", Some(format_count(requests)), "/approvals"),
+        linked(
+            "Approvals",
+            Some(format_count(requests)),
+            &filters.in_namespaces("/approvals", Query::default()),
+        ),
         of_requests(tr("Approved automatically"), approvals.auto_approved),
         of_requests(tr("Approved by people"), approvals.manual_approved),
         of_requests(tr("Rejected"), approvals.rejected),
         of_requests(tr("Expired"), approvals.expired.saturating_sub(withdrawn)),
         of_requests(tr("Withdrawn"), withdrawn),
         time(tr("Average decision time"), approvals.average_decision_time),
-        linked("Audit events", Some(audit_events), "/audit"),
+        linked(
+            "Audit events",
+            Some(audit_events),
+            &filters.in_namespaces("/audit", dates),
+        ),
     ]);
     let rows = slas.iter().map(|sla| {
         let href = object_href("/policies", &sla.namespace, &sla.name) + "?kind=sla";
@@ -323,8 +363,8 @@ fn fact(label: &'static str, value: String) -> Fact {
 }
 
 /// Returns a fact whose value links to a page.
-fn linked(label: &'static str, value: Option<String>, path: &str) -> Fact {
-    let link = value.map(|value| view! { <a class="go" href=href(path)>{value}</a> });
+fn linked(label: &'static str, value: Option<String>, url: &str) -> Fact {
+    let link = value.map(|value| view! { <a class="go" href=url.to_owned()>{value}</a> });
     (tr(label), link)
 }
 
@@ -350,6 +390,7 @@ fn known_duration(seconds: f64) -> String {
 }
 
 fn period(start: &str, end: &str) -> Fact {
-    let format = |time| parse_time(time).map_or_else(|| tr("unknown").to_owned(), format_utc);
+    let clock = Clock::current();
+    let format = |time| parse_time(time).map_or_else(|| tr("unknown").to_owned(), |at| clock.date_and_time(at));
     fact("Period", tr_format!("{} to {}", format(start), format(end)))
 }

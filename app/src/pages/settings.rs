@@ -45,8 +45,8 @@ pub struct PublicUrl(pub String);
 /// The id, the title and the content of a section.
 type Section = (&'static str, &'static str, fn() -> AnyView);
 
-/// `status.rs` and `app/js/search.js` have the ids, too.
-const SECTIONS: &[Section] = &[
+/// `status.rs` and `search/destinations.rs` have the ids, too.
+pub(super) const SECTIONS: &[Section] = &[
     ("fixes", "Fixes", fixes::section),
     (channels::SECTION, "Notifications", notifications::section),
     ("on-call", "On call", on_call::section),

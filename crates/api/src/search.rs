@@ -22,6 +22,19 @@ pub struct SearchResult {
     pub state_label: Option<String>,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub severity: Option<String>,
+    /// Only with `dashboard=true`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub display: Option<ResultDisplay>,
+}
+
+/// The words with which the dashboard shows a result, in the language of the request.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ResultDisplay {
+    pub label: String,
+    pub detail: String,
+    pub category: String,
+    /// The link must load a new document.
+    pub external: bool,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -49,6 +49,8 @@ pub struct ServerInfo {
     pub recorded_at: Option<String>,
     #[schema(format = DateTime)]
     pub time: String,
+    /// The value of `--time-zone`, such as `Europe/Lisbon`. Absent for UTC.
+    pub time_zone: Option<String>,
     /// ID of the last event. Pass it to `/events` to receive all later changes.
     pub revision: String,
     /// Kinds of which objects exist. The insights of Opsdeck's own rules do not count.

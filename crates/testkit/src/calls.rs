@@ -140,7 +140,8 @@ fn queries(path: &str) -> Vec<String> {
     let search = format!("?q={}", &MARKER[1..]);
     if path == "/search" {
         let workloads = ["deployment", "node"].map(|kind| format!("?q={kind}&workloads=true&limit=50"));
-        return [[search, "?q=checkout".into()], workloads].concat();
+        let dashboard = ["pod", "deploy/"].map(|text| format!("?q={text}&dashboard=true&limit=50"));
+        return [[search, "?q=checkout".into()], workloads, dashboard].concat();
     }
     let others = ["?pageSize=100", "?format=csv", "?q=checkout", "?sort=-name"].map(String::from);
     [[search, format!("?namespace={FOREIGN}")].as_slice(), &others].concat()

@@ -203,7 +203,7 @@ impl Params {
             .unwrap_or_default()
     }
 
-    fn read<T>(&self, name: &str, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
+    pub(super) fn read<T>(&self, name: &str, expected: &str, parse: impl FnOnce(&str) -> Option<T>) -> Option<T> {
         let text = self.get(name)?;
         let value = parse(text);
         if value.is_none() {

@@ -5,19 +5,18 @@ use crate::{
         charts::chart::{Bar, BarChart},
         text::{
             format::plural,
-            link::href,
-            time::{DAY, format_date, format_rfc3339, format_short_date, parse_time},
+            time::{DAY, format_date, format_short_date, parse_time},
         },
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, analytics::TrendPoint};
+use opsdeck_api::analytics::TrendPoint;
 
 /// Labels below the bars must not overlap.
 const MAX_LABELS: usize = 4;
 
-/// Adds the days without incidents, which the API omits. `first` and `last` are Unix times.
+/// Adds the days without incidents, which the API omits. `first` and `last` are local times.
 pub(crate) fn fill_days(points: &[TrendPoint], first: i64, last: i64) -> Vec<TrendPoint> {
     let days = first.div_euclid(DAY)..=last.div_euclid(DAY);
     let point = |day: i64| {
@@ -31,18 +30,14 @@ pub(crate) fn fill_days(points: &[TrendPoint], first: i64, last: i64) -> Vec<Tre
     days.map(point).collect()
 }
 
-/// Shows a bar for each point, with a link to its incidents. `days` is the length of a point.
-#[component]
-pub(crate) fn IncidentChart(points: Vec<TrendPoint>, days: i64) -> impl IntoView {
+/// Shows a bar for each point. `link` returns the URL of the incidents from a local midnight on.
+pub(crate) fn incident_chart(points: &[TrendPoint], link: &dyn Fn(i64) -> String) -> AnyView {
     let label_interval = points.len().div_ceil(MAX_LABELS).max(1);
     let bars = points.iter().enumerate().map(|(index, point)| {
         let start = parse_time(&format!("{}T00:00:00Z", point.date)).unwrap_or_default();
         let date = format_short_date(start);
         let critical = point.by_severity.get("critical").copied().unwrap_or_default();
         let incidents = plural(point.total, "incident", "incidents");
-        let query = Query::parse("chaos=all&snoozed=all")
-            .with("from", &format_rfc3339(start))
-            .with("to", &format_rfc3339(start + days * DAY - 1));
         Bar {
             label: tr_format!("{}: {}, {} critical", date, incidents, critical),
             tick: if index % label_interval == 0 {
@@ -52,10 +47,11 @@ pub(crate) fn IncidentChart(points: Vec<TrendPoint>, days: i64) -> impl IntoView
             },
             part: critical,
             whole: point.total,
-            href: href(&query.on("/incidents")),
+            href: link(start),
         }
     });
-    view! { <BarChart bars=bars.collect() label=tr("New incidents, UTC") /> }
+    let bars = bars.collect();
+    view! { <BarChart bars=bars label=tr("New incidents") /> }
 }
 
 #[cfg(test)]

@@ -4,7 +4,7 @@ use crate::components::{
     details::{action::numbered_step, panel::titled_panel},
     text::{
         format::{field_label, format_number},
-        time::{DateTime, format_utc, parse_time},
+        time::{Clock, DateTime, parse_time},
     },
 };
 use crate::{tr, view};
@@ -88,7 +88,7 @@ fn inline(name: &str, value: &Value) -> String {
         Value::Bool(true) => tr("yes").to_owned(),
         Value::Bool(false) => tr("no").to_owned(),
         Value::Number(number) => format_number(number.as_f64().unwrap_or_default()),
-        Value::String(text) => parse_time(text).map_or_else(|| text.clone(), format_utc),
+        Value::String(text) => parse_time(text).map_or_else(|| text.clone(), |at| Clock::current().date_and_time(at)),
         Value::Array(items) => joined(items.iter().map(|item| inline(name, item)).collect(), ", "),
         Value::Object(members) => joined(
             (members.iter())
@@ -101,14 +101,18 @@ fn inline(name: &str, value: &Value) -> String {
 
 #[cfg(test)]
 mod tests {
-    use super::inline;
+    use super::{Clock, Owner, inline};
     use serde_json::json;
 
     #[test]
     fn inline_joins_nested_values() {
         let rule = json!({"actionTypes": ["DeletePod", "DrainNode"], "isOn": true, "since": "2026-09-23T12:00:00Z"});
+        let text = Owner::new().with(|| {
+            Clock::provide(0);
+            inline("rule", &rule)
+        });
         assert_eq!(
-            inline("rule", &rule),
+            text,
             "Action types: DeletePod, DrainNode; Is on: yes; Since: 2026-09-23 12:00:00 UTC"
         );
     }

@@ -4,20 +4,13 @@
 //! A field gets the attribute `value`, and never the property, because each render would replace
 //! what is typed. `app/js/menus.js` updates the field when the attribute changes.
 
-use crate::components::{
-    lists::period::parse_bound,
-    text::{
-        link::{href, use_query},
-        time::Clock,
-    },
-};
+use crate::components::text::link::{href, use_query};
 use crate::{tr, view};
 use leptos::{ev::SubmitEvent, prelude::*};
 use leptos_router::hooks::use_navigate;
 use opsdeck_api::{
     Query,
     kinds::{Choice, Filter, FilterValues},
-    period::Bound,
 };
 
 #[cfg(not(feature = "ssr"))]
@@ -118,24 +111,12 @@ pub(crate) fn TextFilter(
     name: &'static str,
     label: &'static str,
     hint: &'static str,
-    /// Set for a time. The chip shows it in the time zone of the page.
-    #[prop(optional)]
-    bound: Option<Bound>,
 ) -> impl IntoView {
     let query = use_query();
     let value = Signal::derive(move || query.with(|query| query.all(name).collect::<Vec<_>>().join(", ")));
-    let clock = Clock::current();
-    let shown = Signal::derive(move || {
-        let text = value.get();
-        let time = bound.and_then(|bound| parse_bound(&text, bound));
-        time.map_or(text, |time| clock.date_and_time(time))
-    });
-    // `app/js/menus.js` shows this field, and turns the other one into a date picker.
-    let time_of_day =
-        bound.map(|_| view! { <label hidden>{tr("Time of day (optional)")} <input type="time" /></label> });
     let id = format!("filter-{name}");
     view! {
-        <FilterMenu name=name label=label value=shown default="any">
+        <FilterMenu name=name label=label value=value default="any">
             <form class="typed" action=href(path) method="get" on:submit=navigate_on_submit(path)>
                 <label for=id.clone()>{tr(label)}</label>
                 <input
@@ -146,7 +127,6 @@ pub(crate) fn TextFilter(
                     autocomplete="off"
                     spellcheck="false"
                 />
-                {time_of_day}
                 {move || hidden_fields(&query.get(), &[name, "page"])}
                 <button class="btn" type="submit">
                     {tr("Apply")}
@@ -160,7 +140,7 @@ pub(crate) fn TextFilter(
 }
 
 #[component]
-fn FilterMenu(
+pub(crate) fn FilterMenu(
     name: &'static str,
     label: &'static str,
     value: Signal<String>,

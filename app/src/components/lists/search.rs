@@ -1,30 +1,31 @@
-//! Search field for incidents.
+//! The search box.
 
 use crate::components::{
-    lists::filter::{hidden_fields, navigate_on_submit},
+    lists::filter::navigate_on_submit,
     text::link::{href, use_query},
 };
 use crate::{tr, view};
 use leptos::prelude::*;
 use leptos_router::hooks::use_location;
 
-const PATH: &str = "/incidents";
+/// The page with the results.
+pub(crate) const SEARCH_PAGE: &str = "/search";
 
 #[component]
 pub(crate) fn Search(
     /// Element id, because some pages have two search fields.
     id: &'static str,
 ) -> impl IntoView {
-    let pathname = use_location().pathname;
-    let query = use_query();
-    let on_list = Memo::new(move |_| pathname.with(|path| *path == href(PATH)));
+    let (pathname, query, page) = (use_location().pathname, use_query(), href(SEARCH_PAGE));
     let value = Memo::new(move |_| {
-        let typed = query.with(|query| query.first("q").map(str::to_owned));
-        typed.filter(|_| on_list.get()).unwrap_or_default()
+        if pathname.with(|path| *path != page) {
+            return String::new();
+        }
+        query.with(|query| query.first("q").unwrap_or_default().to_owned())
     });
     view! {
-        <form class="search" role="search" action=href(PATH) method="get" on:submit=navigate_on_submit(PATH)>
-            <label class="vh" for=id>{tr("Search incidents, workloads and nodes")}</label>
+        <form class="search" role="search" action=href(SEARCH_PAGE) method="get" on:submit=navigate_on_submit(SEARCH_PAGE)>
+            <label class="vh" for=id>{tr("Search incidents, workloads, pods, nodes and pages")}</label>
             <input
                 id=id
                 type="search"
@@ -36,7 +37,6 @@ pub(crate) fn Search(
                 enterkeyhint="search"
             />
             <kbd aria-hidden="true">"/"</kbd>
-            {move || on_list.get().then(|| hidden_fields(&query.get(), &["q", "page"]))}
         </form>
     }
 }

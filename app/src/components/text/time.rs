@@ -2,7 +2,12 @@
 //! clock of the server, so that it produces the same text. Then the page changes to local time, unless
 //! the user has selected UTC.
 
-use crate::{PageContext, tr, tr_format, view};
+mod input;
+mod zone;
+
+pub(crate) use self::{input::time_input, zone::to_unix};
+
+use crate::{PageContext, Session, tr, tr_format, view};
 use leptos::prelude::*;
 use std::time::Duration;
 use time::{OffsetDateTime, format_description::well_known::Rfc3339};
@@ -22,8 +27,18 @@ const ZONE_KEY: &str = "opsdeck_zone";
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Clock {
     now: RwSignal<i64>,
-    /// The page shows the time zone of the browser, not UTC.
+    /// The user has selected the time zone of the browser, not UTC.
     is_local: RwSignal<bool>,
+    zone: Zone,
+}
+
+#[derive(Clone, Copy, Debug)]
+enum Zone {
+    /// The zone of the browser or UTC, as the user has selected.
+    Selected,
+    Utc,
+    /// The `--time-zone` of the server, which the session names.
+    Server(RwSignal<Session>),
 }
 
 // === impl Clock ===
@@ -32,7 +47,11 @@ impl Clock {
     pub(crate) fn provide(rendered_at: i64) {
         let now = RwSignal::new(rendered_at);
         let is_local = RwSignal::new(false);
-        provide_context(Self { now, is_local });
+        provide_context(Self {
+            now,
+            is_local,
+            zone: Zone::Selected,
+        });
         Effect::new(move || {
             is_local.set(!prefers_utc());
             // The clock of the browser may be wrong.
@@ -46,6 +65,29 @@ impl Clock {
 
     pub(crate) fn current() -> Self {
         expect_context()
+    }
+
+    /// Puts the current page into the time zone of the server, so that everybody counts by the
+    /// same days as the weekly review.
+    pub(crate) fn provide_server_zone() -> Self {
+        let clock = Self {
+            zone: Zone::Server(expect_context()),
+            ..Self::current()
+        };
+        provide_context(clock);
+        clock
+    }
+
+    /// Returns the clock for times without a zone in a URL. Its zone is that of the page without
+    /// JavaScript, so a URL means the same to everybody.
+    pub(crate) fn of_urls(self) -> Self {
+        match self.zone {
+            Zone::Selected => Self {
+                zone: Zone::Utc,
+                ..self
+            },
+            Zone::Utc | Zone::Server(_) => self,
+        }
     }
 
     pub(crate) fn now(self) -> i64 {
@@ -70,17 +112,35 @@ impl Clock {
         }
     }
 
-    /// Converts a Unix time to the time zone of the page, for [`format_date`] and [`format_time`].
-    /// Also returns the name of the zone.
-    pub(crate) fn to_zone(self, unix: i64) -> (i64, String) {
-        let offset = if self.is_local.get() {
-            let date = js_sys::Date::new(&(unix as f64 * 1000.0).into());
-            // In minutes, and negative east of Greenwich.
-            date.get_timezone_offset() as i64 * -MINUTE
-        } else {
-            0
+    /// Returns the name of the time zone of the page: `Europe/Berlin` or `UTC`.
+    pub(crate) fn zone_name(self) -> String {
+        let name = match self.zone {
+            Zone::Selected if self.is_local() => zone::browser_name(),
+            Zone::Selected | Zone::Utc => None,
+            Zone::Server(session) => session.with_untracked(|it| it.as_ref().ok()?.server.time_zone.clone()),
         };
-        (unix + offset, zone_name(offset))
+        name.unwrap_or_else(|| "UTC".to_owned())
+    }
+
+    /// Returns the seconds by which the time zone of the page is ahead of UTC at a Unix time.
+    pub(crate) fn offset(self, unix: i64) -> i64 {
+        match self.zone {
+            Zone::Selected if self.is_local() => zone::browser_offset(unix),
+            Zone::Selected | Zone::Utc => 0,
+            Zone::Server(_) => zone::offset_in(&self.zone_name(), unix).unwrap_or_default(),
+        }
+    }
+
+    /// Converts a Unix time to the time zone of the page, for [`format_date`] and [`format_time`].
+    /// Also returns the name of the offset.
+    pub(crate) fn to_zone(self, unix: i64) -> (i64, String) {
+        let offset = self.offset(unix);
+        (unix + offset, zone::offset_name(offset))
+    }
+
+    /// Reverses [`Self::to_zone`].
+    pub(crate) fn to_unix(self, local: i64) -> i64 {
+        to_unix(local, &|unix| self.offset(unix))
     }
 
     /// Formats a time of day in the time zone of the page: `14:00:00 UTC+2`.
@@ -139,6 +199,12 @@ pub(crate) fn ZoneSwitch() -> impl IntoView {
             {button(true, tr("Local time"))} {button(false, "UTC")}
         </div>
     }
+}
+
+/// Names the time zone of the page, for days and typed times.
+pub(crate) fn zone_note() -> AnyView {
+    let clock = Clock::current();
+    view! { <p class="zone">{move || tr_format!("Time zone: {}", clock.zone_name())}</p> }
 }
 
 /// Shows a time as `text`, with the exact time on hover.
@@ -291,17 +357,6 @@ pub(crate) fn short_time(unix: i64, now: i64) -> String {
     }
 }
 
-/// Formats an offset from UTC in seconds: `UTC`, `UTC+2`, `UTC−3:30`.
-fn zone_name(offset: i64) -> String {
-    // Browsers break a line after a hyphen, but not after a minus sign.
-    let sign = if offset < 0 { '−' } else { '+' };
-    match (offset / HOUR, offset.abs() % HOUR / MINUTE) {
-        (0, 0) => "UTC".to_owned(),
-        (hours, 0) => format!("UTC{sign}{}", hours.abs()),
-        (hours, minutes) => format!("UTC{sign}{}:{minutes:02}", hours.abs()),
-    }
-}
-
 /// Formats a duration in one unit: `45 s`, `12 min`, `5 h`, `3 d`.
 pub(crate) fn format_age(seconds: i64) -> String {
     match seconds.max(0) {
@@ -346,19 +401,6 @@ mod tests {
         assert_eq!(format_rfc3339(NOON), "2026-09-23T12:00:00Z");
         assert_eq!(format_utc(NOON), "2026-09-23 12:00:00 UTC");
         assert_eq!(format_short_date(NOON), "23 Sep");
-    }
-
-    #[test]
-    fn zone_name_is_offset_from_utc() {
-        for (offset, name) in [
-            (0, "UTC"),
-            (2 * HOUR, "UTC+2"),
-            (-3 * HOUR, "UTC−3"),
-            (5 * HOUR + 30 * MINUTE, "UTC+5:30"),
-            (-3 * HOUR - 30 * MINUTE, "UTC−3:30"),
-        ] {
-            assert_eq!(zone_name(offset), name);
-        }
     }
 
     #[test]

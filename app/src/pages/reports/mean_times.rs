@@ -1,20 +1,19 @@
 //! Time to detect and time to resolve.
 
-use super::{duration, known_duration};
+use super::{duration, known_duration, links::Filters};
 use crate::{
     components::{
         charts::chart::{Bar, BarChart},
         details::figures::{cell, collapsed, table},
         text::{
             format::{format_count, plural},
-            link::href,
-            time::{DAY, format_rfc3339, format_short_date, parse_time},
+            time::{DAY, format_short_date, parse_time},
         },
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::{Query, analytics::MeanPoint};
+use opsdeck_api::analytics::MeanPoint;
 
 /// Weeks in the chart.
 const WEEKS: i64 = 12;
@@ -47,39 +46,39 @@ pub(super) fn mean_times(days: &[MeanPoint]) -> Option<AnyView> {
 }
 
 /// Shows the mean time of each week.
-pub(super) fn weekly_chart(days: &[MeanPoint]) -> AnyView {
+pub(super) fn weekly_chart(days: &[MeanPoint], filters: &Filters) -> AnyView {
     let bars = by_week(days)
         .into_iter()
         .enumerate()
         .map(|(index, (start, seconds, count))| {
             let week = format_short_date(start);
             let time = known_duration(seconds);
-            let query = Query::parse("state=Resolved&chaos=false&snoozed=all")
-                .with("from", &format_rfc3339(start))
-                .with("to", &format_rfc3339(start + WEEK - 1));
             Bar {
                 label: tr_format!("Week of {}: {}, {}", week, time, plural(count, "incident", "incidents")),
                 // All labels do not fit on a phone.
                 tick: if index % 4 == 3 { week } else { String::new() },
                 part: 0,
                 whole: (seconds / 60.0).ceil() as u64,
-                href: href(&query.on("/incidents")),
+                href: filters.incidents_of_days("state=Resolved&chaos=false&snoozed=all", start, 7),
             }
-        });
+        })
+        .collect();
     view! {
         <div class="body">
-            <BarChart bars=bars.collect() label=tr("Time to repair by week") unit=" min" />
+            <BarChart bars=bars label=tr("Time to repair by week") unit=" min" />
         </div>
     }
 }
 
+/// Returns the Monday of the week of a midnight.
+pub(super) fn monday(midnight: i64) -> i64 {
+    // Day 0 was a Thursday.
+    midnight - (midnight / DAY + 3).rem_euclid(7) * DAY
+}
+
 /// Returns the start, the mean in seconds and the number of incidents of each week, oldest first.
 fn by_week(days: &[MeanPoint]) -> Vec<(i64, f64, u64)> {
-    let week_of = |day: &MeanPoint| {
-        let at = parse_time(&format!("{}T00:00:00Z", day.date))?;
-        // Weeks start on Monday. Day 0 was a Thursday.
-        Some(at - (at / DAY + 3).rem_euclid(7) * DAY)
-    };
+    let week_of = |day: &MeanPoint| parse_time(&format!("{}T00:00:00Z", day.date)).map(monday);
     let Some(last) = days.iter().filter_map(week_of).max() else {
         return Vec::new();
     };

@@ -4,6 +4,7 @@ mod filters;
 mod histogram;
 mod lines;
 mod patterns;
+mod range;
 
 use super::{Loaded, Page};
 use crate::{
@@ -13,7 +14,7 @@ use crate::{
             notice::{EmptyNotice, ErrorNotice},
             resource::{quiet_transition, transition, use_spec},
         },
-        text::{format::capitalize, link::object_href},
+        text::{format::capitalize, link::object_href, time::Clock},
     },
     pages::logs::{follows, is_being_read},
     tr, tr_format, view,
@@ -22,7 +23,6 @@ use leptos::prelude::*;
 use opsdeck_api::{
     Query, Role,
     incident::IncidentItem,
-    period::{Bound, to_rfc3339},
     workload::logs::{LogEntryLevel, WorkloadLogs},
 };
 use std::time::Duration;
@@ -56,7 +56,8 @@ pub(super) fn logs(page: Page) -> AnyView {
         };
         return page.data.view_or_error(tr("this workload"), content);
     }
-    let logs = use_spec::<WorkloadLogs>(move || api_path(page));
+    let clock = Clock::current();
+    let logs = use_spec::<WorkloadLogs>(move || api_path(page, clock));
     let can_grow = StoredValue::new(false);
     let pause = StoredValue::new(0_u8);
     let logs = logs.reload_while(FOLLOW_INTERVAL, move || {
@@ -94,14 +95,12 @@ pub(super) fn logs(page: Page) -> AnyView {
 }
 
 /// People can type the times of the period in more forms than the API reads.
-fn api_path(page: Page) -> String {
+fn api_path(page: Page, clock: Clock) -> String {
     let path = page.api_path("logs", &PARAMETERS);
     let (route, query) = path.split_once('?').unwrap_or((&path, ""));
-    let mut query = Query::parse(query);
-    for (name, bound) in [("since", Bound::From), ("until", Bound::To)] {
-        if let Some(time) = query.first(name).and_then(|text| to_rfc3339(text, bound)) {
-            query = query.with(name, &time);
-        }
+    let (mut query, in_utc) = (Query::parse(query), range::of_url(clock, page.query.get()));
+    for name in ["since", "until"] {
+        query = query.with(name, in_utc.first(name).unwrap_or_default());
     }
     query.on(route)
 }

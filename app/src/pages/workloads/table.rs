@@ -18,12 +18,12 @@ use crate::{
             time::{Age, Ago},
         },
     },
-    pages::changes::object_filters,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
+    Query,
     incident::Stage,
     workload::{WorkloadItem, WorkloadList},
 };
@@ -54,7 +54,12 @@ const COLUMNS: [Column; 9] = [
 
 pub(crate) fn workloads() -> AnyView {
     let query = use_query();
-    let path = move || query.get().and("pageSize", "50").and("sort", "health").on(PATH);
+    let path = move || {
+        with_partial_name(query.get())
+            .and("pageSize", "50")
+            .and("sort", "health")
+            .on(PATH)
+    };
     let list = use_api::<WorkloadList>(path).reload_every(POLL_INTERVAL);
     let summary = list.view_or_empty(|WorkloadList { counts, .. }| {
         let [part, all] = [counts.needing_attention(), counts.total()].map(|it| format_count(it as u64));
@@ -80,11 +85,22 @@ pub(crate) fn workloads() -> AnyView {
         <div class="overview">
             <div class="title"><h1>{tr("Workloads")}</h1> <div class="state-now">{summary}</div></div>
             <div class="chips" role="group" aria-label=tr("Filters")>
-                {chips} {object_filters(PATH)} <TextFilter path=PATH name="owner" label="Owner" hint="Exact value" />
+                {chips}
+                <TextFilter path=PATH name="namespace" label="Namespace" hint="Exact value" />
+                <TextFilter path=PATH name="kind" label="Kind" hint="Deployment" />
+                <TextFilter path=PATH name="name" label="Name" hint="Part of the name" />
+                <TextFilter path=PATH name="owner" label="Owner" hint="Exact value" />
             </div>
             {list.view_or_error(tr("the workloads"), table)}
         </div>
     }
+}
+
+/// The API compares `name` exactly. A link with several names still does.
+fn with_partial_name(query: Query) -> Query {
+    let names: Vec<_> = query.all("name").collect();
+    let [name] = names[..] else { return query };
+    query.clone().without("name").and("search", name.trim())
 }
 
 fn table(WorkloadList { metadata, items, .. }: WorkloadList) -> AnyView {

@@ -10,7 +10,13 @@ use opsdeck_api::{
 
 use super::{Diagnosis, Finding, standing::unfinished_rollouts};
 use crate::{
-    facts::{Cluster, Index, Workload, limits::memory_of_pods, metadata::label, node, pod::containers},
+    facts::{
+        Cluster, Index, Workload,
+        limits::memory_of_pods,
+        metadata::{label, name},
+        node,
+        pod::containers,
+    },
     model::{Cause, Reason, ResourceRef, Severity, Signal},
     signals::MAX_SIGNAL_AGE,
 };
@@ -41,6 +47,8 @@ pub struct Member {
     pub updated: Option<i32>,
     pub restarts: i32,
     pub memory: Option<MemoryUse>,
+    /// The names of a workload's pods.
+    pub pods: Vec<String>,
 }
 
 /// The effect of a finding on one object.
@@ -84,6 +92,7 @@ pub fn census(cluster: &Cluster, diagnosis: &Diagnosis, now: Timestamp) -> Censu
             updated,
             restarts: all.map(|it| it.status.restart_count).fold(0, i32::saturating_add),
             memory: memory(&index, workload),
+            pods: workload.pods.iter().map(|pod| name(&pod.metadata).to_owned()).collect(),
             ..member(resource.clone(), &resource.namespace, health)
         }
     };

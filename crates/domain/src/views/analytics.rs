@@ -42,6 +42,8 @@ pub struct Scope {
     /// Start, inclusive.
     pub from: Option<Timestamp>,
     pub to: Option<Timestamp>,
+    /// The zone of the days by which a report counts. None stands for UTC.
+    pub time_zone: Option<TimeZone>,
 }
 
 /// The mean of durations. Sums are exact, so the result does not depend on the order.
@@ -54,10 +56,6 @@ struct Mean {
 /// Returns the duration in nanoseconds, or 0 if clocks have put the end first.
 fn elapsed(from: Timestamp, to: Timestamp) -> i128 {
     (to.as_nanosecond() - from.as_nanosecond()).max(0)
-}
-
-fn day(at: Timestamp) -> Date {
-    at.to_zoned(TimeZone::UTC).date()
 }
 
 fn increment(counts: &mut BTreeMap<String, u64>, word: &str) {
@@ -75,6 +73,10 @@ fn entry<'m, V: Default>(map: &'m mut BTreeMap<String, V>, word: &str) -> &'m mu
 // === impl Scope ===
 
 impl Scope {
+    fn day(&self, at: Timestamp) -> Date {
+        at.to_zoned(self.time_zone.clone().unwrap_or(TimeZone::UTC)).date()
+    }
+
     /// Matches namespace and time.
     fn matches(&self, object: &impl Typed) -> bool {
         let created = object.created_or_zero();

@@ -1,5 +1,8 @@
 //! Ranking of search results and the text that they show.
 
+use crate::formats::kind_names::names_kind;
+use opsdeck_api::incident::NUMBER_PREFIX;
+
 /// Maximum length of titles and snippets in characters.
 const MAX_TEXT_CHARS: usize = 120;
 /// Characters that a snippet shows before the matching word.
@@ -41,17 +44,57 @@ impl SearchQuery {
         (!words.is_empty()).then_some(Self { text, words })
     }
 
-    /// Ranks an object by its searchable text: lower case, with the name on the first line.
+    /// Ranks an object by its searchable text: lower case, with the name on the first line and the
+    /// namespace on the second. A line such as `deployment/checkout` names a subject of the object.
     pub fn rank(&self, text: &str) -> Option<Rank> {
-        let name = text.split('\n').next().unwrap_or_default();
-        if name == self.text {
-            Some(Rank::ExactName)
-        } else if name.starts_with(&self.text) {
-            Some(Rank::NamePrefix)
-        } else {
-            let all = self.words.iter().all(|word| text.contains(word.as_str()));
-            all.then_some(Rank::AllWords)
+        let all = || self.words.iter().all(|word| text.contains(word.as_str()));
+        let by_words = rank_name(text, &self.text).or_else(|| all().then_some(Rank::AllWords));
+        by_words.into_iter().chain(self.rank_path(text)).min()
+    }
+
+    /// Ranks a workload, a pod or a node.
+    pub fn rank_resource(&self, kind: &str, namespace: &str, name: &str) -> Option<Rank> {
+        match self.path() {
+            Some((prefix, wanted)) if prefix == namespace || is_kind(prefix, kind) => {
+                rank_name(name, wanted).or_else(|| name.contains(wanted).then_some(Rank::AllWords))
+            }
+            Some(_) => None,
+            None => self.rank(&format!("{name}\n{namespace}\n{kind}").to_lowercase()),
         }
+    }
+
+    /// Ranks an incident like [`Self::rank`]. Its number counts as its name, also as `7` or `#7`.
+    pub fn rank_incident(&self, text: &str) -> Option<Rank> {
+        let serial = self.text.trim_start_matches('#').parse::<u32>().ok();
+        let is_wanted = |line: &str| {
+            let prefix = line.get(..NUMBER_PREFIX.len()).unwrap_or_default();
+            let has_serial = || serial.is_some() && line.rsplit('-').next().and_then(|it| it.parse().ok()) == serial;
+            prefix.eq_ignore_ascii_case(NUMBER_PREFIX) && (line == self.text || has_serial())
+        };
+        let can_be_number = serial.is_some() || self.text.ends_with(|last: char| last.is_ascii_digit());
+        if can_be_number && text.lines().any(is_wanted) {
+            return Some(Rank::ExactName);
+        }
+        self.rank(text)
+    }
+
+    /// Returns the two parts of a query such as `shop/checkout` or `deploy/checkout`.
+    fn path(&self) -> Option<(&str, &str)> {
+        let [word] = self.words.as_slice() else { return None };
+        word.split_once('/').filter(|(prefix, _)| !prefix.is_empty())
+    }
+
+    fn rank_path(&self, text: &str) -> Option<Rank> {
+        let (prefix, wanted) = self.path()?;
+        if !text.contains(wanted) {
+            return None;
+        }
+        if text.lines().nth(1) == Some(prefix) {
+            return rank_name(text, wanted).or(Some(Rank::AllWords));
+        }
+        let mut subjects = text.lines().filter_map(|line| line.split_once('/'));
+        let has_subject = subjects.any(|(kind, name)| name.contains(wanted) && is_kind(prefix, kind));
+        has_subject.then_some(Rank::AllWords)
     }
 
     /// Returns the part of `texts` around the first match, or else the start of the first text.
@@ -69,6 +112,19 @@ impl SearchQuery {
         }
         cut(&first.unwrap_or_default(), 0)
     }
+}
+
+/// Compares the first line of a text with a name.
+fn rank_name(text: &str, wanted: &str) -> Option<Rank> {
+    match text.split('\n').next()?.strip_prefix(wanted)? {
+        "" => Some(Rank::ExactName),
+        _ => Some(Rank::NamePrefix),
+    }
+}
+
+/// Also accepts a kind with its group, as kubectl prints it: `deployment.apps`.
+fn is_kind(word: &str, kind: &str) -> bool {
+    names_kind(word.split('.').next().unwrap_or(word), kind)
 }
 
 /// Shortens `text` to one line of bounded length.
@@ -152,11 +208,50 @@ mod tests {
             ("oom", Some(Rank::AllWords)),
             ("memory shop", Some(Rank::AllWords)),
             ("deployment/checkout", Some(Rank::AllWords)),
+            ("deploy/checkout", Some(Rank::AllWords)),
+            ("shop/checkout-oom", Some(Rank::ExactName)),
+            ("shop/memory", Some(Rank::AllWords)),
+            ("sts/checkout", None),
+            ("edge/checkout", None),
             ("memory cart", None),
         ] {
             assert_eq!(rank(query, text), expected, "{query}");
         }
         assert_eq!(SearchQuery::parse(" \t"), None);
+    }
+
+    #[test]
+    fn resource_is_found_as_in_kubectl() {
+        for (query, expected) in [
+            ("shop/web-api", Some(Rank::ExactName)),
+            ("deploy/web-api", Some(Rank::ExactName)),
+            ("Deployment.apps/web-api", Some(Rank::ExactName)),
+            ("deployments/web", Some(Rank::NamePrefix)),
+            ("shop/", Some(Rank::NamePrefix)),
+            ("shop/api", Some(Rank::AllWords)),
+            ("api shop", Some(Rank::AllWords)),
+            ("po/web-api", None),
+            ("edge/web-api", None),
+            ("/", None),
+        ] {
+            let query = SearchQuery::parse(query).unwrap();
+            assert_eq!(
+                query.rank_resource("Deployment", "shop", "web-api"),
+                expected,
+                "{query:?}"
+            );
+        }
+    }
+
+    #[test]
+    fn incident_number_counts_as_name() {
+        let rank = |query| {
+            SearchQuery::parse(query)
+                .unwrap()
+                .rank_incident("oom\nshop\ninc-20260923-007\n")
+        };
+        assert_eq!(["INC-20260923-007", "007", "#7"].map(rank), [Some(Rank::ExactName); 3]);
+        assert_eq!(["20260923", "8"].map(rank), [Some(Rank::AllWords), None]);
     }
 
     #[test]

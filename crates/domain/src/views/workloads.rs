@@ -322,6 +322,7 @@ mod tests {
                 updated: None,
                 restarts: 0,
                 memory: None,
+                pods: Vec::new(),
             };
             assert_eq!(
                 view.log_access(&Row {

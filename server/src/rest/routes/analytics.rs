@@ -2,6 +2,7 @@
 
 use crate::rest::{Error, freshness::Freshness, request::ApiRequest};
 use axum::response::Response;
+use jiff::tz::TimeZone;
 use opsdeck_api::{
     List, Single,
     analytics::{
@@ -55,22 +56,32 @@ pub(crate) async fn get_summary(request: ApiRequest) -> Result<Response, Error> 
 }
 
 /// Get the mean time to detect per day
-#[utoipa::path(get, path = "/analytics/mttd", responses((status = 200, body = List<MeanPoint>)))]
+#[utoipa::path(
+    get,
+    path = "/analytics/mttd",
+    params(("timeZone" = Option<String>, Query, description = "The zone of the days, such as `Europe/Lisbon`. The default is UTC.")),
+    responses((status = 200, body = List<MeanPoint>)),
+)]
 pub(crate) async fn get_mttd(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
-            let points = analytics::mttd(snapshot.objects(), &scope(request));
+            let points = analytics::mttd(snapshot.objects(), &scope_with_zone(request));
             request.json(&List::whole("MTTDMetrics", points))
         })
         .await
 }
 
 /// Get the mean time to resolve per day
-#[utoipa::path(get, path = "/analytics/mttr", responses((status = 200, body = List<MeanPoint>)))]
+#[utoipa::path(
+    get,
+    path = "/analytics/mttr",
+    params(("timeZone" = Option<String>, Query, description = "The zone of the days, such as `Europe/Lisbon`. The default is UTC.")),
+    responses((status = 200, body = List<MeanPoint>)),
+)]
 pub(crate) async fn get_mttr(request: ApiRequest) -> Result<Response, Error> {
     request
         .report(&[Kind::Issue], |request, snapshot| {
-            let points = analytics::mttr(snapshot.objects(), &scope(request));
+            let points = analytics::mttr(snapshot.objects(), &scope_with_zone(request));
             request.json(&List::whole("MTTRMetrics", points))
         })
         .await
@@ -80,7 +91,10 @@ pub(crate) async fn get_mttr(request: ApiRequest) -> Result<Response, Error> {
 #[utoipa::path(
     get,
     path = "/analytics/trends",
-    params(("groupBy" = Option<String>, Query, description = "`day` (default) or `week`")),
+    params(
+        ("groupBy" = Option<String>, Query, description = "`day` (default) or `week`"),
+        ("timeZone" = Option<String>, Query, description = "The zone of the days, such as `Europe/Lisbon`. The default is UTC."),
+    ),
     responses((status = 200, body = List<TrendPoint>)),
 )]
 pub(crate) async fn get_trends(request: ApiRequest) -> Result<Response, Error> {
@@ -90,7 +104,7 @@ pub(crate) async fn get_trends(request: ApiRequest) -> Result<Response, Error> {
                 Some("week") => Bucket::Week,
                 _ => Bucket::Day,
             };
-            let points = analytics::trends(snapshot.objects::<Issue>(), bucket, &scope(request));
+            let points = analytics::trends(snapshot.objects::<Issue>(), bucket, &scope_with_zone(request));
             request.json(&List::whole("IssueTrends", points))
         })
         .await
@@ -332,6 +346,17 @@ fn scope(request: &ApiRequest) -> Scope {
         namespaces: request.params.get_all("namespace"),
         from,
         to,
+        time_zone: None,
+    }
+}
+
+fn scope_with_zone(request: &ApiRequest) -> Scope {
+    let expected = "a time zone such as Europe/Lisbon";
+    Scope {
+        time_zone: request
+            .params
+            .read("timeZone", expected, |name| TimeZone::get(name).ok()),
+        ..scope(request)
     }
 }
 

@@ -1,4 +1,4 @@
-//! Search across all kinds that have a list, and across the workloads and nodes.
+//! Search across all kinds that have a list, and across workloads, pods, nodes and pages.
 
 use crate::rest::{Error, request::ApiRequest};
 use axum::response::Response;
@@ -6,6 +6,7 @@ use bytes::Bytes;
 use opsdeck_api::{
     List, Query, fix::FixState, incident::INCIDENTS, incident::IncidentStatus, kinds::KindInfo, search::SearchResult,
 };
+use opsdeck_app::{FoundPages, describe_results, find_pages};
 use opsdeck_domain::views::{
     search::{Rank, SearchQuery, TopResults, headline},
     workloads::{Row, View},
@@ -30,8 +31,17 @@ const SEGMENT: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b'
 enum Match {
     /// A stored object, with its item in the list of its kind.
     Stored(&'static KindInfo, Bytes),
-    /// A workload or a node.
+    /// A workload, a pod or a node.
     Diagnosed(Box<SearchResult>),
+}
+
+/// The parameters of a search.
+#[derive(Clone, Copy)]
+struct Options {
+    limit: usize,
+    is_grouped: bool,
+    has_workloads: bool,
+    is_for_dashboard: bool,
 }
 
 /// A search in progress.
@@ -46,7 +56,8 @@ struct Search<'a> {
 /// Search objects of all kinds
 ///
 /// Returns the objects that contain all words of `q`. At most 50 results. With `group=incident`,
-/// an incident stands for its fixes, approvals, analysis, post-mortem and audit events.
+/// an incident stands for its fixes, approvals, analysis, post-mortem and audit events. `q` can
+/// also be `namespace/name`, or `kind/name` with a kind as kubectl takes it.
 #[utoipa::path(
     get,
     path = "/search",
@@ -55,6 +66,8 @@ struct Search<'a> {
         ("limit" = Option<u64>, Query, minimum = 1),
         ("group" = Option<String>, Query),
         ("workloads" = Option<bool>, Query, description = "Also finds workloads and nodes. Their `state` is their health."),
+        ("dashboard" = Option<bool>, Query, description = "Implies `group=incident` and `workloads`, also finds pods and pages, and adds `display`."),
+        ("lang" = Option<String>, Query, description = "`pt-BR` translates `display`."),
     ),
     responses((status = 200, body = List<SearchResult>)),
 )]
@@ -64,15 +77,24 @@ pub(crate) async fn search(request: ApiRequest) -> Result<Response, Error> {
 
 fn find(request: &ApiRequest) -> Result<Response, Error> {
     let limit = request.params.positive_integer("limit");
-    let limit = limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT);
+    let is_for_dashboard = request.params.flag("dashboard") == Some(true);
+    let options = Options {
+        limit: limit.unwrap_or(DEFAULT_LIMIT).min(MAX_LIMIT),
+        is_grouped: request.params.get("group") == Some("incident") || is_for_dashboard,
+        has_workloads: request.params.flag("workloads") == Some(true) || is_for_dashboard,
+        is_for_dashboard,
+    };
     let mut kinds: Vec<_> = Kind::listed().collect();
     // `conditional` fails only if the first kind is unavailable, so available kinds come first.
     kinds.sort_by_key(|(kind, _)| matches!(request.app.source.sync_state(*kind), SyncState::Unavailable(_)));
     let sources: Vec<_> = kinds.iter().map(|(kind, _)| *kind).collect();
-    let has_workloads = request.params.flag("workloads") == Some(true);
     // The health changes with each diagnosis, without a write.
-    let observed = if has_workloads { request.app.observed() } else { None };
-    let render = |snapshot: &Snapshot| request.json(&list(request, snapshot, &kinds, limit, has_workloads));
+    let observed = if options.has_workloads {
+        request.app.observed()
+    } else {
+        None
+    };
+    let render = |snapshot: &Snapshot| request.json(&list(request, snapshot, &kinds, options));
     request.conditional_until(&sources, |_| observed.map(|it| it.time), render)
 }
 
@@ -80,11 +102,11 @@ fn list(
     request: &ApiRequest,
     snapshot: &Snapshot,
     kinds: &[(Kind, &'static KindInfo)],
-    limit: usize,
-    has_workloads: bool,
+    options: Options,
 ) -> List<SearchResult> {
+    let (text, limit) = (request.params.get("q").unwrap_or_default(), options.limit);
     let (mut total, mut items) = (0, Vec::new());
-    if let Some(query) = SearchQuery::parse(request.params.get("q").unwrap_or_default()) {
+    if let Some(query) = SearchQuery::parse(text) {
         let mut results = TopResults::new(limit);
         let mut search = Search {
             query: &query,
@@ -93,21 +115,40 @@ fn list(
             incidents: HashSet::new(),
         };
         for &(kind, info) in kinds {
-            match request.params.get("group") {
-                Some("incident") => search.add_grouped(kind, info),
-                _ => search.add_objects(kind, info),
+            if options.is_grouped {
+                search.add_grouped(kind, info);
+            } else {
+                search.add_objects(kind, info);
             }
         }
-        if has_workloads {
-            request.with_workloads(|view| search.add_diagnosed(view));
+        if options.has_workloads {
+            request.with_workloads(|view| search.add_diagnosed(view, options.is_for_dashboard));
         }
         total = results.total();
         items.extend(results.into_sorted().map(|found| found.describe(&query)));
+    }
+    if options.is_for_dashboard {
+        describe_results(&mut items, request.language());
+        let pages = find_pages(text, request.language());
+        total += pages.before_objects.len() + pages.after_objects.len();
+        items = with_pages(items, pages, limit);
     }
     let mut list = List::<SearchResult>::whole("SearchResultList", items);
     list.metadata.total_count = total as u64;
     list.metadata.page_size = limit as u64;
     list
+}
+
+/// Many objects do not displace the pages, and many pages leave half of the room to the objects.
+fn with_pages(mut objects: Vec<SearchResult>, pages: FoundPages, limit: usize) -> Vec<SearchResult> {
+    let room = limit.saturating_sub(pages.before_objects.len() + pages.after_objects.len());
+    objects.truncate(room.max(limit.div_ceil(2)));
+    let all = pages
+        .before_objects
+        .into_iter()
+        .chain(objects)
+        .chain(pages.after_objects);
+    all.take(limit).collect()
 }
 
 // === impl Search ===
@@ -117,21 +158,40 @@ impl Search<'_> {
         self.results.add(rank, || Match::Stored(info, item.clone()));
     }
 
-    fn add_diagnosed(&mut self, view: &View<'_>) {
+    /// A workload that matches stands for its pods.
+    fn add_diagnosed(&mut self, view: &View<'_>, has_pods: bool) {
         let mut rows = [view.workloads(), view.nodes()].concat();
         rows.sort_by_key(|row| row.health);
         for row in rows {
             let (kind, namespace, name) = row.member.resource.key();
-            if let Some(rank) = self.query.rank(&format!("{name}\n{kind} {namespace}").to_lowercase()) {
+            if let Some(rank) = self.query.rank_resource(kind, namespace, name) {
                 self.results
                     .add(rank, || Match::Diagnosed(Box::new(describe_diagnosed(view, &row))));
+            } else if has_pods {
+                self.add_pods(view, &row);
+            }
+        }
+    }
+
+    fn add_pods(&mut self, view: &View<'_>, workload: &Row<'_>) {
+        for pod in &workload.member.pods {
+            if let Some(rank) = self
+                .query
+                .rank_resource("Pod", &workload.member.resource.namespace, pod)
+            {
+                self.results
+                    .add(rank, || Match::Diagnosed(Box::new(describe_pod(view, workload, pod))));
             }
         }
     }
 
     fn add_objects(&mut self, kind: Kind, info: &'static KindInfo) {
         self.snapshot.for_each_row(kind, &mut |text, item| {
-            if let Some(rank) = self.query.rank(text) {
+            let rank = match kind {
+                Kind::Issue => self.query.rank_incident(text),
+                _ => self.query.rank(text),
+            };
+            if let Some(rank) = rank {
                 self.add(rank, info, item);
             }
         });
@@ -157,7 +217,7 @@ impl Search<'_> {
             let (namespace, name) = (row.namespace(), incident(&row.object));
             match snapshot.table::<Issue>().get(namespace, name) {
                 Some(issue) if rank != Rank::ExactName => {
-                    if self.incidents.insert((namespace, name)) && query.rank(issue.text()).is_none() {
+                    if self.incidents.insert((namespace, name)) && query.rank_incident(issue.text()).is_none() {
                         self.add(Rank::AllWords, &INCIDENTS, &issue.item);
                     }
                 }
@@ -190,6 +250,24 @@ fn describe_diagnosed(view: &View<'_>, row: &Row<'_>) -> SearchResult {
         kind: item.kind,
         namespace: item.namespace,
         name: item.name,
+        display: None,
+    }
+}
+
+/// The page of a pod is a tab of its workload.
+fn describe_pod(view: &View<'_>, workload: &Row<'_>, name: &str) -> SearchResult {
+    let workload = describe_diagnosed(view, workload);
+    let tab = Query::default()
+        .with("tab", "yaml")
+        .with("object", &format!("Pod/{name}"));
+    SearchResult {
+        kind: "Pod".into(),
+        name: name.into(),
+        title: name.into(),
+        snippet: format!("{}/{}", workload.kind, workload.name),
+        href: format!("{}&{tab}", workload.href),
+        namespace: workload.namespace,
+        ..SearchResult::default()
     }
 }
 
@@ -232,6 +310,7 @@ impl Match {
             severity: non_empty(search.severity),
             namespace,
             name,
+            display: None,
         }
     }
 }

@@ -27,6 +27,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
     let caller = &request.caller;
     let about = &request.app.about;
     let diagnosis = current_status(&request);
+    let time_zone = request.app.notifications.time_zone.iana_name();
     let whoami = Single::<_, ()>::report(
         "WhoAmI",
         WhoAmI {
@@ -46,6 +47,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 recording: diagnosis.name.filter(|_| diagnosis.origin == Origin::Recording),
                 recorded_at: diagnosis.checked_at.filter(|_| diagnosis.origin == Origin::Recording),
                 time: moment::format(request.now),
+                time_zone: time_zone.filter(|name| *name != "UTC").map(str::to_owned),
                 revision: last_event_id(&request),
                 kinds_in_use: kinds_in_use(&request),
                 data_as_of: data_as_of(&*request.app.source).map(moment::format),

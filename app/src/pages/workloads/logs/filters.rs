@@ -1,6 +1,6 @@
 //! The search and the filters of the logs. They are links and forms.
 
-use super::{Page, filtered, shows_end};
+use super::{Page, filtered, range, shows_end};
 use crate::{
     components::{
         lists::filter::hidden_fields,
@@ -134,22 +134,12 @@ fn periods(page: Page, logs: &WorkloadLogs) -> AnyView {
         view! { <a href=target aria-current=is_current(value).then_some("true") data-noscroll="">{label}</a> }
     });
     let is_range = !is_current("") && !PERIODS.iter().any(|(value, _)| is_current(value));
-    let field = |name: &'static str, label: &'static str, value: String| {
-        view! { <label>{label} <input name=name value=value placeholder="2026-09-23 12:00 UTC" autocomplete="off" /></label> }
-    };
     view! {
         <div class="tabs" role="group" aria-label=tr("Period")>
             {links.collect_view()}
             <details class="menu" name="filter">
                 <summary class:on=is_range>{tr("Range")}</summary>
-                <div class="fold">
-                    <form class="typed" method="get">
-                        {field("since", tr("From"), since.clone())} {field("until", tr("To"), until.clone())}
-                        {hidden_fields(&page.query.get(), &["since", "until", "skip", "skipPatterns"])}
-                        <button class="btn" type="submit">{tr("Apply")}</button>
-                        <a href=filtered(page, &[("since", ""), ("until", "")])>{tr("Clear")}</a>
-                    </form>
-                </div>
+                <div class="fold">{range::form(page, logs)}</div>
             </details>
         </div>
     }

@@ -23,7 +23,7 @@ use opsdeck_api::{
 const MIN_PERIOD_SECONDS: i64 = 10;
 
 pub(super) fn lines(page: Page, logs: &WorkloadLogs) -> AnyView {
-    let download = api_href(&(api_path(page) + "&download=true"));
+    let download = api_href(&(api_path(page, Clock::current()) + "&download=true"));
     let earlier = earlier(page, logs)
         .map(|target| view! { <a class="go" href=target data-noscroll="">{tr("Earlier lines")}</a> });
     let is_filtered = PARAMETERS.iter().any(|name| !page.parameter(name).is_empty());

@@ -1,6 +1,6 @@
 //! Mean time to detect and mean time to resolve per day. Chaos experiments are excluded.
 
-use super::{Mean, Scope, day, elapsed};
+use super::{Mean, Scope, elapsed};
 use crate::incidents::record::{
     ending::{self, Ending},
     origin::is_chaos,
@@ -58,7 +58,7 @@ fn by_day<'a>(
     let mut days: BTreeMap<Date, Mean> = BTreeMap::new();
     for issue in scope.select(issues).filter(|issue| !is_chaos(issue)) {
         if let Some(took) = nanoseconds(issue) {
-            days.entry(day(issue.created_or_zero())).or_default().add(took);
+            days.entry(scope.day(issue.created_or_zero())).or_default().add(took);
         }
     }
     days.into_iter()

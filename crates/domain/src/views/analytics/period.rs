@@ -54,9 +54,9 @@ impl Period {
     /// Returns a scope with this period and the namespaces of `scope`.
     pub(super) fn of_objects(&self, scope: &Scope) -> Scope {
         Scope {
-            namespaces: scope.namespaces.clone(),
             from: Some(self.start),
             to: Some(self.end),
+            ..scope.clone()
         }
     }
 

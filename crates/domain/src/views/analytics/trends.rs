@@ -1,6 +1,6 @@
 //! Number of incidents over time.
 
-use super::{Scope, day, increment};
+use super::{Scope, increment};
 use jiff::{ToSpan as _, civil::Date};
 use opsdeck_api::analytics::TrendPoint;
 use opsdeck_resources::{Issue, Typed as _};
@@ -18,7 +18,7 @@ pub enum Bucket {
 pub fn trends<'a>(issues: impl IntoIterator<Item = &'a Issue>, bucket: Bucket, scope: &Scope) -> Vec<TrendPoint> {
     let mut buckets: BTreeMap<Date, BTreeMap<String, u64>> = BTreeMap::new();
     for issue in scope.select(issues) {
-        let day = day(issue.created_or_zero());
+        let day = scope.day(issue.created_or_zero());
         let start = match bucket {
             Bucket::Day => day,
             Bucket::Week => upstream_week(day),
@@ -52,6 +52,16 @@ mod tests {
     use opsdeck_resources::Issue;
     use opsdeck_testkit::fixtures::incident;
     use proptest::prelude::*;
+
+    #[test]
+    fn days_are_those_of_the_zone() {
+        let scope = Scope {
+            time_zone: jiff::tz::TimeZone::get("America/Sao_Paulo").ok(),
+            ..Scope::default()
+        };
+        let points = trends([&*incident().created("2027-01-04T01:30:00Z")], Bucket::Day, &scope);
+        assert_eq!(points[0].date, "2027-01-03");
+    }
 
     #[test]
     fn empty_days_are_left_out() {
