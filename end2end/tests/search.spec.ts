@@ -1,5 +1,6 @@
 // The search box and the search dialog.
 import { expect, KEY, open, PHONE, SIGNED_OUT, signIn, test } from "../fixtures.ts";
+import { startPreview } from "../server.ts";
 import type { Page } from "@playwright/test";
 
 const results = (page: Page) => page.getByRole("list", { name: "Results" }).getByRole("link");
@@ -40,7 +41,7 @@ test("search finds each page of the navigation", async ({ page }) => {
   expect(await results(page).evaluateAll(paths)).toEqual(expect.arrayContaining(linked));
 });
 
-test("workloads are filtered by part of a name", async ({ page }) => {
+test("part of a name filters the workloads", async ({ page }) => {
   await open(page, "/workloads?name=Booking");
   await expect(page.getByRole("table", { name: "Workloads" }).locator(".w-name b")).toHaveText(["booking-api"]);
 });
@@ -52,9 +53,10 @@ test.describe("on a phone without JavaScript", () => {
     const search = async (text: string) => {
       await page.getByRole("searchbox").fill(text);
       await page.keyboard.press("Enter");
-      await expect(page).toHaveURL(`/search?${new URLSearchParams({ q: text })}`);
+      await expect(page).toHaveURL(`${server.url}/search?${new URLSearchParams({ q: text })}`);
     };
-    await page.goto("/");
+    await using server = await startPreview();
+    await page.goto(server.url);
     await signIn(page, KEY.team);
     await page.getByRole("link", { name: "Search", exact: true }).click();
     for (const foreign of ["travel/", "deploy/booking-api", POD, "node/"]) {

@@ -54,6 +54,28 @@ test.describe("in New York", () => {
   });
 });
 
+test.describe("with its own server", () => {
+  test.use({ timezoneId: "America/New_York", storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
+
+  test("a silence has its date's offset", async ({ page }) => {
+    await using server = await startServer({ keys: KEYS, objects: [incident("first")] });
+    await openSignedIn(page, `${server.url}/silences/new?namespace=shop`);
+    await page.getByText("Start later").click();
+    const [start, year] = [page.locator("[name=startsAt]"), new Date().getUTCFullYear() + 1];
+    await start.fill(`${year}-01-15T10:00`);
+    await expect(start).toHaveAccessibleName(/\(UTC−5\)/);
+    // The next 1 July.
+    const summer = `${new Date().getUTCMonth() < 6 ? year - 1 : year}-07-01`;
+    await start.fill(`${summer}T22:00`);
+    await expect(start).toHaveAccessibleName(/\(UTC−4\)/);
+    expect(await start.evaluate((input) => input.scrollWidth <= input.clientWidth)).toBe(true);
+    await page.locator("[name=reason]").fill("New kernel");
+    await page.keyboard.press("Enter");
+    const stored = async () => (await fetch(`${server.url}/api/v1/silences`, { headers: { "X-API-Key": "key-of-ana" } })).json();
+    await expect.poll(stored).toMatchObject({ items: [{ startsAt: `${summer.slice(0, -1)}2T02:00:00Z` }] });
+  });
+});
+
 test.describe("without JavaScript", () => {
   test.use({ timezoneId: "America/New_York", javaScriptEnabled: false });
 
@@ -69,11 +91,12 @@ test.describe("with a server in São Paulo", () => {
 
   test("Analytics and Reports count the same days", async ({ page }) => {
     const day = new Date(Date.now() - 3 * 86_400_000).toISOString().slice(0, 10);
-    const created = (name: string, namespace: string, time: string) => ({
-      ...incident(name),
-      metadata: { name, namespace, creationTimestamp: new Date(`${day}T${time}-03:00`).toISOString() },
-    });
-    const objects = [created("late", "shop", "22:30"), created("foreign", "edge", "22:30")];
+    const creationTimestamp = new Date(`${day}T22:30-03:00`).toISOString();
+    const objects = ["shop", "edge"].map((namespace) => ({
+      ...incident("late"),
+      metadata: { name: "late", namespace, creationTimestamp },
+      spec: { severity: "high", source: "prometheus", description: "Slow", resource: { kind: "Deployment", name: "api", namespace } },
+    }));
     await using server = await startServer({ keys: KEYS, objects, args: ["--time-zone", "America/Sao_Paulo"] });
     const main = page.getByRole("main");
     const label = `${Number(day.slice(8))} ${new Date(day).toUTCString().slice(8, 11)}`;
