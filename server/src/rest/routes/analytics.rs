@@ -365,7 +365,7 @@ mod tests {
     use super::*;
     use crate::{
         auth::{authentication::AccessControl, keys::KeySet},
-        rest::params::Params,
+        rest::{params::Params, questions::Confirmation},
         state::{About, App, AppState},
         telemetry::metrics::Metrics,
     };
@@ -411,6 +411,7 @@ mod tests {
             now,
             target: format!("/api/v1/analytics?{query}"),
             if_none_match: etag.cloned(),
+            confirmation: Confirmation::default(),
             wants_csv: false,
             is_in_process: false,
         }
