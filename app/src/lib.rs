@@ -35,16 +35,14 @@ pub use routes::App;
 #[cfg(feature = "ssr")]
 pub use {
     base::{
-        client::ServerApi,
+        client::{ApiError, ServerApi, parse_response},
         page::{Assets, PageStatus},
         session::session,
     },
     pages::{
-        editor::Editor,
-        fix_editor::FixEditor,
-        proposal_editor::ProposalEditor,
+        editor::{Editor, EditorChoices},
+        kinds::order::shown_value,
         provider_failure::ProviderFailure,
-        runbook_editor::{EditorChoices, RunbookEditor},
         search::{
             destinations::{FoundPages, find_pages},
             wording::describe_results,

@@ -2,7 +2,6 @@
 
 pub(crate) mod analytics;
 pub(crate) mod approval;
-pub(crate) mod approvals;
 pub(crate) mod cause;
 pub(crate) mod changes;
 pub(crate) mod clusters;
@@ -10,11 +9,7 @@ pub(crate) mod declare;
 pub(crate) mod drills;
 #[cfg(feature = "ssr")]
 pub(crate) mod editor;
-#[cfg(feature = "ssr")]
-pub(crate) mod editor_field;
 pub(crate) mod fix;
-#[cfg(feature = "ssr")]
-pub(crate) mod fix_editor;
 pub(crate) mod incident;
 pub(crate) mod investigations;
 pub(crate) mod kinds;
@@ -25,12 +20,8 @@ pub(crate) mod not_found;
 pub(crate) mod object;
 pub(crate) mod overview;
 #[cfg(feature = "ssr")]
-pub(crate) mod proposal_editor;
-#[cfg(feature = "ssr")]
 pub(crate) mod provider_failure;
 pub(crate) mod reports;
-#[cfg(feature = "ssr")]
-pub(crate) mod runbook_editor;
 pub(crate) mod search;
 pub(crate) mod settings;
 pub(crate) mod sign_in;

@@ -11,7 +11,6 @@ use crate::{
     pages::{
         analytics::analytics,
         approval::Approval,
-        approvals::Approvals,
         cause::cause,
         changes::changes,
         clusters::clusters,
@@ -86,7 +85,6 @@ fn pages() -> AnyView {
     view! {
         <FlatRoutes fallback=NotFound>
             <Route path=path!("/") view=Overview />
-            <Route path=path!("/approvals") view=Approvals />
             <Route path=path!("/approvals/:namespace/:name") view=Approval />
             <Route path=path!("/remediations/:namespace/:name") view=fix />
             <Route path=path!("/incidents/:namespace/:name") view=incident />

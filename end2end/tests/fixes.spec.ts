@@ -6,7 +6,7 @@ import { killServer, spawnServer, stoppedServers } from "../server.ts";
 const BROKEN_IMAGE = "fare-search:5.41.0";
 const GOOD_IMAGE = "fare-search:5.14.0";
 
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (400|422)/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (400|409|422)/] });
 
 /** Starts a preview, and shows its overview once the fixes are proposed. */
 async function openPreview(page: Page, samples = "own") {
@@ -69,6 +69,9 @@ test("fix goes from proposal to undo, live", async ({ page, context }) => {
   await expect(page.getByRole("link", { name: "Copied" })).toBeVisible();
   expect(await page.evaluate(() => navigator.clipboard.readText())).toMatch(/## Cause[^]*5\.41\.0[^]*## Fixes\n\n- success: Roll back/);
 
+  const [download] = await Promise.all([page.waitForEvent("download"), page.getByRole("link", { name: "Download" }).click()]);
+  expect(download.suggestedFilename()).toMatch(/^pm-.+\.md$/);
+
   await page.goto(incident.split("#")[0]!);
   await hydrated(page);
   await button(page, "Undo").click();
@@ -92,14 +95,15 @@ test("approval page keeps the approved diff", async ({ page }) => {
   await expect(page.locator(".diff")).toContainText("storefront-web:4.11.3");
   await expect(page.getByText("--to-revision=48")).toBeVisible();
   await page.getByRole("navigation").getByRole("link", { name: "Approvals" }).click();
-  await expect(page.getByRole("table", { name: "Approved fixes that have not ended" })).toContainText("Roll back storefront-web");
+  await page.getByRole("link", { name: "Decided" }).click();
+  await expect(page.getByRole("row").filter({ hasText: "Roll back storefront-web" }).first()).toContainText("Approved by");
 });
 
 test("queue and list lead to one page", async ({ page }) => {
   await using preview = await openPreview(page, "all");
   await page.goto(`${preview.url}/approvals`);
-  const queue = page.getByRole("table", { name: "Fix ready" });
-  await expect(queue.locator("tbody tr").first()).toContainText(/Critical.*Fix ready/);
+  const queue = page.getByRole("table", { name: "Approvals" });
+  await expect(queue.locator("tbody tr").first()).toContainText(/Critical.*Review/);
   const address = (await queue.getByRole("link", { name: "Roll back fare-search" }).getAttribute("href"))!;
   await page.goto(`${preview.url}/remediations?waiting=all`);
   await hydrated(page);
@@ -131,12 +135,15 @@ test("changed values replace the proposal", async ({ page }) => {
   await page.getByLabel("Why it should help").fill("More <capacity>");
   await button(page, "Propose fix").click();
   await expect(replicas).toHaveAttribute("aria-invalid", "true");
-  await expect(page.getByRole("alert").getByRole("paragraph")).toHaveText("Not proposed. Correct the marked fields.");
+  await expect(page.getByRole("alert").getByRole("paragraph")).toHaveText("Not done. Correct the marked fields.");
   await expect(replicas).toHaveValue("many");
   await expect(page.getByLabel("Why it should help")).toHaveValue("More <capacity>");
   expect(await findViolations(page)).toEqual([]);
 
   await replicas.fill("3");
+  await button(page, "Propose fix").click();
+  await expect(page.getByRole("alert")).toContainText("This proposal withdraws the waiting fix “Roll back fare-search");
+  await page.getByLabel("Yes, continue").check();
   await button(page, "Propose fix").click();
   await expect(card(page).locator("ins").first()).toContainText("replicas: 3");
   await expect(card(page)).toContainText("More <capacity>");

@@ -70,13 +70,13 @@ test.describe("without JavaScript", () => {
   test("rare filters are folded unless in use", async ({ page }) => {
     await page.goto("/incidents");
     const chips = page.locator(".chip:visible");
-    await expect(chips).toHaveText([/^Namespace/, /^Severity/, /^Time/, "Filter"]);
+    await expect(chips).toHaveText([/^Namespace/, /^Severity/, "Filter"]);
     await chips.last().click();
     await page.getByText("From any").click();
     await page.getByLabel("From", { exact: true }).fill("2026-01-02");
     await page.keyboard.press("Enter");
-    await expect(chips.nth(4)).toHaveText("From 2026-01-02 00:00:00 UTC");
-    await expect(chips).toHaveCount(5);
+    await expect(chips.nth(3)).toHaveText("From 2026-01-02 00:00:00 UTC");
+    await expect(chips).toHaveCount(4);
     await expect(rows(page)).not.toHaveCount(0);
   });
 });

@@ -3,6 +3,7 @@
 
 mod abbreviation;
 mod approval_items;
+mod approval_list;
 mod csv;
 mod error;
 mod fallback;
@@ -15,11 +16,13 @@ mod listing;
 mod middleware;
 mod params;
 mod path;
+mod questions;
 mod request;
 mod response;
 mod route;
 mod routes;
 mod scope;
+mod shown;
 mod translation;
 mod write;
 

@@ -106,7 +106,7 @@ fn advice(shows_all: bool) -> AnyView {
 
 fn page(list: ChangeList, shows_all: Memo<bool>) -> AnyView {
     let (meta, shown) = (list.metadata, list.items.len());
-    let content = match shown {
+    let content = match meta.total_count {
         0 => view! {
             <EmptyNotice why=tr("No recorded change matches.")>
                 {move || advice(shows_all.get())}

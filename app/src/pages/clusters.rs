@@ -159,7 +159,7 @@ fn correlation(item: &CorrelationItem) -> AnyView {
 
 fn incident_list(list: List<FleetIncident>) -> AnyView {
     let (meta, shown) = (list.metadata, list.items.len());
-    if shown == 0 {
+    if meta.total_count == 0 {
         return panel(
             tr("Incidents"),
             "",

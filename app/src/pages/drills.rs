@@ -44,7 +44,7 @@ pub(crate) fn drills() -> AnyView {
 
 fn page(list: List<DrillItem>) -> AnyView {
     let (meta, shown) = (list.metadata, list.items.len());
-    if shown == 0 {
+    if meta.total_count == 0 {
         let help = tr("Create a ChaosExperiment in a namespace that an admin has listed in permissions.chaos.");
         return view! { <EmptyNotice why=tr("No drills.")>{help}</EmptyNotice> };
     }

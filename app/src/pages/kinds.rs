@@ -1,11 +1,14 @@
 //! Descriptions of the pages of each kind. [`KindInfo`] adds the paths and filters.
 
+mod approvals;
 mod audit;
 pub(crate) mod clusters;
 pub(crate) mod effect;
 pub(crate) mod incidents;
 mod insights;
 pub(crate) mod instances;
+#[cfg(feature = "ssr")]
+pub(crate) mod order;
 mod policies;
 mod postmortems;
 mod remediations;
@@ -24,11 +27,12 @@ use crate::{
 };
 use leptos::prelude::*;
 use leptos_router::hooks::use_params_map;
-use opsdeck_api::{Query, Single, kinds::KindInfo};
+use opsdeck_api::{List, Query, Single, kinds::KindInfo};
 use serde_json::Value;
 
 static KIND_VIEWS: &[&KindView] = &[
     &incidents::VIEW,
+    &approvals::VIEW,
     &instances::VIEW,
     &insights::VIEW,
     &remediations::VIEW,
@@ -58,13 +62,21 @@ pub(crate) struct KindView {
     /// Text for `default_sort`.
     pub(crate) default_order: &'static str,
     pub(crate) hidden_flags: &'static [HiddenFlag],
-    /// Labels and states of the switch beside the heading. Its count replaces that of the heading.
-    pub(crate) state_tabs: &'static [(&'static str, &'static [&'static str])],
+    /// The switch beside the heading. Its count replaces that of the heading.
+    pub(crate) state_tabs: &'static [StateTab],
+    /// The name of the filter that `state_tabs` set.
+    pub(crate) tab_filter: &'static str,
     /// Labels and states of shortcuts for the `state` filter.
     pub(crate) state_shortcuts: &'static [(&'static str, &'static [&'static str])],
     /// Labels of the filters that are always shown, while "Filter" shows the others. Empty for all.
     pub(crate) main_filters: &'static [&'static str],
-    /// Renders content above the filters.
+    /// Renders the button at the end of the heading's line.
+    pub(crate) action: fn() -> Option<AnyView>,
+    /// Describes the loaded rows, at the end of the heading's line.
+    pub(crate) summary: Option<fn(&List<Value>) -> Option<String>>,
+    /// The value of the parameter `group`, with which one row stands for several objects.
+    pub(crate) group: &'static str,
+    /// Renders content above the table.
     pub(crate) above: Option<fn() -> AnyView>,
     /// Rows can be selected, and changed together.
     pub(crate) has_bulk_actions: bool,
@@ -72,8 +84,6 @@ pub(crate) struct KindView {
     pub(crate) empty_text: Option<&'static str>,
     /// Advice for an empty list.
     pub(crate) empty_hint: &'static str,
-    /// Path of the API that exports the whole list as JSON. Without it, the page links to one page.
-    pub(crate) json_export: Option<&'static str>,
 
     // === Object page ===
     pub(crate) page: fn(&Single<Value>, &Effects) -> Result<ObjectView, ApiError>,
@@ -95,6 +105,14 @@ pub(crate) struct ObjectView {
     pub(crate) related: Vec<Option<AnyView>>,
 }
 
+/// A set of states. The first tab of a list has a count.
+pub(crate) struct StateTab {
+    pub(crate) label: &'static str,
+    /// The values of [`KindView::tab_filter`].
+    pub(crate) values: &'static [&'static str],
+    pub(crate) empty_text: Option<&'static str>,
+}
+
 /// A flag whose objects are hidden until the URL sets `flag=all` or `flag=true`.
 pub(crate) struct HiddenFlag {
     pub(crate) name: &'static str,
@@ -104,6 +122,24 @@ pub(crate) struct HiddenFlag {
 
 const WIDE_NUMBER: &str = "c-fact c-wide num";
 const PERCENT: &str = "\u{202f}%";
+
+// === impl StateTab ===
+
+impl StateTab {
+    const ALL: Self = Self {
+        label: "All",
+        values: &[],
+        empty_text: None,
+    };
+
+    const fn new(label: &'static str, values: &'static [&'static str], empty_text: &'static str) -> Self {
+        Self {
+            label,
+            values,
+            empty_text: Some(empty_text),
+        }
+    }
+}
 
 // === impl KindView ===
 
@@ -119,13 +155,16 @@ impl KindView {
             default_order: "Newest first",
             hidden_flags: &[],
             state_tabs: &[],
+            tab_filter: "state",
             state_shortcuts: &[],
             main_filters: &[],
+            action: || None,
+            summary: None,
+            group: "",
             above: None,
             has_bulk_actions: false,
             empty_text: None,
             empty_hint: "",
-            json_export: None,
             page: |_, _| Ok(ObjectView::default()),
             below_head: None,
         }
@@ -134,6 +173,12 @@ impl KindView {
     /// Returns the query that selects this kind where several kinds share a page.
     pub(crate) fn page_query(&self) -> Query {
         Query::parse(self.info.page_query)
+    }
+
+    /// Returns the tab that a query selects.
+    pub(crate) fn state_tab(&self, query: &Query) -> Option<&'static StateTab> {
+        let mut tabs = self.state_tabs.iter();
+        tabs.find(|tab| query.all(self.tab_filter).eq(tab.values.iter().copied()))
     }
 
     pub(crate) fn list_href(&self) -> String {
@@ -202,7 +247,7 @@ mod tests {
 
     #[test]
     fn every_listed_kind_has_a_page() {
-        for info in KINDS.iter().filter(|info| info.kind != "ApprovalRequest") {
+        for info in KINDS {
             assert!(
                 KIND_VIEWS.iter().any(|view| view.info.kind == info.kind),
                 "{}",

@@ -2,7 +2,7 @@
 
 mod filters;
 
-use self::filters::{filter_bar, state_tabs};
+use self::filters::{filter_bar, state_tabs, with_values};
 use crate::{
     base::{
         access::{coverage, has_role_anywhere, limit},
@@ -39,7 +39,11 @@ use crate::{
 };
 use leptos::{prelude::*, tachys::view::keyed::keyed};
 use leptos_meta::Title;
-use opsdeck_api::{List, Query, Role, approval::IssueName, kinds::COMMON_SORT_FIELDS};
+use opsdeck_api::{
+    List, Query, Role,
+    approval::IssueName,
+    kinds::{COMMON_SORT_FIELDS, FilterValues},
+};
 use serde::de::IgnoredAny;
 use serde_json::Value;
 
@@ -55,29 +59,26 @@ pub(crate) fn ListPage() -> impl IntoView {
 fn list_page(kind: &'static KindView) -> AnyView {
     let info = kind.info;
     let query = use_query();
-    let list: ApiResource<List<Value>> = use_api(move || strict_query(kind, &query.get()).on(info.list));
+    let list: ApiResource<List<Value>> =
+        use_api(move || strict_query(kind, &query.get()).with("group", kind.group).on(info.list));
     let totals = list.read_as::<List<IgnoredAny>>();
     let effects = use_effects(kind);
     let rows = LiveRows::default();
     view! {
         <Title text=tr(info.label) />
-        <div class="title">
+        <div class="list-head">
             <h1>{tr(info.label)}</h1>
             {state_tabs(kind).unwrap_or_else(|| totals.view_or_empty(move |list| total(kind, list.metadata.total_count)))}
-            {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
-            {hidden_counts(kind)}
-            <span class="dim order">
-                {move || {
-                    if query.with(|query| query.first("sort").is_none()) {
-                        tr(kind.default_order).into_any()
-                    } else {
-                        default_order_link(kind, &query.get())
-                    }
-                }}
-            </span>
+            {filter_bar(kind)}
+            <div class="notes">
+                {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
+                {hidden_counts(kind)}
+                {move || query.with(|query| query.first("sort").map(|_| default_order_link(kind, query)))}
+                {kind.summary.map(|summary| list.view_or_empty(move |list| view! { <p class="dim">{summary(&list)}</p> }))}
+            </div>
+            {(kind.action)()}
         </div>
         {kind.above.map(|above| above())}
-        {filter_bar(kind)}
         <div class="list">
             {transition(move || async move {
                 let (effects, list) = (effects.get().await.unwrap_or_default(), list.get().await);
@@ -126,7 +127,7 @@ fn strict_query(kind: &KindView, page: &Query) -> Query {
     let is_of_list = |name: &str| {
         kind.info.filter(name).is_some()
             || (kind.info.has_period && PERIOD_PARAMETERS.contains(&name))
-            || ["q", "sort", "page", "pageSize"].contains(&name)
+            || ["q", "match", "sort", "page", "pageSize"].contains(&name)
     };
     // The API refuses the other parameters that the address of a page can have.
     let query = api_query(kind, page);
@@ -147,6 +148,11 @@ fn api_query(kind: &KindView, page: &Query) -> Query {
             Some(_) => query,
         };
     }
+    if (kind.info.filters.iter())
+        .any(|it| it.choices().is_empty() && it.values != FilterValues::Flag && page.first(it.name).is_some())
+    {
+        query = query.with("match", "shown");
+    }
     if page.first("sort").is_none() {
         query = query.with("sort", kind.default_sort);
     }
@@ -156,9 +162,12 @@ fn api_query(kind: &KindView, page: &Query) -> Query {
     query
 }
 
+/// Returns whether the query has more conditions than those of its tab.
 fn is_filtered(kind: &KindView, query: &Query) -> bool {
+    let is_on_tab = kind.state_tab(query).is_some();
     let filters = kind.info.filters.iter().map(|filter| filter.name);
     filters
+        .filter(|name| !is_on_tab || *name != kind.tab_filter)
         .chain(PERIOD_PARAMETERS)
         .chain(["q"])
         .any(|name| query.first(name).is_some_and(|value| !matches!(value, "" | "all")))
@@ -211,10 +220,12 @@ fn default_order_link(kind: &KindView, query: &Query) -> AnyView {
     view! { <a class="go" href=href data-noscroll="">{tr("Use the default order")}</a> }
 }
 
-/// Returns a link that removes the filters. The order stays.
+/// Returns a link that removes the filters. The tab and the order stay.
 fn clear_filters_link(kind: &KindView, query: &Query) -> AnyView {
     let order = query.first("sort").unwrap_or_default();
-    let href = href(&kind.page_query().with("sort", order).on(kind.info.page));
+    let tab = kind.state_tab(query).map(|tab| tab.values).unwrap_or_default();
+    let kept = with_values(kind.page_query(), kind.tab_filter, tab).with("sort", order);
+    let href = href(&kept.on(kind.info.page));
     view! { <a class="go" href=href data-noscroll="">{tr("Clear the filters")}</a> }
 }
 
@@ -223,17 +234,22 @@ fn list_panel(kind: &'static KindView, list: List<Value>, effects: &Effects, row
     let (items, waiting) = rows.update(&query.to_string(), list.items.into_iter().map(Row::from).collect());
     let notice = effects.notice(&Vec::from_iter(items.iter().map(|row| &*row.id.namespace)));
     if items.is_empty() {
-        return view! { {notice} <section class="panel">{empty_list(kind, meta.total_count, query)}</section> };
+        let empty = match meta.total_count {
+            0 => empty_list(kind, query),
+            _ => view! { <Pager path=kind.info.page meta=meta shown=0 /> },
+        };
+        return view! { {notice} <section class="panel">{empty}</section> };
     }
     let info = kind.info;
     let now = Clock::current().now_untracked();
     let export = strict_query(kind, query).without("page").without("pageSize");
-    let export_href = |path: &str, query: Query| api_href(&resolve_range(&query.on(path), now));
-    let csv = export_href(info.list, export.clone().with("format", "csv").with("bom", "true"));
-    let json = match kind.json_export {
-        Some(path) => export_href(path, export),
-        None => export_href(info.list, export.with("pageSize", "100")),
-    };
+    let export_href = |query: Query| api_href(&resolve_range(&query.on(info.list), now));
+    let csv = export_href(export.clone().with("format", "csv").with("bom", "true"));
+    let json = export_href(export.with("download", "true"));
+    let order = query
+        .first("sort")
+        .is_none()
+        .then(|| format!("{} ", tr(kind.default_order)));
     let shown = items.len();
     view! {
         {notice}
@@ -242,13 +258,14 @@ fn list_panel(kind: &'static KindView, list: List<Value>, effects: &Effects, row
         </div>
         <section class="panel">{rows_view(kind, items, effects, tr(info.label), true)}</section>
         <Pager path=info.page meta=meta shown=shown>
+            <span class="order">{order}</span>
             {copy_button(tr("Copy link"), || window().location().href().unwrap_or_default())}
             " "
             <a href=csv rel="external" download="">
                 "CSV"
             </a>
             " · "
-            <a href=json rel="external">
+            <a href=json rel="external" download="">
                 "JSON"
             </a>
         </Pager>
@@ -307,7 +324,7 @@ fn rows_view(
         },
     );
     view! {
-        <table class="rows">
+        <table class="rows two-lines">
             <caption class="vh">{caption}</caption>
             <thead>
                 <tr>
@@ -321,8 +338,15 @@ fn rows_view(
 }
 
 fn header(kind: &'static KindView, column: &Cell, sortable: bool) -> AnyView {
-    let class = if column.is_link { "" } else { column.class };
+    let class = if column.class.starts_with("c-name") {
+        ""
+    } else {
+        column.class
+    };
     let label = tr(column.label);
+    if class == "c-action" {
+        return view! { <th scope="col" class=class><span class="vh">{label}</span></th> };
+    }
     if !sortable || !(COMMON_SORT_FIELDS.iter().chain(kind.info.sort_fields)).any(|it| *it == column.sort) {
         return view! { <th scope="col" class=class>{label}</th> };
     }
@@ -340,6 +364,9 @@ fn header(kind: &'static KindView, column: &Cell, sortable: bool) -> AnyView {
 }
 
 fn cell(kind: &KindView, cell: Cell, id: &IssueName) -> AnyView {
+    if cell.is_blank {
+        return view! { <td class=format!("{} c-blank", cell.class)></td> };
+    }
     let mut value = cell.value.unwrap_or_else(|| faint(tr("unknown")));
     if cell.is_link {
         let href = object_href(kind.info.page, &id.namespace, &id.name) + kind.info.page_query;
@@ -347,26 +374,19 @@ fn cell(kind: &KindView, cell: Cell, id: &IssueName) -> AnyView {
     }
     view! {
         <td class=cell.class data-label=tr(cell.label)>
-            {(!cell.is_blank).then_some(value)} {cell.detail.map(|detail| view! { <p>{detail}</p> })}
+            {value} {cell.tag} {cell.detail.map(|detail| view! { <p>{detail}</p> })}
         </td>
     }
 }
 
-fn empty_list(kind: &'static KindView, total: u64, query: &Query) -> AnyView {
-    if total > 0 {
-        let first = href(&query.clone().without("page").on(kind.info.page));
-        return view! {
-            <EmptyNotice why=tr("This page is past the end of the list.")>
-                <a class="go" href=first>{tr("Go to the first page")}</a>
-            </EmptyNotice>
-        };
-    }
+fn empty_list(kind: &'static KindView, query: &Query) -> AnyView {
     if is_filtered(kind, query) {
         let why = tr_format!("No {} match the filters.", tr(kind.plural));
         let clear = clear_filters_link(kind, query);
         return view! { <EmptyNotice why=why>{clear}</EmptyNotice> };
     }
-    let why = kind.empty_text.map_or_else(
+    let of_tab = kind.state_tab(query).and_then(|tab| tab.empty_text);
+    let why = of_tab.or(kind.empty_text).map_or_else(
         || tr_format!("There are no {}.", tr(kind.plural)),
         |text| tr(text).to_owned(),
     );
@@ -410,7 +430,13 @@ mod tests {
         for query in ["snoozed=true", "namespace=shop", "range=1h", "q=oom"] {
             assert!(filtered(query), "{query}");
         }
-        for query in ["", "sort=name&page=2", "chaos=all", "namespace="] {
+        for query in [
+            "",
+            "sort=name&page=2",
+            "chaos=all",
+            "namespace=",
+            "state=Resolved&state=Failed",
+        ] {
             assert!(!filtered(query), "{query}");
         }
     }

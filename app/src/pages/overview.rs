@@ -33,8 +33,11 @@ use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
     List, Query, Role, Silence,
+    approval::{APPROVALS, waiting},
     diagnosis::{DiagnosisStatus, Origin},
-    incident::{IncidentItem, active, unresolved},
+    incident::{INCIDENTS, IncidentItem, active, counted, unresolved},
+    instance::INSTANCES,
+    kinds::KindInfo,
     on_call::OnCall,
     overview::Overview as Cluster,
     workload::HealthCounts,
@@ -58,17 +61,21 @@ pub(crate) fn Overview() -> impl IntoView {
     let controllers = use_spec(|| "/controllers".into()).reload_every(RELOAD_INTERVAL);
     let channels = use_spec(|| CHANNELS_PATH.into()).reload_every(RELOAD_INTERVAL);
     let warnings = use_api(|| "/warnings".into()).reload_every(RELOAD_INTERVAL);
+    let total = use_count(|| counted().with("pageSize", "1").on("/incidents"));
     let headline = quiet_transition(move || async move {
         let (urgent, snoozed) = (urgent.get().await, snoozed.get().await);
         let (status, cluster) = (diagnosis.get().await, cluster.get().await.unwrap_or_default());
-        match urgent.map(|(list, _)| list.metadata.total_count) {
-            Ok(0) => no_incidents(
+        match (urgent.map(|(list, _)| list.metadata.total_count), total.get().await) {
+            (Ok(0), _) => no_incidents(
                 status.ok(),
                 snoozed.ok().map(|it| it.metadata.total_count),
                 &cluster.workloads,
             ),
-            Ok(count) => view! { <p class="state-now"><b>{plural(count, "incident", "incidents")}</b></p> },
-            Err(_) => ().into_any(),
+            (Ok(_), Ok(count @ 1..)) => {
+                let list = href(&unresolved().on("/incidents"));
+                view! { <p class="state-now"><a href=list><b>{plural(count, "incident", "incidents")}</b></a></p> }
+            }
+            _ => ().into_any(),
         }
     });
     let cards = transition(move || async move {
@@ -90,20 +97,18 @@ pub(crate) fn Overview() -> impl IntoView {
             },
         }
     });
-    // The navigation counts these, too, but they have no card.
-    let silenced = unresolved()
-        .with("silenced", "true")
-        .with("snoozed", "false")
-        .on("/incidents");
     view! {
         <Title text=tr("Overview") />
         <div class="overview">
             <div class="title">
                 <h1 class="vh">{tr("Overview")}</h1>
                 {headline}
-                {waiting(&silenced, "incident is silenced.", "incidents are silenced.")}
-                {waiting("/approvals?state=Pending&expired=false", "fix waits for approval.", "fixes wait for approval.")}
-                {waiting("/instances?ready=false", "Instance is not ready.", "Instances are not ready.")}
+                // These are a part of the count, but have no card.
+                {count_link(&INCIDENTS, counted().with("silenced", "true"), "incident is silenced.", "incidents are silenced.")}
+                // These have a card, but are no part of the count.
+                {count_link(&INCIDENTS, counted().with("chaos", "true"), "chaos experiment", "chaos experiments")}
+                {count_link(&APPROVALS, waiting(), "fix waits for approval.", "fixes wait for approval.")}
+                {count_link(&INSTANCES, Query::parse("usable=false"), "Instance is not ready.", "Instances are not ready.")}
                 {limit(Role::Viewer).map(|_| view! { <span class="dim">{coverage()}</span> })}
                 // `external`, because the router does not know this page.
                 <div class="order">{on_call()} <a href=href("/wallboard") rel="external">{tr("Wallboard")}</a></div>
@@ -153,8 +158,13 @@ fn on_call() -> AnyView {
 }
 
 /// Links to a list, unless it is empty.
-fn waiting(list: &str, one: &'static str, many: &'static str) -> AnyView {
-    let (path, target) = (format!("{list}&pageSize=1"), href(list));
+fn count_link(kind: &KindInfo, query: Query, one: &'static str, many: &'static str) -> AnyView {
+    let path = query.clone().with("pageSize", "1").on(kind.list);
+    // The list leaves these incidents out by itself.
+    let hidden = ["snoozed", "chaos"]
+        .into_iter()
+        .filter(|flag| query.first(flag) == Some("false"));
+    let target = href(&hidden.fold(query.clone(), Query::without).on(kind.page));
     use_count(move || path.clone()).view_or_empty(move |count| {
         (count > 0)
             .then(|| view! { <a class="state-now" href=target.clone()>{plural(count, one, many)}</a> })

@@ -5,12 +5,12 @@ mod form;
 pub(crate) use form::new_silence;
 
 use crate::{
-    PageContext,
+    Submission,
     base::access::{has_role, has_role_anywhere},
     components::{
         data::{notice::EmptyNotice, resource::use_api},
         details::figures::collapsed,
-        form::page_form::{outcome, page_form},
+        form::{PostForm, outcome, success_notice},
         lists::pager::Pager,
         text::{
             format::{field_label, format_count, join_names, person_name, plural},
@@ -24,6 +24,7 @@ use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
     List, ListMeta, Query, Role,
+    form::UNTIL,
     incident::unresolved,
     silence::{NAMED_SELECTORS, SILENCES_PATH as PATH, Silence, SilenceCover, SilenceWindow},
 };
@@ -42,29 +43,29 @@ pub(crate) fn silences() -> AnyView {
         0 => ().into_any(),
         count => plural(count as u64, "active silence", "active silences").into_any(),
     });
-    // `external`, so that the form does not show the result of an earlier one.
     let target = move || href(&query.get().without("page").on(NEW_SILENCE_PAGE));
-    let create = has_role_anywhere(Role::Operator)
-        .then(|| view! { <a class="btn go" href=target rel="external">{tr("New silence")}</a> });
+    let create =
+        has_role_anywhere(Role::Operator).then(|| view! { <a class="btn go" href=target>{tr("New silence")}</a> });
     let page = Memo::new(move |_| query.with(|it| it.first("page")?.parse::<usize>().ok()));
     view! {
         <Title text=tr("Silences") />
         <div class="overview silences">
             <div class="title"><h1>{tr("Silences")}</h1> <div class="state-now">{count}</div> {create}</div>
             <p class="dim">{tr("Silenced problems stay visible, but get no message, escalation or automatic fix.")}</p>
-            {outcome(PATH, success().into_any())}
+            {outcome(PATH, success)}
             {list.view_or_error(tr("the silences"), move |list| current(list.items, page.get().unwrap_or(1).max(1)))}
             {ended.view_or_empty(|list| history(&list.items).into_any())}
         </div>
     }
 }
 
-fn success() -> &'static str {
-    match expect_context::<PageContext>().submission {
-        Some(it) if it.path == PATH => tr("The silence is saved."),
-        Some(it) if it.path.ends_with("/extend") => tr("The silence is extended."),
+fn success(answer: &Submission) -> AnyView {
+    let text = match answer.path.as_str() {
+        PATH => tr("The silence is saved."),
+        path if path.ends_with("/extend") => tr("The silence is extended."),
         _ => tr("The silence has ended."),
-    }
+    };
+    success_notice(text.into_any())
 }
 
 fn current(mut all: Vec<Silence>, page: usize) -> AnyView {
@@ -87,7 +88,7 @@ fn current(mut all: Vec<Silence>, page: usize) -> AnyView {
     let shown = all.iter().skip((page - 1).saturating_mul(PAGE_SIZE)).take(PAGE_SIZE);
     let (active, planned): (Vec<&Silence>, Vec<&Silence>) = shown.partition(|it| it.active);
     let shown = active.len() + planned.len();
-    let pager = (all.len() > PAGE_SIZE).then(|| view! { <Pager path=PATH meta=meta shown=shown /> });
+    let pager = (all.len() > shown).then(|| view! { <Pager path=PATH meta=meta shown=shown /> });
     view! {
         {group(tr("Active"), tr("ending soonest first"), active.into_iter().map(active_row).collect())}
         {group(tr("Planned"), "", planned.into_iter().map(planned_row).collect())}
@@ -148,14 +149,14 @@ fn active_row(silence: &Silence) -> AnyView {
         .map(|(value, label)| view! { <button class="btn" type="submit" name="duration" value=value>{label}</button> });
     let extension = view! {
         <span class="dim">{tr("Extend by")}</span> {steps.collect_view()}
-        <a class="go" href=edit_href(silence) rel="external">{tr("Set the end")}</a>
+        <a class="go" href=edit_href(silence)>{tr("Set the end")}</a>
     };
     let can_extend = may_change(silence) && silence.window.is_none() && silence.ends_at.is_some();
     let toggle =
         can_extend.then(|| view! { <details name="extend"><summary class="btn">{tr("Extend")}</summary></details> });
     let controls = view! {
         <div class="controls">{toggle} {end_form(silence, tr("End now"))}</div>
-        {can_extend.then(|| page_form(&format!("{PATH}/{id}/extend"), PATH, "extension", extension))}
+        {can_extend.then(|| PostForm::new(&format!("{PATH}/{id}/extend")).class("extension").view(extension))}
     };
     row(silence, time, controls)
 }
@@ -169,7 +170,7 @@ fn planned_row(silence: &Silence) -> AnyView {
         }
     };
     let edit = (may_change(silence) && silence.window.is_none())
-        .then(|| view! { <a class="btn" href=edit_href(silence) rel="external">{tr("Edit")}</a> });
+        .then(|| view! { <a class="btn" href=edit_href(silence)>{tr("Edit")}</a> });
     row(
         silence,
         time,
@@ -181,7 +182,7 @@ fn ended_row(silence: &Silence) -> AnyView {
     let length = length(silence).map(|it| tr_format!("after {}", it));
     let time = view! { <p>{end(silence).map(short_time_view)}</p> <p class="dim">{length}</p> };
     let target = href(&fields(silence).on(NEW_SILENCE_PAGE));
-    let repeat = may_change(silence).then(|| view! { <a class="btn" href=target rel="external">{tr("Repeat")}</a> });
+    let repeat = may_change(silence).then(|| view! { <a class="btn" href=target>{tr("Repeat")}</a> });
     row(silence, time, view! { <div class="controls">{repeat}</div> })
 }
 
@@ -190,7 +191,7 @@ fn end_form(silence: &Silence, label: &'static str) -> Option<AnyView> {
         return Some(view! { <span class="tag">{tr("Set in the chart")}</span> });
     }
     let button = view! { <button class="btn" type="submit">{label}</button> };
-    may_change(silence).then(|| page_form(&format!("{PATH}/{}", silence.id), PATH, "", button))
+    may_change(silence).then(|| PostForm::deleting(&format!("{PATH}/{}", silence.id)).view(button))
 }
 
 fn may_change(silence: &Silence) -> bool {
@@ -299,11 +300,14 @@ fn fields(silence: &Silence) -> Query {
         .with("reason", &silence.reason)
 }
 
+/// A duration counts from the start, so an active silence leaves that out.
 fn edit_href(silence: &Silence) -> String {
     let mut query = fields(silence).with("replaces", &silence.id);
-    for (name, time) in [("startsAt", &silence.starts_at), ("endsAt", &silence.ends_at)] {
-        let minutes = time.as_deref().and_then(|it| it.get(.."2026-09-23T12:00".len()));
-        query = query.with(name, minutes.unwrap_or_default());
+    if !silence.active {
+        query = query.with("startsAt", silence.starts_at.as_deref().unwrap_or_default());
+    }
+    if let Some(end) = &silence.ends_at {
+        query = query.with("duration", UNTIL).with("endsAt", end);
     }
     href(&query.on(NEW_SILENCE_PAGE))
 }

@@ -272,7 +272,7 @@ async fn navigation_hides_kinds_without_objects() {
         ..ServerInfo::default()
     };
     let page = MockApi::with_server(server).render("/approvals").await;
-    for shown in ["/analytics", "/audit", "/settings", "/policies"] {
+    for shown in ["/analytics", "/audit", "/settings", "/policies", "/remediations"] {
         page.assert_contains(&format!(r#"<li><a href="{shown}""#));
     }
     page.assert_contains(r#"<li hidden><a href="/instances""#);

@@ -58,7 +58,8 @@ async fn failed_map_leaves_the_incidents() {
 async fn remaining_pending_requests_are_linked() {
     let api = MockApi::signed_in().with("/approvals", &list("ApprovalRequestList", 130, vec![approval()]));
     let page = api.render("/approvals").await;
-    page.assert_contains(">129 more<");
+    page.assert_contains("1–1 of 130");
+    page.assert_contains(r#"href="/approvals?page=2""#);
 }
 
 #[tokio::test]
@@ -66,7 +67,7 @@ async fn ready_count_includes_all_instances() {
     let instances = |total| list::<Value>("InstanceList", total, Vec::new());
     let api = MockApi::signed_in()
         .with("/instances", &instances(250))
-        .with("/instances?ready=true&pageSize=1", &instances(180));
+        .with("/instances?usable=true&pageSize=1", &instances(180));
     let page = api.render("/instances").await;
     page.assert_contains("180 of 250 Instances are ready. It is unknown which Instance drives AIOps.");
 }

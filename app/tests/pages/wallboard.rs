@@ -72,8 +72,12 @@ async fn wallboard_and_approvals_mark_remarks() {
     for (item, is_marked) in [(approval(), false), (remarked, true)] {
         let approvals = list("ApprovalRequestList", 1, vec![item]);
         let api = || MockApi::signed_in().with("/approvals", &approvals);
-        for page in [render(api()).await, api().render("/approvals").await] {
-            assert_eq!(page.text().contains("Has remarks"), is_marked, "{}", page.html);
+        let pages = [
+            (render(api()).await, "Has remarks"),
+            (api().render("/approvals").await, "Read first"),
+        ];
+        for (page, mark) in pages {
+            assert_eq!(page.text().contains(mark), is_marked, "{}", page.html);
         }
     }
 }

@@ -5,7 +5,7 @@ mod voter;
 pub use voter::{CREATED_KEY_MARKER, IDENTITY_MARKER, PERSON_PREFIX, Voter, voter};
 
 use crate::{
-    Number, ResourceRef,
+    Number, Query, ResourceRef,
     remark::{EffectKind, FixEffect, FixRemark, Stance},
 };
 use crate::{
@@ -37,6 +37,7 @@ pub static APPROVALS: KindInfo = KindInfo {
                 ("Expired", "Expired"),
             ]),
         ),
+        Filter::new("waiting", "Waiting", FilterValues::Flag),
         Filter::new("expired", "Expired", FilterValues::Flag),
         Filter::new("running", "Running", FilterValues::Flag),
         ISSUE,
@@ -54,6 +55,11 @@ pub static APPROVALS: KindInfo = KindInfo {
         "rule",
         "confidence",
         "expiresAt",
+        "shownSeverity",
+        "shownTitle",
+        "shownIncident",
+        "shownApprovers",
+        "shownState",
     ],
     csv_columns: &[
         "name",
@@ -98,6 +104,11 @@ pub static APPROVALS: KindInfo = KindInfo {
     },
 };
 
+/// Returns the query for the requests that can still get votes.
+pub fn waiting() -> Query {
+    Query::default().with("waiting", "true")
+}
+
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct ApprovalItem {
@@ -139,6 +150,12 @@ pub struct ApprovalItem {
     /// The title of the incident, in lists, if Opsdeck has opened it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issue_title: Option<String>,
+    /// The number of the incident, in lists, if Opsdeck has opened it.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub issue_number: Option<String>,
+    /// Present in a list with `group=incident`, if the request is waiting.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub group: Option<ApprovalGroup>,
     /// The severity of the incident, in lists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub severity: Option<String>,
@@ -207,16 +224,43 @@ pub struct ApprovalItem {
 }
 
 impl ApprovalItem {
+    pub fn has_remarks(&self) -> bool {
+        self.remarks.iter().any(|it| it.stance() != Some(Stance::Supports))
+    }
+
+    pub fn loses_data(&self) -> bool {
+        self.effects.iter().any(|it| it.kind == EffectKind::DataLoss)
+    }
+
     /// Returns the warnings with which a list marks the fix.
     pub fn cautions(&self) -> Vec<&'static str> {
-        let has_remarks = self.remarks.iter().any(|it| it.stance() != Some(Stance::Supports));
-        let loses_data = self.effects.iter().any(|it| it.kind == EffectKind::DataLoss);
-        let all = [(loses_data, "Loses data"), (has_remarks, "Has remarks")];
+        let all = [(self.loses_data(), "Loses data"), (self.has_remarks(), "Has remarks")];
         all.into_iter()
             .filter(|(applies, _)| *applies)
             .map(|(_, text)| text)
             .collect()
     }
+}
+
+/// The waiting requests of one incident. The oldest one stands for them in a list.
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub struct ApprovalGroup {
+    /// The number of requests.
+    pub count: usize,
+    /// The names of the objects that the fixes change, sorted.
+    pub targets: Vec<String>,
+    pub namespaces: Vec<String>,
+    /// The teams of those objects.
+    pub owners: Vec<String>,
+    /// The image to which all fixes roll back, such as `logship 1.9`.
+    pub image: Option<String>,
+    /// The largest number of approvals that one of the requests still needs.
+    pub missing: i32,
+    /// At least one fix has remarks to read before a vote.
+    pub has_remarks: bool,
+    /// At least one fix loses data.
+    pub loses_data: bool,
 }
 
 /// A vote in the upstream format.

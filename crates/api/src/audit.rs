@@ -9,6 +9,8 @@ use utoipa::ToSchema;
 
 /// The type of an event that `opsdeck fix` has written. The server cannot verify it.
 pub const REPORTED_FIX: &str = "remediation_reported";
+pub const INCIDENT_CREATED: &str = "issue_created";
+pub const CHANNEL_TESTED: &str = "channel_tested";
 
 pub static AUDIT_EVENTS: KindInfo = KindInfo {
     kind: "AuditEvent",
@@ -22,7 +24,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
     filters: &[
         NAMESPACE,
         Filter::new("type", "Type", FilterValues::Text).suggest(&[
-            ("issue_created", "Incident created"),
+            (INCIDENT_CREATED, "Incident created"),
             ("issue_acknowledged", "Incident acknowledged"),
             ("issue_unacknowledged", "Incident unacknowledged"),
             ("issue_snoozed", "Incident snoozed"),
@@ -37,6 +39,7 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("log_rule_saved", "Log rule saved"),
             ("log_rule_deleted", "Log rule deleted"),
             ("silence_created", "Silence created"),
+            ("silence_edited", "Silence edited"),
             ("silence_extended", "Silence extended"),
             ("silence_ended", "Silence ended"),
             ("issue_cause_changed", "Incident cause changed"),
@@ -65,6 +68,9 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("approval_expired", "Approval expired"),
             ("escalation_triggered", "Escalation triggered"),
             ("notification_sent", "Notification sent"),
+            (CHANNEL_TESTED, "Channel tested"),
+            ("notification_policy_enabled", "Notification policy enabled"),
+            ("notification_policy_disabled", "Notification policy disabled"),
             ("escalation_level_reached", "Escalation level reached"),
             ("slo_violation", "SLO violation"),
             ("sla_breach", "SLA breach"),
@@ -88,6 +94,15 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             ("finding_confirmed", "Finding confirmed"),
             ("finding_rejected", "Finding marked as wrong"),
             ("finding_verdict_withdrawn", "Verdict taken back"),
+            ("tracker_issue_requested", "Tracker issue requested"),
+            ("tracker_issue_opened", "Tracker issue opened"),
+            ("tracker_issue_failed", "Tracker issue failed"),
+            ("tracker_issue_updated", "Tracker issue updated"),
+            ("drill_started", "Drill started"),
+            ("drill_ended", "Drill ended"),
+            ("logs_read", "Logs read"),
+            ("recording_imported", "Recording imported"),
+            ("retention_applied", "Retention applied"),
             ("cluster_connected", "Cluster connected"),
             ("cluster_disconnected", "Cluster disconnected"),
             ("pattern_learned", "Pattern learned"),
@@ -116,6 +131,8 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
         "resourceName",
         "resourceNamespace",
         "timestamp",
+        "shownTitle",
+        "shownObject",
     ],
     csv_columns: &[
         "timestamp",

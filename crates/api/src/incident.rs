@@ -89,6 +89,12 @@ pub static INCIDENTS: KindInfo = KindInfo {
         "remediationAttempts",
         "acknowledged",
         "snoozed",
+        "shownTitle",
+        "shownOwner",
+        "shownState",
+        "shownRisk",
+        "shownAttempts",
+        "shownStart",
     ],
     csv_columns: &[
         "name",
@@ -158,6 +164,11 @@ const STAGES: [(&str, &str); 6] = [
 pub fn unresolved() -> Query {
     let states = UNRESOLVED.into_iter();
     states.fold(Query::default(), |query, state| query.and("state", state))
+}
+
+/// Returns the query for the incidents that the navigation, the list and the overview count.
+pub fn counted() -> Query {
+    unresolved().with("snoozed", "false").with("chaos", "false")
 }
 
 /// Returns the query for unresolved incidents that are neither snoozed nor silenced.

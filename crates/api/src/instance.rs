@@ -19,7 +19,8 @@ pub static INSTANCES: KindInfo = KindInfo {
     default_namespace: None,
     filters: &[
         NAMESPACE,
-        Filter::new("ready", "Ready", FilterValues::Flag),
+        Filter::new("usable", "Ready", FilterValues::Flag),
+        Filter::new("ready", "Pods ready", FilterValues::Flag),
         Filter::new("provider", "Provider", FilterValues::Text),
     ],
     has_period: false,
@@ -32,6 +33,7 @@ pub static INSTANCES: KindInfo = KindInfo {
         "version",
         "serverReachable",
         "firstFailed",
+        "shownState",
     ],
     csv_columns: &[
         "name",

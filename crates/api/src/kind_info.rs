@@ -3,6 +3,9 @@
 /// Fields that every list can be sorted by.
 pub const COMMON_SORT_FIELDS: &[&str] = &["name", "namespace", "creationTimestamp"];
 
+/// Starts a sort field that is no member of the items, but the text of a column in the dashboard.
+pub const SHOWN_PREFIX: &str = "shown";
+
 /// Describes one kind of object.
 #[derive(Debug)]
 pub struct KindInfo {

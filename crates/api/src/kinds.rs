@@ -2,7 +2,7 @@
 //! dashboard are based on their descriptions.
 
 pub use crate::kind_info::{
-    COMMON_SORT_FIELDS, Choice, Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SEVERITY, SearchFields,
+    COMMON_SORT_FIELDS, Choice, Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SEVERITY, SHOWN_PREFIX, SearchFields,
 };
 use crate::{
     approval::APPROVALS,

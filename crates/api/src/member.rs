@@ -62,6 +62,10 @@ pub struct SharedExtent {
     pub count: usize,
     /// The names of the first three.
     pub workloads: Vec<String>,
+    /// The namespaces of all workloads, sorted.
+    pub namespaces: Vec<String>,
+    /// The teams of all workloads, sorted.
+    pub owners: Vec<String>,
     /// The log line or the event that shows the failure of the first.
     pub error: String,
 }

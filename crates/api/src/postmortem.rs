@@ -44,6 +44,9 @@ pub static POSTMORTEMS: KindInfo = KindInfo {
         "generatedAt",
         "reviewedAt",
         "requiresHumanAction",
+        "shownTitle",
+        "shownResource",
+        "shownState",
     ],
     csv_columns: &[
         "name",
@@ -133,6 +136,8 @@ pub struct PostMortemItem {
     /// Other resources that were affected.
     pub blast_radius: Vec<AffectedResource>,
     pub feedback: Option<Feedback>,
+    /// The notes of all reviews and closings, oldest first.
+    pub review_notes: Vec<ReviewNote>,
     #[schema(format = DateTime)]
     pub generated_at: Option<String>,
     #[schema(format = DateTime)]
@@ -187,6 +192,12 @@ pub struct FollowUp {
     /// The issue in GitHub, GitLab or Gitea.
     #[serde(default, rename = "trackerIssue", skip_serializing_if = "Option::is_none")]
     pub tracker_issue: Option<crate::tracker::TrackerIssue>,
+}
+
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct ReviewNote {
+    pub by: String,
+    pub text: String,
 }
 
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -45,6 +45,9 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
         "completedAt",
         "agenticMode",
         "agenticStepCount",
+        "shownTitle",
+        "shownIncident",
+        "shownState",
     ],
     csv_columns: &[
         "name",

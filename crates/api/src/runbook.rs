@@ -16,7 +16,7 @@ pub static RUNBOOKS: KindInfo = KindInfo {
     default_namespace: Some("default"),
     filters: &[NAMESPACE],
     has_period: false,
-    sort_fields: &["description", "trigger", "steps", "maxAttempts"],
+    sort_fields: &["description", "trigger", "steps", "maxAttempts", "shownTrigger"],
     csv_columns: &[
         "name",
         "namespace",

@@ -30,6 +30,7 @@ pub static SLOS: KindInfo = KindInfo {
         "burnRate72h",
         "activeAlerts",
         "state",
+        "shownState",
     ],
     csv_columns: &[
         "name",

@@ -4,6 +4,7 @@
 use super::request::ApiRequest;
 use opsdeck_api::{
     approval::{ApprovalItem, IssueName},
+    incident::NUMBER_LABEL,
     member::is_share,
 };
 use opsdeck_domain::{
@@ -12,7 +13,11 @@ use opsdeck_domain::{
     storage::object::{is_managed, uid},
 };
 use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};
-use opsdeck_store::{catalog::Selection, history::shared_incidents, json};
+use opsdeck_store::{
+    catalog::{Selection, Snapshot},
+    history::shared_incidents,
+    json,
+};
 
 impl ApiRequest {
     /// Reads the key of the fixes if a request needs it. Other lists must not wait for the cluster.
@@ -50,28 +55,30 @@ impl ApiRequest {
         }))
     }
 
-    /// Names the shared incident, or the caller's share of it, if the fix is for one of its
-    /// workloads.
     fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
-        let Some(root) = parts::root_uid(&plan.record.incident) else {
-            return;
-        };
-        // The fixes of a namespace's shared incident continue after its merge into a wider one.
-        let all = self.unrestricted_catalog().snapshot();
-        let former = shared_incidents(&all, root)
-            .into_iter()
-            .find(|issue| issue.namespace() == item.namespace);
-        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues()));
         let snapshot = self.snapshot();
-        let mut issues = shared_incidents(&snapshot, wider.map_or(root, uid)).into_iter();
-        let is_root = |issue: &&Issue| !is_share(issue.name()) || issue.namespace() == item.namespace;
-        if let Some(issue) = issues.find(is_root) {
+        if let Some(issue) = self.shared_incident(&snapshot, plan) {
             item.severity = Some(issue.spec.severity.to_string());
             item.issue_title = Some(issue.spec.description.to_string());
+            item.issue_number = issue.label(NUMBER_LABEL).map(str::to_owned);
             item.issue = Some(IssueName {
                 namespace: issue.namespace().into(),
                 name: issue.name().into(),
             });
         }
+    }
+
+    /// Returns the shared incident, or the caller's share of it, if the fix is for one of its
+    /// workloads.
+    pub(super) fn shared_incident<'a>(&self, snapshot: &'a Snapshot, plan: &Plan) -> Option<&'a Issue> {
+        let (root, namespace) = (parts::root_uid(&plan.record.incident)?, plan.object.namespace());
+        // The fixes of a namespace's shared incident continue after its merge into a wider one.
+        let all = self.unrestricted_catalog().snapshot();
+        let former = shared_incidents(&all, root)
+            .into_iter()
+            .find(|issue| issue.namespace() == namespace);
+        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues()));
+        let mut issues = shared_incidents(snapshot, wider.map_or(root, uid)).into_iter();
+        issues.find(|issue| !is_share(issue.name()) || issue.namespace() == namespace)
     }
 }

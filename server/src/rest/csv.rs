@@ -61,11 +61,16 @@ pub(super) fn response(request: &ApiRequest, info: &'static KindInfo, items: Ite
         move |_, items, _| lines(info, &items),
         |_| String::new(),
     );
-    let name = info.list.trim_start_matches('/').replace('/', "-");
-    let time = request.now.strftime("%Y%m%d-%H%M%S");
-    let file = format!("attachment; filename={name}-{time}.csv");
+    let file = attachment(request, info, "csv");
     let headers = [(CONTENT_TYPE, "text/csv; charset=utf-8"), (CONTENT_DISPOSITION, &*file)];
     Ok((headers, Extension(permit), Extension(Streamed), body).into_response())
+}
+
+/// Returns the `Content-Disposition` of an exported list.
+pub(super) fn attachment(request: &ApiRequest, info: &KindInfo, extension: &str) -> String {
+    let name = info.list.trim_start_matches('/').replace('/', "-");
+    let time = request.now.strftime("%Y%m%d-%H%M%S");
+    format!("attachment; filename={name}-{time}.{extension}")
 }
 
 /// Returns the columns that follow those of the members.

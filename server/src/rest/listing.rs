@@ -2,11 +2,17 @@
 
 use super::{
     Error, csv,
-    items::{Items, MAX_BUFFERED_BYTES},
+    items::{Items, MAX_BUFFERED_BYTES, join},
     request::ApiRequest,
     response::json_bytes,
 };
-use axum::response::Response;
+use crate::http::load_limits::Streamed;
+use axum::{
+    Extension,
+    response::{IntoResponse as _, Response},
+};
+use bytes::Bytes;
+use http::header::{CONTENT_DISPOSITION, CONTENT_TYPE};
 use opsdeck_api::{
     API_VERSION, ListMeta, ResourceMeta,
     incident::{NUMBER_LABEL, NUMBER_PREFIX},
@@ -14,7 +20,7 @@ use opsdeck_api::{
     phrase,
 };
 use opsdeck_domain::{incidents::record::origin, storage::wire::resource_meta};
-use opsdeck_resources::{ApprovalRequest, Kind};
+use opsdeck_resources::Kind;
 use opsdeck_store::{
     catalog::{Indexed, Page, Row, Selection, Snapshot, Sort},
     json,
@@ -34,52 +40,99 @@ impl ApiRequest {
         self,
         narrow: impl FnOnce(Selection) -> Selection,
     ) -> Result<Response, Error> {
-        let selection = narrow(self.selection::<K>());
+        let (request, selection) = self.with_selection::<K>().await?;
+        request.run_list::<K>(narrow(selection), Self::list_selected::<K>).await
+    }
+
+    /// Reads the selection. The search for an incident's number or title reads all incidents.
+    pub(super) async fn with_selection<K: Indexed>(self) -> Result<(Self, Selection), Error> {
+        let has_values = |name| K::info().filter(name).is_some() && self.params.get(name).is_some();
+        if self.params.get("match") == Some("shown") && ["issue", "resource"].into_iter().any(has_values) {
+            return self.prepare_blocking(|request| Ok(request.selection::<K>())).await;
+        }
+        let selection = self.selection::<K>();
+        Ok((self, selection))
+    }
+
+    /// Checks the query, and calls `respond` unless the client has the current list.
+    pub(super) async fn run_list<K: Indexed>(
+        self,
+        selection: Selection,
+        respond: fn(&Self, &Snapshot, &Selection) -> Result<Response, Error>,
+    ) -> Result<Response, Error> {
+        let is_export = self.is_export();
         self.params.check_filters(K::info())?;
-        if self.wants_csv {
+        if is_export {
             self.params.reject_ignored()?;
         }
-        if self.wants_csv || selection.reads_all_rows() {
-            self.run_blocking(move |request| request.list_selected::<K>(&selection))
-                .await
+        let is_slow = is_export || selection.reads_all_rows();
+        let work =
+            move |request: &Self| request.conditional(&[K::KIND], |snapshot| respond(request, snapshot, &selection));
+        if is_slow {
+            self.run_blocking(work).await
         } else {
-            self.list_selected::<K>(&selection)
+            work(&self)
         }
     }
 
-    fn list_selected<K: Indexed>(&self, selection: &Selection) -> Result<Response, Error> {
-        self.conditional(&[K::KIND], |snapshot| {
-            let table = snapshot.table::<K>();
-            if self.wants_csv {
-                let items = Items::new(&table.all(selection)?, |_, _, row: &Row<K>| row.item.clone());
-                return csv::response(self, K::info(), items);
-            }
-            let (page, size) = (self.params.page(), self.params.page_size());
-            let rows = table.page(selection, page, size)?;
-            let plans = if K::KIND == Kind::ApprovalRequest {
-                self.app.fixes.plans(snapshot)
-            } else {
-                Arc::default()
-            };
-            let mut body = page_start(&rows, page, size);
-            if !self.translates(K::KIND) && plans.is_empty() && rows.size() < MAX_BUFFERED_BYTES {
-                body.reserve(rows.size() + 3);
-                rows.join(&mut body);
-                body.extend(b"]}\n");
-                return Ok(json_bytes(body));
-            }
-            let items = Items::new(&rows.rows, move |request, snapshot, row: &Row<K>| {
-                let item = request.listed_item(snapshot, row);
-                if K::KIND == Kind::ApprovalRequest
-                    && let Some(approval) = snapshot.get::<ApprovalRequest>(row.namespace(), row.name())
-                    && let Some(with_fix) = request.item_with_fix(approval, &item, &plans)
-                {
-                    return with_fix.into();
-                }
-                item
-            });
-            Ok(items.into_list(self, snapshot, body))
-        })
+    /// Returns whether the response is a file with the rows of all pages.
+    pub(super) fn is_export(&self) -> bool {
+        self.params.flag("download") == Some(true) || self.wants_csv
+    }
+
+    fn list_selected<K: Indexed>(&self, snapshot: &Snapshot, selection: &Selection) -> Result<Response, Error> {
+        let render = |request: &Self, snapshot: &Snapshot, row: &Row<K>| request.listed_item(snapshot, row);
+        if self.is_export() || !selection.sort.shown_fields().is_empty() {
+            let rows = self.sorted_rows::<K>(snapshot, selection, &|row| render(self, snapshot, row))?;
+            return self.respond_with_rows(snapshot, &rows, render);
+        }
+        let (page, size) = (self.params.page(), self.params.page_size());
+        let rows = snapshot.table::<K>().page(selection, page, size)?;
+        let mut body = page_start(&rows, page, size);
+        if self.translates(K::KIND) || rows.size() >= MAX_BUFFERED_BYTES {
+            return Ok(Items::new(&rows.rows, render).into_list(self, snapshot, body));
+        }
+        body.reserve(rows.size() + 3);
+        rows.join(&mut body);
+        body.extend(b"]}\n");
+        Ok(json_bytes(body))
+    }
+
+    /// Responds with the requested page of the rows, or with all of them as a file.
+    pub(super) fn respond_with_rows<K: Indexed>(
+        &self,
+        snapshot: &Snapshot,
+        rows: &[Arc<Row<K>>],
+        render: impl Fn(&Self, &Snapshot, &Row<K>) -> Bytes + Send + Sync + 'static,
+    ) -> Result<Response, Error> {
+        if self.wants_csv {
+            return csv::response(self, K::info(), Items::new(rows, render));
+        }
+        if self.is_export() {
+            return self.json_file(K::info(), rows.len(), Items::new(rows, render));
+        }
+        let (page, size) = (self.params.page(), self.params.page_size());
+        let meta = ListMeta {
+            total_count: rows.len() as u64,
+            page: page as u64,
+            page_size: size as u64,
+        };
+        let shown = rows.iter().skip((page - 1).saturating_mul(size)).take(size);
+        Ok(Items::new(shown, render).into_list(self, snapshot, list_start(K::info().api_kind, meta, 0)))
+    }
+
+    fn json_file(&self, info: &KindInfo, total: usize, items: Items) -> Result<Response, Error> {
+        let permit = self.start_export()?;
+        let meta = ListMeta {
+            total_count: total as u64,
+            page: 1,
+            page_size: total as u64,
+        };
+        let start = list_start(info.api_kind, meta, 0);
+        let body = items.into_body(self, start, |_, items, sent| Ok(join(&items, sent)), |_| "]}\n".into());
+        let file = csv::attachment(self, info, "json");
+        let headers = [(CONTENT_TYPE, "application/json"), (CONTENT_DISPOSITION, &*file)];
+        Ok((headers, Extension(permit), Extension(Streamed), body).into_response())
     }
 
     /// Reads filters, search text, period and order from the query.
@@ -94,10 +147,13 @@ impl ApiRequest {
         for filter in K::info().filters {
             selection = selection.filter(filter.name, self.filter_values(filter));
         }
+        if self.params.one_of("match", ["exact", "shown"]) == Some("shown") {
+            selection = self.admit_shown::<K>(selection);
+        }
         selection
     }
 
-    fn filter_values(&self, filter: &Filter) -> BTreeSet<String> {
+    pub(super) fn filter_values(&self, filter: &Filter) -> BTreeSet<String> {
         let one = match filter.values {
             FilterValues::Any(_) | FilterValues::Texts => return self.params.get_all(filter.name),
             FilterValues::Flag => self.params.flag(filter.name).map(|flag| flag.to_string()),

@@ -59,6 +59,26 @@ fn common_bytes(pairs: impl Iterator<Item = (char, char)>) -> usize {
 
 /// Renders each changed value in one line. Only an unchanged start of a value is left out.
 pub(crate) fn changed_values(lines: &[DiffLine]) -> AnyView {
+    let rows = changes(lines).into_iter().map(|(field, old, new)| {
+        let [old, new] = [old, new].map(plain);
+        let arrow = (old.is_some() && new.is_some()).then_some(" → ");
+        view! { <p class="value">{field} {old.map(|it| view! { <del>{it}</del> })} {arrow} {new.map(|it| view! { <ins>{it}</ins> })}</p> }
+    });
+    rows.collect_view().into_any()
+}
+
+/// Returns all changed values in one line.
+pub(crate) fn change_summary(lines: &[DiffLine]) -> String {
+    let texts = changes(lines).into_iter().map(|change| match change {
+        (field, "", new) => format!("+ {field}{new}"),
+        (field, old, "") => format!("− {field}{old}"),
+        (field, old, new) => format!("{field}{old} → {new}"),
+    });
+    Vec::from_iter(texts).join(", ")
+}
+
+/// Returns the field, the old value and the new value of each change. A missing value is empty.
+fn changes(lines: &[DiffLine]) -> Vec<(String, &str, &str)> {
     let indent = |line: &DiffLine| line.text.bytes().take_while(|byte| *byte == b' ').count();
     let rows = lines.iter().enumerate().filter_map(|(index, line)| {
         let neighbor = |at: usize, change| {
@@ -79,12 +99,19 @@ pub(crate) fn changed_values(lines: &[DiffLine]) -> AnyView {
         };
         let mut parents = lines[..index].iter().rev().filter(|it| indent(it) < indent(line));
         let parent = parents.next().filter(|_| !text.contains("image: "));
-        let parent = parent.map(|it| format!("{} ", it.text.trim().trim_start_matches("- name: ").trim_end_matches(':')));
-        let [old, new] = [old, new].map(|text| plain(&text[start.len()..]));
-        let arrow = (old.is_some() && new.is_some()).then_some(" → ");
-        Some(view! { <p class="value">{parent} {short} {old.map(|it| view! { <del>{it}</del> })} {arrow} {new.map(|it| view! { <ins>{it}</ins> })}</p> })
+        let parent = parent.map(|it| {
+            format!(
+                "{} ",
+                it.text.trim().trim_start_matches("- name: ").trim_end_matches(':')
+            )
+        });
+        Some((
+            parent.unwrap_or_default() + &short,
+            &old[start.len()..],
+            &new[start.len()..],
+        ))
     });
-    rows.collect_view().into_any()
+    rows.collect()
 }
 
 fn same_field(line: &DiffLine, other: &DiffLine) -> bool {

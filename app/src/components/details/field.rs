@@ -4,12 +4,14 @@ use crate::components::{
     details::badge::{Severity, State, StateLabel, severity_class},
     text::{
         format::{format_number, signal_label},
-        link::{href, object_href},
+        link::{href, object_href, workload_href},
         time::DateTime,
+        title::translate_title,
     },
 };
-use crate::{tr, view};
+use crate::{tr, tr_format, view};
 use leptos::prelude::*;
+use opsdeck_api::{fix::standalone_workload, incident::PART_PREFIX};
 
 /// A label with its value, if there is one.
 pub(crate) type Fact = (&'static str, Option<AnyView>);
@@ -50,19 +52,24 @@ pub(crate) fn faint(text: &'static str) -> AnyView {
     view! { <span class="faint">{text}</span> }
 }
 
+/// Returns the title of an incident, or else its name.
+pub(crate) fn incident_label(namespace: &str, name: &str, title: Option<&str>) -> String {
+    match (title, standalone_workload(namespace, name)) {
+        (None, _) if name.starts_with(PART_PREFIX) => tr("Part of a shared change").to_owned(),
+        (None, Some(workload)) => tr_format!("None, only {}", workload.name),
+        _ => translate_title(title.unwrap_or(name)),
+    }
+}
+
 /// Links to an incident by its title, or else by its name.
 pub(crate) fn incident_link(namespace: &str, name: &str, title: Option<&str>) -> AnyView {
-    if title.is_none() && name.starts_with(opsdeck_api::incident::PART_PREFIX) {
-        let workloads = href(&format!("/workloads?namespace={namespace}"));
-        return view! { <a class="clip" href=workloads>{tr("Part of a shared change")}</a> }.into_any();
-    }
-    if let Some(workload) = opsdeck_api::fix::standalone_workload(namespace, name).filter(|_| title.is_none()) {
-        let text = crate::tr_format!("None, only {}", workload.name);
-        return view! { <a class="clip" href=crate::components::text::link::workload_href(&workload)>{text}</a> };
-    }
-    let class = if title.is_some() { "clip" } else { "mono clip" };
-    let title = crate::components::text::title::translate_title(title.unwrap_or(name));
-    view! { <a class=class href=object_href("/incidents", namespace, name)>{title}</a> }.into_any()
+    let (class, target) = match (title, standalone_workload(namespace, name)) {
+        (None, _) if name.starts_with(PART_PREFIX) => ("clip", href(&format!("/workloads?namespace={namespace}"))),
+        (None, Some(workload)) => ("clip", workload_href(&workload)),
+        (None, None) => ("mono clip", object_href("/incidents", namespace, name)),
+        (Some(_), _) => ("clip", object_href("/incidents", namespace, name)),
+    };
+    view! { <a class=class href=target>{incident_label(namespace, name, title)}</a> }
 }
 
 /// Renders a number. Zero has a faint color.

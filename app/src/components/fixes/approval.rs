@@ -1,17 +1,10 @@
-//! Approval requests as table rows.
+//! The texts and the parts of an approval request.
 
 pub(crate) mod sign_in;
 
-use crate::components::{
-    details::{
-        badge::{State, StateLabel},
-        field::{incident_link, severity},
-    },
-    text::{
-        format::{join_names, plural, summarize_actions},
-        link::object_href,
-        time::{Age, Ago, Clock, Until, format_duration, parse_time},
-    },
+use crate::components::text::{
+    format::{join_names, plural, summarize_actions},
+    time::{Clock, Until, format_duration, parse_time},
 };
 use crate::{tr, tr_format, view};
 use leptos::prelude::*;
@@ -144,71 +137,11 @@ pub(crate) fn Quorum(given: i32, required: i32) -> impl IntoView {
     }
 }
 
-#[component]
-pub(crate) fn ApprovalTable(items: Vec<ApprovalItem>, caption: &'static str) -> impl IntoView {
-    view! {
-        <table class="rows">
-            <caption class="vh">{caption}</caption>
-            <thead>
-                <tr>
-                    <th scope="col">{tr("Severity")}</th>
-                    <th scope="col">{tr("Fix")}</th>
-                    <th scope="col" class="c-wide">{tr("Incident")}</th>
-                    <th scope="col">{tr("State")}</th>
-                    <th scope="col">{tr("Decision")}</th>
-                    <th scope="col" class="num">{tr("Age")}</th>
-                </tr>
-            </thead>
-            <tbody>{items.into_iter().map(row).collect_view()}</tbody>
-        </table>
-    }
-}
-
 /// Marks a waiting fix that has remarks or loses data.
+#[cfg(feature = "ssr")]
 pub(crate) fn cautions(item: &ApprovalItem) -> Option<AnyView> {
     let texts: Vec<_> = item.cautions().into_iter().map(tr).collect();
     (is_open(item) && !texts.is_empty()).then(|| view! { <p class="warn"><strong>{texts.join(" · ")}</strong></p> })
-}
-
-fn row(item: ApprovalItem) -> AnyView {
-    let href = object_href(PATH, &item.namespace, &item.name);
-    let policy: Vec<_> = [item.policy.clone(), item.rule.clone()].into_iter().flatten().collect();
-    let decision = if is_open(&item) {
-        view! {
-            <TimeLeft at=item.expires_at.clone() />
-            <p>{approvals_by(&item)}</p>
-        }
-    } else {
-        view! {
-            {outcome(&item)}
-            {item.decided_at.clone().map(|at| view! { <p><Ago at=at /></p> })}
-        }
-    };
-    let plan_state = item.plan_state.as_deref();
-    let plan_state = plan_state.filter(|state| item.state == "Approved" && *state != "WaitingApproval");
-    let label = (item.fix_state.map(StateLabel::fix)).or(plan_state.map(StateLabel::plan_state));
-    let label = label.unwrap_or_else(|| StateLabel::approval(&item));
-    view! {
-        <tr>
-            <td class="c-sev">{item.severity.as_deref().and_then(severity)}</td>
-            <td class="c-name">
-                <a href=href>{title(&item)}</a>
-                {cautions(&item)}
-                <p>{if policy.is_empty() { tr("Fix").to_owned() } else { policy.join(" / ") }} {tr(" in ")} {item.namespace.clone()}</p>
-            </td>
-            <td class="c-for c-wide">
-                {match &item.issue {
-                    Some(issue) => incident_link(&issue.namespace, &issue.name, item.issue_title.as_deref()),
-                    None => view! { <span class="faint">{tr("none")}</span> },
-                }}
-            </td>
-            <td class="c-state"><State label=label /></td>
-            <td class="c-decision">{decision}</td>
-            <td class="c-age num dim">
-                <Age at=item.creation_timestamp.clone() />
-            </td>
-        </tr>
-    }
 }
 
 /// Describes the change window, or returns `None` if the policy has none.

@@ -11,10 +11,10 @@ use leptos::prelude::*;
 use leptos_router::hooks::use_location;
 use opsdeck_api::{
     Query,
-    approval::APPROVALS,
+    approval::{APPROVALS, waiting},
     audit::AUDIT_EVENTS,
     cluster::CLUSTERS,
-    incident::{INCIDENTS, unresolved},
+    incident::{INCIDENTS, counted, unresolved},
     insight::INSIGHTS,
     instance::INSTANCES,
     kinds::KindInfo,
@@ -31,10 +31,8 @@ type PageLink = (&'static str, Icon, &'static str);
 /// pending approvals. `kinds_in_use` are the kinds whose pages have content.
 pub(super) fn nav_items(pending_approvals: ArcRwSignal<u64>, kinds_in_use: &[String]) -> AnyView {
     let count_path = |query: Query, path: &str| query.with("pageSize", "1").on(path);
-    // The count is that of the list behind the link, which hides these two groups.
-    let listed = || unresolved().with("snoozed", "false").with("chaos", "false");
-    let open_incidents = use_count(move || count_path(listed(), INCIDENTS.list));
-    let pending = use_count(move || count_path(Query::parse("state=Pending&expired=false"), APPROVALS.list));
+    let open_incidents = use_count(move || count_path(counted(), INCIDENTS.list));
+    let pending = use_count(move || count_path(waiting().with("approvable", "true"), APPROVALS.list));
     let open_incidents = open_incidents.view_or_empty(|count| count_badge(count, tr("unresolved"), ""));
     let pending = pending.view_or_empty(move |count| {
         pending_approvals.set(count);
@@ -72,10 +70,8 @@ fn kind_link(kind: &KindInfo, icon: Icon) -> PageLink {
 }
 
 /// Returns the pages that the navigation shows only if they have content.
-pub(crate) fn other_pages() -> [PageLink; 9] {
+pub(crate) fn other_pages() -> [PageLink; 7] {
     [
-        kind_link(&POSTMORTEMS, Icon::Page),
-        kind_link(&REMEDIATIONS, Icon::Tool),
         kind_link(&RUNBOOKS, Icon::Book),
         ("/policies", Icon::Shield, tr("Policies")),
         kind_link(&INSTANCES, Icon::Server),
@@ -88,22 +84,23 @@ pub(crate) fn other_pages() -> [PageLink; 9] {
 
 /// The links to pages without content are hidden, so that the search dialog still finds them.
 fn nav_groups(in_use: &[&str]) -> AnyView {
-    let always = [
-        ("/changes", Icon::Clock, tr("Changes")),
+    let work = [
         ("/workloads", Icon::Cubes, tr("Workloads")),
+        ("/changes", Icon::Clock, tr("Changes")),
+        kind_link(&REMEDIATIONS, Icon::Tool),
         ("/silences", Icon::Ban, tr("Silences")),
+        kind_link(&POSTMORTEMS, Icon::Page),
+    ];
+    let installation = [
         ("/analytics", Icon::Chart, tr("Analytics")),
         kind_link(&AUDIT_EVENTS, Icon::List),
         ("/settings", Icon::Sliders, tr("Settings")),
     ];
-    let always = always.into_iter().map(|link| nav_item(link, None, true));
-    let others = other_pages()
-        .into_iter()
-        .map(|link| nav_item(link, None, in_use.contains(&link.0)));
+    let always = |link| nav_item(link, None, true);
+    let others = other_pages().map(|link| nav_item(link, None, in_use.contains(&link.0)));
     view! {
-        <ul>{always.collect_view()}</ul>
-        <p class="group">{tr("In use")}</p>
-        <ul>{others.collect_view()}</ul>
+        <ul>{work.into_iter().map(always).chain(others).collect_view()}</ul>
+        <ul>{installation.into_iter().map(always).collect_view()}</ul>
     }
 }
 
@@ -122,6 +119,8 @@ fn nav_item((path, icon, label): PageLink, count: Option<AnyView>, is_shown: boo
     };
     let target = if path == INCIDENTS.page {
         unresolved().on(&target)
+    } else if path == APPROVALS.page {
+        waiting().on(&target)
     } else {
         target
     };

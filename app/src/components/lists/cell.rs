@@ -25,6 +25,8 @@ pub(crate) struct Cell {
     pub(crate) detail: Option<AnyView>,
     /// The value links to the object.
     pub(crate) is_link: bool,
+    /// Shown after the value.
+    pub(crate) tag: Option<AnyView>,
     /// The column does not apply to this row. It is left out if it applies to none.
     pub(crate) is_blank: bool,
 }
@@ -77,11 +79,19 @@ impl Cell {
             "" => resource.kind.clone(),
             namespace => tr_format!("{} in {}", resource.kind, namespace),
         };
-        Self::new("Resource", "resource", "c-res", plain(resource_name(resource))).detail(plain(&place))
+        Self::new("Resource", "shownResource", "c-res", plain(resource_name(resource))).detail(plain(&place))
     }
 
     pub(crate) fn detail(self, detail: Option<AnyView>) -> Self {
         Self { detail, ..self }
+    }
+
+    pub(crate) fn tag(self, tag: Option<AnyView>) -> Self {
+        Self { tag, ..self }
+    }
+
+    pub(crate) fn sort(self, sort: &'static str) -> Self {
+        Self { sort, ..self }
     }
 
     pub(crate) fn class(self, class: &'static str) -> Self {

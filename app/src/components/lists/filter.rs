@@ -10,7 +10,7 @@ use leptos::{ev::SubmitEvent, prelude::*};
 use leptos_router::hooks::use_navigate;
 use opsdeck_api::{
     Query,
-    kinds::{Choice, Filter, FilterValues},
+    kinds::{Choice, Filter, FilterValues, ISSUE},
 };
 
 #[cfg(not(feature = "ssr"))]
@@ -25,7 +25,12 @@ pub(crate) fn filter_control(path: &'static str, filter: &'static Filter) -> Any
         FilterValues::Text | FilterValues::Texts => filter.suggestions,
     };
     if choices.is_empty() {
-        return view! { <TextFilter path=path name=name label=label hint="Exact value" /> };
+        let hint = if name == ISSUE.name {
+            "Number, title or workload"
+        } else {
+            "Exact value"
+        };
+        return view! { <TextFilter path=path name=name label=label hint=hint /> };
     }
     view! { <ChoiceFilter path=path name=name label=label choices=choices multiple=filter.is_repeatable() /> }
 }

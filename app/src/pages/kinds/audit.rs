@@ -29,15 +29,14 @@ pub(super) static VIEW: KindView = KindView {
     row: |item, _| convert(item).map(row),
     page: |object, _| convert(&object.spec).map(page),
     empty_hint: "Changes by people and by controllers are recorded here.",
-    json_export: Some("/audit/export"),
     ..KindView::new(&AUDIT_EVENTS, "audit event", "audit events")
 };
 
 fn row(item: AuditEventItem) -> Vec<Cell> {
     vec![
         Cell::severity("severity", &item.severity),
-        Cell::new("Event", "eventType", "c-name", event(&item)),
-        Cell::new("Object", "resourceName", "c-for", object(&item)),
+        Cell::new("Event", "shownTitle", "c-name", event(&item)),
+        Cell::new("Object", "shownObject", "c-for", object(&item)),
         Cell::new("User", "actorName", "c-fact c-user", plain(&item.actor_name)).detail(actor_detail(&item)),
         Cell::new("Time", "timestamp", "c-fact c-time dim", date(&item.timestamp)),
     ]
@@ -54,30 +53,44 @@ fn page(item: AuditEventItem) -> ObjectView {
     }
 }
 
+/// Returns the noun for a kind that belongs to an incident.
+fn incident_noun(kind: &str) -> Option<&'static str> {
+    match kind {
+        "Issue" => Some(tr("Incident")),
+        "RemediationPlan" => Some(tr("Fix")),
+        "ApprovalRequest" => Some(tr("Approval")),
+        "PostMortem" => Some(tr("Post-mortem")),
+        _ => None,
+    }
+}
+
+/// The names of an incident's objects are generated, so they go by its title.
+pub(super) fn object_label(item: &AuditEventItem) -> String {
+    match (incident_noun(&item.resource_kind), &item.issue_title) {
+        (Some(_), Some(title)) => translate_title(title),
+        _ => item.resource_name.clone(),
+    }
+}
+
 /// Shows the object of the event, with a link if its kind has a page.
 fn object(item: &AuditEventItem) -> Option<AnyView> {
-    let (kind, name) = (item.resource_kind.as_str(), item.resource_name.clone());
-    let namespace = item.resource_namespace.as_str();
-    if name.is_empty() {
+    let (kind, namespace) = (item.resource_kind.as_str(), item.resource_namespace.as_str());
+    if item.resource_name.is_empty() {
         return None;
     }
-    let noun = match kind {
-        "Issue" => tr("Incident"),
-        "RemediationPlan" => tr("Fix"),
-        "ApprovalRequest" => tr("Approval"),
-        "PostMortem" => tr("Post-mortem"),
-        other => other,
-    };
-    // The names of an incident's objects are generated.
-    let title = item.issue_title.as_deref().filter(|_| noun != kind);
     let link = match KindInfo::find(kind) {
         Some(info) => {
-            let href = object_href(info.page, namespace, &name) + info.page_query;
-            view! { <a class="clip" href=href>{title.map_or(name, translate_title)}</a> }
+            let href = object_href(info.page, namespace, &item.resource_name) + info.page_query;
+            view! { <a class="clip" href=href>{object_label(item)}</a> }
         }
-        None => view! { <span class="mono clip">{name}</span> },
+        None => view! { <span class="mono clip">{object_label(item)}</span> },
     };
-    Some(view! { {link} <p>{tr_format!("{} in {}", noun, namespace)}</p> })
+    let place = match kind {
+        // These objects have no namespace. Their events are only stored in one.
+        "Namespace" | "Cluster" | "Channel" => tr(kind).to_owned(),
+        _ => tr_format!("{} in {}", incident_noun(kind).unwrap_or(kind), namespace),
+    };
+    Some(view! { {link} <p>{place}</p> })
 }
 
 /// Shows the start of a person's id, because names are not unique, or else the type of the actor.

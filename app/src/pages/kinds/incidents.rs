@@ -1,20 +1,17 @@
 //! The list of incidents. The page of one incident is `pages/incident.rs`.
 
-use super::{Cell, HiddenFlag, KindView, convert};
+use super::{Cell, HiddenFlag, KindView, StateTab, convert};
 use crate::{
     components::{
         details::{
-            badge::StateLabel,
-            field::{non_empty, plain},
+            badge::{StateLabel, Tone},
+            field::{faint, non_empty, plain},
         },
-        installation::{
-            channels::type_label,
-            diagnosis::{no_cluster_notice, origin},
-        },
-        lists::search::Search,
+        installation::diagnosis::{no_cluster_notice, origin},
         text::{
-            format::{person_name, short_description},
-            time::{Ago, Until},
+            format::{person_name, plural, short_description},
+            icon::Icon,
+            time::{Ago, Until, parse_time, short_time_view},
             title::headline,
         },
     },
@@ -23,7 +20,7 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::Origin,
-    incident::{INCIDENTS, IncidentItem, UNRESOLVED},
+    incident::{INCIDENTS, IncidentItem, Stage, UNRESOLVED},
 };
 
 pub(crate) static VIEW: KindView = KindView {
@@ -43,12 +40,13 @@ pub(crate) static VIEW: KindView = KindView {
         },
     ],
     state_tabs: &[
-        ("Unresolved", &UNRESOLVED),
-        ("Resolved", &["Resolved", "Failed"]),
-        ("All", &[]),
+        StateTab::new("Unresolved", &UNRESOLVED, "No unresolved incidents."),
+        StateTab::new("Resolved", &["Resolved", "Failed"], "No resolved incidents."),
+        StateTab::ALL,
     ],
     state_shortcuts: &[("Automation stopped", &["Contained", "Escalated", "Failed"])],
-    main_filters: &["Severity", "Namespace", "Time"],
+    main_filters: &["Severity", "Namespace"],
+    action: crate::pages::declare::link,
     above: Some(above),
     has_bulk_actions: true,
     empty_hint: "The overview tells what is checked, and what is not.",
@@ -57,68 +55,98 @@ pub(crate) static VIEW: KindView = KindView {
 
 fn above() -> AnyView {
     let notice = || no_cluster_notice("notice bad", tr("No cluster is connected. Nothing is watched."));
-    view! {
-        {(origin() == Origin::None).then(notice)}
-        {crate::pages::declare::link()}
-        // Phones have no search field in the top bar.
-        <div class="search-phone"><Search id="list-search" /></div>
-    }
+    (origin() == Origin::None).then(notice).into_any()
 }
 
 fn row(item: IncidentItem) -> Vec<Cell> {
-    // The risk of Opsdeck's own incidents only repeats their severity.
-    let is_rated = item.cause.is_empty();
-    let risk = Cell::number("Risk", "riskScore", item.risk_score.into());
+    let risk = Cell::number("Risk", "shownRisk", item.risk_score.into());
     let attempts = view! { {item.remediation_attempts} <span class="faint">{format!("/{}", item.max_remediation_attempts)}</span> };
+    let shared = (item.shared.is_some()).then(|| view! { <span class="tag">{tr("Shared")}</span> });
+    let title = Cell::link("Incident", plain(&headline(&item))).sort("shownTitle");
+    let team = owner(&item).map_or_else(|| faint(tr("No owner")), IntoAny::into_any);
     vec![
         Cell::severity("severity", &item.severity),
-        Cell::link("Incident", plain(&headline(&item))).detail(identity(&item)),
-        resource(&item),
-        Cell::new("Paged", "", "c-fact c-wide", paged(&item)).only_if(item.paged.is_some()),
-        Cell::new("Owner", "", "c-owner c-wide", item.owner.as_deref().and_then(plain)).only_if(item.owner.is_some()),
-        Cell::state("state", StateLabel::incident_status(&item.status, &item.state)).detail(acknowledgement(&item)),
-        risk.class("c-risk num").only_if(is_rated),
-        Cell::new("Attempts", "remediationAttempts", "c-tries num", Some(attempts)).only_if(is_rated),
-        Cell::since("Age", "detectedAt", &item.status.began_at),
+        title.class("c-name c-brief").tag(shared).detail(identity(&item)),
+        Cell::new("Owner, namespace", "shownOwner", "c-owner c-wide", Some(team)).detail(plain(&place(&item))),
+        Cell::state("shownState", state(&item)).detail(response(&item)),
+        risk.class("c-risk num").only_if(is_rated(&item)),
+        Cell::new("Attempts", "shownAttempts", "c-tries num", Some(attempts)).only_if(is_rated(&item)),
+        Cell::since("Age", "shownStart", &item.status.began_at),
     ]
 }
 
-fn resource(item: &IncidentItem) -> Cell {
-    let Some(shared) = item.shared.as_ref().filter(|_| item.resource.is_group()) else {
-        return Cell::resource(&item.resource);
-    };
-    let more = shared.count.saturating_sub(shared.workloads.len());
-    let more = (more > 0).then(|| tr_format!("{} more", more).into_any());
-    Cell::new("Resource", "resource", "c-res", plain(&shared.workloads.join(", "))).detail(more)
+/// The risk of Opsdeck's own incidents only repeats their severity.
+pub(super) fn is_rated(item: &IncidentItem) -> bool {
+    item.cause.is_empty()
 }
 
-fn paged(item: &IncidentItem) -> Option<AnyView> {
-    let paged = item.paged.as_ref()?;
-    Some(view! { <Ago at=paged.times.last()?.clone() /> " · " {type_label(&paged.kind).to_owned()} })
+pub(super) fn owner(item: &IncidentItem) -> Option<String> {
+    match item.shared.as_ref().map(|it| it.owners.as_slice()) {
+        None | Some([]) => item.owner.clone(),
+        Some([owner]) => Some(owner.clone()),
+        Some(owners) => Some(plural(owners.len() as u64, "team", "teams")),
+    }
 }
 
-/// Shows the number of an incident and its cause. The operator's incidents have a description
-/// instead, and need their name to be told apart.
+/// Returns the affected namespaces, or the kind of an object that has none.
+fn place(item: &IncidentItem) -> String {
+    let namespaces = item
+        .shared
+        .as_ref()
+        .map(|it| it.namespaces.join(", "))
+        .unwrap_or_default();
+    let place = non_empty(&namespaces).or(non_empty(&item.resource.namespace));
+    place.unwrap_or(&item.resource.kind).to_owned()
+}
+
+/// A fix that waits or runs is more important than the silence.
+fn is_only_silenced(item: &IncidentItem) -> bool {
+    item.silenced.is_some() && item.status.stage == Stage::Broken
+}
+
+pub(super) fn state(item: &IncidentItem) -> StateLabel {
+    if is_only_silenced(item) {
+        return StateLabel::new(Tone::Neutral, Icon::Ban, "Silenced");
+    }
+    StateLabel::incident_status(&item.status, &item.state)
+}
+
+/// Tells who takes care of an incident, or that nobody does.
+fn response(item: &IncidentItem) -> Option<AnyView> {
+    if is_only_silenced(item) {
+        let end = parse_time(item.silenced.as_ref()?.until.as_ref()?)?;
+        return Some(view! { {tr("Until ")} {short_time_view(end)} });
+    }
+    let known = acknowledgement(item);
+    // Only the incidents that Opsdeck stores have a record of their pages.
+    if known.is_some() || item.acknowledged.is_some() || !item.is_open() || is_rated(item) || item.is_share() {
+        return known;
+    }
+    match item.paged.as_ref().and_then(|paged| paged.times.last()) {
+        Some(at) => Some(
+            view! { <span class="urgent-note">{tr("Paged")} " " <Ago at=at.clone() /> {tr(", not acknowledged")}</span> },
+        ),
+        None => plain(tr("Not paged")),
+    }
+}
+
+/// Shows the cause of an incident. The operator's incidents have a description instead, and need
+/// their number and their name to be told apart.
 fn identity(item: &IncidentItem) -> Option<AnyView> {
-    let number = item.number();
-    let (name, detail) = match item.cause.as_str() {
-        "" => (Some(item.name.clone()), item.description.as_str()),
+    let number = item.number().unwrap_or_default();
+    let text = match summary(item) {
+        _ if is_rated(item) => {
+            let parts = [number.as_str(), &item.name, short_description(&item.description)];
+            Vec::from_iter(parts.into_iter().filter_map(non_empty)).join(" · ")
+        }
         // The cause is in the present tense.
-        _ if item.status.ended_at.is_some() => (None, ""),
-        _ => (None, summary(item)),
+        cause if cause.is_empty() || item.status.ended_at.is_some() => number,
+        cause => cause.to_owned(),
     };
-    let is_experiment = item.chaos_induced;
-    let separator = if name.is_none() && detail.is_empty() {
-        ""
-    } else {
-        " · "
-    };
+    let is_quote = item.shared.as_ref().is_some_and(|it| it.error == text);
     Some(view! {
-        {is_experiment.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
-        {item.shared.is_some().then(|| view! { <span class="tag">{tr("Shared")}</span> " " })}
-        {number.map(|number| number + separator)}
-        {name.map(|name| view! { <span class="mono">{name}</span> " " })}
-        <span title=detail.to_owned()>{short_description(detail).to_owned()}</span>
+        {item.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> " " })}
+        <span class:mono=is_quote title=text.clone()>{text.clone()}</span>
     })
 }
 

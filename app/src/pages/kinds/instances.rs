@@ -39,7 +39,7 @@ fn row(item: &InstanceItem, effects: &Effects) -> Vec<Cell> {
     let problem = first_problem(item).map(|condition| problem_label(condition).into_any());
     let runner = runner::of(effects, &item.namespace).map(tr);
     vec![
-        Cell::state("ready", StateLabel::instance(item.ready, item.is_usable())).detail(problem),
+        Cell::state("shownState", StateLabel::instance(item.ready, item.is_usable())).detail(problem),
         Cell::link("Instance", mono(&item.name)).detail(plain(&item.namespace)),
         Cell::new("Conditions", "", "c-drives", Some(chain(&item.conditions))),
         Cell::new("Model", "model", "c-res", model(item)).detail(plain(&item.provider)),
@@ -97,7 +97,7 @@ fn drives_aiops(item: &InstanceItem) -> &'static str {
 
 /// Shows how many Instances are ready, and which of them analyzes the incidents.
 fn overview() -> AnyView {
-    let ready = use_count(|| "/instances?ready=true&pageSize=1".into());
+    let ready = use_count(|| "/instances?usable=true&pageSize=1".into());
     let instances: ApiResource<List<InstanceItem>> = use_api(|| "/instances?pageSize=100".into());
     quiet_transition(move || async move {
         let (Ok(ready), Ok(list)) = (ready.get().await, instances.get().await) else {

@@ -33,15 +33,14 @@ pub(super) static VIEW: KindView = KindView {
 
 fn row(item: PostMortemItem) -> Vec<Cell> {
     let summary = item.translations.get("summary").unwrap_or(&item.summary);
-    let mut title =
-        Cell::link("Post-mortem", plain(&item.title)).detail(plain(summary.lines().next().unwrap_or_default()));
-    title.sort = "title";
+    let title = Cell::link("Post-mortem", plain(&item.title)).sort("shownTitle");
+    let title = title.detail(plain(summary.lines().next().unwrap_or_default()));
     let label = StateLabel::post_mortem(&item.state, item.requires_human_action);
     vec![
         Cell::severity("severity", &item.severity),
         title,
         Cell::resource(&item.resource),
-        Cell::state("state", label),
+        Cell::state("shownState", label),
         Cell::new("Duration", "duration", WIDE_NUMBER, plain(&item.duration)),
         Cell::age(&item.creation_timestamp),
     ]
@@ -52,7 +51,7 @@ fn page(item: PostMortemItem, meta: Option<&ResourceMeta>) -> ObjectView {
     ObjectView {
         badges: vec![severity(&item.severity), state(label)],
         summary: summary(&item),
-        actions: Some(markdown_link(&item)),
+        actions: Some(markdown_links(&item)),
         body: Some(body(&item, meta)),
         facts: vec![
             ("Incident", incident(&item.namespace, &item.issue_ref, None)),
@@ -90,18 +89,22 @@ fn summary(item: &PostMortemItem) -> String {
     tr_format!("{} was affected{}.{}", resource, duration, note)
 }
 
-/// Links to the post-mortem as Markdown. With JavaScript, the link copies it.
-fn markdown_link(item: &PostMortemItem) -> AnyView {
+/// Links to the post-mortem as Markdown. With JavaScript, the first link copies it.
+fn markdown_links(item: &PostMortemItem) -> AnyView {
     let (namespace, name) = (item.namespace.as_str(), item.name.as_str());
     let href = api_href(&object_path("/postmortems", namespace, name, "/markdown"));
-    view! { <p class="acts"><a class="btn" href=href rel="external" data-copy="">{tr("Copy as Markdown")}</a></p> }
+    view! {
+        <p class="acts">
+            <a class="btn" href=href.clone() rel="external" data-copy="">{tr("Copy as Markdown")}</a>
+            <a class="btn" href=href rel="external" download=format!("{name}.md")>{tr("Download")}</a>
+        </p>
+    }
 }
 
 fn body(item: &PostMortemItem, meta: Option<&ResourceMeta>) -> AnyView {
-    let annotation = |name: &str| Some(meta?.annotations.get(&format!("aiops.chatcli.io/{name}"))?.as_str());
-    let notes = annotation("review-notes").unwrap_or_default();
+    let reviewer = meta.and_then(|meta| meta.annotations.get("aiops.chatcli.io/reviewed-by"));
     view! {
-        {post_mortem_panel(item.clone(), annotation("reviewed-by"), notes)}
+        {post_mortem_panel(item.clone(), reviewer.map(String::as_str))}
         {item.feedback.as_ref().map(|feedback| tree::panel(tr("Feedback").into(), &serde_json::json!(feedback)))}
         {timeline_panel(item.events.clone())}
     }

@@ -22,6 +22,8 @@ pub(super) static VIEW: KindView = KindView {
         singular: "waiting for approval",
         plural: "waiting for approval",
     }],
+    // The navigation has Runbooks only once one exists.
+    action: super::runbooks::new_link,
     empty_text: Some("No fix has run yet."),
     empty_hint: "Opsdeck proposes a fix when it finds one for an incident. You can also propose a fix on the incident's page.",
     ..KindView::new(&REMEDIATIONS, "fix", "fixes")
@@ -40,9 +42,11 @@ fn row(item: RemediationItem) -> Vec<Cell> {
         _ => faint(tr("not started")),
     };
     vec![
-        Cell::state("state", StateLabel::plan(&item)),
-        Cell::link("Fix", plain(item.title.as_deref().unwrap_or(&item.name))).detail(plain(&item.strategy)),
-        Cell::new("Incident", "issueRef", "c-for c-wide", incident),
+        Cell::state("shownState", StateLabel::plan(&item)),
+        Cell::link("Fix", plain(item.title.as_deref().unwrap_or(&item.name)))
+            .sort("shownTitle")
+            .detail(plain(&item.strategy)),
+        Cell::new("Incident", "shownIncident", "c-for c-wide", incident),
         Cell::number("Attempt", "attempt", item.attempt.into()),
         Cell::new("Steps", "", WIDE_NUMBER, Some(steps)),
         Cell::new("Duration", "", "c-fact num", Some(duration)),

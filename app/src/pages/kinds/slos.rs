@@ -38,7 +38,7 @@ fn row(item: SloItem) -> Vec<Cell> {
     };
     let remaining = item.error_budget_remaining.0;
     vec![
-        Cell::state("state", label(&item)),
+        Cell::state("shownState", label(&item)),
         Cell::link("SLO", mono(&item.name)).detail(plain(&description(&item))),
         Cell::new("Target", "target", "c-fact num", Some(number(item.target.0, PERCENT))),
         measured("Current", "currentValue", item.current_value.0, PERCENT),
@@ -69,7 +69,7 @@ fn page(item: SloItem) -> ObjectView {
     }
 }
 
-fn label(item: &SloItem) -> StateLabel {
+pub(super) fn label(item: &SloItem) -> StateLabel {
     match item.message.as_str() {
         "" => StateLabel::slo(&item.state),
         _ => StateLabel::new(Tone::Waiting, Icon::Question, "No data"),

@@ -8,13 +8,16 @@ use crate::{
             filter::{ChoiceFilter, TextFilter, filter_control},
             period::period_filters,
         },
-        text::link::{href, use_query},
+        text::{
+            format::format_count,
+            link::{href, use_query},
+        },
     },
     pages::kinds::KindView,
     tr, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::Query;
+use opsdeck_api::{Query, kinds::FilterValues};
 
 pub(super) fn filter_bar(kind: &'static KindView) -> AnyView {
     let query = use_query();
@@ -48,6 +51,10 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
         controls.push((*label, state_shortcut(kind, label, states)));
     }
     for filter in kind.info.filters {
+        if filter.name == kind.tab_filter && filter.values == FilterValues::Flag {
+            // The tabs offer all its values.
+            continue;
+        }
         let control = if kind.hidden_flags.iter().any(|flag| flag.name == filter.name) {
             let choices = &[("all", "shown"), ("true", "only")];
             view! { <ChoiceFilter path=path name=filter.name label=filter.label choices=choices default="hidden" /> }
@@ -56,8 +63,8 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
             let query = use_query();
             let is_only = move |states: &[&str]| query.with(|query| query.all("state").eq(states.iter().copied()));
             let is_unused = move || {
-                let mut known = kind.state_tabs.iter().chain(kind.state_shortcuts);
-                is_only(&[]) || known.any(|(_, states)| is_only(states))
+                query.with(|query| kind.state_tab(query).is_some())
+                    || kind.state_shortcuts.iter().any(|(_, states)| is_only(states))
             };
             view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
         } else if filter.name == "open" {
@@ -115,31 +122,32 @@ fn tabs(kind: &'static KindView) -> Option<AnyView> {
 
 /// Shows the switch between sets of states. Only the first set has a count, as in the navigation.
 pub(super) fn state_tabs(kind: &'static KindView) -> Option<AnyView> {
-    let &(_, counted) = kind.state_tabs.first()?;
+    let counted = kind.state_tabs.first()?;
     let query = use_query();
-    let mut count = Some(count_with_states(kind, counted));
-    let tabs = kind.state_tabs.iter().map(|&(label, states)| {
-        let target = move || href(&with_states(query.get(), states).on(kind.info.page));
-        let is_current = move || query.with(|query| query.all("state").eq(states.iter().copied()));
-        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{tr(label)} " " {count.take()}</a> }
+    let mut count = Some(count_with_states(kind, counted.values));
+    let tabs = kind.state_tabs.iter().map(|tab| {
+        let target = move || href(&with_values(query.get(), kind.tab_filter, tab.values).on(kind.info.page));
+        let is_current = move || query.with(|query| kind.state_tab(query).is_some_and(|it| it.label == tab.label));
+        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{tr(tab.label)} " " {count.take()}</a> }
     });
     let tabs: Vec<AnyView> = tabs.collect();
     Some(view! { <div class="tabs" role="group" aria-label=tr("State")>{tabs}</div> })
 }
 
-fn with_states(query: Query, states: &[&str]) -> Query {
-    let query = query.without("state").without("page");
-    states.iter().fold(query, |query, state| query.and("state", state))
+/// Returns the query for the first page of the objects that have one of these values.
+pub(super) fn with_values(query: Query, filter: &str, values: &[&str]) -> Query {
+    let query = query.without(filter).without("page");
+    values.iter().fold(query, |query, value| query.and(filter, value))
 }
 
 /// Shows the number of objects with these states that match the other filters.
 fn count_with_states(kind: &'static KindView, states: &'static [&'static str]) -> AnyView {
     let query = use_query();
     let total = use_count(move || {
-        let query = with_states(api_query(kind, &query.get()), states);
-        query.with("pageSize", "1").on(kind.info.list)
+        let query = with_values(api_query(kind, &query.get()), kind.tab_filter, states);
+        query.without("sort").with("pageSize", "1").on(kind.info.list)
     });
-    total.view_or_empty(|total| view! { <b>{total}</b> })
+    total.view_or_empty(|total| view! { <span class="count">{format_count(total)}</span> })
 }
 
 /// Shows a toggle that filters by a set of states, with the number of matching objects.
@@ -151,7 +159,7 @@ fn state_shortcut(kind: &'static KindView, label: &'static str, states: &'static
         let query = if is_active() {
             query.without("state").without("page")
         } else {
-            with_states(query, states)
+            with_values(query, "state", states)
         };
         href(&query.on(kind.info.page))
     };

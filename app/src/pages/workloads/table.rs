@@ -9,7 +9,7 @@ use crate::{
         },
         details::{
             badge::{State, StateLabel},
-            health::{gauge, label, pips, reason},
+            health::{gauge, label, pips, reason, workload_label},
         },
         lists::{filter::TextFilter, pager::Pager, sort::SortHeader},
         text::{
@@ -37,7 +37,9 @@ type Column = (
 );
 
 const COLUMNS: [Column; 9] = [
-    ("w-state", "State", "health", |it| Some(label(it.health))),
+    ("w-state", "State", "health", |it| {
+        Some(workload_label(it.health, it.replicas))
+    }),
     ("w-name", "Workload", "name", name),
     ("w-why", "Why", "", why),
     ("w-failed", "Failed requests", "", failed_requests),
@@ -105,7 +107,7 @@ fn with_partial_name(query: Query) -> Query {
 
 fn table(WorkloadList { metadata, items, .. }: WorkloadList) -> AnyView {
     let shown = items.len();
-    if shown == 0 {
+    if metadata.total_count == 0 {
         return view! {
             <EmptyNotice why=tr("No known workload matches.")>{tr("Opsdeck knows workloads only while it reads a cluster.")}</EmptyNotice>
         };

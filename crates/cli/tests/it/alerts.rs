@@ -66,6 +66,12 @@ async fn alert_opens_and_resolves_incident() {
     .await;
     let incident = get(&path).await;
     assert_eq!(incident["description"], "checkout: HighLatency");
+    wait_until("the opening is audited", async || {
+        app.total("/api/v1/audit?type=issue_created&issue=checkout&match=shown")
+            .await
+            == 1
+    })
+    .await;
     assert_eq!(incident["severity"], "critical");
     assert!(incident["labels"][NUMBER_LABEL].as_str().unwrap().ends_with("-001"));
     let diagnosis = get(&format!("{path}/diagnosis")).await;
@@ -82,7 +88,10 @@ async fn alert_opens_and_resolves_incident() {
     })
     .await;
     let events = app.map_audit_events(|event| format!("{} {}", event.actor.name, event.event_type));
-    assert_eq!(events, ["alerts-controller issue_resolved"]);
+    assert_eq!(
+        events,
+        ["alerts-controller issue_created", "alerts-controller issue_resolved"]
+    );
     assert_eq!(send(&app, "firing", &["checkout"]).await["ignored"], 1);
 }
 

@@ -114,8 +114,13 @@ async fn imported_policy_sends_only_while_enabled() {
     }
     assert_eq!(receiver.requests().len(), 2);
     let events = app.map_audit_events(|event| format!("{} by {}", event.event_type, event.actor.name));
-    let expected = ["enabled", "disabled"].map(|change| format!("notification_policy_{change} by sre-tomasz"));
-    assert_eq!(events, expected);
+    let expected = [
+        "notification_policy_enabled",
+        "channel_tested",
+        "channel_tested",
+        "notification_policy_disabled",
+    ];
+    assert_eq!(events, expected.map(|kind| format!("{kind} by sre-tomasz")));
 }
 
 #[tokio::test]

@@ -20,6 +20,8 @@ async fn filters_select_sample_objects() {
         ("/approvals?state=Pending", 2),
         ("/instances", 5),
         ("/instances?ready=true", 2),
+        ("/instances?usable=true", 1),
+        ("/approvals?waiting=true", 2),
         ("/aiinsights", 16),
         ("/remediations", 18),
         ("/remediations?state=completed", 7),

@@ -176,6 +176,8 @@ async fn csv_has_a_column_per_member() {
             // The parts of a fix depend on the rights of the caller, and a file is passed on.
             let of_fix = ["diff", "effects", "fixReason", "fixTitle", "remarks"];
             members.retain(|member| !of_fix.contains(member) && !member.ends_with("Remarks"));
+            // A file has a row for each request, and names the incident in `issue`.
+            members.retain(|member| !["group", "issueNumber"].contains(member));
         }
         // The derived columns have the number, the parts of the status, and the ending.
         members.retain(|member| !matches!((*kind, *member), ("Issue", "number" | "status" | "ending")));

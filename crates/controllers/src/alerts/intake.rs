@@ -70,6 +70,8 @@ pub struct Intake {
 pub struct Stored {
     pub outcomes: Vec<Outcome>,
     pub incidents: BTreeSet<Address>,
+    /// The incidents that the alerts have opened.
+    pub opened: Vec<Address>,
 }
 
 #[derive(Debug, thiserror::Error)]
@@ -144,7 +146,7 @@ impl Intake {
         let mut result = Ok(());
         for batch in batches {
             let mut outcomes = vec![None; batch.len()];
-            let written = (self.store_batch(batch.into(), scope, deadline, &mut outcomes, &mut stored.incidents)).await;
+            let written = (self.store_batch(batch.into(), scope, deadline, &mut outcomes, stored)).await;
             stored.outcomes.extend(outcomes.into_iter().flatten());
             match written {
                 Err(IntakeError::Write(error)) if !error.is_outage() => result = Err(IntakeError::Write(error)),
@@ -194,7 +196,7 @@ impl Intake {
         scope: &Scope,
         deadline: Instant,
         outcomes: &mut [Option<Outcome>],
-        incidents: &mut BTreeSet<Address>,
+        stored: &mut Stored,
     ) -> Result<(), IntakeError> {
         let credentials = Arc::new(self.find_credentials(&alerts, scope).await?);
         let guards = timeout_at(deadline, self.lock_objects(&alerts)).await;
@@ -212,7 +214,10 @@ impl Intake {
                 match result {
                     Ok(step) => {
                         let is_stored = step.outcomes.iter().any(|(_, outcome)| *outcome != Outcome::Ignored);
-                        incidents.extend(is_stored.then_some(step.incident));
+                        if step.outcomes.iter().any(|(_, outcome)| *outcome == Outcome::Opened) {
+                            stored.opened.push(step.incident.clone());
+                        }
+                        stored.incidents.extend(is_stored.then_some(step.incident));
                         for (position, outcome) in step.outcomes {
                             outcomes[position].get_or_insert(outcome);
                         }

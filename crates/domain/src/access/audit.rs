@@ -290,6 +290,14 @@ mod tests {
     }
 
     #[test]
+    fn type_filter_offers_every_action() {
+        let offered = opsdeck_api::audit::AUDIT_EVENTS.filter("type").unwrap().suggestions;
+        for kind in AuditAction::ALL.map(AuditAction::event_type) {
+            assert!(offered.iter().any(|(value, _)| *value == kind), "{kind}");
+        }
+    }
+
+    #[test]
     fn event_is_complete_and_masked() {
         assert_eq!(
             event(&entry(AuditAction::IssueResolved)),

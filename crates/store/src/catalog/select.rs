@@ -1,10 +1,11 @@
 //! Queries: filters, search, period, sorting and paging.
 
 use super::{
-    row::Row,
+    row::{Row, RowKey},
     sort::{MAX_SORT_FIELDS, Sort, SortError, SortField, SortKey},
-    table::{Table, URGENCY},
+    table::{ObjectId, Table, URGENCY},
 };
+use bytes::Bytes;
 use jiff::Timestamp;
 use opsdeck_api::kinds::COMMON_SORT_FIELDS;
 use opsdeck_domain::views::search::MAX_WORDS;
@@ -16,6 +17,8 @@ use std::{borrow::Cow, ops::RangeBounds, sync::Arc};
 #[derive(Clone, Debug, Default, Eq, PartialEq)]
 pub struct Selection {
     filters: Vec<(&'static str, Vec<String>)>,
+    /// Rows that pass a filter without having one of its values.
+    admitted: Vec<(&'static str, ObjectId)>,
     from: Option<Timestamp>,
     to: Option<Timestamp>,
     words: Vec<String>,
@@ -40,6 +43,13 @@ impl Selection {
         if !values.is_empty() {
             self.filters.push((filter, values));
         }
+        self
+    }
+
+    /// Lets these rows pass a filter, whatever values they have.
+    #[must_use]
+    pub fn admit(mut self, filter: &'static str, rows: Vec<&RowKey>) -> Self {
+        self.admitted.extend(rows.into_iter().map(|key| (filter, key.id())));
         self
     }
 
@@ -118,8 +128,21 @@ impl<K: Typed> Table<K> {
         Ok(self.page(selection, 1, usize::MAX)?.rows)
     }
 
+    /// Like [`Self::all`], but reads the sort fields from the JSON that `item` returns for a row.
+    pub fn all_sorted_as(
+        &self,
+        selection: &Selection,
+        item: &dyn Fn(&Row<K>) -> Bytes,
+    ) -> Result<Vec<Arc<Row<K>>>, SortError> {
+        let Sort::Fields(fields) = &selection.sort else {
+            return self.all(selection);
+        };
+        let slots = self.sort(&self.slots(selection), fields, item)?;
+        Ok(self.order.rows(slots.into_iter()).cloned().collect())
+    }
+
     /// Returns all matching rows in the order of the table.
-    pub fn matching(&self, selection: &Selection) -> impl Iterator<Item = &Arc<Row<K>>> {
+    pub fn matching<'a>(&'a self, selection: &Selection) -> impl Iterator<Item = &'a Arc<Row<K>>> + use<'a, K> {
         let slots = self.slots(selection).into_owned();
         self.order.rows(slots.into_iter())
     }
@@ -141,7 +164,13 @@ impl<K: Typed> Table<K> {
     fn slots(&self, selection: &Selection) -> Cow<'_, RoaringBitmap> {
         let filters = selection.filters.iter();
         let mut sets: Vec<_> = filters
-            .map(|(filter, values)| self.slots_with(filter, values))
+            .map(|(filter, values)| {
+                let mut slots = self.slots_with(filter, values);
+                for (_, (namespace, name)) in selection.admitted.iter().filter(|(own, _)| own == filter) {
+                    slots.to_mut().extend(self.slot(namespace, name));
+                }
+                slots
+            })
             .collect();
         sets.extend(self.order.restriction().map(Cow::Borrowed));
         let mut slots = intersection(sets).unwrap_or(Cow::Borrowed(self.order.slots()));
@@ -193,11 +222,19 @@ impl<K: Typed> Table<K> {
                 }
                 Ok(found)
             }
-            Sort::Fields(fields) => Ok(self.sort(slots, fields)?.into_iter().skip(skip).take(size).collect()),
+            Sort::Fields(fields) => {
+                let sorted = self.sort(slots, fields, &|row| row.item.clone())?;
+                Ok(sorted.into_iter().skip(skip).take(size).collect())
+            }
         }
     }
 
-    fn sort(&self, slots: &RoaringBitmap, fields: &[SortField]) -> Result<Vec<u32>, SortError> {
+    fn sort(
+        &self,
+        slots: &RoaringBitmap,
+        fields: &[SortField],
+        item: &dyn Fn(&Row<K>) -> Bytes,
+    ) -> Result<Vec<u32>, SortError> {
         let sort_fields = K::KIND.info().map_or(&[][..], |info| info.sort_fields);
         let allowed = [COMMON_SORT_FIELDS, sort_fields].concat();
         if fields.len() > MAX_SORT_FIELDS {
@@ -208,7 +245,7 @@ impl<K: Typed> Table<K> {
             return Err(SortError::UnknownField { field, allowed });
         }
         let rows = slots.iter().zip(self.order.rows(slots.iter()));
-        Ok(sorted_slots(&mut rows.map(|(slot, row)| (slot, &*row.item)), fields))
+        Ok(sorted_slots(&mut rows.map(|(slot, row)| (slot, item(row))), fields))
     }
 }
 
@@ -220,8 +257,8 @@ fn intersection(mut sets: Vec<Cow<'_, RoaringBitmap>>) -> Option<Cow<'_, Roaring
     sets.into_iter().reduce(|a, b| Cow::Owned(a.as_ref() & b.as_ref()))
 }
 
-fn sorted_slots(items: &mut dyn Iterator<Item = (u32, &[u8])>, fields: &[SortField]) -> Vec<u32> {
-    let mut rows: Vec<_> = items.map(|(slot, item)| (SortKey::read(item, fields), slot)).collect();
+fn sorted_slots(items: &mut dyn Iterator<Item = (u32, Bytes)>, fields: &[SortField]) -> Vec<u32> {
+    let mut rows: Vec<_> = items.map(|(slot, item)| (SortKey::read(&item, fields), slot)).collect();
     rows.sort_by(|(a, _), (b, _)| SortKey::compare(a, b, fields));
     rows.into_iter().map(|(_, slot)| slot).collect()
 }

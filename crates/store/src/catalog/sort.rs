@@ -1,7 +1,7 @@
 //! Sort orders of lists.
 
 use jiff::Timestamp;
-use opsdeck_api::Phrased;
+use opsdeck_api::{Phrased, kinds::SHOWN_PREFIX};
 use opsdeck_resources::moment;
 use serde::{
     Deserializer as _,
@@ -76,6 +76,15 @@ impl Sort {
             _ => Self::Fields(fields),
         }
     }
+
+    /// Returns the fields that are columns of the dashboard. The items have no such members.
+    pub fn shown_fields(&self) -> Vec<&str> {
+        let Self::Fields(fields) = self else {
+            return Vec::new();
+        };
+        let names = fields.iter().map(|field| field.name.as_str());
+        names.filter(|name| name.starts_with(SHOWN_PREFIX)).collect()
+    }
 }
 
 // === impl SortKey ===
@@ -103,11 +112,11 @@ impl SortKey {
             Value::Null => Self::Missing,
             Value::Bool(flag) => Self::Flag(*flag),
             Value::Number(number) => Self::Number(number.as_f64().unwrap_or_default()),
-            Value::String(text) if name == "severity" => {
+            Value::String(text) if matches!(name, "severity" | "shownSeverity") => {
                 let rank = SEVERITIES.iter().position(|severity| severity == text);
                 rank.map_or(Self::Missing, |rank| Self::Number(rank as f64))
             }
-            Value::String(text) => moment::parse(text).map_or_else(|| Self::Text(text.clone()), Self::Time),
+            Value::String(text) => moment::parse(text).map_or_else(|| Self::Text(folded(text)), Self::Time),
             Value::Array(items) => Self::Number(items.len() as f64),
             Value::Object(members) => {
                 let main = ["at", "until", "severity"].into_iter();
@@ -119,6 +128,20 @@ impl SortKey {
             }
         }
     }
+}
+
+/// Returns a text without the case and the accents that a dictionary ignores.
+fn folded(text: &str) -> String {
+    let plain = |letter| match letter {
+        'à'..='å' => 'a',
+        'ç' => 'c',
+        'è'..='ë' => 'e',
+        'ì'..='ï' => 'i',
+        'ò'..='ö' => 'o',
+        'ù'..='ü' => 'u',
+        other => other,
+    };
+    text.chars().flat_map(char::to_lowercase).map(plain).collect()
 }
 
 /// Reads the sort keys from a JSON object.
@@ -164,7 +187,8 @@ mod tests {
             (Value::Null, json!("")),
             (json!(false), json!(true)),
             (json!(9), json!(10.5)),
-            (json!("a"), json!("b")),
+            (json!("a"), json!("B")),
+            (json!("Êxito"), json!("falha")),
             (json!([3, 2]), json!([1, 1, 1])),
             (json!("2026-09-23T13:00:00+02:00"), json!("2026-09-23T12:00:00.5Z")),
             (json!({ "severity": "medium" }), json!({ "severity": "high" })),

@@ -234,7 +234,7 @@ impl<K: Typed> Table<K> {
         u8::try_from(at + COMMON_FILTERS).ok()
     }
 
-    fn slot(&self, namespace: &str, name: &str) -> Option<u32> {
+    pub(super) fn slot(&self, namespace: &str, name: &str) -> Option<u32> {
         self.names.get(&(Arc::from(name), Arc::from(namespace))).copied()
     }
 

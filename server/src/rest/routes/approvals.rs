@@ -1,6 +1,6 @@
 //! Approval requests and votes.
 
-use super::drills;
+use super::{drills, incidents::required_text};
 use crate::auth::{authentication::AuthMethod, keys::Key};
 use crate::rest::{
     Error,
@@ -39,7 +39,7 @@ use opsdeck_store::catalog::{Snapshot, project::approval_context};
 #[utoipa::path(get, path = "/approvals", responses((status = 200, body = List<ApprovalItem>)))]
 pub(crate) async fn list_approvals(request: ApiRequest) -> Result<Response, Error> {
     request.load_key_for_approvals().await;
-    request.list::<ApprovalRequest>().await
+    request.list_approvals().await
 }
 
 /// Get an approval request
@@ -128,6 +128,12 @@ pub(crate) async fn reject_approval(
     request: ApiRequest,
     Json(body): Json<VoteBody>,
 ) -> Result<Response, Error> {
+    // A browser accepts spaces in a required field. A program may reject without a reason.
+    if request.confirmation.is_wanted()
+        && let Some(reason) = &body.reason
+    {
+        required_text("reason", reason)?;
+    }
     vote(
         &request,
         request.params.get("namespace"),

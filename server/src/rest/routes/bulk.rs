@@ -20,7 +20,10 @@ use opsdeck_api::{
     phrase,
     request::{BulkApprovalBody, BulkBody, ObjectName, VoteBody},
 };
-use opsdeck_domain::incidents::people::triage::{self, Triage};
+use opsdeck_domain::{
+    incidents::people::triage::{self, Triage},
+    questions,
+};
 use opsdeck_resources::{Issue, Typed as _, vocabulary::VoteChoice};
 use serde_json::{Map, Value};
 use std::{collections::BTreeSet, slice, sync::Arc, time::Duration};
@@ -55,6 +58,7 @@ pub(crate) async fn update_incidents(
         (Some(_), Some(_)) => return Err(Error::invalid("filter", "set either items or filter, not both")),
         (None, None) => return Err(Error::invalid("items", "items or filter is required")),
     };
+    request.confirmation.require(|| questions::long_snooze(&action))?;
     let (request, attempt, start) = (&request, &attempt, Instant::now());
     let results = stream::iter(targets).map(|(namespace, name, issue)| {
         let action = action.clone();
@@ -169,7 +173,7 @@ fn listed_incidents(request: &ApiRequest, items: Vec<ObjectName>) -> Result<Vec<
 /// Rejects everything that the list ignores, because it would change more incidents than intended.
 fn matching_incidents(request: &mut ApiRequest, filter: &Map<String, Value>) -> Result<Vec<BulkTarget>, Error> {
     let known: Vec<_> = (Issue::info().filters.iter().map(|filter| filter.name))
-        .chain(["from", "to", "q"])
+        .chain(["from", "to", "q", "match"])
         .collect();
     let mut query = Query::default();
     for (name, value) in filter {

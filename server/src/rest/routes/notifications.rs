@@ -5,9 +5,11 @@ use crate::{
     rest::{Error, freshness::Freshness, json::Json, request::ApiRequest},
 };
 use axum::{extract::Path, response::Response};
+use jiff::Timestamp;
 use opsdeck_api::{
     Phrase, Single,
     access::Scope,
+    audit::CHANNEL_TESTED,
     controller::ControllerState,
     notification::{Attempt, ChannelStatus, NotificationSettings, TestBody},
     phrase,
@@ -23,7 +25,7 @@ use opsdeck_domain::{
         view::{self, why::Setup},
     },
 };
-use opsdeck_resources::{Issue, Kind, NotificationPolicy, Typed as _};
+use opsdeck_resources::{AuditEventSpec, Issue, Kind, NotificationPolicy, Typed as _, audit_event::AuditedResource};
 use opsdeck_store::source::WriteError;
 use std::sync::Arc;
 
@@ -151,8 +153,24 @@ impl ApiRequest {
     /// Continues if the client disconnects, so that the alert of a pager is closed.
     pub(super) async fn send_test(&self, channel: String) -> Result<Attempt, Error> {
         let (app, snapshot, now) = (self.app.clone(), self.snapshot(), self.now);
-        let by = self.caller.principal.name.clone();
-        let test = tokio::spawn(async move { app.notifications.test(&snapshot, &channel, &by, now).await });
+        let (by, author) = (self.caller.principal.name.clone(), self.author());
+        let test = tokio::spawn(async move {
+            let attempt = app.notifications.test(&snapshot, &channel, &by, now).await?;
+            // The doctor tests all channels at the same time.
+            let name = format!("audit-{}-test", Timestamp::now().as_nanosecond());
+            let event = |namespace: &str| {
+                let spec = AuditEventSpec::new(
+                    CHANNEL_TESTED,
+                    AuditedResource::new("Channel", namespace, &channel),
+                    now,
+                );
+                Some(author.create_event(name.clone(), spec))
+            };
+            if let Err(error) = app.write_own_event(event).await {
+                tracing::error!(%error, "channel tested, but writing its audit event failed");
+            }
+            Ok::<_, TestError>(attempt)
+        });
         Ok(test.await.map_err(Error::internal)??)
     }
 

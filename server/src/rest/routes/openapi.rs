@@ -19,7 +19,10 @@ const DESCRIPTION: &str = "\
     REST API for Kubernetes AIOps: incidents, approvals, remediation and the ChatCLI instances behind them. \
     The resources are custom resources of `platform.chatcli.io/v1alpha1`.\n\n\
     New members may be added to responses. Optional members may be missing or `null`. Invalid query parameters \
-    are ignored and reported in a `Warning` header. With `strict=true` and in CSV files, they are errors.";
+    are ignored and reported in a `Warning` header. With `strict=true` and in CSV files, they are errors.\n\n\
+    A write with the header `X-Opsdeck-Ask: true` asks before it replaces something, or uses a name that matches \
+    nothing. It then changes nothing, and returns a 409 with the reason `question`. To confirm, repeat the request \
+    with the member `question` of that response as the value of the header.";
 
 /// Get the OpenAPI document
 #[utoipa::path(get, path = "/openapi.json", responses((status = 200, body = Object)))]
@@ -156,6 +159,21 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     if method == "get" && is_list {
         add_paging(operation);
         add_csv(operation);
+        if path != "/federation/clusters" {
+            let download = "Return all pages as one JSON file.";
+            add_parameter(operation, "download", download, json!({ "type": "boolean" }));
+        }
+    }
+    if path == "/approvals" {
+        let group = "`incident` returns one item for all waiting requests of an incident.";
+        add_parameter(
+            operation,
+            "group",
+            group,
+            json!({ "type": "string", "enum": ["none", "incident"] }),
+        );
+        let approvable = "The request is waiting, and the caller has the role for it and has not voted.";
+        add_parameter(operation, "approvable", approvable, json!({ "type": "boolean" }));
     }
     if path == "/fleet/incidents" {
         for (name, _) in super::fleet::FILTERS {
@@ -178,13 +196,20 @@ fn add_filters(operation: &mut Value, info: &KindInfo) {
     if info.has_period {
         add_period(operation);
     }
+    let shown = "With `shown`, filters also accept the names that the dashboard shows, such as an incident's number.";
+    add_parameter(
+        operation,
+        "match",
+        shown,
+        json!({ "type": "string", "enum": ["exact", "shown"] }),
+    );
     let search = "Search text. All words must occur, in any order.";
     add_parameter(operation, "q", search, json!({ "type": "string" }));
     let fields = [COMMON_SORT_FIELDS, info.sort_fields].concat().join("|");
     let pattern = format!("^(need|-?({fields})(,-?({fields})){{0,{}}})$", MAX_SORT_FIELDS - 1);
     let sort = format!(
         "Members to sort by, separated by commas. `-` sorts in descending order, `need` by urgency. \
-         The default is newest first. At most {MAX_SORT_FIELDS} members."
+         A `shown` field is a column of the dashboard. The default is newest first. At most {MAX_SORT_FIELDS} members."
     );
     add_parameter(
         operation,

@@ -2,6 +2,7 @@
 
 use super::incident::urgency;
 use crate::catalog::{Context, Indexed, Project, Projection};
+use opsdeck_api::incident::NUMBER_LABEL;
 use opsdeck_domain::{
     access::tenancy,
     drills::{
@@ -74,6 +75,9 @@ impl Project for ApprovalRequest {
             item.effects.extend(effect(self));
         }
         item.issue_title = catalog.issue_title(self, &self.spec.issue_ref.name);
+        if item.issue_title.is_some() {
+            item.issue_number = context.issue.and_then(|it| it.label(NUMBER_LABEL)).map(str::to_owned);
+        }
         let is_undecided = item.state == ApprovalState::Pending.as_str() && !item.expired;
         let is_running = item.state == ApprovalState::Approved.as_str()
             && matches!(
@@ -96,6 +100,7 @@ impl Project for ApprovalRequest {
             .text(actions)
             .urgency(urgency(!is_undecided, &severity))
             .until(context.evaluate(self).next_change(catalog.now))
+            .flag("waiting", is_undecided)
             .flag("expired", item.expired)
             .flag("running", is_running)
             .filter_value("state", item.state)

@@ -22,6 +22,7 @@ use opsdeck_domain::{
     storage::wire,
 };
 use opsdeck_resources::{AIInsight, ConditionStatus, Issue, IssueState, Severity, Typed, issue::CAUSE_LABEL, moment};
+use std::collections::BTreeSet;
 
 const REQUIRES_HUMAN_ACTION: &str = "RequiresHumanAction";
 const MAX_SUMMARY_CHARS: usize = 140;
@@ -161,8 +162,15 @@ fn extent(members: &[IncidentMember]) -> Option<SharedExtent> {
         workloads: (members.iter().take(MAX_NAMED_MEMBERS))
             .map(|it| it.resource.name.clone())
             .collect(),
+        namespaces: distinct(members.iter().map(|it| &it.resource.namespace)),
+        owners: distinct(members.iter().filter_map(|it| it.owner.as_ref())),
         error: text::shorten(error, MAX_SUMMARY_CHARS),
     })
+}
+
+fn distinct<'a>(names: impl Iterator<Item = &'a String>) -> Vec<String> {
+    let names = BTreeSet::from_iter(names.filter(|name| !name.is_empty()));
+    names.into_iter().cloned().collect()
 }
 
 /// Returns the cause, the deciding fact and the names of the affected objects, for the search.

@@ -320,6 +320,7 @@ impl Project for Instance {
             .urgency(urgency)
             .until(next_minute(context.now))
             .flag("ready", item.ready)
+            .flag("usable", item.ready && item.is_usable())
             .filter_value("provider", item.provider)
     }
 
