@@ -208,6 +208,7 @@ fn error(status: u16, message: &str) -> Vec<u8> {
         by: None,
         at: None,
         plan_hash: None,
+        question: None,
         fields: Vec::new(),
         request_id: Some("req-1".into()),
     };

@@ -83,6 +83,20 @@ def test_follow_prints_panic_and_restart(server, tmp_path):
         wait_for(lambda: [path.read_text().count(text) for text in texts], [2, 1, 1])
 
 
+def test_previous_container_has_its_own_log(server):
+    # The containers of a pod share /dev/shm, so the file outlasts the first one.
+    first = "touch /dev/shm/crashed; echo ERROR first run; exit 1"
+    script = shlex.quote(f"[ -e /dev/shm/crashed ] || {{ {first}; }}; echo ERROR second run; exec sleep 3600")
+    run(f"kubectl -n logs create deployment restarted --image localhost/busybox:1 -- sh -c {script}")
+
+    def texts():
+        records = read(server, "restarted", previous="true").get("records", [])
+        return [record["text"] for record in records]
+
+    wait_for(texts, ["first run"])
+    wait_for(lambda: read(server, "restarted", search="second run").get("total"), 1)
+
+
 def test_rotation_is_marked(server):
     wait_for(lambda: run("kubectl -n logs logs deployment/rotated --limit-bytes 9 || true"), "INFO tick")
     logs = read(server, "rotated")

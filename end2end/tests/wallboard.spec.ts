@@ -22,6 +22,29 @@ for (const theme of ["light", "dark"]) {
   });
 }
 
+test("wallboard has no tiny text on a phone", async ({ page }) => {
+  await page.setViewportSize({ width: 390, height: 844 });
+  await page.goto("/wallboard");
+  const smallest = await page.evaluate(() => {
+    const hasText = (element: Element) => [...element.childNodes].some((node) => node instanceof Text && node.data.trim());
+    const texts = [...document.body.querySelectorAll("*")].filter((it) => hasText(it) && it.checkVisibility());
+    return Math.min(...texts.map((it) => parseFloat(getComputedStyle(it).fontSize)));
+  });
+  expect(smallest).toBeGreaterThanOrEqual(12);
+});
+
+test("texts of a fix do not overlap", async ({ page }) => {
+  await page.goto("/wallboard");
+  const overlaps = await page.locator(".entries .needs").first().evaluate((entry) => {
+    entry.append(Object.assign(document.createElement("p"), { className: "warn", textContent: "Has remarks" }));
+    const boxes = [...entry.children].map((child) => child.getBoundingClientRect());
+    const overlap = (a: DOMRect, b: DOMRect) =>
+      Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+    return boxes.some((box, at) => boxes.slice(0, at).some((other) => overlap(box, other)));
+  });
+  expect(overlaps).toBe(false);
+});
+
 test.describe("with its own server", () => {
   test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|ERR_FAILED/] });
 

@@ -85,9 +85,11 @@ async fn settings_mark_expiring_keys_and_problems() {
             .map(key)
             .into(),
         problems: vec!["entry <2> has no role".into()],
+        restart_ends_sessions: true,
     };
     let page = settings(with_grants(json!([{"role": "admin"}])), access).await;
     for text in [
+        "A restart signs people out",
         "Entry &lt;2&gt; has no role",
         "Connection refused",
         "No group has a role",

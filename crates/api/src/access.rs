@@ -46,6 +46,9 @@ pub struct AccessSettings {
     pub keys: Vec<KeyAccess>,
     /// Errors in the lists of keys and groups.
     pub problems: Vec<String>,
+    /// The server has no session secret, so a restart ends the sessions of people or of some keys.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub restart_ends_sessions: bool,
 }
 
 /// The OpenID provider.

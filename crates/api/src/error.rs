@@ -22,6 +22,8 @@ pub struct ErrorBody {
     pub at: Option<String>,
     /// Current hash of the plan, for `plan_changed`.
     pub plan_hash: Option<String>,
+    /// Id of the question, for `question`. Send it in the `X-Opsdeck-Ask` header to confirm.
+    pub question: Option<String>,
     /// Invalid fields, for `invalid`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub fields: Vec<FieldError>,
@@ -57,6 +59,8 @@ pub enum Reason {
     NotFound,
     NothingToUndo,
     PlanChanged,
+    /// The request has an `X-Opsdeck-Ask` header, and needs a confirmation.
+    Question,
     RateLimited,
     Timeout,
     TooLarge,

@@ -91,7 +91,7 @@ pub struct SilenceBody {
     pub duration: Option<String>,
     #[serde(default, deserialize_with = "strict_window")]
     pub window: Option<SilenceWindow>,
-    /// The id of a silence that ends in the same write, so that no message goes out in between.
+    /// The id of a silence to edit. Its author stays, and no message goes out in between.
     pub replaces: Option<String>,
 }
 

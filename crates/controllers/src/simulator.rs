@@ -6,6 +6,7 @@ mod code;
 mod finding;
 mod history;
 mod logs;
+mod revisions;
 mod signals;
 
 pub use cluster::SimulatedCluster;

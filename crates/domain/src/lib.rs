@@ -15,6 +15,7 @@ pub mod maintenance;
 pub mod monitoring;
 pub mod notifications;
 pub mod postmortem;
+pub mod questions;
 pub mod storage;
 pub mod views;
 

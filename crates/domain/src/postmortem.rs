@@ -6,6 +6,7 @@ pub mod follow_ups;
 pub mod markdown;
 pub mod picture;
 mod redaction;
+pub mod review_notes;
 pub mod story;
 mod summary;
 pub mod tracker;
@@ -61,8 +62,10 @@ pub fn change_state(
     if reviewer.is_empty() {
         return Ok(write);
     }
+    let earlier = review_notes::keep(postmortem).map_err(|error| PostMortemError::Invalid("notes", error.phrase()))?;
     Ok(write
         .with_annotations(non_empty(&[
+            (review_notes::RECORD.key, &earlier.unwrap_or_default()),
             (annotation::REVIEWED_BY, reviewer),
             (annotation::REVIEW_NOTES, notes),
         ]))

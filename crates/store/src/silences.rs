@@ -10,7 +10,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::Silence;
 use opsdeck_domain::notifications::silences::stored::{
-    CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences,
+    CREATED_EVENT, EDITED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences,
 };
 use opsdeck_resources::Invalid;
 use serde_json::Value;
@@ -33,7 +33,7 @@ impl Document for StoredSilences {
 
 impl Audited for StoredSilences {
     type Refusal = Refusal;
-    const EVENTS: &[&str] = &[CREATED_EVENT, EXTENDED_EVENT, ENDED_EVENT];
+    const EVENTS: &[&str] = &[CREATED_EVENT, EDITED_EVENT, EXTENDED_EVENT, ENDED_EVENT];
     const EXPORT_NAME: &str = "opsdeck-silences";
 
     fn check_release(&self) -> Result<(), Refusal> {

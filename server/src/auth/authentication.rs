@@ -134,10 +134,10 @@ impl AccessControl {
             bearer_token(headers).filter(|_| sends_alerts(method, uri) || uri.path() == crate::mcp::PATH)
         {
             let may_be_jwt = self.single_sign_on.is_some() && token.split('.').count() == 3;
-            match keys.find(token, now) {
-                Some(key) => return Ok(Caller::with_key(key, AuthMethod::Key)),
-                None if may_be_jwt => {}
-                None => return Err(AuthError::Invalid),
+            match find_key(&keys, token.as_bytes(), now) {
+                Ok(key) => return Ok(Caller::with_key(key, AuthMethod::Key)),
+                Err(AuthError::Invalid) if may_be_jwt => {}
+                Err(error) => return Err(error),
             }
         }
         let caller = self.session(headers, &keys, now)?;
@@ -299,6 +299,13 @@ impl AccessControl {
         keys.problems().chain(single_sign_on.map(Phrase::from)).collect()
     }
 
+    /// Returns whether any sessions rest on a secret that only this process knows.
+    pub fn restart_ends_sessions(&self) -> bool {
+        let keys = self.keys.load();
+        let of_people = (self.single_sign_on.as_ref()).is_some_and(|sign_on| sign_on.shared_secret(&keys).is_none());
+        of_people || keys.iter().any(|key| key.has_process_sessions)
+    }
+
     /// Returns whether an invalid list of API keys leaves no way to get access.
     pub fn is_locked_out(&self) -> bool {
         let keys = self.keys.load();
@@ -338,7 +345,11 @@ pub fn bearer_token(headers: &HeaderMap) -> Option<&str> {
 
 fn find_key<'a>(keys: &'a KeySet, text: &[u8], now: Timestamp) -> Result<&'a Key, AuthError> {
     let text = std::str::from_utf8(text).map_err(|_| AuthError::Invalid)?;
-    keys.find(text, now).ok_or(AuthError::Invalid)
+    let key = keys.find_any(text).ok_or(AuthError::Invalid)?;
+    match key.expires_at {
+        Some(end) if key.is_expired(now) => Err(AuthError::Expired(end)),
+        _ => Ok(key),
+    }
 }
 
 #[cfg(test)]

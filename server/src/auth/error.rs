@@ -1,6 +1,7 @@
 //! The reasons why a request has no caller.
 
 use crate::http::rate_limits::RateLimited;
+use jiff::Timestamp;
 use opsdeck_api::Phrased;
 use std::fmt;
 
@@ -13,6 +14,9 @@ pub enum AuthError {
     Missing,
     #[error("invalid API key")]
     Invalid,
+    /// Starts like `Invalid`, because clients of upstream match the text before the colon.
+    #[error("invalid API key: it expired at {0}. Ask an admin for a new one")]
+    Expired(Timestamp),
     /// Replaces `Missing` on a server with single sign-on.
     #[error("missing API key in X-API-Key header, or bearer token in Authorization header")]
     MissingToken,

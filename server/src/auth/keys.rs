@@ -65,6 +65,8 @@ pub struct Key {
     pub creator_id: Option<String>,
     /// Signs the browser sessions of this key.
     pub(super) session_secret: SessionSecret,
+    /// The secret of its sessions is random, and ends with this process.
+    pub(super) has_process_sessions: bool,
     /// Verifies signed alerts. Only a key with the role `alerts` has one, and only if the list has
     /// its text.
     pub(super) signer: Option<Hmac<Sha256>>,
@@ -427,8 +429,13 @@ impl KeySet {
         self.keys.iter()
     }
 
-    /// Returns the key with this text. Compares all keys in constant time.
+    /// Returns the key with this text, unless it has expired.
     pub fn find(&self, text: &str, now: Timestamp) -> Option<&Key> {
+        self.find_any(text).filter(|key| !key.is_expired(now))
+    }
+
+    /// Returns the key with this text, even an expired one. Compares all keys in constant time.
+    pub(super) fn find_any(&self, text: &str) -> Option<&Key> {
         let digest = KeyDigest::of(text);
         let mut found = None;
         for key in &self.keys {
@@ -436,7 +443,7 @@ impl KeySet {
                 found = Some(key);
             }
         }
-        found.filter(|key| !key.is_expired(now))
+        found
     }
 
     /// Returns the key of a session. The id is not secret: verify the session's signature.
@@ -505,6 +512,7 @@ impl KeyEntry {
                 PROCESS_SECRET.as_slice()
             }
         };
+        let has_process_sessions = shared_secret.is_none() && key.is_none() && role != Ok(Role::Alerts);
         let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
         let grant = (role.as_ref().ok().zip(namespaces.ok())).map(|(&role, namespaces)| Grant { role, namespaces });
         let key = Key {
@@ -517,6 +525,7 @@ impl KeyEntry {
             created_by: serde_json::from_value(self.created_by).unwrap_or_default(),
             creator_id: self.creator_id.as_str().map(str::to_owned),
             session_secret: derive_session_secret(secret, &digest),
+            has_process_sessions,
         };
         (Some(key), invalid.map(|(_, error)| error))
     }

@@ -100,7 +100,7 @@ impl SingleSignOn {
     }
 
     /// Returns the secret of the cookies, or None if they are only valid in this process.
-    fn shared_secret<'a>(&'a self, keys: &'a KeySet) -> Option<&'a CookieSecret> {
+    pub(super) fn shared_secret<'a>(&'a self, keys: &'a KeySet) -> Option<&'a CookieSecret> {
         keys.shared_secret.as_ref().or(self.options.secret.as_ref())
     }
 

@@ -146,7 +146,7 @@ fn render(document: &Value) -> String {
         </nav>
         <main>
             <h1>"REST API"</h1>
-            {paragraph(&document["info"]["description"])}
+            {paragraphs(&document["info"]["description"])}
             <p>
                 "Requests need an API key in the header " <code>"X-API-Key"</code>
                 ", or with single sign-on a token in " <code>"Authorization: Bearer"</code>
@@ -193,8 +193,8 @@ fn describe_operation(document: &Value, path: &str, method: &str) -> impl IntoVi
     view! {
         <article id=id.clone()>
             <h3><a href=format!("#{id}")><code>{format!("{} {path}", method.to_uppercase())}</code></a></h3>
-            {paragraph(&operation["summary"])}
-            {paragraph(&operation["description"])}
+            {paragraphs(&operation["summary"])}
+            {paragraphs(&operation["description"])}
             <p class="dim">{access}</p>
             {table(["Parameter", "Type", "Description"], parameters.collect())}
             {body.is_object().then(|| view! { <p>"Body: " {describe_type(body)}</p> })}
@@ -251,7 +251,7 @@ fn describe_schema(name: &str, schema: &Value) -> impl IntoView + use<> {
     view! {
         <article id=id.clone()>
             <h3><a href=format!("#{id}")><code>{name.to_owned()}</code></a></h3>
-            {paragraph(&schema["description"])}
+            {paragraphs(&schema["description"])}
             {base.map(|base| view! { <p>"Includes the members of " {describe_type(base)} "."</p> })}
             {table(["Member", "Type", "Description"], members.collect())}
             {table(["Type", "Members", "Description"], variants.collect())}
@@ -302,8 +302,12 @@ fn table(columns: [&'static str; 3], rows: Vec<AnyView>) -> Option<impl IntoView
     (!is_empty).then_some(table)
 }
 
-fn paragraph(value: &Value) -> Option<impl IntoView + use<>> {
-    (!text(value).is_empty()).then(|| view! { <p>{markdown(value)}</p> })
+fn paragraphs(value: &Value) -> impl IntoView + use<> {
+    let text = text(value);
+    let parts = text.split("\n\n").filter(|part| !part.is_empty());
+    parts
+        .map(|part| view! { <p>{markdown(&part.into())}</p> })
+        .collect_view()
 }
 
 /// Renders a view without the markers for hydration.

@@ -37,6 +37,7 @@ struct Details {
     by: Option<String>,
     at: Option<String>,
     plan_hash: Option<String>,
+    question: Option<String>,
     /// The invalid fields, each with its message.
     fields: Vec<(String, Phrase)>,
     header: Option<(HeaderName, HeaderValue)>,
@@ -57,6 +58,7 @@ impl Error {
             by: None,
             at: None,
             plan_hash: None,
+            question: None,
             fields: Vec::new(),
             header: None,
             cause: None,
@@ -116,6 +118,13 @@ impl Error {
     /// The state of the object or of the installation does not allow the operation.
     pub fn not_possible(message: impl Into<Phrase>) -> Self {
         Self::new(StatusCode::CONFLICT, Reason::Conflict, message)
+    }
+
+    /// The write needs a confirmation, which is a repeated request with this id.
+    pub fn question(id: String, message: Phrase) -> Self {
+        let mut error = Self::new(StatusCode::CONFLICT, Reason::Question, message);
+        error.0.question = Some(id);
+        error
     }
 
     /// Converts the error of a change to a document whose refusals are `R`, such as the silences.
@@ -249,6 +258,7 @@ impl Error {
             by: self.0.by.clone(),
             at: self.0.at.clone(),
             plan_hash: self.0.plan_hash.clone(),
+            question: self.0.question.clone(),
             fields: fields.collect(),
             request_id: Some(request_id.to_owned()),
         }
@@ -265,6 +275,7 @@ impl From<AuthError> for Error {
             | AuthError::AlertsOnly
             | AuthError::NoRole(_) => Self::forbidden(message),
             AuthError::NoKeysConfigured | AuthError::Missing | AuthError::Invalid => Self::unauthorized(message),
+            AuthError::Expired(at) => Self::unauthorized(message).with_change(None, Some(at)),
             AuthError::MissingToken | AuthError::SessionExpired { .. } | AuthError::AccessChanged => {
                 Self::unauthorized(message).with_challenge(None)
             }

@@ -3,6 +3,7 @@
 use super::{
     Error,
     params::Params,
+    questions::Confirmation,
     route::{PREFIX, RequiredRole},
 };
 use crate::{
@@ -26,6 +27,7 @@ pub(super) struct ApiRequest {
     /// Path and query, which entity tags depend on.
     pub target: String,
     pub if_none_match: Option<HeaderValue>,
+    pub confirmation: Confirmation,
     pub wants_csv: bool,
     /// A page or the tool of an agent sends the request.
     pub is_in_process: bool,
@@ -46,6 +48,7 @@ impl ApiRequest {
             params: Params::parse(self.target.split_once('?').unwrap_or_default().1),
             target: self.target.clone(),
             if_none_match: None,
+            confirmation: self.confirmation.clone(),
             ..*self
         }
     }
@@ -82,6 +85,7 @@ impl FromRequestParts<AppState> for ApiRequest {
             now,
             target: parts.uri.path_and_query().map(ToString::to_string).unwrap_or_default(),
             if_none_match: parts.headers.get(header::IF_NONE_MATCH).cloned(),
+            confirmation: Confirmation::of(&parts.headers),
             wants_csv: format.map_or(accepts_csv, |format| format == "csv"),
             is_in_process: parts.extensions.get::<InProcess>().is_some(),
             params,

@@ -14,7 +14,7 @@ use axum::{
     response::{IntoResponse as _, Response},
 };
 use http::Method;
-use opsdeck_api::{Role, phrase};
+use opsdeck_api::{Reason, Role, phrase};
 use utoipa::openapi::path::Operation;
 use utoipa_axum::router::UtoipaMethodRouter;
 
@@ -129,6 +129,7 @@ async fn authorize(role: RequiredRole, mut request: Request, next: Next) -> Resp
     // The access log has the requests without a valid key.
     if let Some(error) = response.extensions().get::<Error>()
         && caller.0.is_ok()
+        && error.reason() != Reason::Question
     {
         attempt.log_refusal(None, error);
     }

@@ -8,7 +8,10 @@ use crate::{
     tr, tr_format, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::workload::{HealthCounts, WorkloadHealth as Health, WorkloadItem, WorkloadProblem};
+use opsdeck_api::{
+    diagnosis::ReplicaCount,
+    workload::{HealthCounts, WorkloadHealth as Health, WorkloadItem, WorkloadProblem},
+};
 
 /// More replicas are drawn as a share of this number.
 const MAX_PIPS: i64 = 8;
@@ -24,6 +27,14 @@ pub(crate) fn shape(health: Health) -> AnyView {
 
 pub(crate) fn label(health: Health) -> AnyView {
     view! { <span class=format!("health {health:?}")>{shape(health)} {word(health)}</span> }
+}
+
+/// Like [`label`], but a workload that wants no replicas is not called healthy.
+pub(crate) fn workload_label(health: Health, replicas: Option<ReplicaCount>) -> AnyView {
+    if health == Health::Healthy && replicas.is_some_and(|count| count.desired == 0) {
+        return view! { <span class="health Unknown">{shape(Health::Unknown)} {tr("Scaled to 0")}</span> };
+    }
+    label(health)
 }
 
 /// Returns a text such as `1 failing, 17 healthy`.

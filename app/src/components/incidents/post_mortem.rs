@@ -5,6 +5,7 @@ use crate::{
         details::badge::{Severity, State, StateLabel},
         incidents::object_actions::post_mortem_actions,
         text::{
+            comment::comment_text,
             format::{person_name, resource_label, signal_label},
             link::name_link,
         },
@@ -17,8 +18,8 @@ use opsdeck_api::{
     postmortem::{AffectedResource, ExecutedAction, PostMortemItem},
 };
 
-/// `reviewer` is the user who reviewed the post-mortem last, if known, and `notes` what they wrote.
-pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&str>, notes: &str) -> AnyView {
+/// `reviewer` is the user who reviewed the post-mortem last, if known.
+pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&str>) -> AnyView {
     let state = StateLabel::post_mortem(&post_mortem.state, post_mortem.requires_human_action);
     let actions = post_mortem_actions(&post_mortem);
     let follow_ups = super::follow_up::follow_ups(&post_mortem);
@@ -28,7 +29,6 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
         (tr("Root cause"), shown("rootCause", post_mortem.root_cause)),
         (tr("Evidence"), post_mortem.evidence),
         (tr("Impact"), shown("impact", post_mortem.impact)),
-        (tr("Review notes"), notes.to_owned()),
     ];
     let texts = texts
         .into_iter()
@@ -37,6 +37,11 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
             let class = if label == tr("Evidence") { "quote" } else { "pre" };
             view! { <h3>{label}</h3> <p class=class>{text}</p> }
         });
+    let has_notes = !post_mortem.review_notes.is_empty();
+    let notes = post_mortem.review_notes.iter().map(|note| {
+        view! { <p class="dim">{person_name(&note.by).to_owned()}</p> {comment_text(&note.text)} }
+    });
+    let notes = has_notes.then(|| view! { <h3>{tr("Review notes")}</h3> {notes.collect_view()} });
     let fix = |fix: &ExecutedAction| format!("{}: {}", signal_label(&fix.result), fix.description());
     let fixes = post_mortem.actions_executed.iter().map(fix).collect();
     let lists = [
@@ -69,6 +74,7 @@ pub(crate) fn post_mortem_panel(post_mortem: PostMortemItem, reviewer: Option<&s
                     .requires_human_action
                     .then(|| view! { <p class="warn">{tr("Action required: ")} {post_mortem.required_action}</p> })}
                 {texts.collect_view()}
+                {notes}
                 {spread}
                 {lists.collect_view()}
                 {follow_ups}

@@ -104,9 +104,8 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
 
 fn of_model(details: &IncidentDetails) -> AnyView {
     let (incident, runs) = (&details.incident, &details.runs);
-    let page = object_href("/incidents", &incident.namespace, &incident.name);
     view! {
-        {investigation::refusal(&incident.name, page)} {investigation::progress(runs)}
+        {investigation::refusal(&incident.name)} {investigation::progress(runs)}
         {finding::on_incident(incident, runs, &details.fixes)}
     }
 }
@@ -125,7 +124,7 @@ fn work_of_operator(details: &IncidentDetails) -> (Option<AnyView>, Vec<AnyView>
         plan_panel(plan.clone(), approval.cloned())
     });
     let post_mortems = details.post_mortems.iter().filter(|_| incident.cause.is_empty());
-    let post_mortems = post_mortems.map(|it| post_mortem_panel(it.clone(), None, ""));
+    let post_mortems = post_mortems.map(|it| post_mortem_panel(it.clone(), None));
     let panels = insights.cloned().map(insight_panel).chain(plans).chain(post_mortems);
     (summary.map(summary_panel), panels.collect())
 }

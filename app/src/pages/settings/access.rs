@@ -36,12 +36,17 @@ pub(super) fn section() -> AnyView {
     let settings = settings.view_or_error(tr("the settings"), |Single { spec, .. }| {
         let problems = spec.problems.iter();
         let problems = problems.map(|text| view! { <p class="notice bad">{with_code(&capitalize(text))}</p> });
+        let sessions = spec.restart_ends_sessions.then(|| {
+            let text = tr("A restart signs people out, because this server has no session secret. Set `--session-secret-file`, or add the entry `session-secret` to the Secret with the API keys.");
+            view! { <p class="notice">{with_code(text)}</p> }
+        });
         let sign_on = match spec.provider {
             Some(settings) => view! { {provider(settings)} <h3>{tr("Groups")}</h3> {groups(spec.groups)} },
             None => first_step(),
         };
         view! {
             {problems.collect_view()}
+            {sessions}
             <h3>{tr("Single sign-on")}</h3>
             {sign_on}
         }

@@ -154,10 +154,11 @@ fn fixes(settings: &FixSettings) -> Status {
     if settings.notice.is_some() || settings.rights == "none" {
         return (Level::Off, tr("Opsdeck changes nothing in the cluster.").into());
     }
-    match settings.freezes.first() {
-        Some(freeze) => (Level::Limited, describe_freeze(freeze)),
-        None => (Level::Working, describe_mode(settings).into()),
+    if settings.freezes.is_empty() {
+        return (Level::Working, describe_mode(settings).into());
     }
+    let freezes = Vec::from_iter(settings.freezes.iter().map(describe_freeze));
+    (Level::Limited, freezes.join(" · "))
 }
 
 fn notifications(settings: &NotificationSettings) -> Status {

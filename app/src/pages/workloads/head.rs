@@ -41,7 +41,7 @@ pub(super) fn status((detail, incidents): Loaded) -> AnyView {
         // An alert or a person can have opened an incident about another problem.
         other => view! { {problem.map(|text| view! { <span>{text}</span> })} {other.map(|it| link(it, None))} },
     };
-    view! { {health::label(detail.health)} {reason} }
+    view! { {health::workload_label(detail.health, detail.replicas)} {reason} }
 }
 
 pub(super) fn facts_and_actions((detail, _): Loaded) -> AnyView {
@@ -83,12 +83,11 @@ fn actions(workload: &ResourceRef) -> Option<AnyView> {
     let in_namespace = Query::default().with("namespace", &workload.namespace);
     let silence = in_namespace.clone().with("workload", &workload.name);
     let declare = in_namespace.with("workload", &format!("{}/{}", workload.kind, workload.name));
-    // `external`, so that the pages do not show the result of an earlier form.
     Some(view! {
         <div class="acts">
             {proposal_buttons(workload, &Query::default())}
-            <a class="btn" href=href(&silence.on(NEW_SILENCE_PAGE)) rel="external">{Icon::Ban.view()} {tr("Silence")}</a>
-            <a class="btn" href=href(&declare.on("/declare")) rel="external">{Icon::Alert.view()} {tr("Declare")}</a>
+            <a class="btn" href=href(&silence.on(NEW_SILENCE_PAGE))>{Icon::Ban.view()} {tr("Silence")}</a>
+            <a class="btn" href=href(&declare.on("/declare"))>{Icon::Alert.view()} {tr("Declare")}</a>
         </div>
     })
 }

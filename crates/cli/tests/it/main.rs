@@ -73,6 +73,7 @@ mod policies;
 mod postmortem_writes;
 mod postmortem_writing;
 mod preview;
+mod questions;
 mod races;
 mod readme;
 mod released_commands;

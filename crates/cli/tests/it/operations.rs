@@ -61,6 +61,33 @@ async fn commands_open_proposals_of_dashboard() {
 }
 
 #[tokio::test]
+async fn rollback_becomes_the_current_revision() {
+    let server = start().await;
+    let revisions = || get(server.address, "/api/v1/workloads/fare-search/revisions").body["spec"]["revisions"].take();
+    let before = revisions();
+    run(&server, KEY, "rollback fare-search --yes", 0);
+    wait_until("the revision is new", async || revisions()[0]["number"] == 32).await;
+    let after = revisions();
+    assert_eq!(
+        [&after[0]["images"], &after[1]["images"]],
+        [&before[1]["images"], &before[0]["images"]]
+    );
+}
+
+#[tokio::test]
+#[ignore = "slow: waits for timers"]
+async fn stop_without_incident_counts_as_fixed() {
+    let server = start().await;
+    let [report, _] = run(
+        &server,
+        KEY,
+        "scale timetables --replicas 0 --no-incident --yes --wait",
+        0,
+    );
+    assert!(report.contains("Result: Fixed"), "{report}");
+}
+
+#[tokio::test]
 async fn impossible_operation_names_its_cause() {
     let server = start().await;
     for (key, line, status, expected) in [

@@ -133,6 +133,48 @@ async fn edit_works_without_javascript() {
 }
 
 #[tokio::test]
+async fn later_review_keeps_earlier_notes() {
+    let app = app(json!({"state": "Open"})).await;
+    for (action, reviewer, notes) in [
+        ("review", "ana", "See the wiki (https://wiki.example/x_y)."),
+        ("close", "bo", ""),
+        ("review", "cy", "Reopened"),
+        ("close", "bo", "Done"),
+    ] {
+        let body = json!({"reviewer": reviewer, "notes": notes});
+        assert_eq!(post(&app, action, OPERATOR, &body.to_string()).await.status, 200);
+    }
+    assert_eq!(
+        item(&app).await["reviewNotes"][1],
+        json!({"by": "cy", "text": "Reopened"})
+    );
+    let request = app.get("/api/v1/postmortems/pm-checkout-oom/markdown").key(VIEWER);
+    let markdown = request.expect_ok().await.text;
+    let notes = "## Review notes\n\nana: See the wiki (<https://wiki.example/x_y>).\n\ncy: Reopened\n\nbo: Done\n";
+    assert!(markdown.ends_with(notes), "{markdown}");
+}
+
+#[tokio::test]
+async fn replacing_feedback_of_another_asks_first() {
+    let app = app(json!({"state": "Open"})).await;
+    let rate = async |by: &str, confirmed: &str| {
+        let request = app.request(Method::POST, "/api/v1/postmortems/pm-checkout-oom/feedback");
+        let request = request
+            .key(OPERATOR)
+            .header(opsdeck_api::request::ASK_HEADER, confirmed);
+        let body = json!({"providedBy": by, "remediationAccuracy": 4});
+        request.body(body.to_string()).send().await
+    };
+    for _ in 0..2 {
+        assert_eq!(rate("ana", "true").await.status, 200);
+    }
+    let asked = rate("bo", "true").await;
+    assert!(asked.assert_error(409, "question").starts_with("ana has already rated"));
+    assert_eq!(item(&app).await["feedback"]["providedBy"], "ana");
+    assert_eq!(rate("bo", asked.json()["question"].as_str().unwrap()).await.status, 200);
+}
+
+#[tokio::test]
 async fn review_and_close_change_state() {
     let app = app(json!({"state": "Open", "summary": "slow"})).await;
     let reviewed = post(

@@ -259,7 +259,7 @@ async fn markdown_keeps_cluster_text_as_text() {
 
 \# Title
 
-\- \<img src=x\> \[a\](https:/\/example.com) \`b\` \@all
+\- \<img src=x\> \[a\](`https://example.com`) \`b\` \@all
 
 1\. password=\*\*\*
 

@@ -60,8 +60,12 @@ impl Installation {
 
 impl Server {
     fn call(&self, method: &str, path: &str) -> Value {
+        self.send(method, path, "")
+    }
+
+    fn send(&self, method: &str, path: &str, body: &str) -> Value {
         let (target, key) = (format!("/api/v1{path}"), [("x-api-key", ADMIN)]);
-        client::send(self.0.address, method, &target, &key, "").unwrap().body
+        client::send(self.0.address, method, &target, &key, body).unwrap().body
     }
 
     /// Waits until a member of the response has the value, and returns the response.
@@ -152,6 +156,40 @@ async fn unanswered_incident_escalates_and_breaches_once() {
     );
     let report = server.call("GET", "/analytics/compliance?namespace=shop");
     assert_eq!(report["spec"]["SLAMetrics"]["ResponseSLAViolations"], 1, "{report}");
+}
+
+#[tokio::test(flavor = "multi_thread")]
+#[ignore = "slow: restarts the server"]
+async fn snooze_stops_escalation_across_restart() {
+    let slack = Receiver::start(Vendor::SlackWebhook).without_rate_limit();
+    let installation = Installation::new(vec![("OPSDECK_SLACK_WEBHOOK_URL", slack.url())]);
+    let detected = |name: &str| {
+        let mut incident = issue(name, "shop");
+        incident["metadata"]["creationTimestamp"].take();
+        incident["spec"]["resource"]["name"] = name.into();
+        incident["status"] = json!({"state": "Detected", "remediationAttempts": 0, "maxRemediationAttempts": 3});
+        incident
+    };
+    let escalations = |name: &str| {
+        let is_escalation = |body: &str| body.contains("Level 2 of 2") && body.contains(name);
+        slack.accepted().iter().filter(|it| is_escalation(&it.body)).count()
+    };
+    let server = installation.serve().await;
+    installation.import(&[detected("sleeper")]);
+    server.wait_for("/incidents/sleeper", "/spec/name", "sleeper").await;
+    server.send("POST", "/incidents/sleeper/snooze", r#"{"duration": "1h"}"#);
+    drop(server);
+
+    let level = |name| json!({"name": name, "timeoutMinutes": 0, "targets": [{"type": "channel", "name": "slack"}]});
+    let policy = json!({"enabled": true, "levels": [level("on-call"), level("lead")]});
+    installation.import(&[object("EscalationPolicy", "night", policy)]);
+    let server = installation.serve().await;
+    installation.import(&[detected("control")]);
+    wait_until("the other incident escalates", async || escalations("control") == 1).await;
+    assert_eq!(escalations("sleeper"), 0);
+
+    server.call("POST", "/incidents/sleeper/unsnooze");
+    wait_until("the escalation continues", async || escalations("sleeper") == 1).await;
 }
 
 /// Starts a stand-in for Prometheus below a path and with a password. It never answers a query for

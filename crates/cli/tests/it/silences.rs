@@ -348,7 +348,7 @@ async fn simultaneous_extensions_add_up() {
 }
 
 #[tokio::test]
-async fn replaced_silence_is_listed_as_ended() {
+async fn edited_silence_keeps_author_and_entry() {
     let app = TestApp::with_objects(Vec::new()).await;
     let body = json!({"namespace": "shop", "labels": {"tier": "test"}, "reason": "First", "duration": "1h"});
     let first = post(&app, "/silences", body).await;
@@ -356,18 +356,24 @@ async fn replaced_silence_is_listed_as_ended() {
     let planned = post(&app, "/silences", body).await;
     assert_eq!(get(&app, "/silences?ended=true").await["items"], json!([]));
     for old in [&first, &planned] {
-        let body = json!({"namespace": "shop", "reason": "Second", "duration": "1h", "replaces": old["id"]});
-        post(&app, "/silences", body).await;
+        let body = json!({"namespace": "shop", "labels": {"tier": "dev"}, "reason": "Second", "duration": "1h", "replaces": old["id"]});
+        assert_eq!(app.post("/silences", ADMIN, &body.to_string()).await.status, 201);
     }
     let (current, ended) = (get(&app, "/silences").await, get(&app, "/silences?ended=true").await);
     assert_eq!(
         json!([current["items"][0]["reason"], current["items"][1]]),
         json!(["Second", null])
     );
-    // The planned one has never started.
+    assert_eq!(ended["items"], json!([]));
+    let edited = &current["items"][0];
+    assert_eq!(edited["author"], first["author"]);
+
+    let target = format!("/api/v1/silences/{}", edited["id"].as_str().unwrap());
+    app.request(Method::DELETE, &target).key(ADMIN).expect_ok().await;
+    let ended = get(&app, "/silences?ended=true").await;
     assert_eq!(ended["items"][1], Value::Null);
     for member in ["id", "namespace", "labels", "reason", "author"] {
-        assert_eq!(ended["items"][0][member], first[member], "{member}");
+        assert_eq!(ended["items"][0][member], edited[member], "{member}");
     }
     let body = json!({"namespace": "shop", "reason": "Third", "duration": "1h", "replaces": first["id"]});
     assert_eq!(try_post(&app, "/silences", body).await.status, 404);
@@ -420,12 +426,17 @@ fn form_scope_becomes_selectors() {
         ("selectors", "namespace=shop&workload=web&reason=other"),
     ];
     let body = |fields: [(&str, &str); 3]| {
-        opsdeck_api::request::form_body(fields.map(|(name, text)| (name.to_owned(), text.to_owned())))
+        let fields = (fields.iter()).fold(opsdeck_api::Query::default(), |all, (name, text)| all.and(name, text));
+        opsdeck_api::form::Write::of(&fields).body
     };
     assert_eq!(
         body(fields),
         json!({"namespace": "shop", "workload": "web", "duration": "1h"})
     );
-    let with_end = [fields[0], ("endsAt", "2099-01-01T22:00"), ("selectors", "node=a")];
-    assert_eq!(body(with_end), json!({"node": "a", "endsAt": "2099-01-01T22:00"}));
+    let with_end = [
+        ("duration", "until"),
+        ("endsAt", "2099-01-01T22:00Z"),
+        ("selectors", "node=a"),
+    ];
+    assert_eq!(body(with_end), json!({"node": "a", "endsAt": "2099-01-01T22:00:00Z"}));
 }

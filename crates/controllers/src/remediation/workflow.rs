@@ -236,6 +236,13 @@ impl Workflow<'_> {
         self.create_plan(subject, None, propose).await
     }
 
+    /// Returns the waiting fixes that a proposal would withdraw, as far as the caller sees them.
+    pub fn replaced_by(&self, subject: &FixSubject<'_>, actions: &[opsdeck_resources::Action]) -> Vec<Fix> {
+        let plans = self.store.plans(&self.snapshot());
+        let replaced = proposal::replaced(&self.incident(subject, &plans), actions);
+        replaced.into_iter().map(|plan| self.show(plan)).collect()
+    }
+
     /// Proposes the undo of a fix, and returns the new plan after its dry run.
     pub async fn undo(&self, plan: &Plan) -> Result<Plan, FixError> {
         let snapshot = self.snapshot();

@@ -4,7 +4,7 @@
 //! gone while a field that its proposal changes has another value.
 
 use super::{
-    history,
+    history, revisions,
     signals::{self, Course},
 };
 use crate::{remediation::Latest, verdicts::judge_history};
@@ -175,11 +175,15 @@ impl SimulatedCluster {
                 .findings
                 .iter()
                 .any(|it| object["metadata"]["name"] == it.resource.name);
-            if object["kind"] == "Deployment"
-                && *replicas != recorded["spec"]["replicas"]
-                && (!is_failing || replicas == 0)
-            {
+            if object["kind"] == "Deployment" && object["spec"] != recorded["spec"] && (!is_failing || replicas == 0) {
                 run_deployment(&mut cluster, object.clone(), now);
+            }
+        }
+        for (index, object) in self.objects().iter().enumerate() {
+            if object["kind"] == "ReplicaSet" && self.recorded_objects.get(index) != Some(object) {
+                let name = object["metadata"]["name"].as_str();
+                cluster.replica_sets.retain(|it| it.metadata.name.as_deref() != name);
+                add_objects(&mut cluster, std::slice::from_ref(object));
             }
         }
         let mut present = lock(&self.present);
@@ -271,14 +275,14 @@ impl FixCluster for SimulatedCluster {
             State::Changed(change) => return Err(ExecutorError::Changed(change)),
             State::Applied => {}
             State::Ready(patch) => {
-                let targets = objects
-                    .iter_mut()
-                    .filter(|object| ObjectRef::of(object) == operation.object);
                 let now = Timestamp::now();
-                for object in targets {
-                    let old = object.clone();
+                if let Some(index) = objects.iter().position(|it| ObjectRef::of(it) == operation.object) {
+                    let (old, object) = (objects[index].clone(), &mut objects[index]);
                     json_patch::merge(object, &patch);
                     (self.journal).record_manifests(Some(&old), Some(object), FIELD_MANAGER, now);
+                    if object["spec"]["template"] != old["spec"]["template"] {
+                        revisions::add(&mut objects, index, now);
+                    }
                 }
                 drop(objects);
                 self.roll_out(now);

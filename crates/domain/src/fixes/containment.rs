@@ -89,13 +89,20 @@ impl Incident<'_> {
             Verdict::Waiting { text, until }
         } else {
             record.has_contained = has_no_replicas;
-            Verdict::Inconclusive(match is_done {
-                true => phrase!(
+            if !is_done {
+                Verdict::Inconclusive(phrase!("{} has not stopped in time. Check its pods.", target))
+            } else if record.incident.is_standalone() {
+                // Without an incident there is nothing to repair, so the stop is the whole aim.
+                Verdict::Fixed(phrase!(
+                    "{} is stopped. Undo this fix or scale up to start it again.",
+                    target
+                ))
+            } else {
+                Verdict::Inconclusive(phrase!(
                     "{} is stopped, but not repaired. Undo this fix or scale up to start it again.",
                     target
-                ),
-                false => phrase!("{} has not stopped in time. Check its pods.", target),
-            })
+                ))
+            }
         };
         record.set_verdict(verdict, self.now);
     }

@@ -236,6 +236,7 @@ impl FixRecord {
                 self.until = Some(until);
             }
             Verdict::Soaking { until } => (self.message, self.until) = (SOAKING.into(), Some(until)),
+            Verdict::Fixed(text) if self.has_contained => self.end(FixState::Fixed, text, now),
             Verdict::Fixed(_) if self.incident.is_standalone() => {
                 self.end(
                     FixState::Fixed,

@@ -16,7 +16,7 @@ use opsdeck_api::{
 };
 use opsdeck_diagnosis::ResourceRef;
 use opsdeck_remediation::actions::{self, MAX_ACTIONS};
-use opsdeck_resources::{Action, Invalid, IssueState, Runbook, StringMap, Typed as _};
+use opsdeck_resources::{Action, ActionType, Invalid, IssueState, Runbook, StringMap, Typed as _};
 
 /// The actions are stored in the record and in the spec of the plan.
 pub(super) const MAX_PARAM_BYTES: usize = 32 * 1024;
@@ -139,6 +139,17 @@ pub fn refusal(incident: &Incident<'_>, is_agent: bool) -> Option<Phrase> {
     } else {
         agent_refusal(incident).filter(|_| is_agent)
     }
+}
+
+/// Returns the fixes that are withdrawn when a proposal with these actions passes its dry run.
+pub fn replaced<'a>(incident: &Incident<'a>, actions: &[Action]) -> Vec<&'a Plan> {
+    if actions.iter().all(|it| it.action == ActionType::ExecDiagnostic) {
+        return Vec::new();
+    }
+    let is_replaced = |Plan { record, .. }: &&Plan| {
+        !record.has_ended() && !record.is_running() && !record.is_revert() && record.proposal.undoes.is_none()
+    };
+    incident.plans().filter(is_replaced).collect()
 }
 
 /// A proposal replaces the one that waits, which would be a vote against what people have decided.

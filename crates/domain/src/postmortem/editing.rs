@@ -28,6 +28,14 @@ pub fn revision(postmortem: &PostMortem) -> String {
     hex::encode(&Sha256::digest(json!(texts(postmortem)).to_string())[..8])
 }
 
+/// Returns whether a person has replaced a text that Opsdeck had written.
+pub(super) fn is_edited(item: &opsdeck_api::postmortem::PostMortemItem, field: &str) -> bool {
+    let has_mark = |mark: &str| item.timeline.iter().any(|entry| entry.kind == mark);
+    FIELDS
+        .iter()
+        .any(|(name, mark)| *name == field && mark.is_some_and(has_mark))
+}
+
 /// Replaces the texts that differ from those in `shown`, the post-mortem as the caller may see it.
 /// Returns None if none differs.
 pub fn edit(

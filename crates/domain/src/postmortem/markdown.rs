@@ -1,5 +1,6 @@
 //! A post-mortem as a Markdown document.
 
+use super::editing::is_edited;
 use crate::{formats::text::visible, masking};
 use opsdeck_api::{history::IncidentEvent, postmortem::PostMortemItem};
 use opsdeck_resources::moment;
@@ -12,9 +13,18 @@ static INLINE_MARKUP: LazyLock<Regex> =
 /// The start of a list, or the underline of a heading.
 static BLOCK_MARKUP: LazyLock<Regex> = LazyLock::new(|| Regex::new(r"^[-+=]|^[0-9]+[.)]").expect("a valid pattern"));
 
-/// An address that needs no escape in a code span or an automatic link.
+static URL: LazyLock<Regex> = LazyLock::new(|| Regex::new(r#"https?://[^\s<>"`\\“”]+"#).expect("a valid pattern"));
+/// An address that needs no escape in an automatic link.
 static PLAIN_URL: LazyLock<Regex> =
-    LazyLock::new(|| Regex::new(r"^https?://[A-Za-z0-9._~:/?#@!$&+,;=%-]+$").expect("a valid pattern"));
+    LazyLock::new(|| Regex::new(r"^https?://[A-Za-z0-9._~:/?#@!$&+,;=%()-]+$").expect("a valid pattern"));
+
+/// The origin of a text. Only the addresses of people become links, because anybody who can write
+/// a log line can put one into the other texts.
+#[derive(Clone, Copy, Eq, PartialEq)]
+enum Source {
+    Cluster,
+    Person,
+}
 
 /// Returns the document for an item with its events. Texts from the cluster are masked, and
 /// never become markup.
@@ -41,37 +51,69 @@ pub fn markdown(item: &PostMortemItem) -> String {
         ];
         Vec::from_iter(parts.into_iter().flatten()).join(" · ")
     });
+    let notes = (item.review_notes.iter()).map(|note| match note.by.as_str() {
+        "" => paragraphs(&note.text, Source::Person),
+        by => paragraphs(&format!("{by}: {}", note.text), Source::Person),
+    });
+    let source = |field| {
+        if is_edited(item, field) {
+            Source::Person
+        } else {
+            Source::Cluster
+        }
+    };
     let sections = [
-        ("Summary", paragraphs(&item.summary)),
-        ("Impact", paragraphs(&item.impact)),
-        ("Cause", paragraphs(&item.root_cause)),
+        ("Summary", paragraphs(&item.summary, source("summary"))),
+        ("Impact", paragraphs(&item.impact, source("impact"))),
+        ("Cause", paragraphs(&item.root_cause, source("rootCause"))),
         ("Evidence", code_block(&item.evidence)),
-        ("Cause according to the review", paragraphs(corrected_cause)),
-        ("Fixes", bullets(fixes)),
-        ("Required action", paragraphs(&item.required_action)),
-        ("Timeline", bullets(item.events.iter().map(event_line))),
-        ("Lessons learned", bullets(item.lessons_learned.iter().cloned())),
-        ("Follow-ups", bullets(follow_ups)),
+        (
+            "Cause according to the review",
+            paragraphs(corrected_cause, Source::Person),
+        ),
+        ("Fixes", bullets(fixes, Source::Cluster)),
+        ("Required action", paragraphs(&item.required_action, Source::Cluster)),
+        (
+            "Timeline",
+            Vec::from_iter(item.events.iter().map(event_line)).join("\n"),
+        ),
+        (
+            "Lessons learned",
+            bullets(item.lessons_learned.iter().cloned(), Source::Person),
+        ),
+        ("Follow-ups", bullets(follow_ups, Source::Person)),
+        ("Review notes", Vec::from_iter(notes).join("\n\n")),
     ];
     let sections = sections.iter().filter(|(_, body)| !body.is_empty());
-    let mut facts = bullets(facts.map(|(label, value)| format!("{label}: {value}")));
+    let mut facts = bullets(facts.map(|(label, value)| format!("{label}: {value}")), Source::Cluster);
     if let Some((_, url)) = item.tracker_issue().filter(|(_, url)| PLAIN_URL.is_match(url)) {
         facts += &format!("\n- Issue: <{}>", masking::text(url));
     }
-    let mut blocks = vec![format!("# Post-mortem: {}", escape(&item.title)), facts];
+    let mut blocks = vec![
+        format!("# Post-mortem: {}", escape(&item.title, Source::Cluster)),
+        facts,
+    ];
     blocks.extend(sections.map(|(title, body)| format!("## {title}\n\n{body}")));
     blocks.join("\n\n") + "\n"
 }
 
 fn event_line(event: &IncidentEvent) -> String {
     let time = moment::parse(&event.at).unwrap_or_default().strftime("%F %T UTC");
-    format!("{time} · {}", event.line())
+    let source = if event.is_by_person() {
+        Source::Person
+    } else {
+        Source::Cluster
+    };
+    bullet(&format!("{time} · {}", event.line()), source)
 }
 
-fn paragraphs(text: &str) -> String {
+fn paragraphs(text: &str, source: Source) -> String {
     // A credential can span several lines.
     let text = masking::text(text);
-    let lines = text.lines().map(escape).filter(|line| !line.is_empty());
+    let lines = text
+        .lines()
+        .map(|line| escape(line, source))
+        .filter(|line| !line.is_empty());
     lines.collect::<Vec<_>>().join("\n\n")
 }
 
@@ -83,26 +125,39 @@ fn code_block(text: &str) -> String {
     lines.collect::<Vec<_>>().join("\n")
 }
 
-fn bullets(items: impl Iterator<Item = String>) -> String {
-    let items = items.map(|item| format!("- {}", escape(&item)));
-    items.collect::<Vec<_>>().join("\n")
+fn bullets(items: impl Iterator<Item = String>, source: Source) -> String {
+    Vec::from_iter(items.map(|item| bullet(&item, source))).join("\n")
+}
+
+fn bullet(text: &str, source: Source) -> String {
+    format!("- {}", escape(text, source))
 }
 
 /// Returns a text as one line without markup.
-fn escape(text: &str) -> String {
+fn escape(text: &str, source: Source) -> String {
     let text = masking::text(text).replace(char::is_control, " ");
     let escape_last = |found: &regex::Captures<'_>| {
         let (start, last) = found[0].split_at(found[0].len() - 1);
         format!("{start}\\{last}")
     };
-    // An address stays readable in a code span, where it is no link.
-    let words = text.trim().split(' ').map(|word| {
-        if PLAIN_URL.is_match(word) {
-            return format!("`{word}`");
+    let (mut line, mut rest) = (String::new(), text.trim());
+    while let Some(found) = URL.find(rest) {
+        let url = without_punctuation(found.as_str());
+        line += &INLINE_MARKUP.replace_all(&rest[..found.start()], escape_last);
+        // An address stays readable in a code span, where it is no link.
+        if source == Source::Person && PLAIN_URL.is_match(url) {
+            line += &format!("<{url}>");
+        } else {
+            line += &format!("`{url}`");
         }
-        INLINE_MARKUP.replace_all(word, escape_last).into_owned()
-    });
-    BLOCK_MARKUP
-        .replace(&words.collect::<Vec<_>>().join(" "), escape_last)
-        .into_owned()
+        rest = &rest[found.start() + url.len()..];
+    }
+    line += &INLINE_MARKUP.replace_all(rest, escape_last);
+    BLOCK_MARKUP.replace(&line, escape_last).into_owned()
+}
+
+/// Removes the characters at the end of an address that belong to the sentence.
+fn without_punctuation(url: &str) -> &str {
+    let has_parentheses = url.contains('(');
+    url.trim_end_matches(|c| ".,;:!?'".contains(c) || (c == ')' && !has_parentheses))
 }

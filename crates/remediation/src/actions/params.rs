@@ -120,6 +120,12 @@ impl Param {
         matches!(self.format, Format::Text) && self.choices.is_empty()
     }
 
+    /// Returns the unit of the example of a size, such as `Mi`. None for other parameters.
+    pub fn usual_unit(&self) -> Option<&'static str> {
+        let unit = self.example.trim_start_matches(|c: char| c.is_ascii_digit());
+        matches!(self.format, Format::Bytes).then_some(unit)
+    }
+
     fn error(&self, value: Option<&str>) -> Option<ParamError> {
         let error = |message, detail: &[&str]| {
             Some(ParamError::new(

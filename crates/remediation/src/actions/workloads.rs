@@ -97,9 +97,11 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<Ph
         ));
     };
     let mut container = pod[list][index].clone();
-    let mut values = Vec::new();
+    let (mut changed, mut unchanged) = (Vec::new(), Vec::new());
     for (param, group, resource) in RESOURCE_PARAMS {
         if let Some(value) = input.get(param) {
+            let is_new = container["resources"][group][resource] != value;
+            let values = if is_new { &mut changed } else { &mut unchanged };
             put(&mut container, &format!("resources.{group}.{resource}"), value);
             values.push(phrase!(
                 "{} to {}",
@@ -121,7 +123,10 @@ pub(super) fn set_resources(workload: &mut Value, input: Input<'_>) -> Result<Ph
     let mut path = fields::keys(&format!("{}.spec.{list}", workload.template_path()));
     path.push(PathSegment::Index(index));
     fields::set(workload, &path, Some(container));
-    Ok(set_title(workload, &values))
+    Ok(set_title(
+        workload,
+        if changed.is_empty() { &unchanged } else { &changed },
+    ))
 }
 
 /// Returns for example "Set parallelism to 2 in Job import".

@@ -24,8 +24,11 @@ pub(super) fn between(old: &Secret, new: &Secret) -> Vec<Loss> {
     if before.record_key().is_some() && before.signer() != after.signer() {
         losses.push(Loss::SigningKey);
     }
-    let frozen = before.freezes.into_iter().map(|freeze| freeze.namespace);
-    let ended = frozen.filter(|namespace| after.freezes.iter().all(|other| other.namespace != *namespace));
+    // Several people can have frozen one scope.
+    let frozen = std::collections::BTreeSet::from_iter(before.freezes.into_iter().map(|freeze| freeze.namespace));
+    let ended = frozen
+        .into_iter()
+        .filter(|namespace| after.freezes.iter().all(|other| other.namespace != *namespace));
     losses.extend(ended.map(Loss::Freeze));
 
     let [before, after] = [old, new].map(|secret| document::<StoredSilences>(secret).silences);

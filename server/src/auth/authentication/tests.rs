@@ -157,6 +157,20 @@ fn session_write_requires_page_of_same_caller() {
 }
 
 #[test]
+fn expired_key_is_told_its_end() {
+    let access = access("- {key: a, role: operator, expiresAt: '1970-01-01T00:00:00Z'}", false);
+    let error = authenticate(&access, Method::GET, &[(API_KEY, "a")]).unwrap_err();
+    assert_eq!(error, AuthError::Expired(NOW));
+}
+
+#[test]
+fn restart_ends_sessions_of_hashed_key() {
+    let hashed = format!("- {{keyHash: 'sha256:{}', role: viewer}}", "a".repeat(64));
+    assert!(access(&hashed, false).restart_ends_sessions());
+    assert!(!access("- {key: a, role: viewer}", false).restart_ends_sessions());
+}
+
+#[test]
 fn invalid_key_hides_valid_session() {
     let access = access("- {key: a, role: operator}", false);
     let cookie = session_cookie(&access, "a");

@@ -21,6 +21,7 @@ pub(crate) async fn get_access(request: ApiRequest) -> Result<Response, Error> {
         groups: mapping.entries().to_vec(),
         keys: access.keys.load().iter().map(Key::describe).collect(),
         problems: access.problems().into_iter().map(String::from).collect(),
+        restart_ends_sessions: access.restart_ends_sessions(),
     };
     request.json(&Single::<_, ()>::report("AccessSettings", settings))
 }

@@ -6,6 +6,7 @@ use opsdeck_api::{
     Single,
     fix::{FixSettings, Freeze, FreezeBody},
 };
+use opsdeck_domain::questions;
 use opsdeck_resources::{is_dns_label, moment};
 
 /// Get the settings of fixes
@@ -18,6 +19,7 @@ pub(crate) async fn get_fix_settings(request: ApiRequest) -> Result<Response, Er
 /// Freeze all fixes
 ///
 /// After the response, Opsdeck neither applies nor undoes anything in the cluster or the namespace.
+/// The freezes that others have set for the same scope stay listed.
 #[utoipa::path(post, path = "/fix-settings/freeze", responses((status = 200, body = Single<FixSettings>)))]
 pub(crate) async fn freeze_fixes(request: ApiRequest, Json(body): Json<FreezeBody>) -> Result<Response, Error> {
     change_freeze(request, body, true).await
@@ -25,7 +27,8 @@ pub(crate) async fn freeze_fixes(request: ApiRequest, Json(body): Json<FreezeBod
 
 /// End a freeze
 ///
-/// The fixes that were approved meanwhile start, unless their objects have changed.
+/// Ends all freezes of the scope. The fixes that were approved meanwhile start, unless their
+/// objects have changed.
 #[utoipa::path(post, path = "/fix-settings/unfreeze", responses((status = 200, body = Single<FixSettings>)))]
 pub(crate) async fn unfreeze_fixes(request: ApiRequest, Json(body): Json<FreezeBody>) -> Result<Response, Error> {
     change_freeze(request, body, false).await
@@ -35,9 +38,14 @@ async fn change_freeze(request: ApiRequest, body: FreezeBody, is_frozen: bool) -
     let freeze = freeze_of(&request, body)?;
     // The task continues if the client disconnects, so that the change gets its audit event.
     let changed = tokio::spawn(async move {
-        match is_frozen {
-            true => request.fixes().freeze(freeze).await?,
-            false => request.fixes().unfreeze(freeze).await?,
+        let (fixes, namespace) = (request.fixes(), freeze.namespace.clone());
+        if is_frozen {
+            let unknown = || request.check_names(|names| names.namespace(namespace.as_deref()?));
+            fixes.freeze(freeze, || request.confirmation.require(unknown)).await?;
+        } else {
+            let ended = || questions::ended_freezes(&fixes.settings().freezes, namespace.as_deref());
+            request.confirmation.require(ended)?;
+            fixes.unfreeze(freeze).await?;
         }
         settings_response(&request)
     });

@@ -6,8 +6,11 @@ use opsdeck_api::{
     Single,
     fix::{Fix, IncidentFixes, ProposalBody},
 };
-use opsdeck_domain::fixes::{FixSubject, Plan, Proposed};
-use opsdeck_resources::{Issue, RemediationPlan, Typed as _};
+use opsdeck_domain::{
+    fixes::{FixSubject, Plan, Proposed},
+    questions,
+};
+use opsdeck_resources::{Action, Issue, RemediationPlan, Typed as _};
 
 /// List the fixes of an incident
 #[utoipa::path(
@@ -37,12 +40,12 @@ pub(crate) async fn propose_fix(
     let issue = request.find_for_write::<Issue>(&name)?;
     body.reason = Some(request.masked_reason(body.reason.as_deref(), issue.namespace())?);
     let (fixes, is_agent) = (request.fixes(), request.caller.is_agent_in(issue.namespace()));
-    let authorize = |proposal: &Proposed| request.require_role_for_proposal(proposal);
-    request.fix_response(
-        &fixes
-            .propose(&FixSubject::Incident(&issue), body, is_agent, authorize)
-            .await?,
-    )
+    let subject = FixSubject::Incident(&issue);
+    let authorize = |proposal: &Proposed| {
+        request.require_role_for_proposal(proposal)?;
+        request.confirm_proposal(&subject, &proposal.actions)
+    };
+    request.fix_response(&fixes.propose(&subject, body, is_agent, authorize).await?)
 }
 
 /// Get the fix of a remediation plan
@@ -77,6 +80,16 @@ impl ApiRequest {
         Ok(self
             .fixes()
             .of_plan(&self.find::<RemediationPlan>(&self.snapshot(), name)?.object)?)
+    }
+
+    /// Asks about sizes without a unit, and about the fixes that a proposal withdraws.
+    pub(super) fn confirm_proposal(&self, subject: &FixSubject<'_>, actions: &[Action]) -> Result<(), Error> {
+        self.confirmation.require(|| {
+            let replaced = self.fixes().replaced_by(subject, actions);
+            let mut all = questions::missing_units(actions);
+            all.extend(replaced.iter().map(questions::replaced_fix));
+            all
+        })
     }
 
     pub(super) fn fix_response(&self, plan: &Plan) -> Result<Response, Error> {

@@ -20,6 +20,7 @@ use opsdeck_domain::incidents::lifecycle::write_outage::WriteOutage;
 use opsdeck_resources::{Kind, moment};
 use opsdeck_store::source::SyncState;
 use serde::Serialize;
+use std::collections::BTreeSet;
 
 #[derive(Serialize)]
 struct HealthReport<'a> {
@@ -70,10 +71,11 @@ fn metrics(app: &App) -> Response {
     app.metrics
         .failing_channels
         .set(failing.unwrap_or(0).try_into().unwrap_or(i64::MAX));
-    let freezes = app.fixes.control().map_or(0, |control| control.freezes.len());
+    let freezes = app.fixes.control().unwrap_or_default().freezes;
+    let frozen_scopes = BTreeSet::from_iter(freezes.iter().map(|freeze| &freeze.namespace));
     app.metrics
         .fixes
-        .set(&app.fixes.plans(&app.catalog.snapshot()), freezes);
+        .set(&app.fixes.plans(&app.catalog.snapshot()), frozen_scopes.len());
     let text = app.metrics.encode();
     ([(header::CONTENT_TYPE, Metrics::CONTENT_TYPE)], text).into_response()
 }

@@ -22,6 +22,7 @@ use opsdeck_domain::{
         record::history::state_history,
     },
     notifications::{reminder, view},
+    questions,
 };
 use opsdeck_resources::{Address, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Selection, Snapshot, project};
@@ -204,6 +205,14 @@ pub(crate) async fn assign_incident(
 ) -> Result<Response, Error> {
     let assignee = body.assignee.trim().to_owned();
     check_length("assignee", &assignee)?;
+    // A program removes an assignment with an empty name, but a person has likely forgotten it.
+    if assignee.is_empty() && request.confirmation.is_wanted() {
+        let question = questions::removed_assignee(&*request.find_for_write::<Issue>(&name)?);
+        if question.is_none() {
+            required_text("assignee", &assignee)?;
+        }
+        request.confirmation.require(|| question)?;
+    }
     triage_one(&request, &name, Triage::Assign(assignee)).await
 }
 
@@ -230,6 +239,7 @@ pub(super) fn required_text(field: &str, text: &str) -> Result<String, Error> {
 
 async fn triage_one(request: &ApiRequest, name: &str, action: Triage) -> Result<Response, Error> {
     let issue = request.find_for_write::<Issue>(name)?;
+    request.confirmation.require(|| questions::long_snooze(&action))?;
     let issue = triage_issue(request, issue, action).await?;
     Ok(request.write_response(&*issue))
 }

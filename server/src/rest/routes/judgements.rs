@@ -89,6 +89,9 @@ pub(crate) async fn declare_incident(request: ApiRequest, Json(body): Json<Decla
     if let Some(open) = snapshot.believed_issues().find(is_repeat) {
         return Ok(request.write_response(open));
     }
+    let ResourceRef { kind, namespace, name } = &resource;
+    let unknown = || request.check_names(|names| names.declared(kind, namespace, name));
+    request.confirmation.require(unknown)?;
     let is_used = |at: &Address| snapshot.metadata(at).is_some() || is_name_used(&snapshot, at, request.now);
     let (address, plan) = judgement::declare(&title, &severity, &resource, is_used, request.now);
     let issue = request

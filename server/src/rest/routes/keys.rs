@@ -57,6 +57,9 @@ pub(crate) async fn list_keys(request: ApiRequest) -> Result<Response, Error> {
 ))]
 pub(crate) async fn create_key(request: ApiRequest, Json(body): Json<KeyBody>) -> Result<Response, Error> {
     let (access, new) = generate(&request, body)?;
+    let patterns = access.namespaces.iter().flatten();
+    let unknown = || request.check_names(|names| Vec::from_iter(patterns.filter_map(|it| names.namespace(it))));
+    request.confirmation.require(unknown)?;
     let managed_in = request.app.key_store.managed_in();
     let created = NewKey {
         access: access.clone(),

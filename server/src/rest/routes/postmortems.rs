@@ -17,6 +17,7 @@ use opsdeck_domain::{
     postmortem::{
         acknowledge, change_state, check_feedback, editing, follow_ups, markdown::markdown, picture, rate, story,
     },
+    questions,
 };
 use opsdeck_resources::{Issue, Kind, PostMortem, PostMortemState, Typed as _};
 use opsdeck_store::catalog::project::postmortem_item;
@@ -166,7 +167,11 @@ pub(crate) async fn rate_postmortem(
 ) -> Result<Response, Error> {
     check_feedback(&body)?;
     request.mask_texts::<PostMortem>(&name, body.comments.iter_mut().chain(&mut body.override_root_cause))?;
-    let rule = move |postmortem: &PostMortem, now| Ok(rate(postmortem, &body, now)?);
+    let confirmation = request.confirmation.clone();
+    let rule = move |postmortem: &PostMortem, now| {
+        confirmation.require(|| questions::replaced_feedback(postmortem, &body.provided_by))?;
+        Ok(rate(postmortem, &body, now)?)
+    };
     let postmortem = request.update(&name, AuditAction::PostMortemRated, rule).await?;
     Ok(request.write_response(&*postmortem))
 }

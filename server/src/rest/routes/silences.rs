@@ -13,10 +13,13 @@ use opsdeck_api::{
     silence::{ExtendSilenceBody, Silence, SilenceBody, SilenceMatches, parse_labels},
 };
 use opsdeck_diagnosis::ResourceRef;
-use opsdeck_domain::notifications::silences::{
-    self, Facts,
-    request::{extension, requested, selectors},
-    stored::{CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT, Refusal, StoredSilences},
+use opsdeck_domain::{
+    notifications::silences::{
+        self, Facts,
+        request::{edited, extension, requested, selectors},
+        stored::{Event, Refusal, StoredSilences},
+    },
+    questions::{self, Question},
 };
 use opsdeck_resources::AuditEvent;
 
@@ -105,24 +108,49 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     let selected = selectors(&body)?;
     request.require_role_in(namespace(&selected))?;
     (request.app.credentials(namespace(&selected))).mask_repeats(&mut body.reason);
-    let silence = requested(&body, &request.caller.principal.name, request.now)?;
+    let mut silence = requested(&body, &request.caller.principal.name, request.now)?;
     let exists = namespace_exists(&request, namespace(&silence));
     let mut replaced = None;
     if let Some(id) = &body.replaces {
         let old = find_for_write(&request, id).await?;
-        replaced = (old.id != silence.id).then(|| ended_now(old, &request));
+        silence = edited(&old, &body, request.now)?;
+        replaced = Some(ended_now(old, &request));
+    } else if request.confirmation.is_wanted() {
+        read_stored(&request).await?;
     }
+    (request.confirmation).require(|| questions_about(&request, &silence, replaced.as_ref()))?;
     let create = |stored: &mut StoredSilences| {
+        let mut event = Event::Created;
         if let Some(old) = &replaced {
             stored.end(&old.id)?;
-            audit(&request, stored, ENDED_EVENT, old);
+            // Each namespace has its own audit log, in which a silence that moves away has ended.
+            if old.namespace == silence.namespace {
+                event = Event::Edited { replaces: &old.id };
+            } else {
+                audit(&request, stored, Event::Ended, old);
+            }
         }
         stored.add(&silence, exists, request.now)?;
-        audit(&request, stored, CREATED_EVENT, &silence);
+        audit(&request, stored, event, &silence);
         Ok(())
     };
     store(&request, &silence, create).await?;
     Ok((StatusCode::CREATED, respond(&request, silence)?).into_response())
+}
+
+/// `replaced` is the silence that the request edits.
+fn questions_about(request: &ApiRequest, silence: &Silence, replaced: Option<&Silence>) -> Vec<Question> {
+    let mut all = Vec::new();
+    if replaced.is_none_or(|old| old.selectors() != silence.selectors()) {
+        let snapshot = request.snapshot();
+        let issues = Vec::from_iter(snapshot.believed_issues());
+        all = request.check_names(|names| names.silenced(silence, &issues));
+    }
+    if replaced.is_none_or(|old| old.id != silence.id) {
+        let equal = visible(request).into_iter().find(|it| it.id == silence.id);
+        all.extend(equal.and_then(|old| questions::shortened_silence(&old, silence, request.now)));
+    }
+    all
 }
 
 /// Returns None without a list of the namespaces. A role for the whole cluster is believed.
@@ -144,7 +172,7 @@ pub(crate) async fn end_silence(Path(id): Path<String>, request: ApiRequest) -> 
     let silence = ended_now(find_for_write(&request, &id).await?, &request);
     let end = |stored: &mut StoredSilences| {
         stored.end(&id)?;
-        audit(&request, stored, ENDED_EVENT, &silence);
+        audit(&request, stored, Event::Ended, &silence);
         Ok(())
     };
     store(&request, &silence, end).await?;
@@ -164,7 +192,7 @@ pub(crate) async fn extend_silence(
     let length = extension(&silence, &body.duration)?;
     let extend = |stored: &mut StoredSilences| {
         let extended = stored.extend(&id, length)?;
-        audit(&request, stored, EXTENDED_EVENT, &extended);
+        audit(&request, stored, Event::Extended, &extended);
         Ok(())
     };
     let stored = store(&request, &silence, extend).await?;
@@ -173,11 +201,15 @@ pub(crate) async fn extend_silence(
     respond(&request, silence)
 }
 
+/// Reads the silences, because another replica may have just created one.
+async fn read_stored(request: &ApiRequest) -> Result<(), Error> {
+    let read = request.app.silences.update(request.unrestricted_catalog(), |_| Ok(()));
+    read.await.map(drop).map_err(not_stored)
+}
+
 /// Returns a silence that the caller may change through the API.
 async fn find_for_write(request: &ApiRequest, id: &str) -> Result<Silence, Error> {
-    // Another replica may have just created the silence.
-    let read = request.app.silences.update(request.unrestricted_catalog(), |_| Ok(()));
-    read.await.map_err(not_stored)?;
+    read_stored(request).await?;
     let found = visible(request).into_iter().find(|it| it.id == id);
     let silence = found.ok_or_else(|| Error::not_found("silence not found: it may have ended"))?;
     if silence.configured {
@@ -197,9 +229,9 @@ fn ended_now(silence: Silence, request: &ApiRequest) -> Silence {
     }
 }
 
-fn audit(request: &ApiRequest, stored: &mut StoredSilences, event_type: &str, silence: &Silence) {
+fn audit(request: &ApiRequest, stored: &mut StoredSilences, event: Event<'_>, silence: &Silence) {
     let (by, snapshot) = (&request.caller.principal, request.snapshot());
-    stored.audit(event_type, silence, by, snapshot.own_namespace(), request.now);
+    stored.audit(event, silence, by, snapshot.own_namespace(), request.now);
 }
 
 async fn store(

@@ -4,6 +4,7 @@ use crate::rest::{Error, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{Single, fix::Fix};
 use opsdeck_controllers::investigations::runs;
+use opsdeck_domain::fixes::{FixSubject, Proposed};
 use opsdeck_resources::{Issue, Typed as _};
 
 /// Propose the fix that an investigation suggests
@@ -25,5 +26,6 @@ pub(crate) async fn propose_suggested_fix(
         .into_iter()
         .find(|it| it.object.name() == run);
     let stored = stored.ok_or_else(|| Error::not_found("investigation not found; the incident lists its runs"))?;
-    request.fix_response(&request.fixes().review_suggestion(&issue, &stored).await?)
+    let confirm = |proposal: &Proposed| request.confirm_proposal(&FixSubject::Incident(&issue), &proposal.actions);
+    request.fix_response(&request.fixes().review_suggestion(&issue, &stored, confirm).await?)
 }

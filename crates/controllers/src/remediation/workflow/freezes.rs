@@ -11,13 +11,15 @@ use opsdeck_cluster::lease::LEASE_DURATION;
 use opsdeck_domain::{fixes::mirror::freeze_event, incidents::evidence::redaction};
 use opsdeck_resources::Invalid;
 use opsdeck_store::{fixes::Control, source::WriteError};
-use std::time::Duration;
+use std::{collections::BTreeSet, time::Duration};
 use tokio::time::{sleep, timeout};
 
 const ACKNOWLEDGEMENT_INTERVAL: Duration = Duration::from_millis(100);
 const NAMESPACE_TIMEOUT: Duration = Duration::from_secs(1);
 /// All freezes are stored in one Secret.
 const MAX_FREEZES: usize = 100;
+/// The people whose freezes of one scope are kept. The audit log has the earlier ones.
+const MAX_FREEZES_PER_SCOPE: usize = 5;
 
 impl Workflow<'_> {
     pub fn settings(&self) -> FixSettings {
@@ -35,14 +37,20 @@ impl Workflow<'_> {
         redaction::fix_settings(settings, &self.scope)
     }
 
-    /// Returns when the leader has acknowledged that no write is in progress.
-    pub async fn freeze(&self, freeze: Freeze) -> Result<(), FixError> {
+    /// Returns when the leader has acknowledged that no write is in progress. `confirm` can stop
+    /// a valid freeze.
+    pub async fn freeze<E: From<FixError>>(
+        &self,
+        freeze: Freeze,
+        confirm: impl FnOnce() -> Result<(), E>,
+    ) -> Result<(), E> {
         refuse(self.store.off_reason)?;
         if let Some(namespace) = &freeze.namespace
             && let Some(reason) = self.why_not_freezable(namespace).await
         {
-            return Err(Invalid::new("namespace", reason).into());
+            return Err(FixError::from(Invalid::new("namespace", reason)).into());
         }
+        confirm()?;
         let serial = self.store_freeze(&freeze, true).await?.serial;
         if self.store.changes_workloads() && self.why_off().is_none() {
             let acknowledged = async {
@@ -69,12 +77,9 @@ impl Workflow<'_> {
 
     async fn why_not_freezable(&self, name: &String) -> Option<Phrase> {
         let (known, watched) = (self.store.control().unwrap_or_default().freezes, &self.store.watched);
-        if known
-            .iter()
-            .filter(|other| other.namespace.as_ref() != Some(name))
-            .count()
-            >= MAX_FREEZES
-        {
+        let mut others = BTreeSet::from_iter(known.iter().map(|other| other.namespace.as_ref()));
+        others.remove(&Some(name));
+        if others.len() >= MAX_FREEZES {
             return Some(
                 "too many namespaces are frozen; freeze the cluster instead, or ask an operator of the cluster".into(),
             );
@@ -93,9 +98,12 @@ impl Workflow<'_> {
         let event = freeze_event(freeze, by, is_frozen, self.snapshot().own_namespace(), Timestamp::now());
         let change = |control: &mut Control| {
             control.add_event(&event);
-            control.freezes.retain(|other| other.namespace != freeze.namespace);
-            control.freezes.extend(is_frozen.then(|| freeze.clone()));
-            control.serial += u64::from(is_frozen);
+            if is_frozen {
+                add(&mut control.freezes, freeze);
+                control.serial += 1;
+            } else {
+                control.freezes.retain(|other| other.namespace != freeze.namespace);
+            }
         };
         let control = self
             .store
@@ -108,4 +116,17 @@ impl Workflow<'_> {
         }
         Ok(control)
     }
+}
+
+/// Replaces the freeze that the same person has set for the scope, and keeps those of others.
+fn add(freezes: &mut Vec<Freeze>, new: &Freeze) {
+    let has_scope = |other: &Freeze| other.namespace == new.namespace;
+    freezes.retain(|other| !has_scope(other) || other.by != new.by);
+    let of_scope = freezes.iter().filter(|other| has_scope(other)).count();
+    if (of_scope >= MAX_FREEZES_PER_SCOPE || freezes.len() >= MAX_FREEZES)
+        && let Some(oldest) = freezes.iter().position(has_scope)
+    {
+        freezes.remove(oldest);
+    }
+    freezes.push(new.clone());
 }

@@ -3,7 +3,7 @@
 use super::{FixError, Workflow, refuse};
 use crate::investigations::StoredRun;
 use opsdeck_api::{Phrase, finding::SuggestedFix, phrase, remark::Stance};
-use opsdeck_domain::fixes::{FixState, FixSubject, Plan, choices::Choice, incident::Incident, proposal};
+use opsdeck_domain::fixes::{FixState, FixSubject, Plan, Proposed, choices::Choice, incident::Incident, proposal};
 use opsdeck_resources::{Issue, Typed as _};
 
 const NO_SUGGESTION: &str = "This investigation suggests no fix. Propose one yourself.";
@@ -25,13 +25,18 @@ impl Workflow<'_> {
         suggested: &SuggestedFix,
     ) -> Result<Plan, FixError> {
         let refusal = |incident: &Incident<'_>| proposal::refusal(incident, true);
-        self.propose_suggestion(issue, stored, suggested, &stored.run.step_id(), refusal)
+        self.propose_suggestion(issue, stored, suggested, &stored.run.step_id(), refusal, |_| Ok(()))
             .await
     }
 
     /// Proposes the suggestion of a finding. A repeated call returns the same plan, unless that has
-    /// ended without a decision.
-    pub async fn review_suggestion(&self, issue: &Issue, stored: &StoredRun) -> Result<Plan, FixError> {
+    /// ended without a decision. `confirm` can stop a new proposal.
+    pub async fn review_suggestion<E: From<FixError>>(
+        &self,
+        issue: &Issue,
+        stored: &StoredRun,
+        confirm: impl Fn(&Proposed) -> Result<(), E>,
+    ) -> Result<Plan, E> {
         let finding = stored.run.finding.as_ref();
         let suggested = finding.and_then(|it| it.suggestion.as_ref());
         let suggested = suggested.ok_or_else(|| FixError::NotPossible(NO_SUGGESTION.into()))?;
@@ -44,23 +49,28 @@ impl Workflow<'_> {
             Some(plan) => Some(phrase!("the fix is proposed already, as {}", plan.object.name())),
             None => proposal::refusal(incident, false),
         };
-        let proposed = self.propose_suggestion(issue, stored, suggested, mark, refusal).await;
+        let proposed = self
+            .propose_suggestion(issue, stored, suggested, mark, refusal, confirm)
+            .await;
         let plans = self.store.plans(&self.snapshot());
         proposed.or_else(|error| marked(&self.incident(&FixSubject::Incident(issue), &plans), mark).ok_or(error))
     }
 
-    async fn propose_suggestion(
+    async fn propose_suggestion<E: From<FixError>>(
         &self,
         issue: &Issue,
         StoredRun { object, run }: &StoredRun,
         suggested: &SuggestedFix,
         mark: &str,
         refusal: impl Fn(&Incident<'_>) -> Option<Phrase>,
-    ) -> Result<Plan, FixError> {
-        let propose = |incident: &Incident<'_>| {
+        confirm: impl Fn(&Proposed) -> Result<(), E>,
+    ) -> Result<Plan, E> {
+        let propose = |incident: &Incident<'_>| -> Result<Proposed, E> {
             refuse(self.obstacle(incident).or_else(|| refusal(incident)))?;
             let proposal = proposal::by_model(suggested, &run.model, mark, self.caller, incident);
-            proposal.map_err(|invalid| FixError::NotPossible(invalid.message))
+            let proposal = proposal.map_err(|invalid| FixError::NotPossible(invalid.message))?;
+            confirm(&proposal)?;
+            Ok(proposal)
         };
         let opinion = run.opinion(object.name(), object.namespace(), Stance::Suggests, &suggested.reason);
         self.create_plan(&FixSubject::Incident(issue), Some(&opinion), propose)

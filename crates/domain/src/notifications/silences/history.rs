@@ -2,7 +2,7 @@
 
 use super::{
     ends_at,
-    stored::{CREATED_EVENT, ENDED_EVENT, EXTENDED_EVENT},
+    stored::{CREATED_EVENT, EDITED_EVENT, ENDED_EVENT, EXTENDED_EVENT},
 };
 use crate::formats::duration::later;
 use jiff::{SignedDuration, Timestamp};
@@ -16,20 +16,24 @@ const PERIOD: SignedDuration = SignedDuration::from_hours(7 * 24);
 /// those that were cancelled before their start, are left out.
 pub fn ended<'a>(events: impl Iterator<Item = &'a AuditEvent>, own_namespace: &str, now: Timestamp) -> Vec<Silence> {
     let mut events: Vec<_> = events
-        .filter(|it| [CREATED_EVENT, EXTENDED_EVENT, ENDED_EVENT].contains(&it.spec.event_type.as_str()))
+        .filter(|it| [CREATED_EVENT, EDITED_EVENT, EXTENDED_EVENT, ENDED_EVENT].contains(&it.spec.event_type.as_str()))
         .collect();
     // The name has the time in nanoseconds.
     events.sort_by(|a, b| a.name().cmp(b.name()));
     let mut by_id = BTreeMap::<_, Silence>::new();
     for event in events {
+        if let Some(id) = event.spec.details.get("replaces") {
+            by_id.remove(&(event.namespace(), id.clone()));
+        }
         // A tenant can write an audit event, which is then a claim about their namespace alone.
         let Some(silence) = read(event) else { continue };
         if silence.namespace.as_deref().unwrap_or(own_namespace) != event.namespace() {
             continue;
         }
         let key = (event.namespace(), silence.id.clone());
+        let is_new_end = [EXTENDED_EVENT, ENDED_EVENT].contains(&event.spec.event_type.as_str());
         match by_id.get_mut(&key) {
-            Some(known) if event.spec.event_type != CREATED_EVENT => known.ends_at = silence.ends_at,
+            Some(known) if is_new_end => known.ends_at = silence.ends_at,
             _ => {
                 by_id.insert(key, silence);
             }
@@ -51,7 +55,7 @@ fn read(event: &AuditEvent) -> Option<Silence> {
     let mut silence = Silence {
         id: detail("silence")?,
         reason: detail("reason")?,
-        author: event.spec.actor.name.clone(),
+        author: detail("author").unwrap_or_else(|| event.spec.actor.name.clone()),
         max_severity: detail("maxSeverity"),
         starts_at: detail("startsAt"),
         ends_at: detail("endsAt"),

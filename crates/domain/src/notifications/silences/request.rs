@@ -32,6 +32,17 @@ pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Sil
     Ok(silence)
 }
 
+/// Returns a silence after an edit. Its author stays, and so does a start in the past, unless the
+/// request has another one.
+pub fn edited(old: &Silence, body: &SilenceBody, now: Timestamp) -> Result<Silence, Invalid> {
+    let mut silence = requested(body, &old.author, now)?;
+    let has_started = (old.starts_at.as_deref().and_then(moment::parse)).is_some_and(|start| start <= now);
+    if has_started && filled(&body.starts_at).is_none() && old.namespace == silence.namespace {
+        silence.starts_at.clone_from(&old.starts_at);
+    }
+    Ok(silence)
+}
+
 /// Returns the time that a request adds to the end of a silence.
 pub fn extension(silence: &Silence, duration: &str) -> Result<SignedDuration, Invalid> {
     require(

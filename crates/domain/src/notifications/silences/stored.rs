@@ -13,6 +13,7 @@ use serde_json::{Value, json};
 use std::collections::BTreeMap;
 
 pub const CREATED_EVENT: &str = "silence_created";
+pub const EDITED_EVENT: &str = "silence_edited";
 pub const EXTENDED_EVENT: &str = "silence_extended";
 pub const ENDED_EVENT: &str = "silence_ended";
 
@@ -35,6 +36,18 @@ pub struct StoredSilences {
     pub silences: Vec<Silence>,
     /// The audit events, from the write of their change until they are stored.
     pub pending_events: Vec<Value>,
+}
+
+/// A change of a silence, for the audit log.
+#[derive(Clone, Copy, Debug)]
+pub enum Event<'a> {
+    Created,
+    /// An edit can change the id, so the event names the former one.
+    Edited {
+        replaces: &'a str,
+    },
+    Extended,
+    Ended,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq, Phrased, thiserror::Error)]
@@ -94,9 +107,17 @@ impl StoredSilences {
     }
 
     /// Keeps the audit event of a change. Without a namespace, it goes to `own_namespace`.
-    pub fn audit(&mut self, event_type: &str, silence: &Silence, by: &Principal, own_namespace: &str, now: Timestamp) {
+    pub fn audit(&mut self, event: Event<'_>, silence: &Silence, by: &Principal, own_namespace: &str, now: Timestamp) {
+        let (event_type, replaces) = match event {
+            Event::Created => (CREATED_EVENT, None),
+            Event::Edited { replaces } => (EDITED_EVENT, Some(replaces.to_owned())),
+            Event::Extended => (EXTENDED_EVENT, None),
+            Event::Ended => (ENDED_EVENT, None),
+        };
         let details = [
             ("silence", Some(silence.id.clone())),
+            ("replaces", replaces),
+            ("author", (silence.author != by.name).then(|| silence.author.clone())),
             ("selectors", Some(silence.selectors())),
             ("reason", Some(silence.reason.clone())),
             ("maxSeverity", silence.max_severity.clone()),

@@ -27,6 +27,8 @@ pub const DRILLED: &str = "opsdeck.io/drilled";
 pub const TRACKER_ISSUE: &str = "opsdeck.io/tracker-issue";
 /// Annotation of a PostMortem with the owners and dates of its follow-ups.
 pub const FOLLOW_UPS: &str = "opsdeck.io/follow-ups";
+/// Annotation of a PostMortem with the notes of its earlier reviews.
+pub const EARLIER_NOTES: &str = "opsdeck.io/earlier-notes";
 /// Annotation of a PostMortem with the path and the graph of its incident.
 pub const PICTURE: &str = "opsdeck.io/picture";
 /// Annotation of a PostMortem with the events of its incident.
@@ -79,6 +81,7 @@ pub(crate) fn is_internal(key: &str) -> bool {
             DRILLED,
             IMPACT,
             FOLLOW_UPS,
+            EARLIER_NOTES,
             TRACKER_ISSUE,
             PICTURE,
             STORY,

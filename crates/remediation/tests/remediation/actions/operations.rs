@@ -61,6 +61,14 @@ fn undo_removes_limit_that_was_absent() {
 }
 
 #[test]
+fn title_names_only_changed_resources() {
+    let mut world = deployment();
+    world.0[0]["spec"]["template"]["spec"]["containers"][0]["resources"]["requests"]["cpu"] = "100m".into();
+    let fix = world.prepare("AdjustResources", &[("memory_limit", "1Gi"), ("cpu_request", "100m")]);
+    assert_eq!(fix.title, "Set memory limit to 1Gi in Deployment web");
+}
+
+#[test]
 fn stuck_pod_is_deleted_after_patch() {
     let mut world = stateful_set();
     let fix = world.prepare("RollbackStatefulSet", &[]);

@@ -11,7 +11,7 @@ use opsdeck_api::{
 use opsdeck_domain::{
     incidents::record::status::is_open,
     masking,
-    postmortem::{content, editing, follow_ups, redacted},
+    postmortem::{content, editing, follow_ups, redacted, review_notes},
     storage::{object::is_managed, wire},
 };
 use opsdeck_resources::{Issue, Typed as _, moment, post_mortem::PostMortem, vocabulary::PostMortemState};
@@ -75,6 +75,7 @@ pub fn postmortem_item(postmortem: &PostMortem, issue: Option<&Issue>) -> PostMo
             provided_by: feedback.provided_by,
             provided_at: feedback.provided_at.map(moment::format),
         }),
+        review_notes: review_notes::list(postmortem),
         generated_at: status.generated_at.map(moment::format),
         reviewed_at: status.reviewed_at.map(moment::format),
         creation_timestamp: wire::created_or_zero(meta),

@@ -44,6 +44,7 @@ pub(crate) async fn propose_workload_fix(
     if names_other_namespace(&body, &workload.namespace) {
         return Err(Error::invalid("target", OTHER_TARGET));
     }
+    let subject = FixSubject::standalone(&workload);
     let authorize = |proposal: &Proposed| {
         if proposal.target.key() != workload.key() {
             return Err(Error::invalid("target", OTHER_TARGET));
@@ -51,9 +52,9 @@ pub(crate) async fn propose_workload_fix(
         if is_agent && !request.app.read_objects && proposal.actions.iter().any(reads_configuration) {
             return Err(Error::forbidden(NEEDS_OBJECTS));
         }
-        request.require_role_for_proposal(proposal)
+        request.require_role_for_proposal(proposal)?;
+        request.confirm_proposal(&subject, &proposal.actions)
     };
-    let subject = FixSubject::standalone(&workload);
     request.fix_response(&request.fixes().propose(&subject, body, is_agent, authorize).await?)
 }
 

@@ -1,0 +1,205 @@
+//! The questions that a write asks with the header `X-Opsdeck-Ask`, and what it keeps.
+
+use crate::operations::start;
+use opsdeck_api::request::ASK_HEADER;
+use opsdeck_testkit::{
+    client::{self, TestResponse},
+    process::ServerProcess,
+    wait::wait_until,
+};
+use serde_json::{Value, json};
+
+const ADMIN: &str = "preview";
+const OPERATOR: &str = "preview-operator";
+const FREEZE: &str = "/fix-settings/freeze";
+
+struct Preview(ServerProcess);
+
+impl Preview {
+    /// An empty `confirmed` leaves the header out.
+    fn post(&self, key: &str, confirmed: &str, path: &str, body: &Value) -> TestResponse {
+        let mut headers = vec![("x-api-key", key)];
+        headers.extend((!confirmed.is_empty()).then_some((ASK_HEADER, confirmed)));
+        client::send(
+            self.0.address,
+            "POST",
+            &format!("/api/v1{path}"),
+            &headers,
+            &body.to_string(),
+        )
+        .unwrap()
+    }
+
+    fn get(&self, path: &str) -> Value {
+        let response = client::send(
+            self.0.address,
+            "GET",
+            &format!("/api/v1{path}"),
+            &[("x-api-key", ADMIN)],
+            "",
+        );
+        response.unwrap().body
+    }
+
+    /// Returns the id and the text of the question.
+    #[track_caller]
+    fn ask(&self, path: &str, body: &Value) -> [String; 2] {
+        let response = self.post(ADMIN, "true", path, body);
+        response.assert_error(409, "question");
+        ["question", "message"].map(|member| response.body[member].as_str().unwrap().to_owned())
+    }
+
+    #[track_caller]
+    fn save(&self, key: &str, confirmed: &str, path: &str, body: &Value) -> Value {
+        let mut response = self.post(key, confirmed, path, body);
+        assert!(response.status < 300, "{path}: {response:?}");
+        response.body["spec"].take()
+    }
+
+    fn incident(&self, workload: &str, route: &str) -> String {
+        let list = self.get("/incidents?namespace=travel");
+        let mut items = list["items"].as_array().unwrap().iter();
+        let incident = items.find(|it| it["resource"]["name"] == workload).unwrap();
+        format!(
+            "/incidents/{}{route}?namespace=travel",
+            incident["name"].as_str().unwrap()
+        )
+    }
+}
+
+fn silence(mut selectors: Value, duration: &str) -> Value {
+    (selectors["reason"], selectors["duration"]) = ("Tests".into(), duration.into());
+    selectors
+}
+
+#[tokio::test]
+async fn unknown_name_is_saved_after_confirmation() {
+    let preview = Preview(start().await);
+    let declared =
+        |namespace, workload: Option<&str>| json!({"title": "Slow", "namespace": namespace, "workload": workload});
+    let silenced = |selectors| silence(selectors, "1h");
+    for (path, body, meant) in [
+        ("/incidents/declare", declared("travle", None), "travel"),
+        ("/incidents/declare", declared("travel", Some("loyality")), "loyalty"),
+        ("/silences", silenced(json!({"namespace": "travle"})), "travel"),
+        ("/silences", silenced(json!({"workload": "itinerery"})), "itinerary"),
+        (FREEZE, json!({"namespace": "bilings"}), "billing"),
+        (
+            "/keys",
+            json!({"name": "ci", "role": "viewer", "namespaces": ["shop", "trav*", "shoop"]}),
+            "shop",
+        ),
+    ] {
+        let [id, text] = preview.ask(path, &body);
+        assert!(text.ends_with(&format!(". Did you mean {meant}?")), "{text}");
+        assert_eq!(text.matches('?').count(), 1, "{text}");
+        let [same_id, translated] = preview.ask(&format!("{path}?lang=pt-BR"), &body);
+        assert!(same_id == id && translated.starts_with("Não "), "{translated}");
+        preview.save(ADMIN, &id, path, &body);
+    }
+    let [_, text] = preview.ask("/silences", &silenced(json!({"node": "absent"})));
+    assert_eq!(text, "There is no node absent. Is the name correct?");
+    assert_eq!(
+        preview.get("/silences?namespace=travle")["items"]
+            .as_array()
+            .unwrap()
+            .len(),
+        1
+    );
+
+    preview.save(
+        ADMIN,
+        "true",
+        "/incidents/declare",
+        &declared("travel", Some("loyalty")),
+    );
+    preview.save(ADMIN, "", "/incidents/declare", &declared("nowhere", None));
+}
+
+#[tokio::test]
+async fn question_suggests_no_foreign_name() {
+    let preview = Preview(start().await);
+    let key = json!({"name": "team", "role": "operator", "namespaces": ["travle"]});
+    let key = preview.save(ADMIN, "", "/keys", &key)["key"].take();
+    let post = |namespace| {
+        let body = silence(json!({"namespace": namespace}), "1h");
+        preview.post(key.as_str().unwrap(), "true", "/silences", &body)
+    };
+    let own = post("travle");
+    assert!(own.status == 409 && !own.text.contains("travel"), "{own:?}");
+    assert_eq!([post("travel").status, post("absent").status], [403, 403]);
+}
+
+#[tokio::test]
+async fn proposal_asks_before_withdrawing_fix() {
+    let preview = Preview(start().await);
+    let path = preview.incident("booking-api", "/fixes");
+    let newest = || preview.get(&path)["spec"]["items"][0].take();
+    let proposal = |limit| json!({"actions": [{"type": "AdjustResources", "params": {"memory_limit": limit}}]});
+    let waiting = newest();
+    let [_, both] = preview.ask(&path, &proposal("512"));
+    assert!(both.contains("Did you mean 512Mi? This proposal withdraws"), "{both}");
+    let [id, text] = preview.ask(&path, &proposal("1Gi"));
+    assert!(text.contains(waiting["title"].as_str().unwrap()), "{text}");
+    assert_eq!(newest()["name"], waiting["name"]);
+
+    // The confirmation is for the fix that the question has named.
+    preview.save(OPERATOR, "", &path, &proposal("2Gi"));
+    let is_withdrawn = async || preview.get(&path)["spec"]["items"][1]["state"] == "Withdrawn";
+    wait_until("the first fix is withdrawn", is_withdrawn).await;
+    let late = preview.post(ADMIN, &id, &path, &proposal("1Gi"));
+    late.assert_error(409, "question");
+    preview.save(ADMIN, late.body["question"].as_str().unwrap(), &path, &proposal("1Gi"));
+}
+
+#[tokio::test]
+async fn shorter_silence_needs_confirmation() {
+    let preview = Preview(start().await);
+    let lasting = |duration| silence(json!({"namespace": "travel"}), duration);
+    let end = || preview.get("/silences?namespace=travel")["items"][0]["endsAt"].take();
+    preview.save(ADMIN, "true", "/silences", &lasting("1d"));
+    let week = preview.save(ADMIN, "true", "/silences", &lasting("7d"));
+    let [id, text] = preview.ask("/silences", &lasting("1h"));
+    assert!(text.contains("ends in 7 days"), "{text}");
+    assert_eq!(end(), week["endsAt"]);
+    let hour = preview.save(ADMIN, &id, "/silences", &lasting("1h"));
+    assert_eq!(end(), hour["endsAt"]);
+}
+
+#[tokio::test]
+async fn second_freeze_keeps_first_reason() {
+    let preview = Preview(start().await);
+    for (key, reason) in [(ADMIN, "Relase"), (ADMIN, "Release"), (OPERATOR, "Migration")] {
+        preview.save(key, "true", FREEZE, &json!({"namespace": "travel", "reason": reason}));
+    }
+    let freezes = || preview.get("/fix-settings")["spec"]["freezes"].take();
+    let reasons = Vec::from_iter(freezes().as_array().unwrap().iter().map(|it| it["reason"].clone()));
+    assert_eq!(reasons, ["Release", "Migration"]);
+
+    let (path, body) = ("/fix-settings/unfreeze", json!({"namespace": "travel"}));
+    let [id, _] = preview.ask(path, &body);
+    preview.save(ADMIN, &id, path, &body);
+    assert_eq!(freezes(), json!([]));
+}
+
+#[tokio::test]
+async fn likely_mistake_in_triage_is_stopped() {
+    let preview = Preview(start().await);
+    let [snooze, assign] = ["/snooze", "/assign"].map(|route| preview.incident("loyalty", route));
+    let [_, text] = preview.ask(&snooze, &json!({"duration": "9999h"}));
+    assert!(text.contains("417 days"), "{text}");
+    preview.save(ADMIN, "true", &snooze, &json!({"duration": "7d"}));
+
+    let blank = json!({"assignee": " "});
+    preview
+        .post(ADMIN, "true", &assign, &blank)
+        .assert_error(400, "invalid");
+    preview.save(ADMIN, "true", &assign, &json!({"assignee": "Ana"}));
+    assert_eq!(preview.ask(&assign, &blank)[1], "The assignee is empty. Unassign Ana?");
+
+    let approval = preview.get("/approvals?namespace=travel")["items"][0]["name"].take();
+    let reject = format!("/approvals/{}/reject?namespace=travel", approval.as_str().unwrap());
+    preview
+        .post(ADMIN, "true", &reject, &json!({"reason": "  "}))
+        .assert_error(400, "invalid");
+}
