@@ -18,7 +18,7 @@ const ANSWER = {
 };
 
 // A link to an incident responds with the sign-in form.
-test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401/] });
+test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of (401|409)/] });
 
 /** Shows an incident of a new preview. The endpoint holds each question until the test responds. */
 async function openIncident(page: Page) {
@@ -60,6 +60,12 @@ const panel = (page: Page) => page.getByRole("region", { name: "Explanation by a
 const press = (page: Page, name: string) => panel(page).getByRole("button", { name }).click();
 const fix = (page: Page) => page.getByRole("region", { name: "Fix", exact: true });
 
+async function replaceWaitingFix(page: Page) {
+  await press(page, "Propose instead of the waiting fix");
+  await panel(page).getByLabel("Yes, continue").check();
+  await press(page, "Propose instead of the waiting fix");
+}
+
 /** The offer is with the evidence. The overview has the answer beside the fix. */
 async function explain(page: Page) {
   await press(page, "Explain with a model");
@@ -89,7 +95,7 @@ test("hostile answer arrives live, and stays text", async ({ page }) => {
   expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
   expect(await findViolations(page, ["main"])).toEqual([]);
 
-  await press(page, "Propose instead of the waiting fix");
+  await replaceWaitingFix(page);
   await expect(fix(page)).toContainText("A model suggested this fix");
   await expect(page.getByText("Proposed. Review it under Fix.")).toHaveCount(1);
   await expect(panel(page).getByRole("button")).toHaveCount(0);
@@ -137,7 +143,7 @@ test.describe("without JavaScript", () => {
       await page.reload();
       expect(await panel(page).textContent()).toContain(HOSTILE);
     }).toPass();
-    await press(page, "Propose instead of the waiting fix");
+    await replaceWaitingFix(page);
     await expect(fix(page)).toContainText("A model suggested this fix");
 
     await page.goto(`${preview.url}/analytics/reports?namespace=travel`);
