@@ -1,5 +1,6 @@
 // Loads the WebAssembly bundle after the first paint, so that it never delays the content.
 import { BASE } from "./dom.js";
+import { announceDrafts } from "./drafts.js";
 import { restorePlace } from "./session.js";
 
 /** Returns the bundle, or nothing after a network error. The page also works without it. */
@@ -45,6 +46,7 @@ async function hydrate() {
   await app.hydrate();
   keepTitle.disconnect();
   hydration.abort();
+  announceDrafts();
   restorePlace();
   // The browser tests wait for this attribute.
   document.documentElement.setAttribute("data-hydrated", "");

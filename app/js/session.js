@@ -10,7 +10,6 @@ const PLACE = `opsdeck_place ${BASE}`;
 
 /** @type {(selector: string) => HTMLInputElement | null} */
 const field = (selector) => document.querySelector(selector);
-const rowCheckboxes = () => [.../** @type {NodeListOf<HTMLInputElement>} */ (document.querySelectorAll("input.pick"))];
 const caller = () => field("[name=caller]")?.value;
 
 let busyUntil = 0;
@@ -21,7 +20,7 @@ for (const type of ["input", "keydown", "pointerdown"]) {
   });
 }
 
-// app/src/base/session.rs sends this event. drafts.rs keeps the texts of all forms except the bulk form.
+// app/src/base/session.rs sends this event. drafts.js keeps the texts and ticks.
 addEventListener("opsdeck-renew-session", function renew() {
   if (Date.now() < busyUntil) {
     setTimeout(renew, IDLE_CHECK_INTERVAL_MS);
@@ -32,8 +31,6 @@ addEventListener("opsdeck-renew-session", function renew() {
     caller: caller(),
     top: scrollY,
     form: document.querySelector(".act[open]")?.id,
-    rows: rowCheckboxes().flatMap((row) => (row.checked ? [row.value] : [])),
-    resolution: field(".bulk textarea")?.value,
   };
   sessionStorage.setItem(PLACE, JSON.stringify(place));
   location.reload();
@@ -50,14 +47,11 @@ function takePlace() {
   }
 }
 
-/** Restores the open form, the selected rows and the scroll position after a renewal. */
+/** Restores the open form and the scroll position after a renewal. */
 export function restorePlace() {
   const place = takePlace();
   // Another person may have signed in at the provider.
   if (place?.page !== location.href || place.caller !== caller()) return;
-  for (const row of rowCheckboxes()) if (place.rows.includes(row.value) && !row.checked) row.click();
-  const resolution = field(".bulk textarea");
-  if (resolution) resolution.value = place.resolution ?? "";
   const form = place.form && document.getElementById(place.form);
   if (form) {
     form.open = true;

@@ -16,7 +16,7 @@ test("decided request shows the unsent reason", async ({ page }) => {
   await formToggle(page, "Reject").click();
   await field(page, "Reason").fill("not before <the> sale");
   expect(await server.post("key-of-tomasz", "/approvals/restart-api/reject", { approver: "Tomasz" })).toBe(200);
-  await expect(notSent(page, "your rejection")).toBeVisible();
+  await expect(notSent(page, "Reject")).toBeVisible();
   await expect(field(page, "Reason")).toHaveValue("not before <the> sale");
   await expect(field(page, "Reason")).not.toBeEditable();
   await expect(page.locator(".acts form")).toHaveCount(0);
@@ -24,11 +24,11 @@ test("decided request shows the unsent reason", async ({ page }) => {
   await page.reload();
   await hydrated(page);
   await expect(field(page, "Reason")).toHaveValue("not before <the> sale");
-  await page.getByRole("link", { name: "Dismiss" }).click();
-  await expect(notSent(page, "your rejection")).toBeHidden();
+  await page.getByRole("button", { name: "Dismiss" }).click();
+  await expect(notSent(page, "Reject")).toBeHidden();
   await page.reload();
   await hydrated(page);
-  await expect(notSent(page, "your rejection")).toBeHidden();
+  await expect(notSent(page, "Reject")).toBeHidden();
 });
 
 test("closed post-mortem shows the unsent notes", async ({ page }) => {
@@ -37,18 +37,17 @@ test("closed post-mortem shows the unsent notes", async ({ page }) => {
   await formToggle(page, "Close").click();
   await field(page, "Notes").fill("add an alert");
   expect(await server.post("key-of-tomasz", "/postmortems/api-review/close?namespace=shop", { reviewer: "Tomasz" })).toBe(200);
-  await expect(notSent(page, "your review")).toBeVisible();
+  await expect(notSent(page, "Close")).toBeVisible();
   await expect(field(page, "Notes")).toHaveValue("add an alert");
 });
 
-test("edit of another user closes the form and keeps the draft", async ({ page }) => {
+test("other edit of another user is kept", async ({ page }) => {
   await using server = await startServer({ keys: KEYS, objects: OBJECTS });
   await openSignedIn(page, server.url + POST_MORTEM);
   await formToggle(page, "Edit text").click();
   await field(page, "Root cause").fill("a leak");
   expect(await server.post("key-of-tomasz", "/postmortems/api-review/follow-ups?namespace=shop", { text: "add an alert" })).toBe(200);
-  await expect(button(page, "Save text")).toBeHidden();
-  await formToggle(page, "Edit text").click();
+  await expect(page.locator(".prose li", { hasText: "add an alert" })).toBeVisible();
   await button(page, "Save text").click();
   await expect(result(page)).toContainText("Saved.");
   await expect(page.locator(".prose .pre", { hasText: "a leak" })).toBeVisible();
@@ -156,7 +155,7 @@ test("failed reload keeps the text", async ({ page }) => {
   await page.route(url, (route) => route.fulfill({ status: 404, json: { message: "not found" } }));
   await reload.click();
   await expect(page.getByRole("alert")).toContainText("Could not show this approval");
-  await expect(notSent(page, "your rejection")).toBeVisible();
+  await expect(notSent(page, "Reject")).toBeVisible();
   await expect(field(page, "Reason")).toHaveValue("not before the sale");
   await page.unroute(url);
   await reload.click();
@@ -229,6 +228,6 @@ test.describe("without JavaScript", () => {
     await expect(result(page)).toContainText("Not done. The approval was already decided by sre-tomasz at ");
     await expect(field(page, "Reason")).toHaveValue("not before the sale");
     await page.getByRole("link", { name: "Dismiss" }).click();
-    await expect(notSent(page, "your rejection")).toBeHidden();
+    await expect(notSent(page, "your text")).toBeHidden();
   });
 });

@@ -143,7 +143,7 @@ test("changed values replace the proposal", async ({ page }) => {
   await replicas.fill("3");
   await button(page, "Propose fix").click();
   await expect(page.getByRole("alert")).toContainText("This proposal withdraws the waiting fix “Roll back fare-search");
-  await page.getByLabel("Yes, continue").check();
+  await page.getByLabel("Continue anyway").check();
   await button(page, "Propose fix").click();
   await expect(card(page).locator("ins").first()).toContainText("replicas: 3");
   await expect(card(page)).toContainText("More <capacity>");

@@ -10,6 +10,7 @@ test("admin creates a key and revokes it", async ({ page, request }) => {
   await using server = await startServer({ keys: `- {key: ${ADMIN}, role: admin, name: root}\n` });
   await page.goto(`${server.url}/settings`);
   await signIn(page, ADMIN);
+  await hydrated(page);
   const section = page.getByRole("region", { name: "API keys" });
   await section.getByRole("heading", { name: "API keys" }).click();
   await section.getByLabel("Holder").fill("Ana Lima");
@@ -24,7 +25,6 @@ test("admin creates a key and revokes it", async ({ page, request }) => {
   await expect(section.getByRole("row", { name: /^Ana Lima created by root viewer shop, edge-\*/ })).toBeVisible();
   expect(await findViolations(page, ["#keys"])).toEqual([]);
 
-  await hydrated(page);
   await page.getByRole("navigation").getByRole("link", { name: "Audit" }).click();
   await expect(section).toBeHidden();
   await expect(page.getByRole("row", { name: /Ana Lima/ })).toContainText("created");
@@ -34,7 +34,7 @@ test("admin creates a key and revokes it", async ({ page, request }) => {
 
   const revoke = async (name: RegExp) => {
     await section.getByRole("row", { name }).getByText("Revoke…").click();
-    await section.getByRole("button", { name: "Revoke now" }).click();
+    await section.getByRole("row", { name }).getByRole("button", { name: "Revoke now" }).click();
   };
   await revoke(/^root/);
   await expect(section.getByRole("alert")).toContainText("last admin key");

@@ -124,7 +124,7 @@ test("late vote shows decision and keeps draft", async ({ page }) => {
   });
   await button(page, "Reject fix").click();
   await expect(result(page)).toContainText("Not done. The approval was already decided by sre-tomasz at ");
-  await expect(page.getByRole("heading", { name: "Not sent: your rejection" })).toBeVisible();
+  await expect(page.getByRole("heading", { name: "Not sent: Reject" })).toBeVisible();
   await expect(page.getByLabel("Reason")).toHaveValue("not before the sale");
   await expect(page.getByText("The fix will not run.")).toBeVisible();
 });

@@ -45,11 +45,11 @@ for (const javaScriptEnabled of [true, false]) {
       await page.getByLabel("Step name").fill("More replicas");
       await page.getByLabel("Action").selectOption("ScaleDeployment");
       if (!javaScriptEnabled) await button(page, "Show parameters").click();
-      await page.getByLabel("replicas (required)").fill("many");
+      await page.getByLabel("replicas", { exact: true }).fill("many");
       await button(page, "Save runbook").click();
-      await expect(page.getByLabel("replicas (required)")).toHaveAccessibleDescription("replicas must be a whole number.");
+      await expect(page.getByLabel("replicas", { exact: true })).toHaveAccessibleDescription("replicas must be a whole number.");
 
-      await page.getByLabel("replicas (required)").fill("5");
+      await page.getByLabel("replicas", { exact: true }).fill("5");
       await button(page, "Save runbook").click();
       await page.waitForURL("**/runbooks/default/scale-up*");
       await expect(page.locator(".steps")).toContainText(/More replicas.*replicas5/);
@@ -88,13 +88,15 @@ test("a change by somebody else needs confirmation", async ({ page }) => {
   await expect(page.locator(".lead")).toHaveText("mine");
 });
 
-test("an ended session shows the unsent runbook", async ({ page, context }) => {
+test("an ended session keeps the unsent runbook", async ({ page, context }) => {
   await using server = await startServer({ keys: KEYS, objects: [runbook("old")] });
   await openAs(page, server.url + EDITOR);
   await page.getByLabel("Description").first().fill("an hour of work");
   await context.clearCookies();
   await button(page, "Save runbook").click();
-  await expect(page.getByLabel("Runbook")).toHaveValue(/an hour of work/);
+  await page.getByRole("link", { name: "Sign in again" }).click();
+  await signIn(page, "key-of-mira");
+  await expect(page.getByLabel("Description").first()).toHaveValue("an hour of work");
 });
 
 test("leaving with unsaved changes needs confirmation", async ({ page }) => {

@@ -62,14 +62,15 @@ test("maintenance is planned and called off", async ({ page }) => {
   await using server = await start();
   await openSignedIn(page, `${server.url}/silences/new`);
   await field(page, "Namespace").fill("shop");
-  await page.getByText("Set times").click();
-  await field(page, "Start in UTC").fill("2099-01-01T22:00");
+  await page.getByText("Start later").click();
+  await page.getByRole("radio", { name: "Until" }).check();
+  await field(page, "Start (").fill("2099-01-01T22:00");
   await expect(page.getByRole("main")).toContainText("Matches 2 open incidents");
-  await field(page, "Or the end").fill("2099-01-01T02:00");
+  await field(page, "End (").fill("2099-01-01T02:00");
   await field(page, "Reason").fill("Database upgrade");
   await submit(page).click();
   await expect(page.getByRole("alert")).toContainText("Not done.");
-  await field(page, "Or the end").fill("2099-01-02T02:00");
+  await field(page, "End (").fill("2099-01-02T02:00");
   await submit(page).click();
   await expect(group(page, "Planned")).toContainText(/Database upgrade.*for 4 h/);
   await button(page, "Cancel").click();
@@ -83,8 +84,7 @@ test("incident is declared from the list", async ({ page }) => {
   await field(page, "Title").fill("Charged twice");
   await field(page, "Namespace").fill("shop");
   await button(page, "Declare incident").click();
-  await page.getByRole("link", { name: "Declared incidents" }).click();
-  await expect(page.getByRole("main")).toContainText("Charged twice");
+  await expect(page.getByRole("heading", { level: 1 })).toContainText("Charged twice");
 });
 
 test.describe("without JavaScript", () => {
@@ -117,11 +117,11 @@ test.describe("without JavaScript", () => {
 
     await page.goto(`${server.url}/declare`);
     await field(page, "Title").fill("Charged twice");
+    await field(page, "Namespace").fill("No Name");
     await button(page, "Declare incident").click();
     await expect(page.getByRole("alert")).toContainText("Invalid namespace");
     await field(page, "Namespace").fill("shop");
     await button(page, "Declare incident").click();
-    await page.getByRole("link", { name: "Declared incidents" }).click();
-    await expect(main).toContainText("Charged twice");
+    await expect(page.getByRole("heading", { level: 1 })).toContainText("Charged twice");
   });
 });

@@ -2,14 +2,13 @@
 //! process, with the permissions of the caller.
 
 mod assets;
-mod fix_editor;
+mod editors;
 mod forms;
-mod proposal_editor;
 mod reads;
 mod redirect;
 mod reference;
-mod runbook_editor;
 mod single_sign_on;
+mod unsent;
 
 pub use single_sign_on::{CALLBACK_PATH, START_PATH, TOKEN_PATH};
 
@@ -82,7 +81,6 @@ pub fn router(app: AppState, api: Router) -> Router {
         api,
         reference: Arc::default(),
     };
-    let editor = get(runbook_editor::show).post(runbook_editor::submit);
     Router::new()
         .route("/index.html", any(redirect_to_home))
         .route("/sign-in/{token}", get(forms::follow_sign_in_link))
@@ -93,13 +91,10 @@ pub fn router(app: AppState, api: Router) -> Router {
         .route("/docs/api", get(reference::reference))
         .route("/session/end", post(forms::sign_out).get(forms::redirect_home))
         .route("/act", post(forms::act).get(forms::redirect_home))
-        .route(
-            "/incidents/{namespace}/{name}/fix",
-            get(fix_editor::show).post(fix_editor::submit),
-        )
-        .merge(proposal_editor::routes())
-        .route("/runbooks/new", editor.clone())
-        .route("/runbooks/{namespace}/{name}/edit", editor)
+        .route("/incidents/{namespace}/{name}/fix", editors::handlers())
+        .merge(editors::proposal_routes())
+        .route("/runbooks/new", editors::handlers())
+        .route("/runbooks/{namespace}/{name}/edit", editors::handlers())
         .route("/pkg-{hash}/{*file}", get(assets::bundled_file))
         .fallback(page_or_file)
         .with_state(pages)
@@ -145,7 +140,10 @@ async fn page_or_file(State(pages): State<Pages>, request: Request) -> Response 
     let completed = cookies(request.headers()).find_map(|cookie| pages.completed_action(cookie));
     let clear_cookie = completed.is_some().then(|| pages.completed_action_cookie(""));
     let outcome = FormOutcome {
-        action: completed.map(|path| Submission::succeeded(path, "")),
+        action: completed.map(|path| Submission {
+            path,
+            ..Submission::default()
+        }),
         ..FormOutcome::default()
     };
     let mut page = with_cookies(pages.show(request, auth, outcome).await, clear_cookie);

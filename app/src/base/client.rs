@@ -3,9 +3,13 @@
 mod typed;
 
 use crate::{Language, Session, base::page::PageContext, tr, tr_format};
-use gloo_net::http::{Request, Response};
+use gloo_net::http::{Request, RequestBuilder, Response};
 use leptos::prelude::*;
-use opsdeck_api::List;
+use opsdeck_api::{
+    List,
+    form::{Method, Write},
+    request::ASK_HEADER,
+};
 use serde::{
     Deserialize, Serialize,
     de::{DeserializeOwned, IgnoredAny},
@@ -47,6 +51,12 @@ pub struct ApiError {
     /// Time of the conflicting change.
     pub at: Option<String>,
     pub request_id: Option<String>,
+    /// The id of the question in the message.
+    pub question: Option<String>,
+    /// Invalid fields. Only the editors mark them.
+    #[cfg(feature = "ssr")]
+    #[serde(skip_serializing)]
+    pub fields: Vec<opsdeck_api::FieldError>,
 }
 
 /// Sends requests to the REST router in process, with the credentials of the page request. The
@@ -210,35 +220,43 @@ impl Api {
     /// Exchanges an API key for a session cookie. Works only in the browser.
     pub(crate) async fn sign_in(&self, key: &str, remember: bool) -> Result<(), ApiError> {
         let body = json!({ "remember": remember });
-        self.post("/session", ("X-API-Key", key), &body).await.map(drop)
+        // Browsers throw an exception for most other characters in a header.
+        if !key.chars().all(|c| c == ' ' || c.is_ascii_graphic()) {
+            let message = tr("The key has a character that no key has, such as an invisible space. Copy it again.");
+            return Err(ApiError::new(400, message));
+        }
+        let request = Request::post(&self.url("/session")).header("X-API-Key", key);
+        send(request, &body).await.map(drop)
     }
 
     /// Sends a write from the browser, as the user that the page was rendered for. The server
     /// rejects the write if another user has signed in since. After a 401 response, the page stays
     /// open, so that the form keeps its text.
-    pub(crate) async fn write(&self, path: &str, body: &Value) -> Result<Value, ApiError> {
+    pub(crate) async fn write(&self, write: &Write, answer: &str) -> Result<Value, ApiError> {
         let session = self.session.get_untracked();
         let key_id = session.map(|user| user.key_id).unwrap_or_default();
-        self.post(path, ("X-Opsdeck-Caller", &key_id), body).await
-    }
-
-    async fn post(&self, path: &str, header: (&str, &str), body: &Value) -> Result<Value, ApiError> {
-        let request = Request::post(&self.url(path))
-            .abort_signal(Some(&AbortSignal::timeout_with_u32(WRITE_TIMEOUT_MS)))
-            .header("Content-Type", "application/json")
-            .header(header.0, header.1)
-            .body(body.to_string())
-            .map_err(|_| no_response())?;
-        match receive(request.send()).await? {
-            (204, _) => Ok(Value::Null),
-            // A status of 200 is not enough: the response may be the HTML sign-in page of a proxy.
-            (status, body) => parse_response(status, &body),
-        }
+        let request = match write.method {
+            Method::Post => Request::post,
+            Method::Put => Request::put,
+            Method::Delete => Request::delete,
+        };
+        let request = request(&self.url(&write.path)).header("X-Opsdeck-Caller", &key_id);
+        send(request.header(ASK_HEADER, answer), &write.body).await
     }
 
     fn url(&self, path: &str) -> String {
         Language::current().add_to(format!("{}{API_ROOT}{path}", self.base))
     }
+}
+
+async fn send(request: RequestBuilder, body: &Value) -> Result<Value, ApiError> {
+    let request = request
+        .abort_signal(Some(&AbortSignal::timeout_with_u32(WRITE_TIMEOUT_MS)))
+        .header("Content-Type", "application/json")
+        .body(body.to_string())
+        .map_err(|_| no_response())?;
+    let (status, body) = receive(request.send()).await?;
+    parse_response(status, &body)
 }
 
 /// Returns status and body of a response.
@@ -252,8 +270,11 @@ fn no_response() -> ApiError {
     ApiError::new(0, tr("the server did not respond"))
 }
 
-fn parse_response(status: u16, body: &str) -> Result<Value, ApiError> {
-    if (200..300).contains(&status) {
+/// A status of 200 is not enough: the response may be the HTML sign-in page of a proxy.
+pub fn parse_response(status: u16, body: &str) -> Result<Value, ApiError> {
+    if status == 204 {
+        Ok(Value::Null)
+    } else if (200..300).contains(&status) {
         parse_value(body)
     } else {
         Err(ApiError::from_response(status, body))

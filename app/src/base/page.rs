@@ -21,7 +21,7 @@ pub struct PageContext {
     /// Time of the request on the server, in Unix seconds.
     pub now: i64,
     pub theme: Theme,
-    /// Result of [`session`](crate::session()).
+    /// Result of [`session`](super::session::session).
     pub session: Session,
     /// Reason why the sign-in failed.
     pub sign_in_error: Option<String>,

@@ -1,48 +1,50 @@
 //! A form that was sent, and its result. Without JavaScript, the server passes it to the next page.
 
-use crate::base::client::ApiError;
-use opsdeck_api::StringMap;
+use super::client::ApiError;
+use opsdeck_api::{Query, StringMap, form};
 use serde::{Deserialize, Serialize};
 use serde_json::Value;
 
-#[cfg(feature = "ssr")]
-use crate::base::client::parse_json;
-
-#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize)]
+#[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize)]
 pub struct Submission {
     /// API path of the write: `/incidents/checkout/resolve?namespace=shop`.
     pub path: String,
     pub error: Option<ApiError>,
-    /// Field values, so that a rejected form keeps them.
+    /// Field values, so that a refused form keeps them.
     pub values: StringMap,
+    /// The labels of the fields for free text, by their names.
+    pub labels: StringMap,
     /// Result for each object of a bulk action, or the one object that the API has returned.
     pub results: Vec<Value>,
 }
 
-// === impl Submission ===
-
 impl Submission {
-    /// Takes the body of the API response, which only bulk actions and test messages need.
-    #[cfg(feature = "ssr")]
-    pub fn succeeded(path: String, body: &str) -> Self {
-        let response: Value = parse_json(body).unwrap_or_default();
-        let object = response.get("spec").map(|object| vec![object.clone()]);
+    /// Takes the fields of a form, and the response of the API.
+    pub fn new(fields: &Query, response: Result<Value, ApiError>) -> Self {
+        let labels = fields
+            .pairs()
+            .filter_map(|(name, label)| Some((name.strip_prefix(form::LABEL)?.to_owned(), label.to_owned())));
+        let results = response.as_ref().ok().and_then(|response| {
+            let object = response.get("spec").map(|object| vec![object.clone()]);
+            object.or_else(|| response["items"].as_array().cloned())
+        });
         Self {
-            path,
-            error: None,
-            values: StringMap::new(),
-            results: (object.or_else(|| response["items"].as_array().cloned())).unwrap_or_default(),
+            path: fields.first("act").unwrap_or_default().to_owned(),
+            error: response.err(),
+            values: form::values(fields),
+            labels: labels.collect(),
+            results: results.unwrap_or_default(),
         }
     }
 
-    /// Takes the status and the body of the API response.
-    #[cfg(feature = "ssr")]
-    pub fn failed(path: String, status: u16, body: &str, values: StringMap) -> Self {
-        Self {
-            path,
-            error: Some(ApiError::from_response(status, body)),
-            values,
-            results: Vec::new(),
-        }
+    /// Returns the id and the text of the question with which the API has answered.
+    pub(crate) fn question(&self) -> Option<(String, String)> {
+        let error = self.error.as_ref()?;
+        Some((error.question.clone()?, error.message.clone()))
+    }
+
+    /// Returns the error, unless it is a question, which the form itself shows.
+    pub(crate) fn refusal(&self) -> Option<&ApiError> {
+        self.error.as_ref().filter(|error| error.question.is_none())
     }
 }

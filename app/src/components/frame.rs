@@ -37,6 +37,15 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
     crate::components::data::live::connect(&user);
     focus_new_pages();
     let page = use_query().get_untracked().on(&use_location().pathname.get_untracked());
+    // Two people can have the same name, and a key keeps its name when it is replaced.
+    let owner = if user.person.is_some() {
+        &user.key_id
+    } else {
+        &user.identity
+    }
+    .clone();
+    let saved = expect_context::<crate::PageContext>().submission;
+    let saved = saved.filter(|it| it.error.is_none()).map(|it| it.path);
     let has_pages = !lists_contexts(&user.server.source);
     let has_no_keys = user.via == "dev";
     // Not an `RwSignal`: Leptos may not find one when it formats the title on the server.
@@ -86,7 +95,7 @@ pub(crate) fn Frame(user: WhoAmI, children: Children) -> impl IntoView {
                         </p>
                     }
                 })}
-                <main id="main" tabindex="-1" data-page=page>
+                <main id="main" tabindex="-1" data-page=page data-user=owner data-saved=saved>
                     {children()}
                 </main>
             </div>

@@ -3,14 +3,13 @@
 mod matches;
 
 use crate::{
-    PageContext,
     base::access::{has_role, read_only_reason},
     components::{
         data::resource::{ApiResource, use_api_with},
-        form::page_form::{hidden, outcome, page_form},
+        form::{PostForm, cancel_link, escape_html, initial_values, label_of, page_query, refusal},
         text::{
             format::plural,
-            link::{cause_href, encode_segment, href, is_workload, object_path, use_object_name, use_query},
+            link::{cause_href, encode_segment, href, is_workload, object_path, use_object_name},
             title::headline,
         },
     },
@@ -19,37 +18,40 @@ use crate::{
 use leptos::prelude::*;
 use leptos_meta::Title;
 use opsdeck_api::{
-    Query, Role,
+    List, Query, Role,
     incident::IncidentItem,
-    log_rule::{IncidentPattern, IncidentPatterns},
+    log_rule::{IncidentPattern, IncidentPatterns, LOG_RULES_PATH, LogRule},
 };
 
-/// All links to this page load it again, so it reads its URL only once.
+/// A page of another incident is never opened from this one, so it reads its URL only once.
 pub(crate) fn cause() -> AnyView {
     let (namespace, name) = use_object_name().get_untracked();
     let path = |route: &str| object_path("/incidents", &namespace, &name, route);
-    let (action, item_path) = (path("/cause"), path(""));
-    let values = initial_values(&action);
-    let text = Query::default().with("text", values.first("text").unwrap_or_default());
-    let patterns_path =
-        (text.with("namespace", &namespace)).on(&format!("/incidents/{}/patterns", encode_segment(&name)));
-    let loaded: ApiResource<(IncidentItem, IncidentPatterns, matches::Logs)> = use_api_with(
-        move || patterns_path.clone(),
-        move |api, patterns_path, _| {
-            let item_path = item_path.clone();
+    let (action, item_path, patterns_path) = (path("/cause"), path(""), path("/patterns"));
+    let values = initial_values(&action, values_of_url());
+    let text = values.first("text").unwrap_or_default().to_owned();
+    let loaded: ApiResource<(IncidentItem, Option<LogRule>, IncidentPatterns, matches::Logs)> = use_api_with(
+        move || text.clone(),
+        move |api, text, _| {
+            let (item_path, patterns_path) = (item_path.clone(), patterns_path.clone());
             async move {
                 let incident: IncidentItem = api.spec(&item_path).await?;
-                let patterns: IncidentPatterns = api.spec(&patterns_path).await?;
+                let rules = api.get::<List<LogRule>>(LOG_RULES_PATH).await;
+                let rule = rules.ok().and_then(|rules| saved_rule(&incident, rules.items));
+                let text = match &rule {
+                    Some(rule) if text.is_empty() => &rule.text,
+                    _ => &text,
+                };
+                let text = Query::default().with("text", text);
+                let patterns: IncidentPatterns = api.spec(&format!("{patterns_path}&{text}")).await?;
                 let logs = matches::load(&api, &incident, &patterns.text).await;
-                Ok((incident, patterns, logs))
+                Ok((incident, rule, patterns, logs))
             }
         },
     );
-    let refusal = expect_context::<PageContext>()
-        .submission
-        .filter(|it| it.error.is_some());
-    let refusal = refusal.and_then(|_| outcome(&action, ().into_any()));
-    let content = loaded.view_or_error(tr("the diagnosis"), move |(incident, patterns, logs)| {
+    let refusal = refusal(&action);
+    let content = loaded.view_or_error(tr("the diagnosis"), move |(incident, rule, patterns, logs)| {
+        let values = rule.map_or_else(|| values.clone(), |rule| with_rule(values.clone(), &rule));
         form(&action, &values, &incident, &patterns, logs)
     });
     view! {
@@ -58,16 +60,39 @@ pub(crate) fn cause() -> AnyView {
     }
 }
 
-/// Returns the values of the URL, into which "Count again" puts them, or those of a refused form.
-fn initial_values(action: &str) -> Query {
-    let query = use_query().get_untracked();
-    let submission = expect_context::<PageContext>().submission;
-    let refused = submission.filter(|it| it.path == action && it.error.is_some());
-    let query = match query.first("pattern") {
+/// "Count again" puts the values into the URL.
+fn values_of_url() -> Query {
+    let query = page_query();
+    match query.first("pattern") {
         Some(text) => query.clone().with("text", text).with("recognize", "true"),
         None => query,
+    }
+}
+
+/// Returns the rule that was saved with the cause of an incident.
+fn saved_rule(incident: &IncidentItem, rules: Vec<LogRule>) -> Option<LogRule> {
+    let (cause, resource) = (incident.correction.as_ref()?.cause.as_ref()?, &incident.resource);
+    rules.into_iter().find(|rule| {
+        rule.title == *cause
+            && rule.namespace.as_ref().is_none_or(|it| *it == resource.namespace)
+            && rule.workload.as_ref().is_none_or(|it| *it == resource.name)
+    })
+}
+
+/// Fills a fresh form with a saved rule, so that saving replaces that rule.
+fn with_rule(values: Query, rule: &LogRule) -> Query {
+    if values.first("scope").is_some() {
+        return values;
+    }
+    let scope = match (&rule.namespace, &rule.workload) {
+        (_, Some(_)) => "workload",
+        (Some(_), None) => "namespace",
+        (None, None) => "cluster",
     };
-    (refused.iter().flat_map(|it| &it.values)).fold(query, |all, (name, value)| all.with(name, value))
+    values
+        .with("advice", &rule.advice)
+        .with("scope", scope)
+        .with("recognize", "true")
 }
 
 fn form(
@@ -100,14 +125,14 @@ fn form(
     let controls = view! {
         // Enter presses the first button of a form.
         <button type="submit" hidden=""></button>
-        {hidden("retry", &page)}
+        {label_of("cause", tr("Cause"))} {label_of("advice", tr("Advice"))}
         <label class="field">
             <b>{tr("Cause")}</b>
-            <input type="text" name="cause" value=cause required maxlength="300" autocomplete="off" />
+            <input type="text" name="cause" value=cause required maxlength="300" />
         </label>
         <label class="field">
-            <span><b>{tr("Advice")}</b> " " {tr("for whoever is paged next")}</span>
-            <textarea name="advice" rows="3" maxlength="500">{advice}</textarea>
+            <span><b class="needed-by-rule">{tr("Advice")}</b> " " {tr("for whoever is paged next")}</span>
+            <textarea name="advice" rows="3" maxlength="500" inner_html=escape_html(&advice)></textarea>
         </label>
         <label class="recognize">
             <input type="checkbox" name="recognize" value="true" checked=recognizes />
@@ -117,8 +142,8 @@ fn form(
             {patterns}
             <div class="where">
                 <label class="field">
-                    <b>{tr("Text to look for")}</b>
-                    <input class="mono" type="text" name="text" value=found.text.clone() maxlength="200" autocomplete="off" autocapitalize="off" />
+                    <b class="needed-by-rule">{tr("Text to look for")}</b>
+                    <input class="mono" type="text" name="text" value=found.text.clone() maxlength="200" autocapitalize="off" />
                 </label>
                 {scopes(incident, values)}
             </div>
@@ -128,11 +153,11 @@ fn form(
             <button class="btn go" type="submit">
                 <span class="with-rule">{tr("Save cause and rule")}</span> <span class="without-rule">{tr("Save cause")}</span>
             </button>
-            <a class="btn" href=href(&origin)>{tr("Cancel")}</a>
+            {cancel_link(href(&origin))}
         </div>
         <p class="dim">{tr("If chats follow this incident, they get the cause too. A rule gives a title and advice, and never acts.")}</p>
     };
-    view! { {back} {page_form(action, &origin, "editor", controls)} }
+    view! { {back} {PostForm::of_page(action).then(&origin).view(controls)} }
 }
 
 /// Renders a button that takes the text of a pattern, and keeps the other fields.

@@ -32,8 +32,7 @@ pub(crate) fn investigations() -> AnyView {
     let content = runs.view_or_error(tr("the investigations"), move |runs| {
         content(&object.get(), &runs, query.get().first("run"))
     });
-    let (namespace, name) = &object.get_untracked();
-    let error = refusal(name, object_href("/incidents", namespace, name) + ROUTE);
+    let error = refusal(&object.get_untracked().1);
     view! {
         {subpage_head(tr("Investigation"))}
         {error}

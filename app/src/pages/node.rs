@@ -61,8 +61,7 @@ fn facts_and_actions(detail: &NodeDetail) -> AnyView {
     let facts = facts.iter().map(|fact| view! { <li>{capitalize(fact)}</li> });
     let silence = has_role(Role::Operator, "").then(|| {
         let page = href(&Query::default().with("node", &node.name).on(NEW_SILENCE_PAGE));
-        // `external`, so that the page does not show the result of an earlier form.
-        view! { <div class="acts"><a class="btn" href=page rel="external">{Icon::Ban.view()} {tr("Silence")}</a></div> }
+        view! { <div class="acts"><a class="btn" href=page>{Icon::Ban.view()} {tr("Silence")}</a></div> }
     });
     view! { <ul class="about">{facts.collect_view()}</ul> {silence} }
 }

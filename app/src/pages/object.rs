@@ -72,7 +72,7 @@ pub(crate) fn missing(kind: &KindInfo, object: &(String, String), what: &str, al
     view! {
         <div class="title"><h1>{object.1.clone()}</h1></div>
         <ErrorNotice what=what error=error />
-        {unsent_drafts(ObjectRef::new(kind.page, &object.0, &object.1), Vec::new())}
+        {unsent_drafts(&ObjectRef::new(kind.page, &object.0, &object.1), &[])}
         <p><a class="go" href=href(kind.page) + kind.page_query>{all.to_owned()}</a></p>
     }
 }

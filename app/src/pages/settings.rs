@@ -25,10 +25,7 @@ pub use commands::{Feature, Installation};
 use crate::{
     PageContext,
     base::access::has_role,
-    components::{
-        installation::channels,
-        text::{format::capitalize, link::href},
-    },
+    components::{installation::channels, text::link::href},
     pages::kinds::instances::runner,
     tr, view,
 };
@@ -132,25 +129,4 @@ fn add_key_command(role: &str, name: &str) -> String {
 /// Renders a label and its value, for a `<dl>`.
 fn fact(label: &str, value: impl IntoView + 'static) -> AnyView {
     view! { <dt>{label.to_owned()}</dt> <dd>{value}</dd> }
-}
-
-/// Renders a form that the server sends to the API path. The browser then returns to the element
-/// with the id `anchor`.
-fn form(path: &str, anchor: &str, controls: AnyView) -> AnyView {
-    let caller = expect_context::<PageContext>().session.map(|user| user.key_id);
-    view! {
-        <form method="post" action=href(&format!("/act#{anchor}"))>
-            <input type="hidden" name="act" value=path.to_owned() />
-            <input type="hidden" name="next" value=href("/settings") />
-            <input type="hidden" name="caller" value=caller.unwrap_or_default() />
-            {controls}
-        </form>
-    }
-}
-
-/// Renders the error of a form whose API path starts with `prefix`.
-fn failure(prefix: &str) -> Option<AnyView> {
-    let submission = expect_context::<PageContext>().submission?;
-    let error = submission.error.filter(|_| submission.path.starts_with(prefix))?;
-    Some(view! { <p class="notice bad" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)}</p> })
 }

@@ -6,7 +6,7 @@ use crate::{
         page::{PageContext, set_status},
     },
     components::{
-        form::draft_texts,
+        form::unsent_texts,
         frame::{LanguageSwitch, ThemeSwitch},
         text::{format::capitalize, icon::Icon, link::href},
     },
@@ -39,12 +39,12 @@ pub(crate) fn SignIn() -> impl IntoView {
     // Without JavaScript, the browser does not keep the text.
     let unsent = submission
         .filter(|submission| submission.error.as_ref().is_some_and(|error| error.status == 401))
-        .map(|submission| submission.values);
+        .and_then(|submission| unsent_texts(&submission));
     // Only the server renders the page after a failed sign-in with the provider.
     #[cfg(feature = "ssr")]
     let (failure, is_temporary) = {
-        let failure = use_context::<crate::ProviderFailure>();
-        let is_temporary = failure == Some(crate::ProviderFailure::Unavailable);
+        let failure = use_context::<super::provider_failure::ProviderFailure>();
+        let is_temporary = failure == Some(super::provider_failure::ProviderFailure::Unavailable);
         let name = provider.as_deref().unwrap_or_default();
         (failure.map(|failure| failure.view(name)), is_temporary)
     };
@@ -70,7 +70,7 @@ pub(crate) fn SignIn() -> impl IntoView {
                         <section class="unsent">
                             <h2>{tr("Not sent: the session has ended")}</h2>
                             <p class="dim">{tr("Copy your text before you sign in.")} " " {resend}</p>
-                            {draft_texts(texts)}
+                            {texts}
                         </section>
                     }
                 })}
@@ -139,7 +139,7 @@ fn sign_in(key: NodeRef<Input>, remember: NodeRef<Input>, error: RwSignal<Option
         event.prevent_default();
         let api = api.clone();
         spawn_local(async move {
-            match api.sign_in(&key.value(), remember.checked()).await {
+            match api.sign_in(key.value().trim(), remember.checked()).await {
                 Ok(()) => drop(window().location().reload()),
                 Err(cause) => error.set(Some(error_message(&cause))),
             }
@@ -149,9 +149,11 @@ fn sign_in(key: NodeRef<Input>, remember: NodeRef<Input>, error: RwSignal<Option
 
 fn error_message(error: &ApiError) -> String {
     match error.status {
+        // Only the error about an expired key has a time.
+        401 if error.at.is_some() => tr("This API key has expired. Ask an admin for a new one.").into(),
         401 => tr("Unknown API key. Check that it is complete.").into(),
         // For example, the key may only send alerts.
-        403 => capitalize(tr(&error.message)),
+        400 | 403 => capitalize(tr(&error.message)),
         429 => tr("Too many attempts. Wait a minute, then try again.").into(),
         0 => tr("The server did not respond. Try again.").into(),
         _ => tr_format!("The server could not check the key: {}. Try again.", error.message),

@@ -3,10 +3,7 @@
 use crate::{
     components::{
         data::resource::use_spec_once,
-        form::{
-            escape_html,
-            page_form::{hidden, initial_values, outcome, page_form},
-        },
+        form::{PostForm, cancel_link, escape_html, hidden, initial_values, label_of, refusal},
         incidents::tracker::summary,
         text::{
             copy::copy_button,
@@ -27,18 +24,14 @@ use opsdeck_api::{
 struct Topic {
     /// The page of the object, without the base path.
     page: String,
-    /// The page with the form, likewise.
-    form: String,
     api_path: String,
 }
 
 impl Topic {
     fn new(list: &str, (namespace, name): &(String, String), follow_up: &str) -> Self {
         let page = format!("{list}/{}/{}", encode_segment(namespace), encode_segment(name));
-        let query = Query::default().with("followUp", follow_up);
         let api_path = format!("{list}/{}/issue", encode_segment(name));
         Self {
-            form: query.on(&format!("{page}/issue")),
             api_path: Query::default()
                 .with("namespace", namespace)
                 .with("followUp", follow_up)
@@ -69,7 +62,7 @@ fn page(list: &'static str, back: &'static str, effect: &'static str) -> AnyView
     let topic = move || Topic::new(list, &object.get(), query.get().first("followUp").unwrap_or_default());
     let content = use_spec_once(move || topic().api_path).view_or_error(tr("the draft"), move |draft: IssueDraft| {
         let topic = untrack(topic);
-        let result = outcome(&topic.api_path, tr("The issue is open.").into_any());
+        let result = refusal(&topic.api_path);
         // A refused form keeps the text that the user has typed.
         let sent = initial_values(&topic.api_path, Query::default());
         let body = match (&draft.issue, &draft.repository) {
@@ -123,17 +116,18 @@ fn form(
     };
     let name = repository.url.trim_start_matches("https://").to_owned();
     let controls = view! {
-        {hidden("retry", &href(&topic.form))} {hidden("repository", &repository.url)} {hidden(LABEL_FIELD, "")}
+        {label_of("title", tr("Title"))} {label_of("text", tr("Text"))}
+        {hidden("repository", &repository.url)} {hidden(LABEL_FIELD, "")}
         <div class="field"><b>{tr("Repository")}</b> <p class="repository">{name} <span class=class>{visibility}</span></p></div>
         {texts(draft, sent, true)}
         <div class="choices">{group("labels", tr("Labels"), labels)} {group("assignees", tr("Assignee"), assignees)}</div>
         <div class="buttons">
             <button class="btn go" type="submit">{tr("Open issue")}</button>
-            <a class="btn" href=href(&topic.page)>{tr("Cancel")}</a>
+            {cancel_link(href(&topic.page))}
             <span class="dim">{effect}</span>
         </div>
     };
-    page_form(&topic.api_path, &topic.page, "editor", controls)
+    PostForm::of_page(&topic.api_path).then(&topic.page).view(controls)
 }
 
 fn text_to_copy(draft: &IssueDraft, sent: &Query) -> AnyView {
@@ -156,7 +150,7 @@ fn texts(draft: &IssueDraft, sent: &Query, is_sent: bool) -> AnyView {
     view! {
         <label class="field">
             <b>{tr("Title")}</b>
-            <input id="issue-title" type="text" name="title" value=title required maxlength=MAX_TITLE_CHARS.to_string() autocomplete="off" />
+            <input id="issue-title" type="text" name="title" value=title required maxlength=MAX_TITLE_CHARS.to_string() />
         </label>
         <label class="field">
             <span class="caption">

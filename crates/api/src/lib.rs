@@ -30,6 +30,7 @@ pub mod finding;
 pub mod fix;
 pub mod fix_options;
 pub mod fleet;
+pub mod form;
 pub mod graph;
 pub mod history;
 pub mod incident;

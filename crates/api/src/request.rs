@@ -1,58 +1,12 @@
 //! Request bodies. Missing members are empty, and the server names those that are required.
 
 use serde::Deserialize;
-use serde_json::{Map, Value, json};
+use serde_json::{Map, Value};
 use std::collections::BTreeMap;
 use utoipa::ToSchema;
 
-/// Prefix of a hidden field with the text that another field had when the page was rendered.
-pub const ORIGINAL: &str = "original.";
-
-/// Returns the request body for the fields of a form, which are texts. An empty field is left out,
-/// unless it replaces a stored text.
-pub fn form_body(fields: impl IntoIterator<Item = (String, String)>) -> Value {
-    let mut body = json!({});
-    for (name, text) in fields {
-        // One radio button sets several selectors of a silence.
-        if name == "selectors" {
-            let selectors = crate::Query::parse(&text);
-            for selector in crate::silence::NAMED_SELECTORS {
-                if let Some(value) = selectors.first(selector) {
-                    body[selector] = value.into();
-                }
-            }
-            continue;
-        }
-        // An empty field makes the list exist while no checkbox is checked.
-        if name.starts_with(crate::tracker::LABEL_FIELD) {
-            let mut labels = body["labels"].as_array().cloned().unwrap_or_default();
-            labels.extend((!text.is_empty()).then(|| Value::from(text)));
-            body["labels"] = labels.into();
-            continue;
-        }
-        body[&name] = match name.as_str() {
-            "assignees" => text.split_whitespace().collect(),
-            "lessonsLearned" | "preventionActions" => text.lines().collect(),
-            "summary" | "rootCause" | "impact" | "owner" | "due" => text.into(),
-            "done" | "recognize" | "sendMessages" => (text == "true").into(),
-            _ if text.is_empty() => continue,
-            "labels" => crate::silence::parse_labels(&text).fold(json!({}), |mut labels, (key, value)| {
-                labels[&key] = value.into();
-                labels
-            }),
-            "namespaces" => text.split(',').map(str::trim).collect(),
-            "remediationAccuracy" => text.parse::<i32>().map_or_else(|_| text.into(), Value::from),
-            _ => text.into(),
-        };
-    }
-    // One of the durations is always selected, so a typed end takes its place.
-    if let Some(members) = body.as_object_mut()
-        && members.contains_key("endsAt")
-    {
-        members.remove("duration");
-    }
-    body
-}
+/// With this header, a write asks before it replaces something, or takes an unknown name.
+pub const ASK_HEADER: &str = "x-opsdeck-ask";
 
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[schema(example = json!({ "duration": "1h30m" }))]

@@ -1,7 +1,7 @@
 //! The forms of the dashboard, which work without JavaScript. An action on an object becomes a
 //! request to the REST API.
 
-use super::{FormOutcome, Pages, call_api, language, local_path, rate_limited, see_other};
+use super::{FormOutcome, Pages, call_api, language, local_path, rate_limited, see_other, unsent::rate_limited_form};
 use crate::{
     auth::authentication::{AuthError, AuthResult, Caller},
     http::{client_ip::ClientIp, headers::with_cookies, payload},
@@ -16,18 +16,19 @@ use cookie::{Cookie, time::Duration};
 use http::{HeaderMap, Method, StatusCode, header};
 use jiff::Timestamp;
 use opsdeck_api::{
-    Phrase, StringMap,
-    bulk::{self, BULK_APPROVAL_PATH, BULK_PATH},
+    Phrase, Query,
     doctor::DOCTOR_PATH,
+    form::{self, Write},
     key::KEYS_PATH,
     notification::TEST_PATH,
-    phrase, request,
+    phrase,
+    request::ASK_HEADER,
 };
-use opsdeck_app::{Language, Submission};
+use opsdeck_app::{ApiError, Language, Submission, parse_response};
 use percent_encoding::percent_decode_str;
 use serde::{Deserialize, de::DeserializeOwned};
-use serde_json::{Value, json};
-use std::{collections::BTreeMap, net::IpAddr, sync::PoisonError};
+use serde_json::Value;
+use std::{net::IpAddr, sync::PoisonError};
 
 const MAX_SESSION_FORM_BYTES: usize = 8 * 1024;
 /// Percent-encoding makes a text up to three times as long as in the API.
@@ -56,10 +57,9 @@ pub(super) struct SignOutForm {
 /// A form that changes objects. The extractor checks its origin and the rate limit.
 pub(super) struct PostedForm {
     pub(super) auth: AuthResult,
-    pub(super) path: String,
     pub(super) headers: HeaderMap,
     pub(super) language: Language,
-    pub(super) fields: Vec<(String, String)>,
+    pub(super) fields: Query,
 }
 
 pub(super) async fn sign_in(State(pages): State<Pages>, request: Request) -> Result<Response, Response> {
@@ -106,68 +106,28 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
     Ok(with_cookies(see_other(&app.base_path, &form.next), [removal]))
 }
 
-/// Sends an action to the API: the field `act` is the path, `next` the page to return to, `caller`
-/// the id of the caller for which the page was rendered, and the others are the request body. If
-/// the form is on another page than `next`, the field `retry` names that page.
+/// Sends a form to the API. The field `caller` is the id of the caller for which its page was
+/// rendered, and `retry` is that page.
 ///
 /// The results of bulk actions and of test messages are too long for a cookie. The response shows
 /// the page with the results immediately.
 pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Response {
-    let app = &pages.app;
-    let (path, next) = (form.field("act").to_owned(), form.field("next").to_owned());
-    let originals = (form.fields.iter()).filter_map(|(name, text)| Some((name.strip_prefix(request::ORIGINAL)?, text)));
-    let originals: BTreeMap<_, _> = originals.collect();
-    // After a conflict, an unchanged text would return in the form, and undo another person's edit.
-    let is_body = |(name, value): &&(String, String)| {
-        let is_control = matches!(&**name, "act" | "next" | "retry" | "caller") || name.starts_with(request::ORIGINAL);
-        !is_control && originals.get(&**name) != Some(&value)
-    };
-    // An empty text field leaves the choice of a select with the same name.
-    let (empty, filled): (Vec<_>, Vec<_>) = form
-        .fields
-        .iter()
-        .filter(is_body)
-        .partition(|(_, value)| value.is_empty());
-    let body: StringMap = empty.into_iter().chain(filled).cloned().collect();
-    let is_bulk = [BULK_PATH, BULK_APPROVAL_PATH].contains(&path.as_str());
-    let request_body = if is_bulk {
-        bulk::form_body(form.fields.iter().map(|(name, value)| (name.as_str(), value.as_str())))
-    } else {
-        request::form_body(body.clone())
-    };
-    let ends_silence = path.strip_prefix("/silences/").is_some_and(|id| !id.contains('/'));
-    let method = if ends_silence || path.starts_with("/keys/") || path.starts_with("/log-rules/") {
-        Method::DELETE
-    } else {
-        Method::POST
-    };
-    let (status, response_body) = form.send(&pages, method, &path, &request_body).await;
-    let is_done = (200..300).contains(&status);
+    let write = Write::of(&form.fields);
+    let submission = Submission::new(&form.fields, form.send(&pages, &write).await);
+    let next = form::next_page(&form.fields, submission.results.first());
+    let path = write.path.as_str();
     // A new key belongs in no cookie, and another replica may still list a revoked one.
-    if is_done && !is_bulk && !path.starts_with(KEYS_PATH) && ![DOCTOR_PATH, TEST_PATH].contains(&path.as_str()) {
-        return with_cookies(see_other(&app.base_path, &next), [pages.completed_action_cookie(&path)]);
+    let has_results = form::is_bulk(path) || path.starts_with(KEYS_PATH) || [DOCTOR_PATH, TEST_PATH].contains(&path);
+    if submission.error.is_none() && !has_results {
+        let cookie = pages.completed_action_cookie(&submission.path);
+        return with_cookies(see_other(&pages.app.base_path, &next), [cookie]);
     }
-    let submission = if is_done {
-        // The form of a bulk action starts empty again. The values of a test name its channel.
-        let values = if path == TEST_PATH { body } else { StringMap::new() };
-        Submission {
-            values,
-            ..Submission::succeeded(path, &response_body)
-        }
-    } else {
-        Submission::failed(path, status, &response_body, body)
-    };
+    let page = pages.page_request(form.fields.first("retry").unwrap_or(&next), form.headers);
     let outcome = FormOutcome {
         action: Some(submission),
         ..FormOutcome::default()
     };
-    let page = match form.field("retry") {
-        "" => next,
-        retry => retry.to_owned(),
-    };
-    pages
-        .render(pages.page_request(&page, form.headers), form.auth, outcome)
-        .await
+    pages.render(page, form.auth, outcome).await
 }
 
 /// Returns the status of a failed action.
@@ -207,13 +167,18 @@ impl FromRequest<Pages> for PostedForm {
         let access = &pages.app.access;
         check_origin(pages, &request)?;
         let (auth, ClientIp(client)) = access.identify(&request).await;
-        access.check_rate_limit(auth.caller(), client).map_err(rate_limited)?;
-        let (path, headers) = (request.uri().path().to_owned(), request.headers().clone());
-        let language = language(&request);
-        let fields = read_form(request, MAX_ACTION_FORM_BYTES).await?;
+        let limit = access.check_rate_limit(auth.caller(), client);
+        if let Err(limited) = limit
+            && auth.caller().is_err()
+        {
+            return Err(rate_limited(limited));
+        }
+        let (headers, language) = (request.headers().clone(), language(&request));
+        let pairs: Vec<(String, String)> = read_form(request, MAX_ACTION_FORM_BYTES).await?;
+        let fields = (pairs.iter()).fold(Query::default(), |all, (name, value)| all.and(name, value));
+        limit.map_err(|limited| rate_limited_form(pages, limited, &fields, language))?;
         Ok(Self {
             auth,
-            path,
             headers,
             language,
             fields,
@@ -222,25 +187,29 @@ impl FromRequest<Pages> for PostedForm {
 }
 
 impl PostedForm {
-    fn field(&self, name: &str) -> &str {
-        let field = self.fields.iter().rfind(|(field, _)| field == name);
-        field.map_or("", |(_, value)| value)
-    }
-
-    /// Sends a write to the API, unless the form was rendered for another caller. Returns the
-    /// status and the body of the response.
-    pub(super) async fn send(&self, pages: &Pages, method: Method, path: &str, body: &Value) -> (u16, String) {
-        let page_caller = self.field("caller");
+    /// Sends a write to the API, unless the form was rendered for another caller.
+    pub(super) async fn send(&self, pages: &Pages, write: &Write) -> Result<Value, ApiError> {
+        let page_caller = self.fields.first("caller").unwrap_or_default();
         let has_changed = |caller: &Caller| !page_caller.is_empty() && page_caller != caller.id;
         if self.auth.caller().is_ok_and(has_changed) {
-            let error = json!({ "message": crate::rest::translate(&AuthError::CallerChanged.phrase(), self.language) });
-            return (StatusCode::FORBIDDEN.as_u16(), error.to_string());
+            return Err(ApiError {
+                status: StatusCode::FORBIDDEN.as_u16(),
+                message: crate::rest::translate(&AuthError::CallerChanged.phrase(), self.language),
+                ..ApiError::default()
+            });
         }
-        let mut request = Request::new(Body::from(body.to_string()));
-        *request.method_mut() = method;
-        let target = self.language.add_to(format!("/api/v1{path}"));
+        let mut request = Request::new(Body::from(write.body.to_string()));
+        *request.method_mut() = match write.method {
+            form::Method::Post => Method::POST,
+            form::Method::Put => Method::PUT,
+            form::Method::Delete => Method::DELETE,
+        };
+        if let Ok(answer) = form::answer(&self.fields).parse() {
+            request.headers_mut().insert(ASK_HEADER, answer);
+        }
+        let target = self.language.add_to(format!("/api/v1{}", write.path));
         let (status, body) = call_api(pages.api.clone(), self.auth.clone(), request, target).await;
-        (status, String::from_utf8_lossy(&body).into_owned())
+        parse_response(status, &String::from_utf8_lossy(&body))
     }
 }
 
@@ -304,6 +273,7 @@ impl Pages {
 fn sign_in_error(error: AuthError) -> (StatusCode, Phrase) {
     let message = match error {
         AuthError::Invalid | AuthError::Missing => phrase!("Unknown API key."),
+        AuthError::Expired(_) => phrase!("This API key has expired. Ask an admin for a new one."),
         error => error.phrase(),
     };
     (StatusCode::UNAUTHORIZED, message)

@@ -14,7 +14,7 @@ use crate::{
     },
     tr, view,
 };
-use leptos::prelude::*;
+use leptos::{prelude::*, tachys::reactive_graph::OwnedView};
 use serde::{Deserialize, Serialize, de::DeserializeOwned};
 use serde_json::{Value, json};
 use std::{future::Future, marker::PhantomData, mem, pin::Pin, sync::Arc, time::Duration};
@@ -314,9 +314,6 @@ fn load(key: Box<dyn Fn() -> String + Send + Sync>, fetch: Arc<LoadFn>) -> Resou
 ///
 /// `view` must read signals after its last `.await`. Leptos subscribes to them only when the future
 /// ends, so a change during an await starts no new render.
-///
-/// State that `view` creates must be reference-counted, such as an `ArcMemo`. Leptos disposes of
-/// other signals when the next render starts, while the previous result can still read them.
 pub(crate) fn transition<Fut>(view: impl Fn() -> Fut + Send + Sync + 'static) -> AnyView
 where
     Fut: Future<Output = AnyView> + Send + 'static,
@@ -333,9 +330,21 @@ where
     render_transition(nothing, Arc::new(move || -> BoxFuture<AnyView> { Box::pin(view()) }))
 }
 
+/// Leptos would dispose of the signals of a result when the next render starts, while that result
+/// is still on the page. So each result has an owner of its own, which ends when it is replaced.
 #[cfg(not(feature = "ssr"))]
 fn render_transition(fallback: fn() -> AnyView, view: Arc<RenderFn>) -> AnyView {
-    let transition = view! { <Transition fallback=fallback>{move || Suspend::new(view())}</Transition> };
+    let results = move || {
+        let parent = Owner::current().unwrap_or_default();
+        move || {
+            let (owner, view) = (parent.child(), view.clone());
+            Suspend::new(async move {
+                let result = owner.with(|| ScopedFuture::new(view())).await;
+                OwnedView::new_with_owner(result, owner)
+            })
+        }
+    };
+    let transition = view! { <Transition fallback=fallback>{results()}</Transition> };
     crate::base::hydration::hydration_section(transition)
 }
 
@@ -343,7 +352,6 @@ fn render_transition(fallback: fn() -> AnyView, view: Arc<RenderFn>) -> AnyView 
 /// the resources that it reads, but `view` awaits them itself.
 #[cfg(feature = "ssr")]
 fn render_transition(_fallback: fn() -> AnyView, view: Arc<RenderFn>) -> AnyView {
-    use leptos::tachys::reactive_graph::OwnedView;
     // The browser finds the data of a resource by its number, and `Transition` takes one too.
     if let Some(page) = Owner::current_shared_context() {
         page.next_id();

@@ -1,25 +1,26 @@
 //! Actions on several incidents or fixes at once. Without JavaScript, the browser sends the
-//! checkboxes of the list as a part of the form.
+//! checkboxes of the list as a part of the form. `app/js/selection.js` adds those of other pages.
 
-use super::{FormState, ObjectRef, api_form, result::result_view};
+use super::{
+    FormState, ObjectRef, PostForm,
+    result::{result_id, result_view},
+};
 use crate::{
     base::access::has_role,
-    components::{data::live_rows::Row, lists::filter::browser::form_query, text::format::plural},
+    components::{
+        data::live_rows::Row,
+        text::format::{format_count, plural},
+    },
     tr, tr_format, view,
 };
-use leptos::{
-    ev::{MouseEvent, SubmitEvent},
-    prelude::*,
-};
+use leptos::prelude::*;
 use opsdeck_api::{
     Query, Role,
     approval::IssueName,
-    bulk::{BULK_APPROVAL_PATH, BULK_PATH, form_body},
+    bulk::{BULK_APPROVAL_PATH, BULK_PATH, MAX_BULK_ITEMS},
     incident::{IncidentItem, unresolved},
     member::is_share,
 };
-use wasm_bindgen::JsCast as _;
-use web_sys::HtmlInputElement;
 
 /// Renders a checkbox that selects a row, if the user may change its incident.
 pub(crate) fn row_checkbox(item: &IssueName) -> Option<AnyView> {
@@ -34,116 +35,77 @@ pub(crate) fn page_checkbox(rows: &[Row]) -> Option<AnyView> {
         .filter(|id| may_change(id))
         .map(row_id)
         .collect();
-    (!ids.is_empty()).then(|| checkbox(ids, "", tr("Select all on this page").to_owned()))
+    (!ids.is_empty()).then(|| checkbox(ids, "pick-page", tr("Select all on this page").to_owned()))
 }
 
 fn may_change(item: &IssueName) -> bool {
     has_role(Role::Operator, item.namespace.as_str()) && !is_share(&item.name)
 }
 
-/// Returns the value of the checkbox in a row, see [`form_body`].
+/// Returns the value of the checkbox in a row, see `bulk::form_body`.
 fn row_id(item: &IssueName) -> String {
     let (namespace, name) = (item.namespace.as_str(), item.name.as_str());
     Query::default().and(namespace, name).to_string()
 }
 
 fn checkbox(ids: Vec<String>, class: &'static str, label: String) -> AnyView {
-    let selected = expect_context::<FormState>().selected_rows;
-    let value = ids.join("&");
-    let is_checked = move || {
-        let is_selected = selected.with(|selected| ids.iter().all(|id| selected.contains(id)));
-        // `None` keeps rows selected that the user selected before the script was loaded.
-        is_selected.then_some(true)
-    };
+    // The checkbox of the page follows those of its rows, so it is no part of the draft.
+    let is_derived = (class != "pick").then_some("");
     view! {
         <label class="check" data-label=label.clone()>
-            <input
-                type="checkbox"
-                class=class
-                form=BULK_PATH
-                name="items"
-                value=value
-                aria-label=label.clone()
-                prop:checked=is_checked
-                on:click=move |event| select_rows(selected, &event)
-            />
+            <input type="checkbox" class=class form=BULK_PATH name="items" value=ids.join("&") aria-label=label.clone() data-derived=is_derived />
         </label>
     }
 }
 
-/// Updates the selection after a click on a checkbox. With Shift, the click also applies to the
-/// rows between the last clicked row and this one.
-fn select_rows(selected: RwSignal<Vec<String>>, event: &MouseEvent) {
-    let clicked: HtmlInputElement = event_target(event);
-    let inputs = document().get_elements_by_class_name("pick");
-    let rows: Vec<HtmlInputElement> = (0..inputs.length())
-        .filter_map(|index| Some(inputs.item(index)?.unchecked_into()))
-        .collect();
-    let position = |id: &String| rows.iter().position(|row| row.value() == *id);
-    let range = match position(&clicked.value()) {
-        Some(end) => {
-            let last = selected.with_untracked(|selected| selected.last().and_then(position));
-            let start = last.filter(|_| event.shift_key()).unwrap_or(end);
-            start.min(end)..start.max(end) + 1
-        }
-        // The checkbox in the header.
-        None => 0..rows.len(),
-    };
-    for row in &rows[range] {
-        row.set_checked(clicked.checked());
-    }
-    let mut ids: Vec<_> = rows
-        .iter()
-        .filter(|row| row.checked())
-        .map(HtmlInputElement::value)
-        .collect();
-    if let Some(index) = ids.iter().position(|id| *id == clicked.value()) {
-        let last = ids.len() - 1;
-        ids.swap(index, last);
-    }
-    selected.set(ids);
-}
-
 /// Renders a checkbox that selects the incidents of all pages. `filter` is the query for the API.
 ///
-/// The checkbox is cleared when `key` changes, so that it never applies to another list.
+/// The tick belongs to `key`, so that it never applies to another list.
 pub(crate) fn all_pages_checkbox(key: String, filter: String, total: u64) -> AnyView {
-    let state = expect_context::<FormState>();
-    let checkbox = || view! { <input type="checkbox" name="all" value="true" /> };
+    if total > MAX_BULK_ITEMS as u64 {
+        let limit = format_count(MAX_BULK_ITEMS as u64);
+        return view! { <span class="dim">{tr_format!("To select all pages, filter the list to at most {} incidents.", limit)}</span> };
+    }
     let incidents = plural(total, "incident", "incidents");
     view! {
         <input type="hidden" name="filter" value=filter />
         <label class="check">
-            {state.render_once(key, Box::new(checkbox))} {tr_format!("All {} that match the filters", incidents)}
+            <input type="checkbox" name="all" value=format!("list {key}") /> {tr_format!("All {} that match the filters", incidents)}
         </label>
     }
 }
 
 /// Renders the actions on the selected incidents of the list.
 pub(crate) fn selection_actions(all_pages: AnyView) -> AnyView {
-    bulk_form(view! {
-        // The Enter key presses the first button, which therefore has no action.
-        <button type="submit" hidden></button>
-        {all_pages}
-        <span class="picked" data-some=tr(" selected") data-all=tr("All on this page selected")></span>
-        <button class="btn" type="submit" name="action" value="acknowledge" formnovalidate>
-            {tr("Acknowledge")}
-        </button>
-        {durations()}
-        <button class="btn" type="submit" name="action" value="snooze" formnovalidate>
-            {tr("Snooze")}
-        </button>
-        <textarea
-            name="resolution"
-            rows="1"
-            required
-            aria-label=tr("Resolution")
-            placeholder=tr("What fixed the problem")
-        ></textarea>
-        <button class="btn" type="submit" name="action" value="resolve">
-            {tr("Resolve")}
-        </button>
-    })
+    bulk_form(
+        "/incidents",
+        "list",
+        "acts bulk",
+        view! {
+            // The Enter key presses the first button, and does nothing if that is disabled.
+            <button type="submit" hidden disabled></button>
+            {all_pages}
+            <span class="picked" data-some=tr(" selected") data-all=tr("All on this page selected")></span>
+            <span class="other-pages"></span>
+            <button class="btn" type="submit" name="action" value="acknowledge" formnovalidate>
+                {tr("Acknowledge")}
+            </button>
+            {durations()}
+            <button class="btn" type="submit" name="action" value="snooze" formnovalidate>
+                {tr("Snooze")}
+            </button>
+            <textarea
+                name="resolution"
+                rows="1"
+                required
+                aria-label=tr("Resolution")
+                placeholder=tr("What fixed the problem")
+            ></textarea>
+            <button class="btn" type="submit" name="action" value="resolve">
+                {tr("Resolve")}
+            </button>
+        },
+    )
 }
 
 /// Returns the query for the unresolved incidents of the same resource.
@@ -157,14 +119,19 @@ pub(crate) fn workload_filter(incident: &IncidentItem) -> Query {
 /// Renders a form that snoozes all unresolved incidents of the same resource.
 pub(crate) fn workload_actions(incident: &IncidentItem) -> AnyView {
     let filter = workload_filter(incident);
-    bulk_form(view! {
-        <input type="hidden" name="all" value="true" />
-        <input type="hidden" name="filter" value=filter.to_string() />
-        {durations()}
-        <button class="btn" type="submit" name="action" value="snooze">
-            {tr("Snooze all incidents of this workload")}
-        </button>
-    })
+    bulk_form(
+        "/incidents",
+        "workload",
+        "acts bulk",
+        view! {
+            <input type="hidden" name="all" value="true" />
+            <input type="hidden" name="filter" value=filter.to_string() />
+            {durations()}
+            <button class="btn" type="submit" name="action" value="snooze">
+                {tr("Snooze all incidents of this workload")}
+            </button>
+        },
+    )
 }
 
 fn durations() -> AnyView {
@@ -182,33 +149,29 @@ fn durations() -> AnyView {
     }
 }
 
-/// Renders a form with these fields, and the result for each incident.
-fn bulk_form(fields: AnyView) -> AnyView {
-    let state = expect_context::<FormState>();
-    let list = ObjectRef::new("/incidents", "", "");
-    let values = |event: &SubmitEvent| {
-        let action = event.submitter()?.get_attribute("value")?;
-        let fields = form_query(event)?.with("action", &action);
-        Some(form_body(fields.pairs()))
+/// Renders a form for several objects of a list, and the result for each. `draft` tells it from
+/// other forms with this path.
+fn bulk_form(list: &'static str, draft: &str, class: &'static str, content: AnyView) -> AnyView {
+    let (state, list) = (FormState::current(), ObjectRef::new(list, "", ""));
+    let path = list.path("bulk");
+    let form = PostForm {
+        key: format!("{path} {draft}"),
+        // Checkboxes in a table belong to the form through its id.
+        id: (path == BULK_PATH).then_some(BULK_PATH),
+        ..PostForm::new(&path).returning_to(&result_id(&list))
     };
-    let form = api_form(state, &list, BULK_PATH.to_owned(), Box::new(values), fields);
     let result = state.render_once(list.page(), Box::new(move || result_view(state, list.clone())));
-    view! { <div class="acts bulk">{form} {result}</div> }
+    view! { <div class=class>{form.view(content)} {result}</div> }
 }
 
 /// Renders the form that approves the fixes of its ticked checkboxes, and the result for each.
 pub(crate) fn approval_form(content: AnyView) -> AnyView {
-    let state = expect_context::<FormState>();
-    let list = ObjectRef::new("/approvals", "", "");
-    let values = |event: &SubmitEvent| Some(form_body(form_query(event)?.pairs()));
-    let form = api_form(state, &list, BULK_APPROVAL_PATH.to_owned(), Box::new(values), content);
-    let result = state.render_once(list.page(), Box::new(move || result_view(state, list.clone())));
-    view! { <div class="acts">{form} {result}</div> }
+    bulk_form("/approvals", "fixes", "acts", content)
 }
 
 /// Returns a function that tells whether the [`approval_form`] waits for its response.
 pub(crate) fn is_approving() -> impl Fn() -> bool + Copy + Send + Sync {
-    let state = expect_context::<FormState>();
+    let state = FormState::current();
     move || state.is_sending(BULK_APPROVAL_PATH)
 }
 
@@ -230,5 +193,5 @@ pub(crate) fn approval_checkbox(value: String, label: String, selected: RwSignal
             </label>
         }
     };
-    expect_context::<FormState>().render_once(key, Box::new(checkbox))
+    FormState::current().render_once(key, Box::new(checkbox))
 }

@@ -1,4 +1,4 @@
-//! Results of the operations on an object.
+//! Shows the answer to a form: below a bar of operations, or as a notice of its page.
 
 use super::{FormState, ObjectRef};
 use crate::{
@@ -9,101 +9,137 @@ use crate::{
         text::{
             format::capitalize,
             link::object_href,
-            time::{format_utc, parse_time},
+            time::{Clock, parse_time},
         },
     },
     tr, tr_format, view,
 };
 use leptos::{ev::MouseEvent, prelude::*};
-use opsdeck_api::bulk::{BulkItem, BulkResult};
-use serde_json::{Value, json};
+use opsdeck_api::{bulk::BulkItem, form::ANSWER};
+use serde_json::json;
 
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub(super) enum SubmitState {
-    Sending,
-    /// With the result for each object of a bulk action.
-    Done(Vec<BulkItem>),
-    Failed(ApiError),
-}
-
-// === impl SubmitState ===
-
-impl SubmitState {
-    /// Takes the response of the API.
-    pub(super) fn from_result(result: Result<Value, ApiError>) -> Self {
-        result.map_or_else(Self::Failed, |response| {
-            Self::Done(convert::<BulkResult>(&response).map_or(Vec::new(), |it| it.items))
-        })
-    }
-
-    pub(super) fn from_submission(submission: Submission) -> (String, Self) {
-        let Submission {
-            path, error, results, ..
-        } = submission;
-        (
-            path,
-            error.map_or(Self::Done(results.iter().flat_map(convert).collect()), Self::Failed),
-        )
-    }
-}
+/// In the browser, `app/js/answers.js` moves the focus.
+const AUTOFOCUS: bool = cfg!(feature = "ssr");
 
 /// Returns the id of the element that shows the results.
 pub(super) fn result_id(object: &ObjectRef) -> String {
     format!("outcome{}-{}{}", object.list, object.name, object.section).replace(['/', '#'], "-")
 }
 
+/// Renders the answers to the operations on an object.
 pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
     let refresh = expect_context::<Refresh>();
-    let (page, list) = (object.page(), object.list);
-    let id = result_id(&object);
+    let (page, list, id) = (object.page(), object.list, result_id(&object));
     let results = Memo::new(move |_| {
-        let submissions = state.submissions.get().into_iter();
-        let results = submissions.filter_map(|(path, result)| Some((object.verb_of(&path)?.to_owned(), result)));
-        results.collect::<Vec<_>>()
+        let is_sending = state
+            .sending
+            .with(|paths| paths.iter().any(|path| object.verb_of(path).is_some()));
+        let answers = state.answers.get().into_iter().filter(|it| it.question().is_none());
+        let answers = answers.filter_map(|it| Some((object.verb_of(&it.path)?.to_owned(), it)));
+        (is_sending, answers.collect::<Vec<_>>())
     });
-    let has_failed = move || {
-        results.with(|results| {
-            results
-                .iter()
-                .any(|(_, result)| matches!(result, SubmitState::Failed(_)))
-        })
-    };
+    let has_failed = move || results.with(|(_, answers)| answers.iter().any(|(_, it)| it.error.is_some()));
     let messages = move || {
-        let messages = results.get().into_iter().map(|(verb, result)| match result {
-            SubmitState::Sending => tr("Sending… ").into_any(),
-            SubmitState::Done(results) if verb == "bulk" => bulk_results(list, &results),
-            SubmitState::Done(_) => view! { {success_message(&verb)} " " },
-            SubmitState::Failed(error) => {
+        let (is_sending, answers) = results.get();
+        let messages = answers.into_iter().map(|(verb, answer)| match &answer.error {
+            None if verb == "bulk" => bulk_results(list, &Vec::from_iter(answer.results.iter().flat_map(convert))),
+            None => view! { {success_message(&verb)} " " },
+            Some(error) => {
                 let link = match error.status {
                     // The input is wrong, not the page.
                     400 | 413 | 422 => None,
                     401 => Some(tr("Sign in again")),
                     _ => Some(tr("Reload")),
                 };
-                let outcome = if error.status == 0 {
-                    tr("Result unknown. ")
-                } else {
-                    tr("Not done. ")
-                };
                 let reload = move |event: MouseEvent| refresh.on_click(&event);
                 let link = link.map(
                     |text| view! { <a class="go" href=page.clone() rel="external" on:click=reload>{text}</a> " " },
                 );
-                // The server tells why a fix cannot be undone.
-                let error = ApiError {
-                    reason: if verb == "undo" { None } else { error.reason },
-                    ..error
-                };
-                view! { <b>{outcome}</b> {error_message(&error)} " " {link} }
+                view! { {refusal_text(&answer, error)} " " {link} }
             }
         });
-        messages.collect_view()
+        view! { {is_sending.then(|| tr("Sending… "))} {messages.collect_view()} }
     };
     view! {
         <div class="outcome" id=id tabindex="-1" class:bad=has_failed role="status" aria-live="polite">
             {messages}
         </div>
     }
+}
+
+/// Renders the answer to the last form whose API path starts with `prefix`.
+pub(crate) fn outcome(prefix: &str, success: fn(&Submission) -> AnyView) -> AnyView {
+    let prefix = prefix.to_owned();
+    notice(Box::new(move |path| path.starts_with(&prefix)), success)
+}
+
+/// Like [`outcome`], for a form whose success shows by itself.
+pub(crate) fn refusal(prefix: &str) -> AnyView {
+    outcome(prefix, |_| ().into_any())
+}
+
+/// Renders the answer to the last form whose API path matches.
+pub(crate) fn notice(matches: Box<dyn Fn(&str) -> bool + Send + Sync>, success: fn(&Submission) -> AnyView) -> AnyView {
+    let state = FormState::current();
+    let notice = move || {
+        let answer = state.answer(&matches)?;
+        if answer.error.is_some() {
+            return refusal_notice(&answer, ().into_any());
+        }
+        Some(success(&answer))
+    };
+    notice.into_any()
+}
+
+pub(crate) fn success_notice(content: AnyView) -> AnyView {
+    view! { <div class="notice stack tight" role="status" tabindex="-1" data-answer="">{content}</div> }
+}
+
+/// Returns None unless the form was refused. `details` follow the reason.
+pub(crate) fn refusal_notice(answer: &Submission, details: AnyView) -> Option<AnyView> {
+    let text = refusal_text(answer, answer.refusal()?);
+    Some(
+        view! { <div class="notice bad" role="alert" tabindex="-1" autofocus=AUTOFOCUS data-answer=""><p>{text}</p> {details}</div> },
+    )
+}
+
+/// Renders the question with which the API has answered the form of this path.
+pub(super) fn question(state: FormState, path: String) -> AnyView {
+    let question = move || {
+        let (id, text) = state.answer(|it| it == path)?.question()?;
+        Some(view! {
+            <div class="notice question" role="alert" tabindex="-1" autofocus=AUTOFOCUS>
+                <p><b>{capitalize(&text)}</b></p>
+                <p>{tr("Nothing is saved yet. Change the form, or confirm and send it again.")}</p>
+                <label class="check"><input type="checkbox" name=ANSWER value=id /> {tr("Continue anyway")}</label>
+            </div>
+        })
+    };
+    question.into_any()
+}
+
+fn refusal_text(answer: &Submission, error: &ApiError) -> AnyView {
+    let outcome = if error.status == 0 {
+        tr("Result unknown. ")
+    } else {
+        tr("Not done. ")
+    };
+    view! { <b>{outcome}</b> {error_message(&in_words_of_form(answer, error))} }
+}
+
+/// Replaces names such as `expiresIn` by the labels of their fields.
+fn in_words_of_form(answer: &Submission, error: &ApiError) -> ApiError {
+    let mut error = error.clone();
+    for (name, label) in &answer.labels {
+        if name.contains(|c: char| c.is_ascii_uppercase()) {
+            error.message = error.message.replace(name, &format!("“{label}”"));
+        }
+    }
+    // The server tells why a fix cannot be undone.
+    if answer.path.contains("/undo?") {
+        error.reason = None;
+    }
+    error
 }
 
 /// Shows the result for each object of a list, errors first.
@@ -153,7 +189,6 @@ fn success_message(verb: &str) -> &'static str {
         "unsnooze" => tr("No longer snoozed."),
         "resolve" => tr("Resolved."),
         "reopen" => tr("Reopened."),
-        "assign" => tr("Assigned."),
         "comment" => tr("Comment added."),
         "approve" => tr("Your approval is recorded."),
         "reject" => tr("Your rejection is recorded."),
@@ -164,7 +199,7 @@ fn success_message(verb: &str) -> &'static str {
         "explanations" => "",
         "fixes" => tr("Proposed. Review it under Fix."),
         "reprobe" => tr("Probe requested."),
-        "edit" | "follow-ups" | "update-follow-up" | "runbook" => tr("Saved."),
+        "assign" | "edit" | "follow-ups" | "update-follow-up" | "runbook" => tr("Saved."),
         "review" => tr("In review."),
         "close" => tr("Closed."),
         "feedback" => tr("Thank you. Your feedback is stored with the post-mortem."),
@@ -174,13 +209,18 @@ fn success_message(verb: &str) -> &'static str {
 }
 
 fn error_message(error: &ApiError) -> String {
+    let at = error.at.as_deref().and_then(parse_time);
+    message_at(error, at.map(|at| Clock::current().date_and_time(at)))
+}
+
+/// `at` is the time of the conflicting change.
+fn message_at(error: &ApiError, at: Option<String>) -> String {
     let by = error
         .by
         .as_ref()
         .map_or_else(String::new, |by| tr_format!(" by {}", by));
     let user = error.by.as_deref().unwrap_or(tr("Another user"));
-    let at = error.at.as_deref().and_then(parse_time);
-    let at = at.map_or_else(String::new, |at| tr_format!(" at {}", format_utc(at)));
+    let at = at.map_or_else(String::new, |at| tr_format!(" at {}", at));
     match (error.status, error.reason.as_deref().unwrap_or_default()) {
         (0, _) => tr("The server did not respond. Check the current state before you try again.").into(),
         (401, _) => tr("Your session has expired. Your text is kept.").into(),
@@ -199,7 +239,8 @@ fn error_message(error: &ApiError) -> String {
             tr_format!("{} changed the object{}.", user, at)
         }
         (_, "nothing_to_undo") => tr("Another user has already undone this.").into(),
-        _ => format!("{}.", capitalize(tr(error.message.trim_end_matches('.')))),
+        _ if error.message.ends_with(['.', '?']) => capitalize(tr(&error.message)),
+        _ => capitalize(tr(&error.message)) + ".",
     }
 }
 
@@ -212,11 +253,18 @@ mod tests {
         let error = ApiError {
             reason: Some("already_decided".into()),
             by: Some("sre-tomasz, ana".into()),
-            at: Some("2026-09-23T12:00:00Z".into()),
             ..ApiError::new(409, "approval is already Rejected")
         };
-        let message = "The approval was already decided by sre-tomasz, ana at 2026-09-23 12:00:00 UTC.";
-        assert_eq!(error_message(&error), message);
+        let message = "The approval was already decided by sre-tomasz, ana at 12:00 UTC.";
+        assert_eq!(message_at(&error, Some("12:00 UTC".into())), message);
+    }
+
+    #[test]
+    fn refusal_names_the_field_by_its_label() {
+        let fields = opsdeck_api::Query::parse("label.expiresIn=Lifetime&label.name=Holder");
+        let error = ApiError::new(400, "expiresIn needs a name of a unit");
+        let error = in_words_of_form(&Submission::new(&fields, Err(error.clone())), &error);
+        assert_eq!(error_message(&error), "“Lifetime” needs a name of a unit.");
     }
 
     #[test]

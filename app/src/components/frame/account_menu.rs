@@ -6,13 +6,10 @@ use crate::{
         access::{limit, roles},
         page::PageContext,
     },
-    components::{
-        form::FormState,
-        text::{
-            icon::Icon,
-            link::{href, use_query},
-            time::{DateTime, ZoneSwitch},
-        },
+    components::text::{
+        icon::Icon,
+        link::{href, use_query},
+        time::{DateTime, ZoneSwitch},
     },
     tr, view,
 };
@@ -42,7 +39,6 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
         None => tr("Session expires at "),
     };
     let has_session = user.via == "session";
-    let forms = expect_context::<FormState>();
     view! {
         <details class="menu who" name="account">
             <summary>
@@ -75,7 +71,7 @@ pub(crate) fn AccountMenu(user: WhoAmI) -> impl IntoView {
                 {has_session
                     .then(|| {
                         view! {
-                            <form method="post" action=sign_out on:submit=move |_| forms.clear_drafts()>
+                            <form method="post" action=sign_out>
                                 <button class="btn" type="submit">
                                     {tr("Sign out")}
                                 </button>

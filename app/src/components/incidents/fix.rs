@@ -21,7 +21,7 @@ use crate::{
     components::{
         data::{notice::settings_notice, resource::use_spec},
         details::badge::State,
-        form::FormField,
+        form::{FormField, notice},
         text::copy::{Command, with_code},
     },
     tr, tr_format, view,
@@ -30,6 +30,7 @@ use leptos::prelude::*;
 use opsdeck_api::{
     diagnosis::SuggestedFix,
     fix::{Fix, FixSettings, FixState, Freeze, IncidentFixes},
+    form::is_bulk,
     incident::IncidentItem,
 };
 
@@ -70,6 +71,7 @@ pub(crate) fn fix_card(
     let others = items.iter().filter(|fix| ![current, containment].contains(&Some(*fix)));
     let earlier: Vec<_> = others.map(earlier).collect();
     let body = view! {
+        <div class="body replaced">{refusal_of_other(current)}</div>
         {containment.map(|fix| view! { <p class="body warn">{tr("The workload is still stopped. To start it, undo: ")} {fix.title.clone()}</p> })}
         {current.map(|fix| view! { {details(fix)} {buttons(fix, true, None, further_details(fix, folded_links))} })}
         {stopped}
@@ -92,14 +94,22 @@ pub(crate) fn fix_card(
     Some(card(current, body))
 }
 
+/// Renders the refusal of a vote for a fix that another has replaced meanwhile. The operations of
+/// that fix are folded away, and the new one has the same buttons.
+fn refusal_of_other(current: Option<&Fix>) -> AnyView {
+    let own = current.and_then(|fix| Some(format!("/approvals/{}/", fix.approval.as_ref()?.name)));
+    let is_other = move |path: &str| {
+        path.starts_with("/approvals/") && !is_bulk(path) && own.as_ref().is_none_or(|own| !path.starts_with(own))
+    };
+    view! {
+        {notice(Box::new(is_other), |_| ().into_any())}
+        <p>{tr("That was for an earlier fix. Read the one below before you decide.")}</p>
+    }
+}
+
 /// Renders the card on the page of a fix.
 pub(crate) fn single_card(fix: &Fix) -> AnyView {
-    let reason = FormField::Optional {
-        name: "reason",
-        label: "Reason for the approval (optional)",
-        kind: "text",
-        value: String::new(),
-    };
+    let reason = FormField::input("reason", "Reason for the approval (optional)");
     card(
         Some(fix),
         view! { {details(fix)} {buttons(fix, true, Some(reason), further_details(fix, None))} },

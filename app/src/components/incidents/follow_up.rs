@@ -60,12 +60,7 @@ pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, not
 }
 
 pub(crate) fn with_owner_and_date(first: FormField, item: &FollowUp) -> Vec<FormField> {
-    let field = |name, label, kind, value: &Option<String>| FormField::Optional {
-        name,
-        label,
-        kind,
-        value: value.clone().unwrap_or_default(),
-    };
-    let owner = field("owner", tr("Owner"), "text", &item.owner);
-    vec![first, owner, field("due", tr("Due date"), "date", &item.due)]
+    let owner = FormField::input("owner", tr("Owner")).stored(item.owner.as_deref().unwrap_or_default());
+    let due = FormField::date("due", tr("Due date")).stored(item.due.as_deref().unwrap_or_default());
+    vec![first, owner, due]
 }

@@ -3,10 +3,7 @@
 use crate::{
     base::access::has_role,
     components::{
-        form::{
-            Form, FormField, Operation,
-            page_form::{hidden, page_form},
-        },
+        form::{Form, FormField, Operation, PostForm, hidden, refusal},
         incidents::object_actions::required_text,
         text::{
             link::{NEW_SILENCE_PAGE, href},
@@ -59,11 +56,7 @@ pub(crate) fn operations(incident: &IncidentItem) -> [Option<Operation>; 2] {
         fields: vec![required_text("reason", "Why it is a false alarm")],
         button: tr("Dismiss").into(),
     };
-    let severity = FormField::Select {
-        name: "severity",
-        label: "Actual severity",
-        choices: SEVERITY.choices(),
-    };
+    let severity = FormField::select("severity", "Actual severity", SEVERITY.choices()).required();
     let correct = Form {
         consequence: view! { <p>{tr("The next incident of this kind shows your correction.")}</p> },
         fields: vec![severity, FormField::text_area("cause", "Actual cause", "")],
@@ -91,8 +84,7 @@ pub(crate) fn silence_link(incident: &IncidentItem, is_namespace: bool) -> Optio
         true => query.first("namespace").and(Some(tr("Silence the namespace")))?,
         false => tr("Silence"),
     };
-    // `external`, so that the page does not show the result of an earlier form.
-    Some(view! { <a class="btn" href=href(&query.on(NEW_SILENCE_PAGE)) rel="external">{label}</a> })
+    Some(view! { <a class="btn" href=href(&query.on(NEW_SILENCE_PAGE))>{label}</a> })
 }
 
 fn may_silence(incident: &IncidentItem) -> bool {
@@ -108,6 +100,6 @@ fn offer(incident: &IncidentItem) -> Option<AnyView> {
             {hidden("duration", "7d")}
             <button class="btn go" type="submit">{tr("Silence it for 7 days")}</button>
         };
-        page_form(SILENCES_PATH, SILENCES_PATH, "", controls)
+        view! { {refusal(SILENCES_PATH)} {PostForm::new(SILENCES_PATH).then(SILENCES_PATH).view(controls)} }
     })
 }

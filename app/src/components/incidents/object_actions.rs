@@ -52,11 +52,7 @@ fn reopen_operation() -> Option<Operation> {
 fn comment_operation() -> Option<Operation> {
     let form = Form {
         consequence: view! { <p>{tr("Adds a comment to the timeline.")}</p> },
-        fields: vec![FormField::text_area(
-            "text",
-            "Comment",
-            "What the next person needs to know",
-        )],
+        fields: vec![FormField::text_area("text", "Comment", "What the next person needs to know").required()],
         button: tr("Add comment").into(),
     };
     Operation::with_form("comment", "Comment", "", form)
@@ -67,11 +63,7 @@ pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
     let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name).in_section("note");
     let form = Form {
         consequence: view! { <p>{tr("If chats follow this incident, they get the note too.")}</p> },
-        fields: vec![FormField::text_area(
-            "text",
-            "Note",
-            "What the next person needs to know",
-        )],
+        fields: vec![FormField::text_area("text", "Note", "What the next person needs to know").required()],
         button: tr("Save note").into(),
     };
     operation_forms(
@@ -84,12 +76,7 @@ pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
 fn assign_operation() -> Option<Operation> {
     let form = Form {
         consequence: view! { <p>{tr("Assigns the incident to a person.")}</p> },
-        fields: vec![FormField::Input {
-            name: "assignee",
-            label: "Assignee",
-            value: user_name(),
-            suggestions: &[],
-        }],
+        fields: vec![required_text("assignee", "Assignee").value(&user_name())],
         button: tr("Assign incident").into(),
     };
     Operation::with_form("assign", "Assign", "", form)
@@ -100,19 +87,22 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
     let is_snoozed = incident.snoozed.is_some();
     let snooze = Form {
         consequence: view! { <p>{tr("Mutes this incident. Automation keeps running.")}</p> },
-        fields: vec![FormField::Input {
-            name: "duration",
-            label: "Duration, e.g. 1h30m",
-            value: "1h".into(),
-            suggestions: &[
-                ("30m", "30 minutes"),
-                ("1h", "1 hour"),
-                ("2h", "2 hours"),
-                ("4h", "4 hours"),
-                ("8h", "8 hours"),
-                ("24h", "1 day"),
-            ],
-        }],
+        fields: vec![
+            FormField::suggesting(
+                "duration",
+                "Duration, e.g. 1h30m",
+                &[
+                    ("30m", "30 minutes"),
+                    ("1h", "1 hour"),
+                    ("2h", "2 hours"),
+                    ("4h", "4 hours"),
+                    ("8h", "8 hours"),
+                    ("24h", "1 day"),
+                ],
+            )
+            .value("1h")
+            .required(),
+        ],
         button: tr("Snooze incident").into(),
     };
     vec![
@@ -151,12 +141,7 @@ fn resolve_operation(incident: &IncidentItem) -> Option<Operation> {
 }
 
 pub(crate) fn required_text(name: &'static str, label: &'static str) -> FormField {
-    FormField::Input {
-        name,
-        label,
-        value: String::new(),
-        suggestions: &[],
-    }
+    FormField::input(name, label).required()
 }
 
 /// The votes that the API would accept from the user.
@@ -234,7 +219,7 @@ fn vote_fields(approval: &ApprovalItem, identity: &str, reason: FormField) -> Ve
         reason,
     ];
     let plan_hash = approval.plan_hash.clone();
-    fields.extend(plan_hash.map(|value| FormField::Hidden { name: PLAN_HASH, value }));
+    fields.extend(plan_hash.map(|value| FormField::hidden(PLAN_HASH, &value)));
     fields
 }
 
@@ -282,23 +267,24 @@ pub(crate) fn post_mortem_actions(post_mortem: &PostMortemItem) -> AnyView {
         consequence: view! { <p>{tr("Rates the fix. Replaces earlier feedback.")}</p> },
         fields: vec![
             FormField::hidden("providedBy", &identity),
-            FormField::Select {
-                name: "remediationAccuracy",
-                label: "How well did the fix work?",
-                choices: &[
+            FormField::select(
+                "remediationAccuracy",
+                "How well did the fix work?",
+                &[
                     ("5", "5: solved the problem"),
                     ("4", "4"),
                     ("3", "3: helped in part"),
                     ("2", "2"),
                     ("1", "1: did not help"),
                 ],
-            },
+            )
+            .required(),
             FormField::text_area("overrideRootCause", "Actual root cause", "If the analysis was wrong"),
             FormField::text_area("comments", "Comments", "What would have worked better"),
         ],
         button: tr("Send feedback").into(),
     };
-    let text = |name, label, value| FormField::Text { name, label, value };
+    let text = |name, label, value: String| FormField::text_area(name, label, "").stored(&value);
     let edit = Form {
         consequence: view! { <p>{tr("Opsdeck keeps the texts that you change. In the lists, each line is one item.")}</p> },
         fields: vec![

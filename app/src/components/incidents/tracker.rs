@@ -29,8 +29,7 @@ pub(crate) fn link(
     class: &'static str,
 ) -> AnyView {
     let may_open = has_role(Role::Operator, namespace) && issue.is_none_or(|it| it.state == TrackerState::Deleted);
-    // `external`, so that the form does not show the result of an earlier one.
-    let open = form.map(|form| view! { <a class=class href=form rel="external">{tr("Open issue")}</a> });
+    let open = form.map(|form| view! { <a class=class href=form>{tr("Open issue")}</a> });
     view! { {issue.map(summary)} {if may_open { open } else { None }} }
 }
 

@@ -27,8 +27,7 @@ pub(crate) fn object_href(list: &str, namespace: &str, name: &str) -> String {
     href(&format!("{list}/{namespace}/{name}"))
 }
 
-/// Returns the URL of the form "I know the cause", which returns to the incident. The link needs
-/// `rel="external"`, so that the form does not show the result of an earlier one.
+/// Returns the URL of the form "I know the cause", which returns to the incident.
 pub(crate) fn cause_href(namespace: &str, incident: &str) -> String {
     format!("{}/cause", object_href("/incidents", namespace, incident))
 }

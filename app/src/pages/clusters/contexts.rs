@@ -3,8 +3,9 @@
 use super::{incident_list, warning};
 use crate::{
     Session,
+    components::details::cluster_name::lists_contexts,
     components::{details::panel::panel, text::format::plural},
-    lists_contexts, tr, view,
+    tr, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{

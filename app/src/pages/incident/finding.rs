@@ -7,7 +7,7 @@ use crate::{
     base::access::has_role,
     components::{
         details::figures::collapsed,
-        form::page_form::{hidden, page_form},
+        form::{PostForm, hidden},
         incidents::fix,
         text::{
             link::{encode_segment, object_href, object_path, resource_link},
@@ -304,10 +304,7 @@ fn form(run: &Investigation, verb: &str, fragment: &str, controls: AnyView) -> A
         encode_segment(&run.namespace),
         encode_segment(&run.incident)
     );
-    page_form(
-        &object_path("/incidents", &run.namespace, &run.incident, &route),
-        &page,
-        "",
-        controls,
-    )
+    PostForm::new(&object_path("/incidents", &run.namespace, &run.incident, &route))
+        .then(&page)
+        .view(controls)
 }

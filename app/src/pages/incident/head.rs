@@ -91,7 +91,7 @@ fn further_links(details: &IncidentDetails) -> AnyView {
     let query = Query::default().with("incident", &incident.name);
     view! {
         {details.workload.as_ref().map(|_| proposal_buttons(&incident.resource, &query))}
-        {may_teach.then(|| view! { <a class="btn" href=cause_href(&incident.namespace, &incident.name) rel="external">{tr("I know the cause")}</a> })}
+        {may_teach.then(|| view! { <a class="btn" href=cause_href(&incident.namespace, &incident.name)>{tr("I know the cause")}</a> })}
         {incident.tracker_issue.is_none().then(|| tracker::incident_link(incident, "btn"))}
     }
 }

@@ -2,16 +2,12 @@
 
 use super::diagnosis::panel;
 use crate::{
-    Session,
     base::{
         access::has_role,
         client::{Api, ApiError},
-        page::PageContext,
     },
-    components::text::{
-        format::capitalize,
-        link::{encode_segment, href, object_href, object_path},
-    },
+    components::form::{self, PostForm},
+    components::text::link::{encode_segment, object_href, object_path},
     tr, view,
 };
 use leptos::prelude::*;
@@ -55,14 +51,9 @@ fn state(run: &Investigation) -> AnyView {
     view! { {run.message.to_string()} " " <a class="go" href=run_href(run)>{tr("Show the steps")}</a> }
 }
 
-/// Renders the error of a form that was sent to the runs of an incident. `page` is the open page.
-pub(crate) fn refusal(incident: &str, page: String) -> Option<AnyView> {
-    let routes = format!("/incidents/{}{ROUTE}", encode_segment(incident));
-    let submission = expect_context::<PageContext>().submission;
-    let error = submission.filter(|form| form.path.starts_with(&routes))?.error?;
-    Some(
-        view! { <p class="notice" role="alert"><b>{tr("Not done. ")}</b> {capitalize(&error.message)} " " <a class="go" href=page rel="external">{tr("Reload")}</a></p> },
-    )
+/// Renders the refusal of a form that was sent to the runs of an incident.
+pub(crate) fn refusal(incident: &str) -> AnyView {
+    form::refusal(&format!("/incidents/{}{ROUTE}", encode_segment(incident)))
 }
 
 /// Offers a run, and tells why the last one has no finding. None if neither applies.
@@ -83,15 +74,12 @@ pub(crate) fn offer() -> AnyView {
 
 /// Posts to a route of the incident, and opens its newest run. None for a user who may not.
 pub(crate) fn button(namespace: &str, name: &str, route: &'static str, label: &'static str) -> Option<AnyView> {
-    let user = expect_context::<RwSignal<Session>>().get_untracked().ok()?;
-    has_role(Role::Operator, namespace).then(|| {
-        view! {
-            <form method="post" action=href("/act")>
-                <input type="hidden" name="act" value=object_path("/incidents", namespace, name, route) />
-                <input type="hidden" name="next" value=object_href("/incidents", namespace, name) + ROUTE />
-                <input type="hidden" name="caller" value=user.key_id />
-                <button class="btn" id=route type="submit">{label}</button>
-            </form>
-        }
-    })
+    let page = format!(
+        "/incidents/{}/{}{ROUTE}",
+        encode_segment(namespace),
+        encode_segment(name)
+    );
+    let form = PostForm::new(&object_path("/incidents", namespace, name, route)).then(&page);
+    has_role(Role::Operator, namespace)
+        .then(|| form.view(view! { <button class="btn" id=route type="submit">{label}</button> }))
 }

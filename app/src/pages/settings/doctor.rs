@@ -1,9 +1,10 @@
 //! The form that checks the installation, and its result.
 
-use super::{fact, failure, form};
+use super::fact;
 use crate::{
-    PageContext,
+    Submission,
     base::{access::has_role, client::convert},
+    components::form::{PostForm, outcome},
     components::{
         details::badge::{State, StateLabel, Tone},
         text::{copy::with_code, icon::Icon},
@@ -20,25 +21,30 @@ pub(super) fn section() -> AnyView {
     if !has_role(Role::Admin, "") {
         return view! { <p class="dim">{tr("Only an admin of the whole cluster can run the check.")}</p> };
     }
-    let submission = expect_context::<PageContext>().submission;
-    let result = submission.filter(|it| it.path == DOCTOR_PATH);
-    let report = result.and_then(|it| convert::<DoctorReport>(it.results.first()?).ok());
     let buttons = view! {
         <button class="btn go" type="submit">{tr("Check now")}</button>
         <button class="btn" type="submit" name="sendMessages" value="true">{tr("Check, and notify every channel")}</button>
     };
     view! {
         <p>{tr("Checks each configured component, and names the chart value to fix. Takes up to 25 seconds.")}</p>
-        {failure(DOCTOR_PATH)}
-        {report.map(|it| view! { <dl class="facts">{it.checks.iter().map(row).collect_view()}</dl> })}
-        {form(DOCTOR_PATH, "doctor", buttons)}
+        {outcome(DOCTOR_PATH, |answer| report(answer).into_any())}
+        {form(buttons)}
     }
 }
 
 /// Renders the button above all sections.
 pub(super) fn shortcut() -> Option<AnyView> {
     let button = view! { <button class="btn" type="submit">{tr("Check now")}</button> };
-    has_role(Role::Admin, "").then(|| form(DOCTOR_PATH, "doctor", button))
+    has_role(Role::Admin, "").then(|| form(button))
+}
+
+fn form(buttons: AnyView) -> AnyView {
+    PostForm::new(DOCTOR_PATH).returning_to("doctor").view(buttons)
+}
+
+fn report(answer: &Submission) -> Option<AnyView> {
+    let report: DoctorReport = convert(answer.results.first()?).ok()?;
+    Some(view! { <dl class="facts" tabindex="-1" data-answer="">{report.checks.iter().map(row).collect_view()}</dl> })
 }
 
 fn row(check: &PartCheck) -> AnyView {

@@ -1,9 +1,9 @@
 //! The rights, the mode and the limits of fixes, and the switch that freezes them.
 
-use super::{Data, Feature, fact, failure, form};
+use super::{Data, Feature, fact};
 use crate::{
-    PageContext,
     base::access::{has_role, has_role_anywhere, limit},
+    components::form::{FormField, PostForm, initial_values, refusal},
     components::{
         incidents::fix::describe_freeze,
         text::{
@@ -43,7 +43,7 @@ pub(super) fn section() -> AnyView {
             {spec.freezes_hidden.then(|| view! {
                 <p class="notice">{with_code(tr("A freeze does not stop `opsdeck fix` in the terminals of your teams. Name their groups in `remediation.freezeReaders`."))}</p>
             })}
-            {failure("/fix-settings/")}
+            {refusal("/fix-settings/")}
             {spec.freezes.iter().cloned().map(freeze).collect_view()}
             {controls}
             <h3>{tr("Rights and limits")}</h3>
@@ -115,31 +115,20 @@ fn freeze(freeze: Freeze) -> AnyView {
     view! {
         <div class="notice bad freeze">
             <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
-            {may_end.then(|| form(UNFREEZE, "fixes", controls))}
+            {may_end.then(|| PostForm::new(UNFREEZE).returning_to("fixes").view(controls))}
         </div>
     }
 }
 
 fn freeze_form() -> AnyView {
-    let submission = expect_context::<PageContext>().submission;
-    let typed = submission.filter(|submission| submission.path == FREEZE);
-    let typed = typed.map(|submission| submission.values).unwrap_or_default();
-    let field = |name: &'static str, label: String, is_required: bool| {
-        let value = typed.get(name).cloned();
-        view! { <label>{label} <input type="text" name=name value=value required=is_required autocomplete="off" autocapitalize="off" /></label> }
-    };
+    let values = initial_values(FREEZE, opsdeck_api::Query::default());
     let namespace = match limit(Role::Operator) {
-        Some(namespaces) => field("namespace", tr_format!("Namespace, one of {}", namespaces), true),
-        None => field(
-            "namespace",
-            tr("Namespace, or empty for the whole cluster").into(),
-            false,
-        ),
+        Some(own) => FormField::input("namespace", &tr_format!("Namespace, one of {}", own)).required(),
+        None => FormField::input("namespace", tr("Namespace, or empty for the whole cluster")),
     };
-    let controls = view! {
-        {namespace}
-        {field("reason", tr("Reason").into(), false)}
+    PostForm::new(FREEZE).returning_to("fixes").view(view! {
+        {namespace.view(&values)}
+        {FormField::input("reason", tr("Reason")).view(&values)}
         <button class="btn no" type="submit">{tr("Freeze fixes")}</button>
-    };
-    form(FREEZE, "fixes", controls)
+    })
 }

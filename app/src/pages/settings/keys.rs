@@ -3,27 +3,24 @@
 use super::{
     Data,
     access::{namespaces, table},
-    failure, form, public_url,
+    public_url,
 };
 use crate::{
-    PageContext,
+    PageContext, Submission,
     base::{access::limit, client::convert},
+    components::form::{FormField, PostForm, initial_values, outcome, success_notice},
     components::text::{
         copy::Command,
-        time::{DAY, format_age, format_utc, parse_time},
+        time::{Clock, DAY, format_age, parse_time},
     },
     tr, tr_format, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{
-    Role,
+    Query, Role,
     access::KeyAccess,
     key::{KEYS_PATH, KeyList, NewKey},
 };
-use std::sync::atomic::{AtomicBool, Ordering};
-
-/// The browser keeps the submission, and would show its key after each return to the settings.
-static WAS_SHOWN: AtomicBool = AtomicBool::new(false);
 
 /// Time before the expiry of a key from which the key is marked.
 const EXPIRY_WARNING: i64 = 14 * DAY;
@@ -45,16 +42,12 @@ pub(super) fn section() -> AnyView {
 let votes = tr("In a quorum, you share one vote with the keys that you create. A key from “opsdeck keys add” has its own.");
         view! { {owner.map(|text| view! { <p class="warn">{text}</p> })} {creation_form()} <p class="dim">{votes}</p> {keys} }
     });
-    let is_repeated = cfg!(not(feature = "ssr")) && WAS_SHOWN.swap(true, Ordering::Relaxed);
-    let outcome = failure(KEYS_PATH).or_else(result).filter(|_| !is_repeated);
-    view! { {outcome} {keys} }
+    view! { {outcome(KEYS_PATH, |answer| result(answer).map(success_notice).into_any())} {keys} }
 }
 
-/// Shows the result of the form that has led to this page.
-fn result() -> Option<AnyView> {
-    let submission = expect_context::<PageContext>().submission?;
-    if !submission.path.strip_prefix(KEYS_PATH)?.is_empty() {
-        return Some(view! { <p class="notice" role="status">{tr("The key is revoked.")}</p> });
+fn result(submission: &Submission) -> Option<AnyView> {
+    if submission.path != KEYS_PATH {
+        return Some(tr("The key is revoked.").into_any());
     }
     let new: NewKey = convert(submission.results.first()?).ok()?;
     let curl = format!(r#"curl -H "X-API-Key: $KEY" {}"#, public_url("/api/v1/incidents"));
@@ -69,45 +62,35 @@ fn result() -> Option<AnyView> {
         ),
     };
     Some(view! {
-        <div class="notice stack tight" role="status">
             <p><b>{tr_format!("Copy the key of {} now. It is not shown again.", new.access.name)}</b></p>
             <Command text=new.key />
             <p>{advice}</p>
             {command.map(|text| view! { <Command text=text /> })}
-        </div>
     })
 }
 
 fn creation_form() -> AnyView {
-    let submission = expect_context::<PageContext>().submission;
-    let typed = submission
-        .filter(|it| it.path == KEYS_PATH)
-        .map(|it| it.values)
-        .unwrap_or_default();
-    let field = |name: &'static str, label: String, is_required: bool| {
-        let value = typed.get(name).cloned();
-        view! { <label>{label} <input type="text" name=name value=value required=is_required autocomplete="off" autocapitalize="off" /></label> }
-    };
-    let roles = Role::ALL.map(Role::as_str).map(|role| {
-        let is_selected = typed.get("role").is_some_and(|typed| typed == role);
-        view! { <option selected=is_selected>{role}</option> }
-    });
+    let values = initial_values(KEYS_PATH, Query::default());
+    let roles = Role::ALL.map(|role| (role.as_str(), role.as_str()));
     let namespaces = match limit(Role::Admin) {
-        Some(own) => field("namespaces", tr_format!("Namespaces, within {}", own), true),
-        None => field(
+        Some(own) => FormField::input("namespaces", &tr_format!("Namespaces, within {}", own)).required(),
+        None => FormField::input(
             "namespaces",
-            tr("Namespaces, such as shop, edge-* (empty: whole cluster)").into(),
-            false,
+            tr("Namespaces, such as shop, edge-* (empty: whole cluster)"),
         ),
     };
-    let controls = view! {
-        {field("name", tr("Holder").into(), true)}
-        <label>{tr("Role")} <select name="role">{roles.collect_view()}</select></label>
-        {namespaces}
-        {field("expiresIn", tr("Lifetime, such as 90d (optional)").into(), false)}
+    let fields = [
+        FormField::input("name", tr("Holder")).required(),
+        FormField::select("role", tr("Role"), &roles)
+            .value(Role::Viewer.as_str())
+            .required(),
+        namespaces,
+        FormField::input("expiresIn", tr("Lifetime")).example(tr("such as 90d")),
+    ];
+    PostForm::new(KEYS_PATH).returning_to("keys").view(view! {
+        {fields.map(|field| field.view(&values)).collect_view()}
         <button class="btn go" type="submit">{tr("Create key")}</button>
-    };
-    form(KEYS_PATH, "keys", controls)
+    })
 }
 
 fn row(key: KeyAccess) -> AnyView {
@@ -116,7 +99,9 @@ fn row(key: KeyAccess) -> AnyView {
     });
     let creators = (!key.created_by.is_empty()).then(|| tr_format!("created by {}", key.created_by.join(", ")));
     let button = view! { <button class="btn no" type="submit">{tr("Revoke now")}</button> };
-    let revoke = form(&KeyAccess::path(&key.name), "keys", button);
+    let revoke = PostForm::deleting(&KeyAccess::path(&key.name))
+        .returning_to("keys")
+        .view(button);
     view! {
         <tr>
             <th scope="row">{key.name} {creators.map(|text| view! { <p class="dim">{text}</p> })}</th>
@@ -140,5 +125,5 @@ fn expiry(expires_at: Option<&str>, now: i64) -> AnyView {
         left @ 1..EXPIRY_WARNING => Some(tr_format!("{} left", format_age(left))),
         _ => None,
     };
-    view! { {mark.map(|text| view! { <p class="error">{text}</p> })} {format_utc(at)} }
+    view! { {mark.map(|text| view! { <p class="error">{text}</p> })} {Clock::current().date_and_time(at)} }
 }

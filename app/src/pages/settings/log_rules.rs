@@ -1,8 +1,9 @@
 //! The log rules that people have saved with "I know the cause".
 
-use super::{Data, access::table, failure, form};
+use super::{Data, access::table};
 use crate::{
     base::access::has_role,
+    components::form::{PostForm, refusal},
     components::{
         details::figures::collapsed,
         text::{copy::copy_button, link::encode_segment, time::Ago},
@@ -41,7 +42,7 @@ pub(super) fn section() -> AnyView {
             }
         });
     view! {
-        {failure(LOG_RULES_PATH)}
+        {refusal(LOG_RULES_PATH)}
         <p>{tr("“I know the cause” on an incident saves a rule. The next incident with its text in the log has this title and advice.")}</p>
         {rules}
     }
@@ -51,7 +52,7 @@ fn row(rule: LogRule) -> AnyView {
     let delete = has_role(Role::Operator, rule.namespace()).then(|| {
         let button = view! { <button class="btn no" type="submit">{tr("Delete now")}</button> };
         let path = format!("{LOG_RULES_PATH}/{}", encode_segment(&rule.id));
-        view! { <details><summary>{tr("Delete…")}</summary> {form(&path, SECTION, button)}</details> }
+        view! { <details><summary>{tr("Delete…")}</summary> {PostForm::deleting(&path).returning_to(SECTION).view(button)}</details> }
     });
     let scope = match (rule.namespace, rule.workload) {
         (Some(namespace), Some(workload)) => format!("{namespace}/{workload}"),

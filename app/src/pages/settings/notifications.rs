@@ -1,12 +1,13 @@
 //! The notification channels, with the forms that test them and enable imported policies.
 
-use super::{Data, Feature, fact, failure, form};
+use super::{Data, Feature, fact};
 use crate::{
-    PageContext, Submission,
+    Submission,
     base::{
         access::{has_role, limit},
         client::convert,
     },
+    components::form::{FormState, PostForm, refusal, refusal_notice},
     components::{
         details::badge::State,
         installation::channels::{SECTION, no_own_channel, state_label, type_label},
@@ -42,9 +43,7 @@ pub(super) fn section() -> AnyView {
         };
         let permission = (offer.is_sending && !spec.channels.iter().all(may_manage))
             .then(|| view! { <p class="dim">{tr("Only admins may send tests and enable policies, because that reaches people.")}</p> });
-        // The browser returns to a tested channel, so its error is shown there.
-        let is_test = spec.channels.iter().any(|channel| test_of(&channel.id).is_some());
-        let failure = failure("/notifications/").filter(|_| !is_test);
+        let failure = refusal("/notifications/policies/");
         let content = match spec.channels.is_empty() {
             true if limit(Role::Viewer).is_some() => view! { <p>{no_own_channel()}</p> },
             true => first_step(),
@@ -103,7 +102,7 @@ fn channel(channel: ChannelStatus, anchor: &str, offer: Offer) -> AnyView {
         let switch = offer.has_imported_policies.then(|| policy_switch(&channel));
         view! { <div class="buttons">{test_form(&channel, anchor)} {switch}</div> }
     });
-    let test = test_of(&channel.id).as_ref().and_then(test_result);
+    let test = test_of(channel.id.clone());
     // The last delivery shows the error of a failing channel.
     let has_message = !channel.message.is_empty() && channel.state != ChannelState::Failing;
     view! {
@@ -136,27 +135,31 @@ fn test_form(channel: &ChannelStatus, anchor: &str) -> Option<AnyView> {
             <input type="hidden" name="channel" value=channel.id.clone() />
             <button class="btn" type="submit">{tr("Send test")}</button>
         };
-        form(TEST_PATH, anchor, controls)
+        PostForm::new(TEST_PATH).returning_to(anchor).view(controls)
     })
 }
 
-/// Returns the form that has led to this page, if it is a test of the channel.
-fn test_of(channel: &str) -> Option<Submission> {
-    let submission = expect_context::<PageContext>().submission?;
-    (submission.path == TEST_PATH && submission.values.get("channel")? == channel).then_some(submission)
+/// Renders the answer to the last test, if that was of this channel.
+fn test_of(channel: String) -> AnyView {
+    let state = FormState::current();
+    let result = move || {
+        let test = state.answer(|path| path == TEST_PATH);
+        test_result(&test.filter(|it| it.values.get("channel") == Some(&channel))?)
+    };
+    result.into_any()
 }
 
 /// Shows the response of the receiver, or the reason why the server has sent no test.
 fn test_result(test: &Submission) -> Option<AnyView> {
     let Some(Ok(Attempt { accepted, answer, .. })) = test.results.first().map(convert) else {
-        return failure(TEST_PATH);
+        return refusal_notice(test, ().into_any());
     };
     let (class, outcome) = match accepted {
         true => ("notice", tr("The receiver has accepted the test message.")),
         false => ("notice bad", tr("The test message was not delivered.")),
     };
     Some(
-        view! { <div class=class role="status"><p><b>{outcome}</b></p> <pre class="quote">{answer.to_string()}</pre></div> },
+        view! { <div class=class role="status" tabindex="-1" data-answer=""><p><b>{outcome}</b></p> <pre class="quote">{answer.to_string()}</pre></div> },
     )
 }
 
@@ -170,5 +173,5 @@ fn policy_switch(channel: &ChannelStatus) -> Option<AnyView> {
     };
     let path = object_path("/notifications/policies", namespace, name, &format!("/{verb}"));
     let button = view! { <button class=class type="submit">{label}</button> };
-    Some(form(&path, SECTION, button))
+    Some(PostForm::new(&path).returning_to(SECTION).view(button))
 }

@@ -2,7 +2,6 @@
 
 use super::NEW_SILENCE_PAGE;
 use crate::{
-    PageContext,
     base::{
         access::{has_role, has_role_anywhere, read_only_reason},
         client::Api,
@@ -10,11 +9,11 @@ use crate::{
     components::{
         data::resource::{ApiResource, use_api_with, use_spec},
         details::health::shape,
-        form::page_form::{hidden, input, outcome, page_form, select},
+        form::{FormField, PostForm, cancel_link, hidden, initial_values, label_of, page_query, refusal},
         text::{
             format::{capitalize, join_names, plural},
-            link::{encode_segment, href, object_path, use_query},
-            time::{Clock, DAY, HOUR},
+            link::{encode_segment, href, object_path},
+            time::{Clock, DAY, HOUR, time_input},
             title::{headline, translate_title},
         },
     },
@@ -24,6 +23,7 @@ use leptos::{ev, prelude::*};
 use leptos_meta::Title;
 use opsdeck_api::{
     Query, Role,
+    form::UNTIL,
     incident::IncidentItem,
     silence::{NAMED_SELECTORS, SILENCES_PATH, SilenceMatches},
     workload::WorkloadHealth,
@@ -46,13 +46,11 @@ type Preview = Option<Result<SilenceMatches, String>>;
 /// The label and the selectors of a choice under "What".
 type Scope = (String, Query);
 
-/// All links to this page load it again, so it reads its query only once.
+/// The links from this page to itself load it again, so it reads its query only once.
 pub(crate) fn new_silence() -> AnyView {
-    // "Show matches" also puts the hidden fields into the URL.
-    let hidden_names = ["act", "next", "retry", "caller"].into_iter();
-    let query = hidden_names.fold(use_query().get_untracked(), Query::without);
+    let query = page_query();
     let scopes = scopes(&query);
-    let values = initial_values(&query, &scopes);
+    let values = initial_values(SILENCES_PATH, default_values(&query, &scopes));
     let typed = RwSignal::new(values.clone());
     let preview: ApiResource<Preview> = use_api_with(
         move || typed.with(|typed| selectors(typed).on(MATCHES_PATH)),
@@ -79,25 +77,21 @@ pub(crate) fn new_silence() -> AnyView {
         selector_fields(&values)
     };
     let controls = view! {
-        {hidden("retry", &href(&query.on(NEW_SILENCE_PAGE)))}
         {query.first("replaces").map(|id| hidden("replaces", id))}
         <div class="stack" on:change=on_change>
             {what} {time_fields(&values)}
-            <label class="field">
-                <b>{tr("Reason")}</b>
-                <input type="text" name="reason" value=value(&values, "reason") required maxlength="500" autocomplete="off" />
-            </label>
+            {FormField::input("reason", tr("Reason")).required().view(&values)}
         </div>
         <p class="dim">{tr("Messages, escalation and automatic fixes stop. If a problem outlasts the silence, you are told once.")}</p>
         <div aria-live="polite">{preview.view_or_empty(move |it| it.map(|it| effect(it, has_scopes)).into_any())}</div>
         <div class="buttons">
             {submit_button(typed)}
             {(!has_scopes).then(|| view! { <button class="btn" type="submit" formmethod="get" formnovalidate="" formaction=href(NEW_SILENCE_PAGE) name="all" value="true">{tr("Show matches")}</button> })}
-            <a class="btn" href=href(&origin)>{tr("Cancel")}</a>
+            {cancel_link(href(&origin))}
         </div>
     };
     let form = if has_role_anywhere(Role::Operator) {
-        page_form(SILENCES_PATH, &origin, "editor", controls)
+        PostForm::of_page(SILENCES_PATH).then(&origin).view(controls)
     } else {
         view! { <p class="dim">{read_only_reason("", tr("create silences"))}</p> }
     };
@@ -110,7 +104,7 @@ pub(crate) fn new_silence() -> AnyView {
         <div class="silence-form">
             <a class="go back" href=href(&origin)>{back}</a>
             <h1>{title}</h1>
-            {refusal().and_then(|_| outcome(SILENCES_PATH, ().into_any()))}
+            {refusal(SILENCES_PATH)}
             {form}
         </div>
     }
@@ -137,19 +131,14 @@ fn origin(query: &Query) -> (String, AnyView) {
     )
 }
 
-/// Returns the values of the form that the API has refused.
-fn refusal() -> Option<Vec<(String, String)>> {
-    let submission = expect_context::<PageContext>().submission?;
-    (submission.path == SILENCES_PATH && submission.error.is_some()).then(|| submission.values.into_iter().collect())
-}
-
-fn initial_values(query: &Query, scopes: &[Scope]) -> Query {
+fn default_values(query: &Query, scopes: &[Scope]) -> Query {
     let mut values = query.clone();
     if let Some((_, narrowest)) = scopes.first() {
         values = values.with("selectors", &narrowest.to_string());
     }
-    for (name, value) in refusal().unwrap_or_default() {
-        values = values.with(&name, &value);
+    // A link can name the end alone.
+    if values.first("duration").is_none() && !value(&values, "endsAt").is_empty() {
+        values = values.with("duration", UNTIL);
     }
     values
 }
@@ -236,12 +225,12 @@ fn selector_fields(values: &Query) -> AnyView {
         <fieldset>
             <legend>{tr("Problems that match all filled fields")}</legend>
             <div class="pair" data-suggest="">
-                {input(values, "namespace", tr("Namespace"), "")}
-                {input(values, "workload", tr("Workload"), "")}
-                {input(values, "node", tr("Node"), "")}
-                {input(values, "labels", tr("Labels, e.g. env=test"), "")}
-                {input(values, "cause", tr("Cause, e.g. ImageNotFound"), "")}
-                {select(values, "maxSeverity", tr("Effect"), &effects)}
+                {FormField::input("namespace", tr("Namespace")).view(values)}
+                {FormField::input("workload", tr("Workload")).view(values)}
+                {FormField::input("node", tr("Node")).view(values)}
+                {FormField::input("labels", tr("Labels, e.g. env=test")).view(values)}
+                {FormField::input("cause", tr("Cause, e.g. ImageNotFound")).view(values)}
+                {FormField::select("maxSeverity", tr("Effect"), &effects).view(values)}
             </div>
         </fieldset>
     }
@@ -257,27 +246,35 @@ fn duration(values: &Query) -> (&'static str, i64) {
 }
 
 fn has_times(values: &Query) -> bool {
-    ["startsAt", "endsAt"]
-        .iter()
-        .any(|name| !value(values, name).is_empty())
+    values.first("duration") == Some(UNTIL) || !value(values, "startsAt").is_empty()
 }
 
+/// The style sheet shows the end only while "Until" is chosen, and only then is it sent.
 fn time_fields(values: &Query) -> AnyView {
-    let (selected, is_open) = (duration(values).0, has_times(values));
-    let durations = DURATIONS.map(|(value, label, _)| {
+    let selected = if values.first("duration") == Some(UNTIL) {
+        UNTIL
+    } else {
+        duration(values).0
+    };
+    let choices = DURATIONS
+        .iter()
+        .map(|(value, label, _)| (*value, tr(label)))
+        .chain([(UNTIL, tr("Until…"))]);
+    let durations = choices.map(|(value, label)| {
         let is_checked = value == selected;
-        view! { <label><input type="radio" name="duration" value=value checked=is_checked /> {tr(label)}</label> }
+        view! { <label><input type="radio" name="duration" value=value checked=is_checked /> {label}</label> }
     });
     let time = |name: &'static str, label: &'static str| {
-        view! { <label class="field">{label} <input type="datetime-local" name=name value=value(values, name) /></label> }
+        view! { {time_input(name, label, &value(values, name))} {label_of(name, label)} }
     };
     view! {
         <fieldset>
             <legend>{tr("For how long")}</legend>
             <div class="durations">{durations.collect_view()}</div>
-            <details open=is_open>
-                <summary class="aside">{tr("Set times")}</summary>
-                <div class="pair">{time("startsAt", tr("Start in UTC, or empty for now"))} {time("endsAt", tr("Or the end in UTC"))}</div>
+            <div class="pair until">{time("endsAt", tr("End"))}</div>
+            <details open={!value(values, "startsAt").is_empty()}>
+                <summary class="aside">{tr("Start later")}</summary>
+                <div class="pair">{time("startsAt", tr("Start"))}</div>
             </details>
         </fieldset>
     }

@@ -1,11 +1,13 @@
 //! The action forms of the pages, without JavaScript.
 
 use crate::{
+    agents::with_recording,
     objects::issue,
-    test_app::{KEYS, OPERATOR, TestApp, TestResponse, VIEWER},
+    test_app::{KEYS, OPERATOR, TestApp, TestResponse, VIEWER, access_control},
 };
 use http::Method;
 use opsdeck_resources::{ApprovalRequest, Issue};
+use opsdeck_server::{auth::authentication::AccessControl, http::rate_limits::RateLimits};
 use serde_json::{Value, json};
 
 const PAGE: &str = "/incidents/shop/checkout-oom";
@@ -130,9 +132,8 @@ async fn cross_site_and_viewer_forms_are_refused() {
 async fn refused_form_keeps_its_values() {
     let app = app().await;
     let cookie = app.sign_in(OPERATOR).await;
-    // The select and the text field of the form have the same name.
     let snooze = |length: &str| {
-        let rest = format!("&duration=1h&duration={length}");
+        let rest = format!("&duration={length}");
         form("/incidents/checkout-oom/snooze?namespace=shop", PAGE, &rest)
     };
     let response = submit(&app, &cookie, "same-origin", &snooze("tomorrow")).await;
@@ -146,16 +147,7 @@ async fn refused_form_keeps_its_values() {
     }
     let done = submit(&app, &cookie, "same-origin", &snooze("90m")).await;
     assert_eq!(done.status.as_u16(), 303);
-    let offered = form(
-        "/incidents/checkout-oom/snooze?namespace=shop",
-        PAGE,
-        "&duration=4h&duration=",
-    );
-    assert_eq!(
-        submit(&app, &cookie, "same-origin", &offered).await.status.as_u16(),
-        303
-    );
-    assert_eq!(app.audit_events().len(), 2);
+    assert_eq!(app.audit_events().len(), 1);
 }
 
 #[tokio::test]
@@ -192,7 +184,7 @@ async fn vote_on_changed_plan_is_refused() {
     let page = "/approvals/shop/ask";
     let cookie = app.sign_in(OPERATOR).await;
     let approve = |hash: &str| {
-        let rest = format!("&approver=Mira&reason=seen+%3Cit%3E%3C%2Ftextarea%3E&planHash={hash}");
+        let rest = format!("&approver=Mira&label.reason=Reason&reason=seen+%3Cit%3E%3C%2Ftextarea%3E&planHash={hash}");
         form("/approvals/ask/approve?namespace=shop", page, &rest)
     };
     let response = submit(&app, &cookie, "same-origin", &approve("0000000000000000")).await;
@@ -237,7 +229,7 @@ async fn expired_session_shows_typed_text() {
     let reject = form(
         "/approvals/ask/reject?namespace=shop",
         page,
-        "&approver=Mira&reason=%3C%2Ftextarea%3E%3Cb%3Enot+now&planHash=0000000000000000",
+        "&approver=Mira&label.reason=Reason&reason=%3C%2Ftextarea%3E%3Cb%3Enot+now&planHash=0000000000000000",
     );
     let response = submit(&app, "", "same-origin", &reject).await;
     assert_eq!(response.status.as_u16(), 401);
@@ -248,6 +240,27 @@ async fn expired_session_shows_typed_text() {
     );
     assert!(response.text.contains("API key"), "the page has the sign-in form");
     assert!(app.audit_events().is_empty());
+}
+
+#[tokio::test]
+async fn form_at_rate_limit_keeps_its_text() {
+    let access = AccessControl {
+        limits: RateLimits::new(2.try_into().unwrap(), 2.try_into().unwrap()),
+        ..access_control(KEYS, "")
+    };
+    let app = TestApp::from_app(with_recording(access).await, None);
+    let cookie = app.sign_in(OPERATOR).await;
+    app.get("/api/v1/incidents").key(OPERATOR).expect_ok().await;
+    let silence = form("/silences", "/silences", "&label.reason=Reason&reason=Load+%3Cb%3Etest");
+    let response = submit(&app, &cookie, "same-origin", &silence).await;
+    assert_eq!(response.status.as_u16(), 429);
+    for shown in [
+        ">Load &lt;b&gt;test</p>",
+        r#"name="act" value="/silences""#,
+        "Send again",
+    ] {
+        assert!(response.text.contains(shown), "{shown}: {}", response.text);
+    }
 }
 
 #[tokio::test]

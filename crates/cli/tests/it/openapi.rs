@@ -193,6 +193,7 @@ async fn csv_has_a_column_per_member() {
         ];
         members.retain(|member| *kind != "Issue" || !later.contains(member));
         members.retain(|member| (*kind, *member) != ("AuditEvent", "confirmsFinding"));
+        members.retain(|member| (*kind, *member) != ("PostMortem", "reviewNotes"));
         // Exports are English.
         members.retain(|member| !matches!((*kind, *member), ("PostMortem", "translations" | "picture" | "events")));
         members.sort_unstable();

@@ -3,7 +3,7 @@
 use crate::test_app::{OPERATOR, TestApp};
 use opsdeck_api::{
     diagnosis::{IncidentDiagnosis, IncidentEvidence},
-    request::form_body,
+    form::Write,
     tracker::{IssueBody, TrackerIssue, TrackerState},
 };
 use opsdeck_controllers::tracker::{
@@ -139,7 +139,8 @@ fn only_configured_labels_and_assignees_are_chosen() {
     let rule = parse_rules(RULES).unwrap().remove(0);
     assert!(rule.applies_to("shop-eu") && !rule.applies_to("bank"));
     let choose = |fields: &[(&str, &str)]| {
-        let body = form_body(fields.iter().map(|(name, value)| (name.to_string(), value.to_string())));
+        let fields = (fields.iter()).fold(opsdeck_api::Query::default(), |all, (name, value)| all.and(name, value));
+        let body = Write::of(&fields).body;
         let chosen = rule.choose(&serde_json::from_value::<IssueBody>(body).unwrap());
         chosen.map(|lists| json!(lists)).map_err(|error| error.field)
     };

@@ -1,15 +1,14 @@
-//! The page that creates or edits a runbook. It is a plain form without the WebAssembly bundle:
-//! every button posts the form, and the server renders it again or saves the runbook.
+//! The page that creates or edits a runbook.
 
 mod draft;
 
 use crate::{
-    Session,
     base::{
         access::{has_role, has_role_anywhere, limit, read_only_reason},
         client::{ApiError, ServerApi},
         page::set_status,
     },
+    components::form::{FormField, PostForm, cancel_link, hidden},
     components::{
         data::notice::ErrorNotice,
         text::{
@@ -17,7 +16,7 @@ use crate::{
             link::{encode_segment, href, object_href, object_path},
         },
     },
-    pages::editor_field::{Control, Fields, failure_notice},
+    pages::editor::fields::Fields,
     tr, tr_format, view,
 };
 use draft::{Draft, EditorButton};
@@ -26,6 +25,7 @@ use leptos_meta::Title;
 use opsdeck_api::{
     Role, Single, StringMap,
     fix::{ActionInfo, ActionParam, ParamError},
+    form::{Method, Write},
     incident::INCIDENTS,
     kinds::SEVERITY,
     runbook::{RunbookItem, RunbookStep},
@@ -40,7 +40,10 @@ pub struct RunbookEditor {
     choices: EditorChoices,
     /// Id of the field that gets the focus.
     focus: String,
-    failure: Option<EditorFailure>,
+    /// The reason why the form is not shown.
+    unavailable: Option<ApiError>,
+    /// Messages by the id of their field.
+    errors: StringMap,
 }
 
 /// Values that the custom resources allow.
@@ -50,14 +53,6 @@ pub struct EditorChoices {
     pub actions: &'static [ActionInfo],
     /// Returns the parameters that would make a step fail.
     pub param_errors: fn(&RunbookStep) -> Vec<ParamError>,
-}
-
-#[derive(Clone, Debug)]
-enum EditorFailure {
-    NotLoaded(ApiError),
-    InvalidFields,
-    ChangedByOthers,
-    NotSaved(ApiError),
 }
 
 // === impl EditorChoices ===
@@ -82,7 +77,8 @@ impl RunbookEditor {
             is_new: object.is_none(),
             choices,
             focus: String::new(),
-            failure: None,
+            unavailable: None,
+            errors: StringMap::new(),
         };
         if let Some(object) = object {
             (editor.draft.runbook.namespace, editor.draft.runbook.name) = object;
@@ -91,36 +87,46 @@ impl RunbookEditor {
                     editor.draft.version = content_hash(&response.spec);
                     editor.draft.runbook = response.spec;
                 }
-                Err(error) => editor.failure = Some(EditorFailure::NotLoaded(error)),
+                Err(error) => editor.unavailable = Some(error),
             }
         }
         editor
     }
 
-    /// Applies a posted form. Returns true if the runbook is to be saved now.
-    pub fn apply_form(&mut self, fields: &[(String, String)]) -> bool {
+    pub fn apply_form(&mut self, fields: &[(String, String)]) -> Result<Option<Write>, ApiError> {
         let (mut draft, button) = Draft::from_form(fields, self.choices);
         if !self.is_new {
             draft.runbook.namespace.clone_from(&self.draft.runbook.namespace);
             draft.runbook.name.clone_from(&self.draft.runbook.name);
         }
         let stored_version = std::mem::replace(&mut self.draft, draft).version;
-        if let Some(EditorFailure::NotLoaded(error)) = self.failure.take() {
-            self.failure = Some(EditorFailure::NotSaved(error));
-        } else if button != EditorButton::Save {
-            self.focus = format!("step-{}-action", self.draft.edit_steps(button));
-        } else if !self.draft.errors(self.is_new, self.choices).is_empty() {
-            self.failure = Some(EditorFailure::InvalidFields);
-        } else if self.draft.version != stored_version {
-            self.draft.version = stored_version;
-            self.failure = Some(EditorFailure::ChangedByOthers);
+        // The form stays, so that nothing typed is lost.
+        if let Some(error) = self.unavailable.take() {
+            return Err(error);
         }
-        button == EditorButton::Save && self.failure.is_none()
+        if button != EditorButton::Save {
+            self.focus = format!("step-{}-action", self.draft.edit_steps(button));
+            return Ok(None);
+        }
+        self.errors = self.draft.errors(self.is_new, self.choices);
+        if !self.errors.is_empty() {
+            return Err(ApiError::new(400, tr("Correct the marked fields.")));
+        }
+        if self.draft.version != stored_version {
+            self.draft.version = stored_version;
+            let message =
+                tr("Somebody else has changed this runbook since you opened it. Save again to replace their version.");
+            return Err(ApiError::new(409, message));
+        }
+        Ok(Some(Write {
+            method: if self.is_new { Method::Post } else { Method::Put },
+            path: self.api_path(),
+            body: serde_json::json!(self.runbook()),
+        }))
     }
 
-    /// Shows the error response of the API.
-    pub fn set_error(&mut self, status: u16, body: &str) {
-        self.failure = Some(EditorFailure::NotSaved(ApiError::from_response(status, body)));
+    pub fn typed_values(&self) -> String {
+        format!("{:#}", serde_json::json!(self.runbook()))
     }
 
     pub fn runbook(&self) -> &RunbookItem {
@@ -151,8 +157,8 @@ impl RunbookEditor {
             true => has_role_anywhere(Role::Operator),
             false => has_role(Role::Operator, namespace),
         };
-        let content = match &self.failure {
-            Some(EditorFailure::NotLoaded(error)) => {
+        let content = match &self.unavailable {
+            Some(error) => {
                 view! { <ErrorNotice what=tr("this runbook") error=error.clone() /> }
             }
             _ if may_write => self.form(),
@@ -173,63 +179,55 @@ impl RunbookEditor {
 
     fn form(&self) -> AnyView {
         let runbook = self.runbook();
-        let errors = match self.failure {
-            Some(EditorFailure::InvalidFields) => self.draft.errors(self.is_new, self.choices),
-            _ => StringMap::new(),
+        let (errors, focus) = (&self.errors, &self.focus);
+        let fields = Fields { errors, focus };
+        let input = |name, label, value| fields.field(name, FormField::input(name, label).required(), value);
+        let menu = |name: &str, label, value, choices: &[&str], label_of: fn(&str) -> String| {
+            fields.field(
+                name,
+                FormField::menu(name, label, choices, label_of).required_if(name != "resourceKind"),
+                value,
+            )
         };
-        let fields = Fields {
-            errors: &errors,
-            focus: &self.focus,
-        };
-        let field = |name, label, value, control| fields.field(name, name, label, value, control);
+        let name = FormField::input("name", tr("Name")).example("restart-checkout");
         let severities: Vec<_> = SEVERITY.choices().iter().map(|(value, _)| *value).collect();
         let kinds = INCIDENTS.filter("kind").map_or(&[][..], |filter| filter.suggestions);
         let kinds: Vec<_> = kinds.iter().map(|(value, _)| *value).collect();
         let (trigger, max_attempts) = (&runbook.trigger, runbook.max_attempts.to_string());
         let steps = runbook.steps.iter().enumerate();
-        let session = expect_context::<RwSignal<Session>>().get_untracked();
-        let is_changed = self.failure.is_some() || !self.focus.is_empty();
         let own_namespaces = limit(Role::Operator).filter(|_| self.is_new);
         let back = match self.is_new {
             true => href("/runbooks"),
             false => object_href("/runbooks", &runbook.namespace, &runbook.name),
         };
-        view! {
-            // Browsers ignore `autofocus` if the URL points to a field. `#` removes such a target.
-            <form class="editor" method="post" action="#" data-changed=is_changed.then_some("true")>
-                // The Enter key presses the first button.
-                <button type="submit" name="button" value="save" hidden></button>
-                <input type="hidden" name="version" value=self.draft.version.clone() />
-                <input type="hidden" name="caller" value=session.map(|user| user.key_id).unwrap_or_default() />
-                {self.failure.as_ref().map(|failure| failure.view(&errors))}
+        let content = view! {
+                {hidden("version", &self.draft.version)}
                 <fieldset class="panel">
                     <legend>{tr("Runbook")}</legend>
-                    {self.is_new.then(|| field("name", tr("Name"), &runbook.name, Control::Text("restart-checkout")))}
-                    {self.is_new.then(|| field("namespace", tr("Namespace"), &runbook.namespace, Control::Text("")))}
+                    {self.is_new.then(|| fields.field("name", name.required(), &runbook.name))}
+                    {self.is_new.then(|| input("namespace", tr("Namespace"), &runbook.namespace))}
                     {own_namespaces.map(|names| view! { <p class="dim">{tr_format!("You may create runbooks in {}.", names)}</p> })}
-                    {field("maxAttempts", tr("Max. attempts"), &max_attempts, Control::Text(""))}
-                    {field("description", tr("Description"), &runbook.description, Control::Text(""))}
+                    {input("maxAttempts", tr("Max. attempts"), &max_attempts)}
+                    {fields.field("description", FormField::input("description", tr("Description")), &runbook.description)}
                 </fieldset>
                 <fieldset class="panel">
                     <legend>{tr("Trigger")}</legend>
-                    {field("signalType", tr("Signal"), &trigger.signal_type, Control::Select(self.choices.signals, signal_label))}
-                    {field("severity", tr("Severity"), &trigger.severity, Control::Select(&severities, signal_label))}
-                    {field("resourceKind", tr("Kind"), &trigger.resource_kind, Control::Select(&kinds, str::to_owned))}
+                    {menu("signalType", tr("Signal"), &trigger.signal_type, self.choices.signals, signal_label)}
+                    {menu("severity", tr("Severity"), &trigger.severity, &severities, signal_label)}
+                    {menu("resourceKind", tr("Kind"), &trigger.resource_kind, &kinds, str::to_owned)}
                 </fieldset>
                 {steps.map(|(index, step)| self.step(index, step, fields)).collect_view()}
                 <div class="buttons">
                     <button class="btn go" type="submit" name="button" value="save">{tr("Save runbook")}</button>
                     <button class="btn" type="submit" name="button" value="add">{tr("Add step")}</button>
-                    <a class="go" href=back>{tr("Cancel")}</a>
+                    {cancel_link(back)}
                 </div>
-            </form>
-        }
+        };
+        fields.form(PostForm::of_editor(&self.api_path()), "save", content)
     }
 
     fn step(&self, index: usize, step: &RunbookStep, fields: Fields<'_>) -> AnyView {
-        let field = |id: &str, name: &str, label: &str, value: &str, control: Control<'_>| {
-            fields.field(&format!("step-{index}-{id}"), name, label, value, control)
-        };
+        let field = |id: &str, field: FormField, value: &str| fields.field(&format!("step-{index}-{id}"), field, value);
         let mut other_parameters = step.params.clone();
         let parameters = self.choices.params(&step.action).iter().map(|parameter| {
             let id = format!("step-{index}-param.{}", parameter.name);
@@ -248,8 +246,8 @@ impl RunbookEditor {
         let other_parameters = other_parameters.chain(duplicates).map(|(row, (key, value))| {
             view! {
                 <div class="pair">
-                    {field(&format!("key-{row}"), "other.key", tr("Other parameter"), &key, Control::Text(""))}
-                    {field(&format!("value-{row}"), "other.value", tr("Value"), &value, Control::Text(""))}
+                    {field(&format!("key-{row}"), FormField::input("other.key", tr("Other parameter")), &key)}
+                    {field(&format!("value-{row}"), FormField::input("other.value", tr("Value")), &value)}
                 </div>
             }
         });
@@ -259,9 +257,9 @@ impl RunbookEditor {
         view! {
             <fieldset class="panel">
                 <legend>{tr_format!("Step {}", index + 1)}</legend>
-                {field("action", "step.action", tr("Action"), &step.action, Control::Select(&actions, action_label))}
-                {field("name", "step.name", tr("Step name"), &step.name, Control::Text(""))}
-                {field("description", "step.description", tr("Description"), &step.description, Control::Text(""))}
+                {field("action", FormField::menu("step.action", tr("Action"), &actions, action_label).required(), &step.action)}
+                {field("name", FormField::input("step.name", tr("Step name")).required(), &step.name)}
+                {field("description", FormField::input("step.description", tr("Description")), &step.description)}
                 <div class="parameters">
                     {parameters} {other_parameters.collect_view()}
                     {accepts_any.then(|| view! { <div class="buttons">{button("show", "btn", tr("Add parameter"))}</div> })}
@@ -281,21 +279,4 @@ fn content_hash(runbook: &RunbookItem) -> String {
     let mut hasher = DefaultHasher::new();
     serde_json::json!(runbook).to_string().hash(&mut hasher);
     hasher.finish().to_string()
-}
-
-// === impl EditorFailure ===
-
-impl EditorFailure {
-    fn view(&self, errors: &StringMap) -> AnyView {
-        let (status, message) = match self {
-            Self::InvalidFields => (400, tr("Correct the marked fields.")),
-            Self::ChangedByOthers => (
-                409,
-                tr("Somebody else has changed this runbook since you opened it. Save again to replace their version."),
-            ),
-            Self::NotLoaded(error) | Self::NotSaved(error) => (error.status, error.message.as_str()),
-        };
-        set_status(status);
-        failure_notice(tr("Not saved. "), message, errors)
-    }
 }

@@ -1,11 +1,10 @@
-//! The page that proposes a fix. It is a plain form: every button posts it, and the server renders
-//! it again or sends the proposal.
+//! The page that proposes a fix.
 
 mod files;
 mod form;
 
 use crate::{
-    base::client::{ApiError, ServerApi, convert},
+    base::client::{ApiError, ServerApi},
     components::text::{
         link::{encode_segment, object_path},
         title::headline,
@@ -13,9 +12,10 @@ use crate::{
     tr,
 };
 use opsdeck_api::{
-    Action, ErrorBody, List, Single, StringMap,
-    fix::{ActionInfo, Fix, FixState, IncidentFixes},
+    Action, List, Single, StringMap,
+    fix::{ActionInfo, Fix, IncidentFixes},
     fix_options::FixOptions,
+    form::{Method, Write},
 };
 use serde_json::{Value, json};
 
@@ -35,8 +35,6 @@ pub struct FixEditor {
     unavailable: Option<ApiError>,
     actions: Vec<Action>,
     reason: String,
-    /// The reason why the posted proposal was not accepted.
-    failure: Option<ApiError>,
     /// Messages by the id of their field.
     errors: StringMap,
     /// Id of the field that gets the focus.
@@ -79,30 +77,43 @@ impl FixEditor {
         }
     }
 
-    /// Applies a posted form. Returns the body of the proposal, if it is to be sent now.
-    pub fn apply_form(&mut self, fields: &[(String, String)]) -> Option<Value> {
+    pub fn apply_form(&mut self, fields: &[(String, String)]) -> Result<Option<Write>, ApiError> {
+        let body = self.press_button(fields)?;
+        let (method, path) = (Method::Post, self.api_path());
+        Ok(body.map(|body| Write { method, path, body }))
+    }
+
+    /// Returns the body of the proposal, if it is to be sent now.
+    fn press_button(&mut self, fields: &[(String, String)]) -> Result<Option<Value>, ApiError> {
         let button = self.read_fields(fields);
         // The form stays, so that nothing typed is lost.
         if let Some(error) = self.unavailable.take() {
-            self.failure = Some(error);
-            return None;
+            return Err(error);
         }
         let reason = Some(self.reason.trim()).filter(|reason| !reason.is_empty());
         let (verb, argument) = button.split_once('-').unwrap_or((button, ""));
         let index = argument.parse().unwrap_or(0).min(self.actions.len() - 1);
         match verb {
-            "runbook" => return Some(json!({"runbook": argument, "reason": reason})),
+            "runbook" => return Ok(Some(json!({"runbook": argument, "reason": reason}))),
             "stop" => {
-                let action = json!({"type": self.scale_action()?, "params": {"replicas": "0", "containment": "true"}});
-                return Some(json!({"actions": [action], "target": self.options.target, "reason": reason}));
+                let params = json!({"replicas": "0", "containment": "true"});
+                let actions = self
+                    .scale_action()
+                    .map(|kind| [json!({"type": kind, "params": params})]);
+                return Ok(
+                    actions.map(|actions| json!({"actions": actions, "target": self.options.target, "reason": reason}))
+                );
             }
             "propose" => {
                 self.errors = self.field_errors();
                 if self.errors.is_empty() {
-                    return Some(json!({"actions": self.actions, "target": self.options.target, "reason": reason}));
+                    return Ok(Some(
+                        json!({"actions": self.actions, "target": self.options.target, "reason": reason}),
+                    ));
                 }
-                self.failure = Some(ApiError::new(400, tr("Correct the marked fields.")));
+                return Err(ApiError::new(400, tr("Correct the marked fields.")));
             }
+            super::RESTORE => {}
             "add" => {
                 self.focus = action_id(self.actions.len());
                 self.actions.push(Action::default());
@@ -117,7 +128,7 @@ impl FixEditor {
                 }
             }
         }
-        None
+        Ok(None)
     }
 
     /// Returns the offered action that can stop the target. None if it has no replicas.
@@ -191,25 +202,18 @@ impl FixEditor {
         errors
     }
 
-    /// Takes the response to the proposal. Returns whether it was accepted.
-    pub fn apply_response(&mut self, status: u16, body: &str) -> bool {
-        let response: Value = serde_json::from_str(body).unwrap_or_default();
-        self.failure = match convert::<Single<Fix>>(&response) {
-            Ok(Single { spec: fix, .. }) if fix.state == FixState::Refused => Some(ApiError::new(422, &fix.message)),
-            Ok(_) => None,
-            Err(_) => Some(ApiError::from_response(status, body)),
+    /// Returns the path of the next page, or marks the fields that the API has refused.
+    pub fn apply_response(&mut self, response: Result<Fix, ApiError>) -> Result<String, ApiError> {
+        let Err(error) = response else {
+            return Ok(format!("{}#fix", self.incident_path()));
         };
-        let fields = convert::<ErrorBody>(&response).map(|error| error.fields);
-        let fields = fields.unwrap_or_default();
-        let errors = fields
-            .iter()
-            .map(|error| Some((field_id(&error.field)?, error.message.clone())));
-        self.errors = errors.flatten().collect();
+        let errors = (error.fields.iter()).filter_map(|it| Some((field_id(&it.field)?, it.message.clone())));
+        self.errors = errors.collect();
         // The message of the response consists of those of its fields.
-        if !fields.is_empty() && self.errors.len() == fields.len() {
-            self.failure = Some(ApiError::new(status, tr("Correct the marked fields.")));
+        if !self.errors.is_empty() && self.errors.len() == error.fields.len() {
+            return Err(ApiError::new(error.status, tr("Correct the marked fields.")));
         }
-        self.failure.is_none()
+        Err(error)
     }
 
     /// Returns the content of the form as text.

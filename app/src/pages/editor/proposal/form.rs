@@ -2,23 +2,22 @@
 
 use super::ProposalEditor;
 use crate::{
-    PageContext,
     base::{
         access::{has_role, read_only_reason},
         page::set_status,
     },
     components::{
         data::notice::ErrorNotice,
-        form::page_form::{hidden, input},
+        form::{FormField, PostForm, cancel_link},
         text::{
             comment::{newest_note, note_frame},
-            format::{capitalize, resource_label},
+            format::resource_label,
             link::{href, workload_href, workload_tab_href},
             time::Ago,
             title::headline,
         },
     },
-    pages::editor_field::failure_notice,
+    pages::editor::fields::Fields,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -63,11 +62,6 @@ impl ProposalEditor {
     }
 
     fn form(&self, detail: &WorkloadDetail) -> AnyView {
-        let caller = expect_context::<PageContext>().session.map(|user| user.key_id);
-        let failure = self.failure.as_ref().map(|error| {
-            set_status(error.status);
-            failure_notice(tr("Not proposed. "), &capitalize(&error.message), &StringMap::new())
-        });
         let choices = match self.operation {
             WorkloadOperation::Restart => {
                 view! { <p>{tr("Replaces the pods by a rollout, with the same settings.")}</p> }
@@ -75,19 +69,19 @@ impl ProposalEditor {
             WorkloadOperation::RollBack => self.revision_choices(),
             WorkloadOperation::Scale => self.replicas_field(detail),
         };
-        view! {
-            <form class="editor proposal" method="post" action="#">
-                {hidden("caller", &caller.unwrap_or_default())} {failure}
+        let content = view! {
                 {self.incidents.iter().filter_map(newest_note).map(note_frame).collect_view()}
                 {choices} {self.incident_choices()}
-                {input(&self.values, "reason", tr("Why it should help"), "")}
+                {FormField::input("reason", tr("Why it should help")).view(&self.values)}
                 <p class="dim">{tr("The next page shows the diff. Nothing changes until it is approved.")}</p>
                 <div class="buttons">
                     <button class="btn go" type="submit">{tr("Propose fix")}</button>
-                    <a class="go" href=workload_href(&self.workload)>{tr("Cancel")}</a>
+                    {cancel_link(workload_href(&self.workload))}
                 </div>
-            </form>
-        }
+        };
+        let (errors, focus) = (&StringMap::new(), "");
+        let form = PostForm::of_editor(&self.api_path()).class("editor proposal");
+        Fields { errors, focus }.form(form, "propose", content)
     }
 
     fn replicas_field(&self, detail: &WorkloadDetail) -> AnyView {
@@ -95,8 +89,8 @@ impl ProposalEditor {
         let value = self.values.first("replicas").unwrap_or(&present).to_owned();
         view! {
             <label class="field">
-                {tr_format!("Replicas, now {}", present)}
-                <input type="text" name="replicas" value=value inputmode="numeric" pattern="[0-9]+" required />
+                <span>{tr_format!("Replicas, now {}", present)}</span>
+                <input type="text" name="replicas" value=value inputmode="numeric" required />
             </label>
             <p class="dim">{tr("0 stops the workload until somebody scales it up again.")}</p>
         }

@@ -1,15 +1,16 @@
-//! The page that proposes to restart, roll back or scale a workload. Only the server renders it.
+//! The page that proposes to restart, roll back or scale a workload.
 
 mod form;
 
 use crate::{
-    base::client::{ApiError, ServerApi, convert},
+    base::client::{ApiError, ServerApi},
     components::text::link::{encode_segment, object_path},
     tr,
 };
 use opsdeck_api::{
     List, Query, ResourceRef, Single,
-    fix::{Fix, FixState},
+    fix::Fix,
+    form::{Method, Write},
     incident::{IncidentItem, UNRESOLVED},
     operation::WorkloadOperation,
     workload::{
@@ -17,7 +18,7 @@ use opsdeck_api::{
         objects::{WorkloadRevision, WorkloadRevisions},
     },
 };
-use serde_json::{Value, json};
+use serde_json::json;
 
 /// State of the page.
 #[derive(Clone, Debug)]
@@ -32,8 +33,6 @@ pub struct ProposalEditor {
     incidents: Vec<IncidentItem>,
     /// The fields `revision`, `replicas`, `incident` and `reason`.
     values: Query,
-    /// The reason why the posted proposal was not accepted.
-    failure: Option<ApiError>,
     refusal: Option<String>,
 }
 
@@ -52,7 +51,6 @@ impl ProposalEditor {
             revisions: Vec::new(),
             incidents: Vec::new(),
             values: query,
-            failure: None,
             refusal: None,
         };
         editor.detail = editor.load(api).await;
@@ -90,22 +88,35 @@ impl ProposalEditor {
         self.refusal = Some(reason);
     }
 
-    /// Applies a posted form. Returns the body of the proposal, if it is to be sent now.
-    pub fn apply_form(&mut self, fields: &[(String, String)]) -> Option<Value> {
-        self.values = (fields.iter()).fold(Query::default(), |all, (name, value)| all.and(name, value.trim()));
-        self.detail.as_ref().ok()?;
-        let params = self.operation.params(match self.operation {
-            WorkloadOperation::Restart => "",
-            WorkloadOperation::RollBack => self.value("revision"),
-            WorkloadOperation::Scale => self.value("replicas"),
-        });
-        // Without a number, a rollback would go to the previous revision, even if that has failed.
-        if params.as_object()?.values().any(|value| value == "") {
-            self.failure = Some(ApiError::new(400, tr("Enter a value.")));
-            return None;
+    pub fn namespace(&self) -> &str {
+        &self.workload.namespace
+    }
+
+    pub fn apply_form(&mut self, fields: &Query) -> Result<Option<Write>, ApiError> {
+        self.values = (fields.pairs()).fold(Query::default(), |all, (name, value)| all.and(name, value.trim()));
+        let kind = self.operation.action_type(&self.workload.kind);
+        if self.detail.is_err() || kind.is_none() || self.value("button") == super::RESTORE {
+            return Ok(None);
         }
-        let action = json!({"type": self.operation.action_type(&self.workload.kind)?, "params": params});
-        Some(json!({"actions": [action], "target": self.workload, "reason": self.value("reason")}))
+        let number = match self.operation {
+            WorkloadOperation::Restart => None,
+            WorkloadOperation::RollBack => Some(self.value("revision")),
+            WorkloadOperation::Scale => Some(self.value("replicas")),
+        };
+        // Without a number, a rollback would go to the previous revision, even if that has failed.
+        if number == Some("") {
+            return Err(ApiError::new(400, tr("Enter a value.")));
+        }
+        let action = json!({"type": kind, "params": self.operation.params(number.unwrap_or_default())});
+        Ok(Some(Write {
+            method: Method::Post,
+            path: self.api_path(),
+            body: json!({"actions": [action], "target": self.workload, "reason": self.value("reason")}),
+        }))
+    }
+
+    pub fn typed_values(&self) -> String {
+        self.value("reason").to_owned()
     }
 
     /// Returns the path below `/api/v1` to which the proposal is sent.
@@ -116,22 +127,13 @@ impl ProposalEditor {
         }
     }
 
-    /// Takes the response to the proposal. Returns the path of the page with its diff, if it was
-    /// accepted.
-    pub fn apply_response(&mut self, status: u16, body: &str) -> Option<String> {
-        let response: Value = serde_json::from_str(body).unwrap_or_default();
-        self.failure = Some(match convert::<Single<Fix>>(&response).map(|it| it.spec) {
-            Ok(fix) if fix.state == FixState::Refused => ApiError::new(422, &fix.message),
-            Ok(fix) => {
-                let namespace = encode_segment(&fix.namespace);
-                return Some(match self.value("incident") {
-                    "" => format!("/remediations/{namespace}/{}", encode_segment(&fix.name)),
-                    incident => format!("/incidents/{namespace}/{}#fix", encode_segment(incident)),
-                });
-            }
-            Err(_) => ApiError::from_response(status, body),
-        });
-        None
+    /// Returns the path of the page with the diff of the proposed fix.
+    pub fn page_of(&self, fix: &Fix) -> String {
+        let namespace = encode_segment(&fix.namespace);
+        match self.value("incident") {
+            "" => format!("/remediations/{namespace}/{}", encode_segment(&fix.name)),
+            incident => format!("/incidents/{namespace}/{}#fix", encode_segment(incident)),
+        }
     }
 
     fn value(&self, name: &str) -> &str {

@@ -2,20 +2,20 @@
 
 use super::{FixEditor, action_id, files, param_id};
 use crate::{
-    PageContext,
     base::{
         access::{has_role, read_only_reason},
         client::ApiError,
         page::set_status,
     },
+    components::form::{FormField, PostForm, cancel_link},
     components::{
         data::notice::{ErrorNotice, settings_notice},
         text::{
-            format::{action_label, capitalize, resource_label},
+            format::{action_label, resource_label},
             link::{href, object_href},
         },
     },
-    pages::editor_field::{Control, Fields, failure_notice},
+    pages::editor::fields::Fields,
     tr, tr_format, view,
 };
 use leptos::prelude::*;
@@ -51,42 +51,30 @@ impl FixEditor {
     }
 
     fn form(&self) -> AnyView {
-        let caller = expect_context::<PageContext>().session.map(|user| user.key_id);
-        let failure = self.failure.as_ref().map(|error| {
-            set_status(error.status);
-            failure_notice(tr("Not proposed. "), &capitalize(&error.message), &self.errors)
-        });
-        let is_changed = self.failure.is_some() || !self.focus.is_empty();
+        let (errors, focus) = (&self.errors, &self.focus);
+        let fields = Fields { errors, focus };
         let has_steps = !self.options.actions.is_empty() || self.actions.iter().any(|action| !action.kind.is_empty());
         let no_steps = || view! { <p>{tr_format!("This installation has no action for {}.", resource_label(&self.options.target))}</p> };
-        view! {
-            // Browsers ignore `autofocus` if the URL points to a field. `#` removes such a target.
-            <form class="editor" method="post" action="#" data-changed=is_changed.then_some("true")>
-                // The Enter key presses the first button.
-                <button type="submit" name="button" value="propose" hidden></button>
-                <input type="hidden" name="caller" value=caller.unwrap_or_default() />
-                {failure}
-                {if has_steps { self.steps() } else { no_steps() }}
+        let content = view! {
+                {if has_steps { self.steps(fields) } else { no_steps() }}
                 {self.options.notice.as_ref().map(|notice| settings_notice("notice", notice, "fixes"))}
                 {self.options.config_maps.iter().map(files::panel).collect_view()}
                 {(!self.runbooks.is_empty()).then(|| self.runbook_buttons())}
                 {self.scale_action().map(|_| self.stop_button())}
-            </form>
-        }
+        };
+        fields.form(PostForm::of_editor(&self.api_path()), "propose", content)
     }
 
-    fn steps(&self) -> AnyView {
-        let (errors, focus) = (&self.errors, &self.focus);
-        let fields = Fields { errors, focus };
+    fn steps(&self, fields: Fields<'_>) -> AnyView {
         let actions = self.actions.iter().enumerate();
         view! {
             <p>{tr_format!("The actions apply to {}. The next page shows their diff. Your proposal replaces the one that waits.", resource_label(&self.options.target))}</p>
             {actions.map(|(index, action)| self.action(index, action, fields)).collect_view()}
-            {fields.field("reason", "reason", tr("Why it should help"), &self.reason, Control::Text(""))}
+            {fields.field("reason", FormField::input("reason", tr("Why it should help")), &self.reason)}
             <div class="buttons">
                 {button("propose".into(), "btn go", tr("Propose fix").into())}
                 {button("add".into(), "btn", tr("Add step").into())}
-                <a class="go" href=href(&self.incident_path())>{tr("Cancel")}</a>
+                {cancel_link(href(&self.incident_path()))}
             </div>
         }
     }
@@ -94,8 +82,8 @@ impl FixEditor {
     fn action(&self, index: usize, action: &Action, fields: Fields<'_>) -> AnyView {
         let kinds: Vec<_> = self.options.actions.iter().map(|it| it.kind.as_str()).collect();
         let (key_label, control) = match action.kind.as_str() {
-            files::ACTION => (tr("File or key"), Control::File),
-            _ => (tr("Other parameter"), Control::Text("")),
+            files::ACTION => (tr("File or key"), FormField::file("other.value", tr("Value"))),
+            _ => (tr("Other parameter"), FormField::input("other.value", tr("Value"))),
         };
         let mut others = action.params.clone();
         let params = self.info(action).into_iter().flat_map(|info| &info.params);
@@ -113,8 +101,8 @@ impl FixEditor {
                 let id = param_id(index, &key);
                 view! {
                     <div class="pair">
-                        {fields.field(&format!("key-{id}"), "other.key", key_label, &key, Control::Text(""))}
-                        {fields.field(&id, "other.value", tr("Value"), &value, control)}
+                        {fields.field(&format!("key-{id}"), FormField::input("other.key", key_label), &key)}
+                        {fields.field(&id, control.clone(), &value)}
                     </div>
                 }
             });
@@ -122,7 +110,7 @@ impl FixEditor {
         view! {
             <fieldset class="panel">
                 <legend>{tr_format!("Step {}", index + 1)}</legend>
-                {fields.field(&action_id(index), "action", tr("Action"), &action.kind, Control::Select(&kinds, action_label))}
+                {fields.field(&action_id(index), FormField::menu("action", tr("Action"), &kinds, action_label).required(), &action.kind)}
                 <div class="parameters">
                     {params} {others.collect_view()}
                     <input type="hidden" name="shown" value=action.kind.clone() hidden />
