@@ -123,6 +123,9 @@ function show(control, state) {
   if (stateOf(control) === state) return;
   if (isChoice(control)) control.checked = state === true;
   else control.value = String(state);
+  // A closed section must not hide a value that the form would send.
+  const section = control.closest("form details");
+  if (state && section instanceof HTMLDetailsElement) section.open = true;
   announce(control);
 }
 

@@ -99,7 +99,10 @@ async function restore(posted) {
   body.set("button", "restore");
   // The key of the user may have been replaced since.
   body.set("caller", fields(editor()).get("caller"));
+  // Typing into the stored version would replace the draft.
+  for (const part of editor().children) part.inert = true;
   if (await send(body)) notify("notice", tr("Your unsent changes are restored. Cancel discards them."));
+  else editor().querySelector("[data-answer]").append(" ", tr("Reload the page to get your unsent changes."));
 }
 
 if (editor()) {

@@ -28,6 +28,15 @@ addEventListener(
   { capture: true },
 );
 
+addEventListener(
+  "opsdeck-saved",
+  ({ target }) => {
+    const all = target instanceof Element && target.querySelector("[type=checkbox][name=all]");
+    if (all instanceof HTMLInputElement) all.checked = false;
+  },
+  { capture: true },
+);
+
 onUpdate(() => {
   const all = rows();
   const header = document.querySelector(".pick-page");

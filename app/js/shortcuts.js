@@ -46,12 +46,13 @@ function selectRow({ shiftKey }) {
 
 /** Returns a control for the selected rows. Without a selection, it selects the focused row. */
 function findBulkControl(selector) {
-  if (!find(".pick:checked")) selectRow({ shiftKey: false });
+  // A key that means "this row" must not act on rows out of sight.
+  if (!find(".pick:checked") && !find(".list .bulk input:checked")) selectRow({ shiftKey: false });
   return find(".pick:checked") && find(`.list .bulk ${selector}`);
 }
 
 function acknowledge() {
-  const button = find('main form[id*="/acknowledge?"] button') ?? findBulkControl("[value=acknowledge]");
+  const button = find('main form[data-form*="/acknowledge?"] button') ?? findBulkControl("[value=acknowledge]");
   // The focus stays on the row.
   button?.click();
 }

@@ -62,7 +62,7 @@ async function expectSortedColumns(page: Page, list: string, headers = "thead th
     await page.goto(href);
     const sign = (await page.locator("th[aria-sort]").getAttribute("aria-sort")) === "ascending" ? 1 : -1;
     const shown = await column(page, index);
-    expect.soft(shown, href).toEqual([...shown].sort((a, b) => sign * (Number(a > b) - Number(a < b))));
+    expect.soft(shown, href).toEqual(shown.toSorted((a, b) => sign * (Number(a > b) - Number(a < b))));
   }
 }
 
@@ -135,16 +135,16 @@ test("an unreachable Instance is not ready", async ({ page }) => {
   await expect(rows(page).filter({ hasText: "Unreachable" })).not.toHaveCount(0);
 });
 
+async function openPreview(page: Page) {
+  const preview = await startPreview();
+  const waiting = async () => (await (await page.request.get(`${preview.url}/api/v1/approvals?waiting=true`)).json()).metadata.totalCount;
+  await expect.poll(waiting, { timeout: 30_000 }).toBe(9);
+  await page.goto(preview.url);
+  return preview;
+}
+
 test.describe("with a shared incident", () => {
   test.use({ storageState: SIGNED_OUT, extraHTTPHeaders: { "X-API-Key": KEY.operator } });
-
-  async function openPreview(page: Page) {
-    const preview = await startPreview();
-    const waiting = async () => (await (await page.request.get(`${preview.url}/api/v1/approvals?waiting=true`)).json()).metadata.totalCount;
-    await expect.poll(waiting, { timeout: 30_000 }).toBe(9);
-    await page.goto(preview.url);
-    return preview;
-  }
 
   test("one thing has one count", async ({ page }) => {
     await using preview = await openPreview(page);
@@ -213,7 +213,8 @@ test.describe("with a shared incident", () => {
   });
 
   test("the first runbook can be written", async ({ page }) => {
-    await using _preview = await openPreview(page);
+    await using preview = await openPreview(page);
+    await expect(page).toHaveURL(`${preview.url}/`);
     await navigation(page).getByRole("link", { name: "Fixes" }).click();
     await expect(page.getByRole("link", { name: "New runbook" })).toHaveAttribute("href", "/runbooks/new");
   });

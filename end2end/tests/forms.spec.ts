@@ -77,6 +77,29 @@ for (const javaScriptEnabled of [true, false])
       await expect(field(page, "Holder")).toHaveValue("Ana Lima");
     });
 
+    test("newer text of a colleague needs a tick", async ({ page }) => {
+      await using server = await startServer({ keys: KEYS, objects: OBJECTS });
+      await openAs(page, server.url + POST_MORTEM, "key-of-mira");
+      await ready(page);
+      await formToggle(page, "Edit text").click();
+      const rootCause = page.getByRole("textbox", { name: "Root cause", exact: true });
+      await rootCause.fill("a leak");
+      const [{ revision }] = await list(server.url, "postmortems", "key-of-tomasz");
+      const theirs = { revision, rootCause: "a bad index", impact: "no orders" };
+      expect(await server.post("key-of-tomasz", "/postmortems/api-review/edit?namespace=shop", theirs)).toBe(200);
+      if (javaScriptEnabled) await expect(rootCause).toBeFocused();
+      else await button(page, "Save text").click();
+      await expect(page.locator(".field .notice")).toContainText("a bad index");
+      await expect(rootCause).toHaveValue("a leak");
+      await button(page, "Save text").click();
+      await expect(field(page, "Replace it with mine")).toBeFocused();
+
+      await field(page, "Replace it with mine").check();
+      await button(page, "Save text").click();
+      await expect(result(page)).toContainText("Saved.");
+      expect(await list(server.url, "postmortems", "key-of-mira")).toMatchObject([{ rootCause: "a leak", impact: "no orders" }]);
+    });
+
     test("admin deletes a runbook", async ({ page }) => {
       await using server = await startServer({ keys: KEYS });
       const trigger = { signalType: "latency", severity: "low", resourceKind: "Deployment" };
@@ -90,27 +113,6 @@ for (const javaScriptEnabled of [true, false])
       expect(await list(server.url, "runbooks", "key-of-tomasz")).toEqual([]);
     });
   });
-
-test("newer text of a colleague needs a tick", async ({ page }) => {
-  await using server = await startServer({ keys: KEYS, objects: OBJECTS });
-  await openSignedIn(page, server.url + POST_MORTEM);
-  await formToggle(page, "Edit text").click();
-  const rootCause = page.getByRole("textbox", { name: "Root cause", exact: true });
-  await rootCause.fill("a leak");
-  const [{ revision }] = await list(server.url, "postmortems", "key-of-tomasz");
-  const theirs = { revision, rootCause: "a bad index", impact: "no orders" };
-  expect(await server.post("key-of-tomasz", "/postmortems/api-review/edit?namespace=shop", theirs)).toBe(200);
-  await expect(page.getByRole("alert")).toContainText("a bad index");
-  await expect(rootCause).toBeFocused();
-  await expect(rootCause).toHaveValue("a leak");
-  await button(page, "Save text").click();
-  await expect(field(page, "Replace it with mine")).toBeFocused();
-
-  await field(page, "Replace it with mine").check();
-  await button(page, "Save text").click();
-  await expect(result(page)).toContainText("Saved.");
-  expect(await list(server.url, "postmortems", "key-of-mira")).toMatchObject([{ rootCause: "a leak", impact: "no orders" }]);
-});
 
 test("refused approval stays above the next fix", async ({ page }) => {
   await using preview = await startPreview();
@@ -158,6 +160,16 @@ test("ticks of two pages are sent together", async ({ page }) => {
   await button(page, "Acknowledge").click();
   await expect(result(page)).toContainText("2 of 2 incidents updated");
   await expect(page.getByRole("main").getByRole("checkbox", { checked: true })).toHaveCount(0);
+});
+
+test("row that has left the list is not sent", async ({ page }) => {
+  await using server = await startServer({ keys: KEYS, objects: ["a", "b"].map((name) => incident(name)) });
+  await openSignedIn(page, `${server.url}/incidents`);
+  expect(await server.post("key-of-tomasz", "/incidents/a/snooze", { duration: "1h" })).toBe(200);
+  await rows(page).getByRole("checkbox").and(page.locator("[value='shop=a']")).waitFor({ state: "detached" });
+  await rows(page).getByRole("checkbox").check();
+  await button(page, "Acknowledge").click();
+  await expect(result(page)).toContainText("1 of 1 incidents updated");
 });
 
 test("cause form returns with its saved rule", async ({ page }) => {

@@ -6,6 +6,8 @@ import type { Page } from "@playwright/test";
 const results = (page: Page) => page.getByRole("list", { name: "Results" }).getByRole("link");
 const POD = "booking-api-7c9d6f5b48-x2m4q";
 
+const paths = (links: Element[]) => links.map((link) => (link as HTMLAnchorElement).pathname);
+
 test("box and dialog find the same things", async ({ page, api }) => {
   const [incident] = await api.list("incidents?resource=booking-api&open=true");
   const workload = "/workloads/travel/booking-api?kind=Deployment";
@@ -36,7 +38,6 @@ test("box and dialog find the same things", async ({ page, api }) => {
 
 test("search finds each page of the navigation", async ({ page }) => {
   await open(page, "/search");
-  const paths = (links: Element[]) => links.map((link) => (link as HTMLAnchorElement).pathname);
   const linked = await page.locator(".rail nav a").evaluateAll(paths);
   expect(await results(page).evaluateAll(paths)).toEqual(expect.arrayContaining(linked));
 });

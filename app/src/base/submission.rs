@@ -14,6 +14,8 @@ pub struct Submission {
     pub values: StringMap,
     /// The labels of the fields for free text, by their names.
     pub labels: StringMap,
+    /// The stored texts that the form has shown, by the names of their fields.
+    pub originals: StringMap,
     /// Result for each object of a bulk action, or the one object that the API has returned.
     pub results: Vec<Value>,
 }
@@ -21,9 +23,14 @@ pub struct Submission {
 impl Submission {
     /// Takes the fields of a form, and the response of the API.
     pub fn new(fields: &Query, response: Result<Value, ApiError>) -> Self {
-        let labels = fields
-            .pairs()
-            .filter_map(|(name, label)| Some((name.strip_prefix(form::LABEL)?.to_owned(), label.to_owned())));
+        let with_prefix = |prefix: &str| {
+            let pairs = fields
+                .pairs()
+                .filter_map(|(name, text)| Some((name.strip_prefix(prefix)?, text)));
+            pairs
+                .map(|(name, text)| (name.to_owned(), text.replace("\r\n", "\n")))
+                .collect()
+        };
         let results = response.as_ref().ok().and_then(|response| {
             let object = response.get("spec").map(|object| vec![object.clone()]);
             object.or_else(|| response["items"].as_array().cloned())
@@ -32,7 +39,8 @@ impl Submission {
             path: fields.first("act").unwrap_or_default().to_owned(),
             error: response.err(),
             values: form::values(fields),
-            labels: labels.collect(),
+            labels: with_prefix(form::LABEL),
+            originals: with_prefix(form::ORIGINAL),
             results: results.unwrap_or_default(),
         }
     }

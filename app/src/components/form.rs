@@ -155,7 +155,11 @@ fn current_page() -> String {
 pub(crate) fn initial_values(path: &str, defaults: Query) -> Query {
     let refused = refused_by_server().filter(|it| it.path == path);
     let values = refused.iter().flat_map(|it| &it.values);
-    values.fold(defaults, |all, (name, value)| all.without(name).and(name, value))
+    let values = values.fold(defaults, |all, (name, value)| all.without(name).and(name, value));
+    let originals = refused.iter().flat_map(|it| &it.originals);
+    originals.fold(values, |all, (name, text)| {
+        all.and(&format!("{}{name}", form::ORIGINAL), text)
+    })
 }
 
 /// Returns the refused form that has led to this page, until the user has gone on.

@@ -47,6 +47,8 @@ static KIND_VIEWS: &[&KindView] = &[
     &audit::VIEW,
 ];
 
+type SummaryFn = fn(&List<Value>) -> Option<String>;
+
 /// Describes the list page and the object page of a kind.
 pub(crate) struct KindView {
     pub(crate) info: &'static KindInfo,
@@ -73,7 +75,7 @@ pub(crate) struct KindView {
     /// Renders the button at the end of the heading's line.
     pub(crate) action: fn() -> Option<AnyView>,
     /// Describes the loaded rows, at the end of the heading's line.
-    pub(crate) summary: Option<fn(&List<Value>) -> Option<String>>,
+    pub(crate) summary: Option<SummaryFn>,
     /// The value of the parameter `group`, with which one row stands for several objects.
     pub(crate) group: &'static str,
     /// Renders content above the table.

@@ -91,7 +91,8 @@ pub struct SilenceBody {
     pub duration: Option<String>,
     #[serde(default, deserialize_with = "strict_window")]
     pub window: Option<SilenceWindow>,
-    /// The id of a silence to edit. Its author stays, and no message goes out in between.
+    /// The id of a silence to edit. No message goes out in between. Its author stays if only the
+    /// times change.
     pub replaces: Option<String>,
 }
 

@@ -5,7 +5,7 @@ use crate::auth::authentication::AuthResult;
 use axum::{
     Router,
     extract::{Request, State},
-    response::{IntoResponse as _, Response},
+    response::Response,
     routing::{MethodRouter, get},
 };
 use http::{StatusCode, Uri};
@@ -15,8 +15,6 @@ use opsdeck_domain::fixes::actions::ACTIONS;
 use opsdeck_remediation::actions;
 use opsdeck_resources::Signal;
 
-/// Maximum number of form fields. Each step adds several kilobytes to the response.
-const MAX_FIELDS: usize = 2000;
 /// `app/js/editor.js` sends this header, because `fetch` hides the fragment of a redirect.
 const SCRIPT_HEADER: &str = "x-opsdeck-script";
 
@@ -48,10 +46,6 @@ async fn show(State(pages): State<Pages>, request: Request) -> Response {
 }
 
 async fn submit(State(pages): State<Pages>, uri: Uri, form: PostedForm) -> Response {
-    if form.fields.pairs().count() > MAX_FIELDS {
-        let message = "The form has too many steps for this page. Use the REST API.\n";
-        return (StatusCode::PAYLOAD_TOO_LARGE, message).into_response();
-    }
     let base_path = &pages.app.base_path;
     let mut editor = open(&pages, &form.auth, form.language, &uri).await;
     let error = match editor.apply_form(&form.fields) {

@@ -34,6 +34,9 @@ const MAX_SESSION_FORM_BYTES: usize = 8 * 1024;
 /// Percent-encoding makes a text up to three times as long as in the API.
 const MAX_ACTION_FORM_BYTES: usize = 3 * payload::MAX_BODY_BYTES;
 
+/// Each step of an editor adds several kilobytes to the response.
+const MAX_FIELDS: usize = 1500;
+
 /// Cookie that tells the next page which action was completed.
 const COMPLETED_ACTION_COOKIE: &str = "opsdeck_done";
 const COMPLETED_ACTION_LIFETIME: Duration = Duration::seconds(60);
@@ -175,6 +178,10 @@ impl FromRequest<Pages> for PostedForm {
         }
         let (headers, language) = (request.headers().clone(), language(&request));
         let pairs: Vec<(String, String)> = read_form(request, MAX_ACTION_FORM_BYTES).await?;
+        if pairs.len() > MAX_FIELDS {
+            let message = "The form has too many fields for a page. Use the REST API.\n";
+            return Err((StatusCode::PAYLOAD_TOO_LARGE, message).into_response());
+        }
         let fields = (pairs.iter()).fold(Query::default(), |all, (name, value)| all.and(name, value));
         limit.map_err(|limited| rate_limited_form(pages, limited, &fields, language))?;
         Ok(Self {

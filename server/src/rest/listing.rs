@@ -44,10 +44,12 @@ impl ApiRequest {
         request.run_list::<K>(narrow(selection), Self::list_selected::<K>).await
     }
 
-    /// Reads the selection. The search for an incident's number or title reads all incidents.
+    /// Reads the selection. The search for the names that a page shows reads all incidents.
     pub(super) async fn with_selection<K: Indexed>(self) -> Result<(Self, Selection), Error> {
         let has_values = |name| K::info().filter(name).is_some() && self.params.get(name).is_some();
-        if self.params.get("match") == Some("shown") && ["issue", "resource"].into_iter().any(has_values) {
+        if self.params.get("match") == Some("shown")
+            && ["issue", "resource", "namespace", "owner"].into_iter().any(has_values)
+        {
             return self.prepare_blocking(|request| Ok(request.selection::<K>())).await;
         }
         let selection = self.selection::<K>();

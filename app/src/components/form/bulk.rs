@@ -31,6 +31,7 @@ pub(crate) fn row_checkbox(item: &IssueName) -> Option<AnyView> {
 pub(crate) fn page_checkbox(rows: &[Row]) -> Option<AnyView> {
     let ids: Vec<_> = rows
         .iter()
+        .filter(|row| !row.has_left)
         .map(|row| &row.id)
         .filter(|id| may_change(id))
         .map(row_id)
@@ -60,17 +61,19 @@ fn checkbox(ids: Vec<String>, class: &'static str, label: String) -> AnyView {
 
 /// Renders a checkbox that selects the incidents of all pages. `filter` is the query for the API.
 ///
-/// The tick belongs to `key`, so that it never applies to another list.
+/// The tick is no part of the draft, and is cleared when `key` changes. It would otherwise apply to
+/// incidents that the user has never seen.
 pub(crate) fn all_pages_checkbox(key: String, filter: String, total: u64) -> AnyView {
     if total > MAX_BULK_ITEMS as u64 {
         let limit = format_count(MAX_BULK_ITEMS as u64);
         return view! { <span class="dim">{tr_format!("To select all pages, filter the list to at most {} incidents.", limit)}</span> };
     }
     let incidents = plural(total, "incident", "incidents");
+    let checkbox = || view! { <input type="checkbox" name="all" value="true" data-derived="" /> };
     view! {
         <input type="hidden" name="filter" value=filter />
         <label class="check">
-            <input type="checkbox" name="all" value=format!("list {key}") /> {tr_format!("All {} that match the filters", incidents)}
+            {FormState::current().render_once(key, Box::new(checkbox))} {tr_format!("All {} that match the filters", incidents)}
         </label>
     }
 }

@@ -118,10 +118,7 @@ impl FormField {
         }
         let value = values.first(&self.name).unwrap_or(&self.value).to_owned();
         let id = self.id.clone().unwrap_or_else(|| format!("field-{}", self.name));
-        // `app/js/drafts.js` shows a newer stored text in the empty element.
-        let original = self.is_stored.then(|| {
-            view! { {hidden(&format!("{ORIGINAL}{}", self.name), &self.value)} <div class="newer"></div> }
-        });
+        let original = self.is_stored.then(|| self.original(values));
         let is_text = !matches!(self.control, Control::Select(_));
         let error = (self.error.clone()).map(|text| view! { <p class="error" id=format!("{id}-error")>{text}</p> });
         view! {
@@ -131,6 +128,23 @@ impl FormField {
                 {is_text.then(|| label_of(&self.name, &self.label))} {original} {error}
             </div>
         }
+    }
+
+    /// Renders the stored text, visibly if a refused form has shown an older one. With JavaScript,
+    /// `app/js/drafts.js` does that in the empty element, before the form is sent.
+    fn original(&self, values: &Query) -> AnyView {
+        let name = format!("{ORIGINAL}{}", self.name);
+        let is_newer = values.first(&self.name).is_some() && values.first(&name).is_some_and(|it| it != self.value);
+        let notice = is_newer.then(|| {
+            view! {
+                <div class="notice bad">
+                    <p>{tr("Somebody else has saved this meanwhile:")}</p>
+                    <pre class="quote">{self.value.clone()}</pre>
+                    <label class="check"><input type="checkbox" required /> {tr("Replace it with mine")}</label>
+                </div>
+            }
+        });
+        view! { {hidden(&name, &self.value)} {notice} <div class="newer"></div> }
     }
 
     fn control(&self, id: String, value: String) -> AnyView {

@@ -107,6 +107,8 @@ fn facts(settings: &FixSettings) -> AnyView {
 
 fn freeze(freeze: Freeze) -> AnyView {
     let text = describe_freeze(&freeze);
+    // A question belongs to the path, and must not appear at the freeze of another namespace.
+    let path = format!("{UNFREEZE}#{}", freeze.namespace.as_deref().unwrap_or_default());
     let may_end = has_role(Role::Operator, freeze.namespace.as_deref().unwrap_or_default());
     let controls = view! {
         <input type="hidden" name="namespace" value=freeze.namespace />
@@ -115,7 +117,7 @@ fn freeze(freeze: Freeze) -> AnyView {
     view! {
         <div class="notice bad freeze">
             <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
-            {may_end.then(|| PostForm::new(UNFREEZE).returning_to("fixes").view(controls))}
+            {may_end.then(|| PostForm::new(&path).returning_to("fixes").view(controls))}
         </div>
     }
 }

@@ -72,7 +72,7 @@ pub(crate) fn new_silence() -> AnyView {
     let (origin, back) = origin(&query);
     let has_scopes = !scopes.is_empty();
     let what = if has_scopes {
-        scope_fields(scopes, &values)
+        scope_fields(scopes, &values, typed)
     } else {
         selector_fields(&values)
     };
@@ -184,14 +184,9 @@ fn scopes(query: &Query) -> Vec<Scope> {
     scopes
 }
 
-fn scope_fields(scopes: Vec<Scope>, values: &Query) -> AnyView {
-    let all_fields = href(
-        &values
-            .clone()
-            .without("selectors")
-            .with("all", "true")
-            .on(NEW_SILENCE_PAGE),
-    );
+fn scope_fields(scopes: Vec<Scope>, values: &Query, typed: RwSignal<Query>) -> AnyView {
+    let page = href(NEW_SILENCE_PAGE);
+    let all_fields = move || typed.get().without("selectors").with("all", "true").on(&page);
     let choices = scopes.into_iter().map(|(label, selectors)| {
         let (text, path) = (selectors.to_string(), selectors.on(MATCHES_PATH));
         let is_checked = values.first("selectors") == Some(text.as_str());

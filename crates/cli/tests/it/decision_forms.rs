@@ -264,6 +264,12 @@ async fn form_at_rate_limit_keeps_its_text() {
 }
 
 #[tokio::test]
+async fn form_with_endless_fields_returns_413() {
+    let response = submit(&app().await, "", "same-origin", &"a&".repeat(100_000)).await;
+    assert_eq!(response.status.as_u16(), 413);
+}
+
+#[tokio::test]
 async fn form_calls_only_the_api() {
     let app = TestApp::with_base_path(vec![issue("checkout-oom", "shop")], KEYS, "/ops").await;
     let cookie = app.sign_in(OPERATOR).await;

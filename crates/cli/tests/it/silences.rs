@@ -348,7 +348,7 @@ async fn simultaneous_extensions_add_up() {
 }
 
 #[tokio::test]
-async fn edited_silence_keeps_author_and_entry() {
+async fn edited_silence_stays_one_entry() {
     let app = TestApp::with_objects(Vec::new()).await;
     let body = json!({"namespace": "shop", "labels": {"tier": "test"}, "reason": "First", "duration": "1h"});
     let first = post(&app, "/silences", body).await;
@@ -366,7 +366,7 @@ async fn edited_silence_keeps_author_and_entry() {
     );
     assert_eq!(ended["items"], json!([]));
     let edited = &current["items"][0];
-    assert_eq!(edited["author"], first["author"]);
+    assert_ne!(edited["author"], first["author"], "the reason is that of the editor");
 
     let target = format!("/api/v1/silences/{}", edited["id"].as_str().unwrap());
     app.request(Method::DELETE, &target).key(ADMIN).expect_ok().await;
@@ -377,6 +377,20 @@ async fn edited_silence_keeps_author_and_entry() {
     }
     let body = json!({"namespace": "shop", "reason": "Third", "duration": "1h", "replaces": first["id"]});
     assert_eq!(try_post(&app, "/silences", body).await.status, 404);
+}
+
+#[tokio::test]
+async fn new_end_keeps_the_author() {
+    let app = TestApp::with_objects(Vec::new()).await;
+    let first = post(
+        &app,
+        "/silences",
+        json!({"namespace": "shop", "reason": "Load test", "duration": "1h"}),
+    )
+    .await;
+    let body = json!({"namespace": "shop", "reason": "Load test", "duration": "7d", "replaces": first["id"]});
+    assert_eq!(app.post("/silences", ADMIN, &body.to_string()).await.status, 201);
+    assert_eq!(get(&app, "/silences").await["items"][0]["author"], first["author"]);
 }
 
 #[tokio::test]

@@ -35,7 +35,7 @@ const MANY_WORKLOADS: usize = 500;
 /// No rule takes fewer errors in a minute for a rise.
 const MIN_SUSPECT_ERRORS: u32 = 3;
 /// The first occurrences of the errors of all containers.
-const MAX_OCCURRENCE_BYTES: usize = 8 * 1024 * 1024;
+const MAX_OCCURRENCE_BYTES: usize = 8 << 20;
 
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]

@@ -113,7 +113,7 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     let mut replaced = None;
     if let Some(id) = &body.replaces {
         let old = find_for_write(&request, id).await?;
-        silence = edited(&old, &body, request.now)?;
+        silence = edited(&old, &body, &request.caller.principal.name, request.now)?;
         replaced = Some(ended_now(old, &request));
     } else if request.confirmation.is_wanted() {
         read_stored(&request).await?;

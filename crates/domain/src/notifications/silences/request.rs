@@ -32,10 +32,14 @@ pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Sil
     Ok(silence)
 }
 
-/// Returns a silence after an edit. Its author stays, and so does a start in the past, unless the
-/// request has another one.
-pub fn edited(old: &Silence, body: &SilenceBody, now: Timestamp) -> Result<Silence, Invalid> {
-    let mut silence = requested(body, &old.author, now)?;
+/// Returns a silence after an edit. Its author stays if only the times change. A start in the past
+/// stays, unless the request has another one.
+pub fn edited(old: &Silence, body: &SilenceBody, editor: &str, now: Timestamp) -> Result<Silence, Invalid> {
+    let mut silence = requested(body, editor, now)?;
+    let has_same_effect = old.selectors() == silence.selectors() && old.max_severity == silence.max_severity;
+    if has_same_effect && old.reason == silence.reason {
+        silence.author.clone_from(&old.author);
+    }
     let has_started = (old.starts_at.as_deref().and_then(moment::parse)).is_some_and(|start| start <= now);
     if has_started && filled(&body.starts_at).is_none() && old.namespace == silence.namespace {
         silence.starts_at.clone_from(&old.starts_at);
