@@ -39,7 +39,8 @@ function load() {
 
 function store() {
   try {
-    sessionStorage.setItem(STORAGE_KEY, JSON.stringify([...drafts]));
+    if (drafts.size > 0) sessionStorage.setItem(STORAGE_KEY, JSON.stringify([...drafts]));
+    else sessionStorage.removeItem(STORAGE_KEY);
   } catch {
     // Without storage, the drafts last as long as the page.
   }

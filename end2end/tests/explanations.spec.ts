@@ -62,7 +62,7 @@ const fix = (page: Page) => page.getByRole("region", { name: "Fix", exact: true 
 
 async function replaceWaitingFix(page: Page) {
   await press(page, "Propose instead of the waiting fix");
-  await panel(page).getByLabel("Yes, continue").check();
+  await panel(page).getByLabel("Continue anyway").check();
   await press(page, "Propose instead of the waiting fix");
 }
 

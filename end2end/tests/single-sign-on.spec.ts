@@ -270,14 +270,13 @@ test("renewal keeps the selection and never loops", async ({ page, site }) => {
   await expect(providerLink(page)).toBeVisible();
 });
 
-test("editor sends its form again after a sign-in", async ({ page, context, site }) => {
+test("editor has its text after a sign-in", async ({ page, context, site }) => {
   await signInAs(page, `${site.url}/runbooks/new`, "carla");
   await expect(page.getByText("You may create runbooks in shop, shop-*.")).toBeVisible();
   await field(page, "Description").first().fill("a long text");
   await context.clearCookies({ domain: "localhost" });
   await button(page, "Add step").click();
-  const [tab] = await Promise.all([context.waitForEvent("page"), providerLink(page).click()]);
-  await expect(accountMenu(tab)).toBeVisible();
-  await page.reload();
+  await page.getByRole("link", { name: "Sign in again" }).click();
+  await providerLink(page).click();
   await expect(field(page, "Description").first()).toHaveValue("a long text");
 });

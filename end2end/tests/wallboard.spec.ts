@@ -1,6 +1,6 @@
 // The page for a team screen.
 import { expect, findViolations, signIn, SIGNED_OUT, test } from "../fixtures.ts";
-import { incident, KEYS } from "../approval-fixtures.ts";
+import { incident, KEYS, OBJECTS } from "../approval-fixtures.ts";
 import { startServer } from "../server.ts";
 
 const detected = (name: string) => ({ ...incident(name), status: { state: "Detected" } });
@@ -33,20 +33,22 @@ test("wallboard has no tiny text on a phone", async ({ page }) => {
   expect(smallest).toBeGreaterThanOrEqual(12);
 });
 
-test("texts of a fix do not overlap", async ({ page }) => {
-  await page.goto("/wallboard");
-  const overlaps = await page.locator(".entries .needs").first().evaluate((entry) => {
-    entry.append(Object.assign(document.createElement("p"), { className: "warn", textContent: "Has remarks" }));
-    const boxes = [...entry.children].map((child) => child.getBoundingClientRect());
-    const overlap = (a: DOMRect, b: DOMRect) =>
-      Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
-    return boxes.some((box, at) => boxes.slice(0, at).some((other) => overlap(box, other)));
-  });
-  expect(overlaps).toBe(false);
-});
-
 test.describe("with its own server", () => {
   test.use({ storageState: SIGNED_OUT, expectedMessages: [/status of 401|ERR_FAILED/] });
+
+  test("texts of a fix do not overlap", async ({ page }) => {
+    await using server = await startServer({ keys: KEYS, objects: OBJECTS });
+    await page.goto(`${server.url}/wallboard`);
+    await signIn(page, "key-of-ana");
+    const overlaps = await page.locator(".entries .needs").first().evaluate((entry) => {
+      entry.append(Object.assign(document.createElement("p"), { className: "warn", textContent: "Has remarks" }));
+      const boxes = [...entry.children].map((child) => child.getBoundingClientRect());
+      const overlap = (a: DOMRect, b: DOMRect) =>
+        Math.min(a.right, b.right) - Math.max(a.left, b.left) > 1 && Math.min(a.bottom, b.bottom) - Math.max(a.top, b.top) > 1;
+      return boxes.some((box, at) => boxes.slice(0, at).some((other) => overlap(box, other)));
+    });
+    expect(overlaps).toBe(false);
+  });
 
   test("wallboard shows new incidents and marks old data", async ({ page }) => {
     await using server = await startServer({ keys: KEYS, objects: [detected("api-latency")] });

@@ -3,6 +3,7 @@
 // The nested view types of the Leptos pages exceed the default limit of 128.
 #![recursion_limit = "512"]
 
+mod alert_audit;
 pub mod auth;
 pub mod file_watch;
 pub mod http;

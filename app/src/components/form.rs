@@ -114,6 +114,8 @@ impl PostForm {
         } else {
             href("/act") + &self.anchor
         };
+        // Without JavaScript, an anchor decides where the page opens.
+        let focuses_question = cfg!(feature = "ssr") && self.anchor.is_empty();
         let path = self.path.clone();
         let is_sending = move || state.is_sending(&path).then_some("true");
         view! {
@@ -133,7 +135,7 @@ impl PostForm {
                 {hidden("caller", &caller)}
                 {self.is_delete.then(|| hidden("method", "delete"))}
                 {content}
-                {result::question(state, self.path)}
+                {result::question(state, self.path, focuses_question)}
             </form>
         }
     }

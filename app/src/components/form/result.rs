@@ -18,9 +18,6 @@ use leptos::{ev::MouseEvent, prelude::*};
 use opsdeck_api::{bulk::BulkItem, form::ANSWER};
 use serde_json::json;
 
-/// In the browser, `app/js/answers.js` moves the focus.
-const AUTOFOCUS: bool = cfg!(feature = "ssr");
-
 /// Returns the id of the element that shows the results.
 pub(super) fn result_id(object: &ObjectRef) -> String {
     format!("outcome{}-{}{}", object.list, object.name, object.section).replace(['/', '#'], "-")
@@ -84,7 +81,7 @@ pub(crate) fn notice(matches: Box<dyn Fn(&str) -> bool + Send + Sync>, success: 
     let notice = move || {
         let answer = state.answer(&matches)?;
         if answer.error.is_some() {
-            return refusal_notice(&answer, ().into_any());
+            return refusal_notice(&answer, None);
         }
         Some(success(&answer))
     };
@@ -95,20 +92,22 @@ pub(crate) fn success_notice(content: AnyView) -> AnyView {
     view! { <div class="notice stack tight" role="status" tabindex="-1" data-answer="">{content}</div> }
 }
 
-/// Returns None unless the form was refused. `details` follow the reason.
-pub(crate) fn refusal_notice(answer: &Submission, details: AnyView) -> Option<AnyView> {
+/// Returns None unless the form was refused. An editor adds the `links` to its invalid fields, and
+/// the notice then takes the focus.
+pub(crate) fn refusal_notice(answer: &Submission, links: Option<AnyView>) -> Option<AnyView> {
+    let has_focus = links.is_some();
     let text = refusal_text(answer, answer.refusal()?);
     Some(
-        view! { <div class="notice bad" role="alert" tabindex="-1" autofocus=AUTOFOCUS data-answer=""><p>{text}</p> {details}</div> },
+        view! { <div class="notice bad" role="alert" tabindex="-1" autofocus=has_focus data-answer=""><p>{text}</p> {links}</div> },
     )
 }
 
 /// Renders the question with which the API has answered the form of this path.
-pub(super) fn question(state: FormState, path: String) -> AnyView {
+pub(super) fn question(state: FormState, path: String, has_focus: bool) -> AnyView {
     let question = move || {
         let (id, text) = state.answer(|it| it == path)?.question()?;
         Some(view! {
-            <div class="notice question" role="alert" tabindex="-1" autofocus=AUTOFOCUS>
+            <div class="notice question" role="alert" tabindex="-1" autofocus=has_focus>
                 <p><b>{capitalize(&text)}</b></p>
                 <p>{tr("Nothing is saved yet. Change the form, or confirm and send it again.")}</p>
                 <label class="check"><input type="checkbox" name=ANSWER value=id /> {tr("Continue anyway")}</label>

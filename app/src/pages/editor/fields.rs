@@ -25,7 +25,7 @@ impl Fields<'_> {
         let answer = untrack(|| FormState::current().answer(|_| true));
         form.view(view! {
             <button type="submit" name="button" value=submit hidden></button>
-            {answer.and_then(|answer| refusal_notice(&answer, links))}
+            {answer.and_then(|answer| refusal_notice(&answer, Some(links)))}
             {content}
         })
     }

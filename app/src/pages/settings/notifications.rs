@@ -152,7 +152,7 @@ fn test_of(channel: String) -> AnyView {
 /// Shows the response of the receiver, or the reason why the server has sent no test.
 fn test_result(test: &Submission) -> Option<AnyView> {
     let Some(Ok(Attempt { accepted, answer, .. })) = test.results.first().map(convert) else {
-        return refusal_notice(test, ().into_any());
+        return refusal_notice(test, None);
     };
     let (class, outcome) = match accepted {
         true => ("notice", tr("The receiver has accepted the test message.")),

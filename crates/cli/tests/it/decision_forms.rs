@@ -254,11 +254,7 @@ async fn form_at_rate_limit_keeps_its_text() {
     let silence = form("/silences", "/silences", "&label.reason=Reason&reason=Load+%3Cb%3Etest");
     let response = submit(&app, &cookie, "same-origin", &silence).await;
     assert_eq!(response.status.as_u16(), 429);
-    for shown in [
-        ">Load &lt;b&gt;test</p>",
-        r#"name="act" value="/silences""#,
-        "Send again",
-    ] {
+    for shown in [">Load &lt;b&gt;test<", r#"name="act" value="/silences""#, "Send again"] {
         assert!(response.text.contains(shown), "{shown}: {}", response.text);
     }
 }

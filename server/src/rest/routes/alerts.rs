@@ -6,6 +6,7 @@ mod admission;
 
 use self::admission::Admitted;
 use crate::{
+    alert_audit::audit_openings,
     rest::{Error, freshness::Freshness, response::untranslated_json},
     state::{App, AppState},
 };
@@ -18,7 +19,6 @@ use jiff::Timestamp;
 use opsdeck_api::{
     Single,
     alert::{AlertReceipt, AlertWebhook, IncidentName},
-    audit::INCIDENT_CREATED,
     controller::ControllerState,
     phrase,
 };
@@ -26,11 +26,8 @@ use opsdeck_controllers::{
     Name,
     alerts::{IntakeError, Stored},
 };
-use opsdeck_domain::{
-    access::audit::Author,
-    incidents::alerts::{Outcome, payload, stored::MAX_TRACKED},
-};
-use opsdeck_resources::{Address, AuditEventSpec, Issue, Kind, Typed as _, audit_event::AuditedResource};
+use opsdeck_domain::incidents::alerts::{Outcome, payload, stored::MAX_TRACKED};
+use opsdeck_resources::Kind;
 use opsdeck_store::source::SyncState;
 use std::{mem, time::Duration};
 use tokio::{task::spawn_blocking, time::Instant};
@@ -84,23 +81,6 @@ pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request
     }
     let receipt = receipt(&app, stored, payload.warnings);
     untranslated_json(&Single::<_, ()>::report("AlertReceipt", receipt))
-}
-
-async fn audit_openings(app: AppState, incidents: Vec<Address>) {
-    for address in incidents {
-        let Some(issue) = app.catalog.snapshot().object::<Issue>(&address).cloned() else {
-            continue;
-        };
-        let event = AuditEventSpec {
-            correlation_id: address.name,
-            ..AuditEventSpec::new(INCIDENT_CREATED, AuditedResource::of(&*issue), issue.created_or_zero())
-        };
-        let name = format!("audit-{}-alert", Timestamp::now().as_nanosecond());
-        let change = Author::Controller("alerts").create_event(name, event);
-        if let Err(error) = app.writer.write_idempotent(change).await {
-            tracing::warn!(%error, incident = issue.name(), "incident opened, but writing its audit event failed");
-        }
-    }
 }
 
 /// With outdated incidents, the end of an alert could seem to belong to none.

@@ -10,8 +10,8 @@ at 1m5s:
   - {person: bank/ledger, does: reject}
 at 1m39s:
   - {unready: bank/ledger, for: 100s}
-at 6m29s:
-  - {unready: bank/ledger, for: 100s}
+at 7m25s:
+  - {crash: bank/ledger, for: 44s, lines: ["panic: the ledger is locked"]}
 at 7m55s:
   - {person: bank/ledger, does: acknowledge}
 end: 8m30s

@@ -23,7 +23,7 @@ use std::{
 };
 
 /// The file of each `RecordKind`, and a fixture that has such a record.
-const KINDS: [(&str, &str); 23] = [
+const KINDS: [(&str, &str); 24] = [
     ("incidents/alerts/stored.rs", "alerts.json"),
     ("incidents/record/correction.rs", "correction.json"),
     ("drills/record.rs", "objects/drill.json"),
@@ -42,6 +42,7 @@ const KINDS: [(&str, &str); 23] = [
     ("investigations/record.rs", "objects/run.json"),
     ("notifications/record.rs", "notifications.json"),
     ("postmortem/follow_ups.rs", "follow-ups.json"),
+    ("postmortem/review_notes.rs", "earlier-notes.json"),
     ("postmortem/story.rs", "objects/story.json"),
     ("postmortem/picture.rs", "objects/picture.json"),
     ("notifications/reminder.rs", "reminders.json"),
@@ -113,6 +114,13 @@ fn every_record_kind_has_fixture() {
 fn tracker_issue_opens_whole() {
     let text = fs::read_to_string(source("maintenance/records/released/tracker-issue.json")).unwrap();
     let record: opsdeck_domain::postmortem::tracker::Tracked = serde_json::from_str(&text).unwrap();
+    assert_whole(&serde_json::from_str(&text).unwrap(), &record);
+}
+
+#[test]
+fn earlier_notes_open_whole() {
+    let text = fs::read_to_string(source("maintenance/records/released/earlier-notes.json")).unwrap();
+    let record: Vec<opsdeck_api::postmortem::ReviewNote> = serde_json::from_str(&text).unwrap();
     assert_whole(&serde_json::from_str(&text).unwrap(), &record);
 }
 
