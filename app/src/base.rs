@@ -1,4 +1,4 @@
-//! What every view needs: the API, the user, the language and the theme.
+//! The context of every view: the API, the user, the language and the theme.
 
 pub(crate) mod access;
 pub(crate) mod client;

@@ -1,4 +1,4 @@
-//! What this installation does, and what it cannot do.
+//! The state of the diagnosis, the controllers and the channels.
 
 pub(crate) mod channels;
 pub(crate) mod controllers;

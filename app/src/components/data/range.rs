@@ -4,8 +4,8 @@ use crate::components::text::time::{DAY, HOUR, format_rfc3339};
 use opsdeck_api::Query;
 
 /// Replaces `range=24h` in an API path with the matching `from`, because the API has no `range`.
-/// Called for each request, so that the period moves on while a page is open. An invalid range stays,
-/// so that the API rejects it.
+/// Called for each request, so that the period moves on while a page is open. An invalid range
+/// stays, so that the API rejects it.
 pub(crate) fn resolve_range(path: &str, now: i64) -> String {
     let Some((path, query)) = path.split_once('?').filter(|(_, query)| query.contains("range=")) else {
         return path.to_owned();

@@ -190,7 +190,7 @@ impl FormField {
     }
 }
 
-/// What only the editors need.
+/// Fields and marks that only the editors use.
 #[cfg(feature = "ssr")]
 impl FormField {
     pub(crate) fn file(name: &str, label: &str) -> Self {

@@ -202,9 +202,12 @@ fn operation_view(state: FormState, object: &ObjectRef, operation: Operation) ->
     };
     let on_toggle = move |event: ev::Event| {
         let is_open = event_target::<HtmlDetailsElement>(&event).open();
-        state.open.update(|open| match is_open {
-            true => *open = Some(key.clone()),
-            false => *open = open.take().filter(|open| *open != key),
+        state.open.update(|open| {
+            if is_open {
+                *open = Some(key.clone());
+            } else if open.as_ref() == Some(&key) {
+                *open = None;
+            }
         });
     };
     let on_keydown = move |event: ev::KeyboardEvent| {

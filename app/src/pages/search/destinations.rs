@@ -50,7 +50,7 @@ const KEYWORDS: &[(&str, &str)] = &[
 /// The pages that match a search.
 #[derive(Debug, Default)]
 pub struct FoundPages {
-    /// Pages whose title starts with the text. They are more likely than an object that contains it.
+    /// Pages whose title starts with the text. They rank above an object that contains it.
     pub before_objects: Vec<SearchResult>,
     /// Has all settings, because a word such as "api" is also a common name of workloads.
     pub after_objects: Vec<SearchResult>,
