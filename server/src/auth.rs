@@ -13,6 +13,7 @@ pub mod key_store;
 pub mod keys;
 pub mod namespaces;
 mod person_session;
+mod readers;
 pub mod session;
 pub mod sign_out;
 pub mod signature;

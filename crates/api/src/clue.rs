@@ -95,6 +95,7 @@ pub enum Check {
     Node,
     Traffic,
     Calls,
+    Pods,
     /// A check of a later release is read as this one.
     #[serde(other)]
     Other,
@@ -109,6 +110,7 @@ impl Check {
             Self::Node => "Node",
             Self::Traffic => "Traffic",
             Self::Calls => "Calls",
+            Self::Pods => "Pods",
             Self::Other => "Other",
         }
     }

@@ -261,6 +261,9 @@ pub struct IncidentDiagnosis {
     pub affected: Vec<ResourceRef>,
     /// Number of all affected objects.
     pub affected_count: usize,
+    /// The number of affected workloads that the caller may not see.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub affected_elsewhere: Option<usize>,
     /// The change, the cause, and then each object after the one that it needs. At most 100.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub path: Vec<PathStep>,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 /// Stands for the name of a person in a share, because that person has rights in other namespaces.
-pub const OUTSIDER: &str = "an admin";
+pub const OUTSIDER: &str = "another team";
 
 /// Something that has happened to an incident, or that somebody has done about it.
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize, ToSchema)]
@@ -71,6 +71,9 @@ pub enum Happening {
     SlaBreached,
     Acknowledged,
     Unacknowledged,
+    /// An affected team has stopped its own alerts.
+    TeamAcknowledged,
+    TeamUnacknowledged,
     Snoozed {
         until: String,
     },

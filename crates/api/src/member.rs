@@ -46,6 +46,8 @@ pub struct IncidentMember {
     pub detail: Option<Phrase>,
     /// The log line or the event that shows the failure. Among hundreds of workloads, some lack it.
     pub error: Option<String>,
+    /// The host that its own error names, such as `catalog.search.svc`.
+    pub calls: Option<String>,
     /// The suspected change of the workload itself.
     pub change: Option<IncidentChange>,
     /// Absent after the incident has ended.

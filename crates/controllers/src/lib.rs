@@ -41,6 +41,7 @@ mod replay;
 #[path = "../tests/testing/mod.rs"]
 mod testing;
 
+pub use postmortems::Readers;
 pub use simulator::{SimulatedCluster, sample_code, sample_log, write_sample_finding, write_sample_history};
 
 use incidents::{Detector, Relocation};
@@ -117,6 +118,8 @@ pub struct Setup {
     pub tracker: Option<Arc<tracker::Tracker>>,
     /// None for an embedded store, whose SourceRepositories are copies.
     pub source_code: Option<Arc<source_code::SourceCode>>,
+    /// None if nobody is limited to namespaces.
+    pub readers: Option<Arc<dyn Readers>>,
     pub clock: Clock,
 }
 
@@ -176,7 +179,7 @@ impl Setup {
             }),
             Name::Approvals => Box::new(approvals::Approvals::new(self)),
             Name::Remediation => Box::new(self.remediation.take()?),
-            Name::PostMortems => Box::new(postmortems::PostMortems::new(self.directory.clone())),
+            Name::PostMortems => Box::new(postmortems::PostMortems::new(self.directory.clone(), self.readers.clone())),
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
                 git_secrets: git_secrets.to_vec(),

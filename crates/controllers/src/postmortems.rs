@@ -1,4 +1,5 @@
-//! Writes a post-mortem when a repaired or a critical incident has ended.
+//! Writes a post-mortem when a repaired or a critical incident has ended, and one for each affected
+//! team that cannot read it.
 
 use crate::{
     Name,
@@ -12,7 +13,7 @@ use opsdeck_domain::{
     fixes::{outline, parts},
     formats::duration::later,
     incidents::{
-        evidence::{errors::read_traces, redaction, report::quoted_facts},
+        evidence::{errors::read_traces, members, redaction, report::quoted_facts},
         record::annotations,
     },
     postmortem::{
@@ -24,6 +25,7 @@ use opsdeck_domain::{
         object::{is_managed, whole_second},
         wire,
     },
+    views::shares,
 };
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
@@ -33,7 +35,11 @@ use opsdeck_store::{
     source::WriteError,
     writer::Writer,
 };
-use std::sync::{Arc, Mutex};
+use std::{
+    collections::BTreeSet,
+    fmt::Debug,
+    sync::{Arc, Mutex},
+};
 
 /// A post-mortem needs three writes: the object, its content, and the note on the incident.
 const MAX_WRITES: usize = 3;
@@ -45,24 +51,56 @@ const FIX_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 const NOT_WRITTEN: &str = "Some post-mortems cannot be stored. `opsdeck rbac` prints the permissions that \
     Opsdeck needs, and the log of the server has the reason.";
 
+/// Tells what the keys and the groups of the server may see.
+pub trait Readers: Debug + Send + Sync {
+    fn scopes(&self) -> Vec<Scope>;
+}
+
 /// The controller `postmortems`.
 #[derive(Debug)]
 pub(crate) struct PostMortems {
     directory: Arc<Directory>,
+    readers: Option<Arc<dyn Readers>>,
     /// The result of [`since`] at the last pass over all incidents.
     since: Mutex<Timestamp>,
 }
 
 impl PostMortems {
-    pub(crate) fn new(directory: Arc<Directory>) -> Self {
+    pub(crate) fn new(directory: Arc<Directory>, readers: Option<Arc<dyn Readers>>) -> Self {
         let since = Mutex::default();
-        Self { directory, since }
+        Self {
+            directory,
+            readers,
+            since,
+        }
+    }
+
+    /// Returns the shares that somebody reads. Without that condition, a failed node would leave
+    /// a post-mortem in each namespace, even in a cluster with one team.
+    fn shares(&self, context: &Context, snapshot: &Snapshot, root: &Issue) -> Vec<Arc<Issue>> {
+        let members = members::stored(snapshot.insight_of(root));
+        let (Some(readers), false) = (&self.readers, members.is_empty()) else {
+            return Vec::new();
+        };
+        let (mut strangers, whole) = (readers.scopes(), snapshot.visibility(root, context.now()));
+        strangers.retain(|scope| !whole.is_in(scope));
+        let mut namespaces: BTreeSet<_> = members
+            .iter()
+            .map(|member| member.resource.namespace.as_str())
+            .collect();
+        namespaces.retain(|namespace| strangers.iter().any(|scope| scope.contains(namespace)));
+        let share = |namespace: &str| {
+            let address = Address::new(Kind::Issue, namespace, shares::name(root));
+            let visible = context.catalog.snapshot_of(scope_of(namespace));
+            visible.object::<Issue>(&address).cloned()
+        };
+        namespaces.into_iter().filter_map(share).collect()
     }
 }
 
 impl Reconciler for PostMortems {
     const MAX_RUNNING: usize = 4;
-    const INPUTS: &[Kind] = &[Kind::Issue, Kind::RemediationPlan, Kind::PostMortem];
+    const INPUTS: &[Kind] = &[Kind::Issue, Kind::AIInsight, Kind::RemediationPlan, Kind::PostMortem];
 
     async fn follow(&self, context: &Context, snapshot: &Snapshot, changed: Changed<'_>, queue: &mut Keys) {
         let Some(changed) = changed else {
@@ -89,17 +127,26 @@ impl Reconciler for PostMortems {
 
     async fn reconcile(&self, context: &Context, address: &Address) -> Next {
         let (snapshot, since) = (context.catalog.snapshot(), *lock(&self.since));
-        if let Some(issue) = snapshot.believed_issue(address)
-            && is_due(issue, since)
-        {
-            let issue = snapshot.silences().capped(issue.clone(), context.now());
-            let (cluster, now) = (&self.directory.cluster, context.now());
-            write_postmortem(&context.catalog, &context.writer, &issue, cluster, since, now).await?;
-            if writing::resolved_at(&issue).is_some() && writing::waits_for_fix(&facts(&snapshot, &issue, cluster)) {
-                return Ok(Some(later(now, FIX_POLL_INTERVAL)));
+        let Some(root) = snapshot.believed_issue(address) else {
+            return Ok(None);
+        };
+        let (cluster, now) = (&self.directory.cluster, context.now());
+        let (mut next, mut failure) = (None, None);
+        // The outage of a team can end before that of its cause.
+        for issue in [root.clone()].into_iter().chain(self.shares(context, &snapshot, root)) {
+            if !is_due(&issue, since) {
+                continue;
+            }
+            let issue = snapshot.silences().capped(issue, now);
+            // A namespace that refuses its post-mortem must not delay those of the others.
+            let written = write_postmortem(&context.catalog, &context.writer, &issue, cluster, since, now).await;
+            failure = failure.or(written.err());
+            let visible = snapshot_with(&context.catalog, &issue);
+            if writing::resolved_at(&issue).is_some() && writing::waits_for_fix(&facts(&visible, &issue, cluster)) {
+                next = Some(later(now, FIX_POLL_INTERVAL));
             }
         }
-        Ok(None)
+        failure.map_or(Ok(next), |error| Err(error.into()))
     }
 
     fn problem(&self, _: &Context, failures: &[&Failure]) -> Option<Problem> {
@@ -118,7 +165,7 @@ fn is_due(issue: &Issue, since: Timestamp) -> bool {
 /// the last written one, so that a restart misses none and an upgrade adds no old ones.
 fn since(snapshot: &Snapshot, installed_at: Option<Timestamp>, responsible_since: Timestamp) -> Timestamp {
     let mut newest_first = snapshot.objects::<PostMortem>();
-    let last = newest_first.find(|postmortem| is_managed(*postmortem));
+    let last = newest_first.find(|postmortem| is_managed(*postmortem) && !is_share(&postmortem.spec.issue_ref.name));
     let issue = last.and_then(|last| snapshot.get::<Issue>(last.namespace(), &last.spec.issue_ref.name));
     // The post-mortem outlasts its incident.
     let resolved_at = issue.map_or(last.and_then(PostMortem::created), writing::resolved_at);
@@ -136,7 +183,7 @@ pub(crate) async fn write_postmortem(
     now: Timestamp,
 ) -> Result<(), WriteError> {
     for _ in 0..MAX_WRITES {
-        let snapshot = catalog.snapshot();
+        let snapshot = snapshot_with(catalog, issue);
         let facts = facts(&snapshot, issue, cluster);
         let stored = facts.sources.postmortem.map(|stored| Arc::new(stored.clone()));
         match (writing::next_write(&facts, stored.as_deref(), since, now), stored) {
@@ -157,10 +204,22 @@ pub(crate) async fn write_postmortem(
     Ok(())
 }
 
+/// The snapshot of the whole cluster has no shares.
+fn snapshot_with(catalog: &Catalog, issue: &Issue) -> Arc<Snapshot> {
+    if is_share(issue.name()) {
+        return catalog.snapshot_of(scope_of(issue.namespace()));
+    }
+    catalog.snapshot()
+}
+
+fn scope_of(namespace: &str) -> Scope {
+    Scope::Namespaces(vec![namespace.to_owned()])
+}
+
 /// The people of a namespace can read its post-mortems with kubectl. So only one in Opsdeck's own
 /// namespace tells of the fixes and the incidents in others.
 fn facts<'a>(snapshot: &'a Snapshot, issue: &'a Issue, cluster: &'a str) -> Facts<'a> {
-    let own = Scope::Namespaces(vec![issue.namespace().to_owned()]);
+    let own = scope_of(issue.namespace());
     let readers = Visibility::namespace(issue.namespace()).and(Visibility::of_resource(&issue.spec.resource));
     let scope = if issue.namespace() != snapshot.own_namespace() {
         own

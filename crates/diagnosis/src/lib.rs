@@ -107,6 +107,7 @@ pub use crate::{
         prohibitions::is_meant_to_stay,
         records::{Record as LogRecord, records as log_records},
         sampled::{has_same_pattern, is_same_error},
+        servers::named_server,
         stacks::is_stack_frame,
         team::LogRules,
         traces::{decode as decode_log_fields, read as read_stack_trace},

@@ -123,6 +123,7 @@ pub(super) async fn start(
         }),
         tracker: None,
         source_code: None,
+        readers: Some(Arc::new(config.access.readers())),
         clock: Clock::system(),
     };
     let journal = match (&setup.detector, &opened.sample) {

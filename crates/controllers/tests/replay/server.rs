@@ -1,7 +1,7 @@
 //! Starts the controllers as a server in a cluster does.
 
 use super::{
-    people::{Deed, Does, object_of},
+    people::{Deed, Does, Reach, object_of},
     timeline::Timeline,
 };
 use crate::{
@@ -124,6 +124,7 @@ pub(super) fn start(
         takeover: None,
         tracker: None,
         source_code: None,
+        readers: None,
         events: None,
     };
     harness.start_all(setup.controllers());
@@ -156,6 +157,7 @@ pub(super) async fn acknowledge(harness: &Harness, namespace: &str) -> Result<Ve
             does: Does::Acknowledge,
             object: object_of(issue),
             rights: Scope::Namespaces(vec![namespace.into()]),
+            reach: Reach::Operated,
             is_critical: issue.spec.severity == Severity::Critical,
         });
     }

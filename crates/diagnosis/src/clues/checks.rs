@@ -99,7 +99,7 @@ pub(crate) fn is_contradicted(result: &CheckResult, change: &Change) -> bool {
         Check::Memory | Check::Cpu => is_of_object && change.field.contains("resources"),
         Check::Node => is_of_object,
         Check::Calls => !is_of_object,
-        Check::Traffic | Check::Other => false,
+        Check::Traffic | Check::Pods | Check::Other => false,
     }
 }
 

@@ -61,6 +61,12 @@ pub(crate) fn servers(line: &str) -> Vec<(String, Option<u16>)> {
     servers.collect()
 }
 
+/// Returns the first server that the lines of an error name. A name tells more than its address.
+pub fn named_server(lines: &[String]) -> Option<String> {
+    let all = lines.iter().flat_map(|line| servers(line)).map(|(host, _)| host);
+    all.min_by_key(|host| host.parse::<Ipv4Addr>().is_ok())
+}
+
 /// Returns whether a name is followed by its address, as Java writes it: `db.shop/10.1.2.3:5432`.
 pub(crate) fn is_resolved(line: &str, name: &str) -> bool {
     after(line, &format!("{name}/")).is_some_and(|it| it.parse::<Ipv4Addr>().is_ok())

@@ -17,7 +17,8 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{
-    Phrase, Phrases, ResourceRef, diagnosis::IncidentDiagnosis, history::IncidentEvent, incident::NUMBER_LABEL, phrase,
+    Phrase, Phrases, ResourceRef, diagnosis::IncidentDiagnosis, history::IncidentEvent, incident::NUMBER_LABEL,
+    member::IncidentMember, phrase,
 };
 use opsdeck_diagnosis::{Cause, Signal};
 use opsdeck_resources::{
@@ -212,6 +213,15 @@ fn impact(facts: &Facts<'_>, incident: &Incident, report: &IncidentDiagnosis) ->
         ));
     }
     sentences.extend(worst_figures(facts.sources.issue, report));
+    let is_foreign = |member: &&IncidentMember| member.resource.namespace != subject.namespace;
+    let foreign = members::stored(facts.sources.report).iter().filter(is_foreign).count();
+    if !is_group && !subject.namespace.is_empty() {
+        match foreign {
+            0 => {}
+            1 => sentences.push(phrase!("1 workload in another namespace was affected.")),
+            _ => sentences.push(phrase!("{foreign} workloads in other namespaces were affected.")),
+        }
+    }
     let others: Vec<_> = report.affected.iter().map(|other| label(subject, other)).collect();
     if !is_group && !others.is_empty() {
         sentences.push(phrase!("Also affected: {}.", others.join(", ")));

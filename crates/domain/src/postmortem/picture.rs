@@ -49,6 +49,7 @@ pub(super) fn of(facts: &Facts<'_>) -> Option<IncidentPicture> {
             certainty: certainty_after(facts.proven_fix().as_ref(), report.certainty),
             confidence: report.confidence,
             affected_count: report.affected_count,
+            affected_elsewhere: report.affected_elsewhere,
             path: report.path,
             graph: report.graph,
             ..IncidentDiagnosis::default()

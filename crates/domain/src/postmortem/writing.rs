@@ -19,7 +19,10 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::history::{Happening, IncidentEvent};
+use opsdeck_api::{
+    history::{Happening, IncidentEvent},
+    member::is_share,
+};
 use opsdeck_resources::{
     ActionType, Address, Change, Issue, Kind, PostMortem, RemediationPlan, Severity, Typed as _, Verb, moment,
 };
@@ -43,7 +46,9 @@ pub enum PostMortemWrite {
 
 /// Returns the name of the post-mortem of an incident.
 pub fn name(issue: &Issue) -> String {
-    format!("pm-{}", issue.name()).chars().take(MAX_NAME_LENGTH).collect()
+    // The name of a share has an underscore, which Kubernetes refuses.
+    let name = format!("pm-{}", issue.name().replace('_', "-"));
+    name.chars().take(MAX_NAME_LENGTH).collect()
 }
 
 /// Returns the time at which a resolved incident has ended.
@@ -144,7 +149,10 @@ fn next_edition(
         let changes_something = (plan.spec.actions.iter()).any(|action| action.action != ActionType::ExecDiagnostic);
         fixes::state(plan) == FixState::Fixed && changes_something
     });
-    let is_needed = issue.spec.severity == Severity::Critical || is_repaired || stored.is_some();
+    // The severity of a share counts only its own workloads, so it is often below that of its cause.
+    let is_of_team = is_share(issue.name());
+    let is_severe = issue.spec.severity == Severity::Critical || (is_of_team && issue.spec.severity == Severity::High);
+    let is_needed = is_severe || is_repaired || stored.is_some();
     let edition = edition(facts, resolved_at);
     if waits_for_fix(facts) || !is_needed || issue.annotation(EDITION) == Some(&edition) {
         return None;
@@ -166,7 +174,7 @@ fn next_edition(
     let is_written = postmortem.annotation(EDITION) == Some(&edition);
     let mut annotations = json!({ EDITION: edition });
     if is_written {
-        return Some(PostMortemWrite::Plain(annotate(issue, annotations)));
+        return (!is_of_team).then(|| PostMortemWrite::Plain(annotate(issue, annotations)));
     }
     // The review, the feedback and the edits of people stay.
     let events = all_events(facts, postmortem);

@@ -4,6 +4,8 @@
 //! the members of that namespace alone, so nothing has to be removed from them. Only the share of
 //! a displaced incident is a copy, which is redacted like an incident of that namespace.
 
+mod texts;
+
 pub use crate::incidents::record::share_name::of as name;
 
 use crate::{
@@ -15,9 +17,7 @@ use crate::{
             annotations::{self, Edit},
             changes,
             ending::{self, Ending},
-            impact, origin, owners,
-            responses::Concern,
-            status,
+            impact, origin, owners, responses, status, team_responses,
         },
     },
     notifications::{
@@ -32,6 +32,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase, ResourceRef,
+    dependency::{PathRole, PathStep, Relation},
     diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
     history::OUTSIDER,
     incident::NUMBER_LABEL,
@@ -41,7 +42,7 @@ use opsdeck_api::{
     stored_log::IncidentLog,
     why::{WhyAnswer, WhyQuestion},
 };
-use opsdeck_diagnosis::{Cause, Change};
+use opsdeck_diagnosis::Change;
 use opsdeck_resources::{
     AIInsight, AIInsightSpec, Issue, IssueSpec, IssueState, IssueStatus, ObjectMeta, Severity, StringMap, Typed as _,
     issue::CAUSE_LABEL, moment,
@@ -63,7 +64,7 @@ pub fn of(root: &Issue, insight: &AIInsight, own_namespace: &str) -> Vec<(Issue,
         .max(graph_time)
         .and_then(|it| moment::parse(it));
     let logs: Vec<_> = report.logs().cloned().collect();
-    let mut all = members::of(root, report.members);
+    let mut all = members::of(root, members::with_errors(&report));
     all.retain(|it| it.resource.namespace != root.spec.resource.namespace);
     let share = |members: &[IncidentMember]| {
         let mut issue = issue(root, members, own_namespace)?;
@@ -129,7 +130,7 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
     let namespace = &members.first()?.resource.namespace;
     // Severities are ordered from critical to low.
     let severity = members.iter().map(|it| Severity::from(it.severity.as_str())).min()?;
-    let cause = cause(members);
+    let cause = texts::cause(members);
     let mut issue = Issue::new(
         &name(root),
         IssueSpec {
@@ -138,7 +139,7 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
             source: root.spec.source.clone(),
             signal_type: cause.signal().into(),
             resource: subject(&origin::problem(root), namespace),
-            description: title(members, cause, namespace),
+            description: texts::title(members, namespace),
             ..IssueSpec::default()
         },
     );
@@ -154,9 +155,6 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
     let (down, recovered): (Vec<_>, Vec<_>) = members.iter().partition(|it| it.recovered_at.is_none());
     let ordered = down.into_iter().chain(recovered);
     let changes: Vec<_> = ordered.filter_map(|it| it.change.as_ref()).map(change).collect();
-    let is_acknowledged = Concern::whole(root, &[])
-        .limited_to(|it| it == namespace)
-        .is_acknowledged();
     let (changes, pages) = (
         changes::updated(&issue, &changes),
         pages(root, namespace, own_namespace),
@@ -166,7 +164,10 @@ fn issue(root: &Issue, members: &[IncidentMember], own_namespace: &str) -> Optio
         (keys::DELIVERIES, pages.as_deref()),
     ];
     let mut annotations = string_map(records);
-    if is_acknowledged {
+    if let Some(own) = team_responses::acknowledgement(root, namespace) {
+        let by = own.by.unwrap_or_default();
+        Edit::new().acknowledged(&by, own.at).apply(&mut annotations);
+    } else if responses::is_acknowledged(root) {
         let at = annotations::acknowledgement(root).and_then(|act| act.at);
         Edit::new().acknowledged(OUTSIDER, at).apply(&mut annotations);
     }
@@ -226,7 +227,6 @@ fn set_state(share: &mut Issue, root: &Issue, members: &[IncidentMember], known_
 }
 
 fn insight(share: &Issue, members: &[IncidentMember], logs: Vec<IncidentLog>, checked_at: Option<String>) -> AIInsight {
-    let speaker = members.iter().find(|it| it.detail.is_some());
     let fact = |member: &IncidentMember| {
         Some(IncidentEvidence {
             source: member.resource.label(share.namespace()),
@@ -236,16 +236,17 @@ fn insight(share: &Issue, members: &[IncidentMember], logs: Vec<IncidentLog>, ch
             object: Some(member.resource.clone()),
         })
     };
-    let cause = explanation(members);
+    let cause = texts::explanation(members);
     let mut report = IncidentDiagnosis {
         checked_at,
         cause: cause.to_string(),
         certainty: Some(Certainty::Likely),
-        evidence: speaker.and_then(fact).into_iter().collect(),
+        evidence: texts::speaker(members).and_then(fact).into_iter().collect(),
         affected: (members.iter().take(report::MAX_AFFECTED))
             .map(|it| it.resource.clone())
             .collect(),
         affected_count: members.len().min(report::MAX_AFFECTED),
+        path: path(members),
         members: members.to_vec(),
         ..IncidentDiagnosis::default()
     };
@@ -269,37 +270,19 @@ fn insight(share: &Issue, members: &[IncidentMember], logs: Vec<IncidentLog>, ch
     insight
 }
 
-/// Describes the present state. The text of a workload is outdated once that has recovered.
-fn explanation(members: &[IncidentMember]) -> Phrase {
-    let down: Vec<_> = members.iter().filter(|it| it.recovered_at.is_none()).collect();
-    if down.is_empty() {
-        return phrase!("The affected workloads have recovered.");
+/// Returns a path without a cause, unless the workloads have failed by a change of their own.
+fn path(members: &[IncidentMember]) -> Vec<PathStep> {
+    if !texts::has_outside_cause(members) {
+        return Vec::new();
     }
-    match down.iter().find_map(|it| it.detail.clone()) {
-        Some(detail) => detail,
-        None if down.len() < members.len() => phrase!("Some of the affected workloads are still down."),
-        None => phrase!("A problem outside your namespaces affects these workloads."),
-    }
-}
-
-/// Returns the cause of the workload whose text the share quotes.
-fn cause(members: &[IncidentMember]) -> Cause {
-    let name = members
-        .iter()
-        .find(|it| it.detail.is_some())
-        .and_then(|it| it.cause.as_deref());
-    let mut all = Cause::ALL.iter().copied();
-    all.find(|it| Some(it.name()) == name)
-        .unwrap_or(Cause::DependencyUnavailable)
-}
-
-fn title(members: &[IncidentMember], cause: Cause, namespace: &str) -> Phrase {
-    match (members::common_image(members), members) {
-        (Some(image), [only]) => phrase!("{image} broke {} in {namespace}", only.resource.name),
-        (Some(image), all) => phrase!("{image} broke {} workloads in {namespace}", all.len()),
-        (None, [only]) => phrase!("{}: {:tr}", only.resource.name, cause.title()),
-        (None, all) => phrase!("{} workloads in {namespace}: {:tr}", all.len(), cause.title()),
-    }
+    let step = |member: &IncidentMember| PathStep {
+        role: PathRole::Affected,
+        resource: member.resource.clone(),
+        depends_on: None,
+        relation: member.calls.as_ref().map(|_| Relation::Calls),
+        field: None,
+    };
+    members.iter().take(report::MAX_AFFECTED).map(step).collect()
 }
 
 /// Returns the record with the pages of the namespace's own channels, and of those for everybody.
@@ -350,21 +333,4 @@ fn string_map<'a>(entries: impl IntoIterator<Item = (&'a str, Option<&'a str>)>)
         .into_iter()
         .filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned())));
     known.collect()
-}
-
-#[cfg(test)]
-mod tests {
-    use super::*;
-
-    #[test]
-    fn recovered_workload_explains_nothing() {
-        let mut members = [IncidentMember::default(), IncidentMember::default()];
-        assert!(explanation(&members).starts_with("A problem outside your namespaces"));
-        members[0].detail = Some("The container crashes.".into());
-        assert_eq!(explanation(&members), "The container crashes.");
-        members[0].recovered_at = Some("2026-09-23T12:00:00Z".into());
-        assert_eq!(explanation(&members), "Some of the affected workloads are still down.");
-        members[1].recovered_at = Some("2026-09-23T12:01:00Z".into());
-        assert_eq!(explanation(&members), "The affected workloads have recovered.");
-    }
 }

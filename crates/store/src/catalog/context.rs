@@ -119,8 +119,9 @@ impl<'a> Context<'a> {
         let of_issue = Selection::default().filter("issue", [issue.name()]);
         let mut rows = PostMortem::table(self.tables).matching(&of_issue);
         let name = rows.find(|row| row.namespace() == namespace)?.name();
-        let readers = self.visibility_of(Kind::PostMortem, namespace, name);
-        (readers == self.visibility_of(Kind::Issue, namespace, issue.name())).then_some(name)
+        let readers = self.visibility_of(Kind::PostMortem, namespace, name)?;
+        let of_incident = self.visibility_of(Kind::Issue, namespace, issue.name())?;
+        readers.namespaces().eq(of_incident.namespaces()).then_some(name)
     }
 
     /// Returns the plans for the workloads of a shared incident. `members` are in the order of

@@ -1,6 +1,6 @@
 //! The state of the diagnosis, and its result for an incident.
 
-use super::fleet::with_members;
+use super::{fleet::with_members, members::own_checks};
 use crate::{
     rest::{Error, request::ApiRequest},
     state::DIAGNOSIS_STALE_AFTER,
@@ -12,6 +12,7 @@ use opsdeck_api::{
     clue::Check,
     diagnosis::{DiagnosisStatus, IncidentDiagnosis, Origin, RelatedIncident},
     incident::IncidentEnding,
+    member::is_share,
 };
 use opsdeck_controllers::investigations::{cipher, runs};
 use opsdeck_domain::{
@@ -74,6 +75,9 @@ pub(crate) async fn get_incident_diagnosis(Path(name): Path<String>, request: Ap
         let error = report.main_error(&wire::resource(&issue.spec.resource));
         report.has_code = error.is_some_and(|log| request.has_code(log));
         request.translate_report(&mut report, || report::phrases(issue, insight));
+        if is_share(issue.name()) {
+            report.ruled_out.extend(own_checks(&request, issue, insight));
+        }
         if let (Some(access), Some(fix)) = (&request.app.fixes.read_only_access, &mut report.fix) {
             let facts = insight.and_then(|insight| report::stored(insight).command_facts);
             add_context(access, fix, facts.unwrap_or_default());

@@ -1,18 +1,24 @@
 //! The workloads of a shared incident.
 
-use crate::rest::{Error, request::ApiRequest};
+use crate::rest::{Error, request::ApiRequest, translation::translate};
 use axum::{extract::Path, response::Response};
 use http::StatusCode;
+use jiff::SignedDuration;
 use opsdeck_api::{
-    Single,
+    Phrase, Single,
+    clue::{Check, IncidentCheck},
     diagnosis::ReplicaCount,
     fix::Fix,
     member::{IncidentMember, IncidentMembers},
     phrase,
 };
-use opsdeck_domain::incidents::{
-    evidence::{members, redaction, report},
-    record::status,
+use opsdeck_domain::{
+    formats::duration::later,
+    incidents::{
+        evidence::{members, redaction, report},
+        record::status,
+    },
+    storage::wire,
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
 use std::collections::BTreeSet;
@@ -79,6 +85,38 @@ pub(crate) async fn list_members(Path(name): Path<String>, request: ApiRequest) 
             ))
         })
         .await
+}
+
+/// Returns what the present data of a team rule out, while a cause elsewhere affects its workloads.
+pub(super) fn own_checks(request: &ApiRequest, share: &Issue, insight: Option<&AIInsight>) -> Vec<IncidentCheck> {
+    let (mut members, namespace) = (members::stored(insight), share.namespace());
+    let is_outside = status::is_open(share) && members.iter().all(|member| member.change.is_none());
+    if !is_outside || members.is_empty() || request.app.observed().is_none() {
+        return Vec::new();
+    }
+    add_replicas(request, &mut members);
+    let counts: Option<Vec<_>> = members.iter().map(|member| member.replicas).collect();
+    let counts = counts.unwrap_or_default();
+    let pods: i32 = counts.iter().map(|count| count.ready).sum();
+    let mut results = Vec::new();
+    if pods > 0 && counts.iter().all(|count| count.ready >= count.desired) {
+        results.push((Check::Pods, phrase!("{pods}/{pods} ready")));
+    }
+    let since = later(request.now, SignedDuration::from_hours(-24));
+    let changes =
+        request.journal_entries(|change| change.resource.namespace == namespace && change.time >= Some(since));
+    if changes.is_empty() {
+        results.push((
+            Check::Deploy,
+            phrase!("No change seen in {namespace} in the last 24 hours"),
+        ));
+    }
+    let check = |(check, text): (Check, Phrase)| IncidentCheck {
+        check,
+        text: translate(&text, request.language()),
+        object: wire::resource(&share.spec.resource),
+    };
+    results.into_iter().map(check).collect()
 }
 
 fn waiting(member: &IncidentMember) -> Option<&Fix> {

@@ -49,9 +49,6 @@ async fn find(client: &Client, args: &IncidentArgs) -> Result<PostMortemItem, Bo
         .with("namespace", &incident.namespace)
         .with("issue", &incident.name);
     let found = client.page("/postmortems", query).await?.items.into_iter().next();
-    if incident.is_share() {
-        return Err("The post-mortem of a shared incident needs a role for the whole cluster. Ask an admin".into());
-    }
     let reason = "Opsdeck writes one when a critical or a repaired incident is resolved";
     Ok(found.ok_or_else(|| format!("{} has no post-mortem. {reason}", reference(&incident)))?)
 }

@@ -111,8 +111,13 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
 
 fn affected(diagnosis: &IncidentDiagnosis) -> String {
     let shown = diagnosis.affected.iter().take(MAX_AFFECTED);
-    let names: Vec<_> = shown.map(|object| object.label("")).collect();
-    match diagnosis.affected_count.saturating_sub(names.len()) {
+    let mut names: Vec<_> = shown.map(|object| object.label("")).collect();
+    let more = diagnosis.affected_count.saturating_sub(names.len());
+    names.extend(diagnosis.affected_elsewhere.map(|count| match count {
+        1 => "1 workload of another team".to_owned(),
+        _ => format!("{count} workloads of other teams"),
+    }));
+    match more {
         0 => names.join(", "),
         count if names.is_empty() => format!("{count} other objects"),
         count => format!("{} and {count} more", names.join(", ")),

@@ -78,16 +78,43 @@ async fn resolved_share_claims_no_recovery() {
     let is_resolved = async || preview.incident(TEAM)["status"]["stage"] == "Resolved";
     wait_until("the share is resolved", is_resolved).await;
     let share = preview.incident(TEAM);
-    assert_eq!([&share["ending"], &share["resolvedBy"]], ["Manual", "an admin"]);
+    assert_eq!([&share["ending"], &share["resolvedBy"]], ["Manual", "another team"]);
     assert_eq!(share["status"]["problemPersists"], true);
     assert_eq!(preview.members(TEAM)["down"], 2);
     let page = preview
         .get(TEAM, &format!("/incidents/analytics/{}", text(&share["name"])))
         .text;
-    assert!(page.contains("Resolved by an admin") && page.contains("still present at the last check"));
+    assert!(page.contains("Resolved by another team") && page.contains("still present at the last check"));
     assert!(!page.contains("has recovered") && page.contains("Down when resolved"));
     assert_only_own("page", &page);
     assert_only_own("item", &share.to_string());
+}
+
+#[tokio::test]
+async fn team_gets_its_own_post_mortem() {
+    let preview = Preview::start().await;
+    let path = route(&preview.incident(ADMIN), "/resolve");
+    preview.send(ADMIN, "POST", &path, r#"{"resolution": "inbox can wait"}"#);
+    let of_shares = |key: &str| {
+        let list = preview.get(key, "/api/v1/postmortems?pageSize=100").body;
+        let is_written = |it: &&Value| text(&it["issueRef"]).starts_with("shared_") && it["summary"].is_string();
+        Vec::from_iter(items(&list).iter().filter(is_written).cloned())
+    };
+    let has_summary = async || of_shares(TEAM).iter().any(|it| it["summary"] != "");
+    wait_until("the post-mortem is written", has_summary).await;
+
+    let (share, postmortem) = (preview.incident(TEAM), of_shares(TEAM).remove(0));
+    assert_eq!(share["postMortem"], postmortem["name"]);
+    assert!(text(&postmortem["impact"]).contains("clickstream"), "{postmortem}");
+    assert_only_own("post-mortem", &postmortem.to_string());
+    let printed = preview.run(TEAM, &format!("postmortem {}", text(&share["number"])));
+    assert!(printed.contains(SHARE_TITLE), "{printed}");
+    assert_only_own("terminal", &printed);
+    let follow_ups = format!("/api/v1/postmortems/{}/follow-ups", text(&postmortem["name"]));
+    let added = preview.send(TEAM, "POST", &follow_ups, r#"{"text": "Pin the sidecar"}"#);
+    assert!(added.status < 300, "{}", added.text);
+    // No key is limited to the namespace `messaging`.
+    assert_eq!(of_shares(ADMIN).len(), 1);
 }
 
 #[tokio::test]

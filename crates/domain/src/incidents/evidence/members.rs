@@ -9,10 +9,10 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     WorkloadKind,
-    diagnosis::{Blame, IncidentChange},
+    diagnosis::{Blame, IncidentChange, IncidentDiagnosis},
     member::IncidentMember,
 };
-use opsdeck_diagnosis::{Finding, ResourceRef, Severity};
+use opsdeck_diagnosis::{Finding, ResourceRef, Severity, named_server};
 use opsdeck_resources::{AIInsight, Issue, Typed as _, moment};
 use serde_json::json;
 use std::collections::{BTreeMap, BTreeSet};
@@ -32,9 +32,32 @@ pub fn of(issue: &Issue, stored: Vec<IncidentMember>) -> Vec<IncidentMember> {
     members
 }
 
+/// Returns the members of a report, each with what its stored error tells.
 pub fn stored(insight: Option<&AIInsight>) -> Vec<IncidentMember> {
+    with_errors(&report_with_members(insight))
+}
+
+/// Returns the members to write again. They lack the texts of the logs, which can be encrypted.
+pub(crate) fn as_written(insight: Option<&AIInsight>) -> Vec<IncidentMember> {
+    report_with_members(insight).members
+}
+
+fn report_with_members(insight: Option<&AIInsight>) -> IncidentDiagnosis {
     let insight = insight.filter(|it| report::may_have_members(it));
-    insight.map(|it| report::stored(it).members).unwrap_or_default()
+    insight.map(report::stored).unwrap_or_default()
+}
+
+pub(crate) fn with_errors(report: &IncidentDiagnosis) -> Vec<IncidentMember> {
+    let mut members = report.members.clone();
+    for member in &mut members {
+        let errors = report.logs().filter_map(|log| Some((log, log.error.as_ref()?)));
+        let own = errors.filter(|(_, error)| error.workload == member.resource);
+        if let Some((log, error)) = own.min_by_key(|(_, error)| error.superseded) {
+            member.error.get_or_insert_with(|| error.message.clone());
+            member.calls = named_server(log.error_lines());
+        }
+    }
+    members
 }
 
 /// Returns whether the workloads of an incident matter more than its object, which is none of them.
@@ -65,11 +88,11 @@ pub(crate) fn updated(
     let (owners, mut failing) = (Owners::new(observation.cluster), BTreeSet::new());
     for (workload, finding) in present.into_iter().zip(finding.into_iter().cycle()) {
         let mut found = member(workload, finding, observation);
-        // The tenant of an incident can read its report with kubectl.
+        // The tenant of an incident can read its report with kubectl. The store encrypts the cause.
         if [own_namespace, &workload.namespace].contains(&issue.namespace()) {
             found.owner = owners.of(workload).map(str::to_owned);
         } else {
-            (found.cause, found.detail, found.error, found.change) = (None, None, None, None);
+            (found.detail, found.error, found.change) = (None, None, None);
         }
         let id = key(&found);
         if !finding.has_released(workload) {

@@ -74,7 +74,7 @@ pub(super) fn update_insight(
         &graph::trends_with_callers(finding, observation.cluster),
     );
     let current = (stored.insight_at)(&insight_address(issue));
-    let known = members::stored(current);
+    let known = members::as_written(current);
     let members = members::updated(issue, &known, Some(finding), observation, stored.own_namespace);
     if let Some(current) = current.filter(|insight| knowledge::outlasts(issue, insight, finding, now)) {
         let write = report::with_present(current, finding, members, now).map(|it| annotate_insight(issue, it));

@@ -121,7 +121,7 @@ fn new_title(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> 
     if !finding.resource.has_parts() || title == issue.spec.description {
         return None;
     }
-    let known = members::stored((stored.insight_at)(&insight_address(issue)));
+    let known = members::as_written((stored.insight_at)(&insight_address(issue)));
     if members::common_image(&known).is_some() && members::affected(issue, finding).len() < known.len() {
         return None;
     }

@@ -22,6 +22,9 @@ const SEALED_RESPONSES: &str = "sealedResponses";
 const LOG: &str = "log";
 const FURTHER_LOGS: &str = "furtherLogs";
 const SEALED_LOGS: &str = "sealedLogs";
+/// The field of a report's members, and its sealed values for other namespaces, by position.
+const CAUSE: &str = "cause";
+const SEALED_CAUSES: &str = "sealedCauses";
 
 /// Returns the new text of a record, or None if the record stays as it is.
 type Conversion = fn(&str, &Cipher) -> Option<String>;
@@ -46,37 +49,58 @@ pub(super) fn open(annotations: &mut StringMap, cipher: &Cipher) {
     convert(annotations, keys::DELIVERIES, open_notices, cipher);
 }
 
-/// Returns a report without the plain logs of namespaces other than `home`, or None if it has none.
-/// Without a cipher, those logs are dropped.
-pub(super) fn seal_logs(report: &str, home: &str, cipher: Option<&Cipher>) -> Option<String> {
+/// Returns a report without the plain logs and causes of namespaces other than `home`, or None if
+/// it has none. Without a cipher, they are dropped.
+pub(super) fn seal_report(report: &str, home: &str, cipher: Option<&Cipher>) -> Option<String> {
     let mut report: Map<String, Value> = serde_json::from_str(report).ok()?;
     let (own, foreign): (Vec<_>, Vec<_>) = take_logs(&mut report)
         .into_iter()
         .partition(|log| log["namespace"] == home);
-    if foreign.is_empty() {
+    let mut causes = BTreeMap::new();
+    for (position, member) in members(&mut report).enumerate() {
+        if member.get("resource").is_some_and(|it| it["namespace"] != home) {
+            causes.extend(member.remove(CAUSE).map(|cause| (position, cause)));
+        }
+    }
+    if foreign.is_empty() && causes.is_empty() {
         return None;
     }
     put_logs(&mut report, own);
-    report.extend(cipher.map(|cipher| (SEALED_LOGS.to_owned(), cipher.encrypt(SEALED_LOGS, &foreign).into())));
+    if let Some(cipher) = cipher {
+        if !foreign.is_empty() {
+            report.insert(SEALED_LOGS.into(), cipher.encrypt(SEALED_LOGS, &foreign).into());
+        }
+        if !causes.is_empty() {
+            report.insert(SEALED_CAUSES.into(), cipher.encrypt(SEALED_CAUSES, &causes).into());
+        }
+    }
     Some(Value::Object(report).to_string())
 }
 
-/// Logs under another key are dropped.
-pub(super) fn open_logs(report: &str, cipher: &Cipher) -> Option<String> {
-    // Most reports have no such logs, and are not parsed.
-    if !report.contains(SEALED_LOGS) {
+/// Logs and causes under another key are dropped.
+pub(super) fn open_report(report: &str, cipher: &Cipher) -> Option<String> {
+    // Most reports have nothing of other namespaces, and are not parsed.
+    if !report.contains(SEALED_LOGS) && !report.contains(SEALED_CAUSES) {
         return None;
     }
     let mut report: Map<String, Value> = serde_json::from_str(report).ok()?;
-    let sealed = report.remove(SEALED_LOGS)?;
+    let [sealed_logs, sealed_causes] = [SEALED_LOGS, SEALED_CAUSES].map(|name| report.remove(name));
+    sealed_logs.as_ref().or(sealed_causes.as_ref())?;
     let mut logs = take_logs(&mut report);
-    logs.extend(
-        cipher
-            .decrypt::<Vec<Value>>(SEALED_LOGS, sealed.as_str()?)
-            .unwrap_or_default(),
-    );
+    let foreign = sealed_logs.and_then(|text| cipher.decrypt::<Vec<Value>>(SEALED_LOGS, text.as_str()?));
+    logs.extend(foreign.unwrap_or_default());
     put_logs(&mut report, logs);
+    let causes = sealed_causes.and_then(|text| cipher.decrypt(SEALED_CAUSES, text.as_str()?));
+    let mut causes: BTreeMap<usize, Value> = causes.unwrap_or_default();
+    for (position, member) in members(&mut report).enumerate() {
+        member.extend(causes.remove(&position).map(|cause| (CAUSE.to_owned(), cause)));
+    }
     Some(Value::Object(report).to_string())
+}
+
+fn members(report: &mut Map<String, Value>) -> impl Iterator<Item = &mut Map<String, Value>> {
+    let members = report.get_mut("members").and_then(Value::as_array_mut);
+    members.into_iter().flatten().filter_map(Value::as_object_mut)
 }
 
 fn take_logs(report: &mut Map<String, Value>) -> Vec<Value> {

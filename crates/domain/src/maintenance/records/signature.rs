@@ -48,12 +48,12 @@ fn is_covered(key: &str) -> bool {
     is_signed(key) || key == keys::IMPORTED_AT
 }
 
-/// Encrypts the logs of other namespaces in a manifest or a merge patch of an AIInsight, and signs
-/// its report. Without a key, it removes those logs.
+/// Encrypts the logs and causes of other namespaces in a manifest or a merge patch of an AIInsight,
+/// and signs its report. Without a key, it removes them.
 pub fn protect_report(address: &Address, object: &mut Value, key: Option<&RecordKey>) {
     let cipher = key.map(RecordKey::cipher);
     let report = object["metadata"]["annotations"][keys::REPORT].as_str();
-    if let Some(sealed) = report.and_then(|text| sealing::seal_logs(text, &address.namespace, cipher.as_ref())) {
+    if let Some(sealed) = report.and_then(|text| sealing::seal_report(text, &address.namespace, cipher.as_ref())) {
         object["metadata"]["annotations"][keys::REPORT] = sealed.into();
     }
     if let Some(key) = key {
@@ -93,7 +93,7 @@ impl RecordKey {
             annotations.insert(report::DIGEST.into(), report::UNVERIFIED.into());
         }
         if let Some(report) = annotations.get_mut(keys::REPORT)
-            && let Some(opened) = sealing::open_logs(report, &self.cipher())
+            && let Some(opened) = sealing::open_report(report, &self.cipher())
         {
             *report = opened;
         }

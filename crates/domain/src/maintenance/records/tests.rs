@@ -11,6 +11,7 @@ use crate::{
     },
 };
 use jiff::ToSpan as _;
+use opsdeck_api::incident::CommentKind;
 use opsdeck_diagnosis::Change;
 use opsdeck_resources::ObjectMeta;
 use opsdeck_testkit::fixtures::{incident, insight, noon};
@@ -28,6 +29,7 @@ fn released_records_are_read_whole() {
     check(&approved_diff::RECORD, include_str!("released/approved-diff.json"));
     check(&changes::RECORD, include_str!("released/changes.json"));
     check(&annotations::COMMENTS, include_str!("released/comments.json"));
+    check(&annotations::COMMENTS, include_str!("released/comment-kinds.json"));
     check(&explanations::record::RECORD, include_str!("released/explanation.json"));
     check(&spending::RECORD, include_str!("released/model-usage.json"));
     check(
@@ -57,7 +59,14 @@ fn unreadable_records_are_reported_and_kept() {
         assert_eq!(unreadable(&damaged(key), None), Some(Unreadable::Damaged { key }));
     }
     assert!(
-        crate::incidents::people::triage::comment(&damaged(annotations::COMMENTS.key), "text", "mira", noon()).is_err()
+        crate::incidents::people::triage::comment(
+            &damaged(annotations::COMMENTS.key),
+            "text",
+            CommentKind::Note,
+            "mira",
+            noon()
+        )
+        .is_err()
     );
     let found: Vec<Change> = changes::RECORD.decode(include_str!("released/changes.json")).unwrap();
     assert_eq!(changes::updated(&damaged(keys::CHANGES), &found), None);
@@ -204,5 +213,26 @@ fn unsealed_notices_open_whole() {
     assert_eq!(
         admitted_deliveries(&json!({DELIVERIES: both.to_string()}), false),
         record
+    );
+}
+
+#[test]
+fn causes_of_foreign_members_are_encrypted() {
+    let address = opsdeck_resources::Address::new(opsdeck_resources::Kind::AIInsight, "search", "catalog-insight");
+    let member = |namespace, cause| json!({"resource": {"namespace": namespace}, "cause": cause});
+    let report = json!({"log": null, "members": [member("search", "OOMKilled"), member("shop", "ApplicationCrash")]});
+    let key = RecordKey::derive(b"secret").unwrap();
+    let mut object = json!({"metadata": {"annotations": {keys::REPORT: report.to_string()}}});
+    signature::protect_report(&address, &mut object, Some(&key));
+    let written = object.to_string();
+    assert!(
+        written.contains("OOMKilled") && !written.contains("ApplicationCrash"),
+        "{written}"
+    );
+    let mut annotations = serde_json::from_value(object["metadata"]["annotations"].take()).unwrap();
+    key.check_report(&address, &mut annotations);
+    assert_eq!(
+        serde_json::from_str::<Value>(&annotations[keys::REPORT]).unwrap(),
+        report
     );
 }

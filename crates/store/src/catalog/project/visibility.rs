@@ -5,6 +5,7 @@
 //! holds for an object whose subject is no longer known.
 
 use crate::catalog::{Context, Indexed, Selection, Tables, table::ObjectId};
+use opsdeck_api::member::is_share;
 use opsdeck_domain::{access::visibility::Visibility, fixes::signature};
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalPolicy, ApprovalRequest, AuditEvent, ChaosExperiment, ClusterRegistration, ConfigMap,
@@ -130,6 +131,10 @@ impl Visible for AIInsight {
 impl Visible for PostMortem {
     fn subject(&self, context: &Context<'_>) -> Option<Visibility> {
         let resource = Some(&self.spec.resource).filter(|resource| !resource.name.is_empty());
+        // Unlike its share, the post-mortem of a team is also for those who see the whole incident.
+        if is_share(&self.spec.issue_ref.name) {
+            return resource.map(Visibility::of_resource);
+        }
         all_known([
             resource.map(Visibility::of_resource),
             context.visibility_of(Kind::Issue, self.namespace(), &self.spec.issue_ref.name),

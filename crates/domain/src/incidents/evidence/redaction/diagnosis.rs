@@ -9,7 +9,7 @@ use crate::{
     storage::stored::keys::REPORT,
 };
 use opsdeck_api::{
-    ResourceRef,
+    ResourceRef, WorkloadKind,
     access::Scope,
     diagnosis::{EvidenceOrigin, IncidentDiagnosis, KubernetesEvent},
     insight::{QuotedEvidence, RULES_PROVIDER},
@@ -97,6 +97,8 @@ fn limit_report(mut report: IncidentDiagnosis, insight: Option<&AIInsight>, scop
     let is_complete = own.len() + foreign.len() >= report.affected_count;
     limit_facts(&mut report, is_complete.then_some(foreign.as_slice()), scope);
     if !foreign.is_empty() || !is_complete {
+        let workloads = foreign.iter().filter(|object| WorkloadKind::is_top_level(&object.kind));
+        report.affected_elsewhere = Some(workloads.count()).filter(|count| *count > 0);
         report.affected_count = own.len();
         own.truncate(MAX_AFFECTED);
         report.affected = own;
