@@ -5,7 +5,7 @@ import { stoppedServers } from "./server.ts";
 
 export { expect };
 
-export const KEY = { admin: "preview", operator: "preview-operator", viewer: "preview-viewer", team: "preview-team" };
+export const KEY = { admin: "preview", operator: "preview-operator", viewer: "preview-viewer", team: "preview-team", colleague: "preview-colleague" };
 export const SIGNED_OUT = { cookies: [], origins: [] };
 export const PHONE = { width: 390, height: 844 };
 

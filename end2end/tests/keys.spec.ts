@@ -43,3 +43,19 @@ test("admin creates a key and revokes it", async ({ page, request }) => {
   await expect(section.getByRole("status")).toHaveText("The key is revoked.");
   expect(await status()).toBe(401);
 });
+
+test("admin creates a key with two grants", async ({ page }) => {
+  await using server = await startServer({ keys: `- {key: ${ADMIN}, role: admin, name: root}\n` });
+  await page.goto(`${server.url}/settings`);
+  await signIn(page, ADMIN);
+  await hydrated(page);
+  const section = page.getByRole("region", { name: "API keys" });
+  await section.getByRole("heading", { name: "API keys" }).click();
+  await section.getByLabel("Holder").fill("Bo");
+  await section.getByLabel("Role").selectOption("operator");
+  await section.getByLabel("Namespaces").fill("shop");
+  await section.getByLabel("Everywhere else").selectOption("commenter");
+  await section.getByRole("button", { name: "Create key" }).click();
+  await expect(section.getByRole("row", { name: /^Bo .* operator shop commenter whole cluster/ })).toBeVisible();
+  expect(await findViolations(page, ["#keys"])).toEqual([]);
+});

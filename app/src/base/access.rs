@@ -21,12 +21,17 @@ pub(crate) fn user_name() -> String {
 /// Returns whether the user has at least this role in a namespace. The empty name stands for the
 /// whole cluster.
 pub(crate) fn has_role(role: Role, namespace: &str) -> bool {
-    grants().role_in(namespace) >= Some(role)
+    grants().allows(role, namespace)
+}
+
+/// Returns whether the user may comment in a namespace, and change nothing there.
+pub(crate) fn is_colleague(namespace: &str) -> bool {
+    has_role(Role::Commenter, namespace) && !has_role(Role::Operator, namespace)
 }
 
 /// Returns whether the user has at least this role in some part of the cluster.
 pub(crate) fn has_role_anywhere(role: Role) -> bool {
-    grants().highest_role() >= Some(role)
+    grants().allows_anywhere(role)
 }
 
 /// Returns the namespaces in which the user has at least this role, such as `shop-*, edge`. None
@@ -60,7 +65,14 @@ pub(crate) fn coverage() -> String {
 pub(crate) fn read_only_reason(namespace: &str, permission: &str) -> String {
     let name = user_name();
     let depends_on_namespace = limit(Role::Viewer).is_some() || has_role_anywhere(Role::Operator);
-    if depends_on_namespace && !namespace.is_empty() {
+    if has_role(Role::Commenter, namespace) && !namespace.is_empty() {
+        tr_format!(
+            "You are signed in as {}, and can read and comment in {}. Its operators and admins may {}.",
+            name,
+            namespace,
+            permission
+        )
+    } else if depends_on_namespace && !namespace.is_empty() {
         tr_format!(
             "You are signed in as {}, with read-only access to {}. Its operators and admins may {}.",
             name,
@@ -78,14 +90,15 @@ pub(crate) fn read_only_reason(namespace: &str, permission: &str) -> String {
 
 /// Lists each role with its namespaces, the highest role first.
 pub(crate) fn roles(grants: &Grants) -> AnyView {
-    let items = [Role::Admin, Role::Operator, Role::Agent, Role::Viewer]
+    let items = [Role::Admin, Role::Operator, Role::Agent, Role::Commenter, Role::Viewer]
         .into_iter()
         .filter_map(|role| {
             let own = grants.0.iter().filter(|grant| grant.role == role);
+            // A cluster-wide role includes the lower ones.
+            let is_included = grants.cluster_role().is_some_and(|it| it != role && it.includes(role));
             let place = match limit_of(&Grants(own.cloned().collect()), role) {
-                None if grants.cluster_role() == Some(role) => tr("whole cluster").to_owned(),
-                Some(namespaces) if !namespaces.is_empty() && grants.cluster_role() < Some(role) => namespaces,
-                // A cluster-wide role includes the lower ones.
+                None if !is_included => tr("whole cluster").to_owned(),
+                Some(namespaces) if !namespaces.is_empty() && !is_included => namespaces,
                 _ => return None,
             };
             Some(view! { <li><span class="tag">{role.as_str()}</span> " " {place}</li> })

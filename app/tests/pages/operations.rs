@@ -39,7 +39,7 @@ async fn forms_require_operator_role() {
     page.assert_contains(r#"name="planHash" value="9f3c21""#);
     page.assert_contains(r#"name="approver" value="sre-mira""#);
     let page = api("viewer").render("/approvals/shop/approval-1").await;
-    page.assert_contains("Viewers can't approve or reject.");
+    page.assert_contains("Only operators can approve or reject.");
     page.assert_lacks(r##"action="/act#"##);
 }
 

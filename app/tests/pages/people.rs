@@ -55,7 +55,7 @@ async fn own_vote_goes_by_person() {
 #[tokio::test]
 async fn vote_needs_role_in_namespace() {
     let page = render(ana("1", "edge"), "bo", false).await;
-    page.assert_contains("Viewers can't approve or reject.");
+    page.assert_contains("Only operators can approve or reject.");
     page.assert_lacks(REJECT);
 }
 

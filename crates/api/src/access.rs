@@ -3,6 +3,7 @@
 use crate::{Role, key::KEYS_PATH};
 use percent_encoding::{NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
+use std::fmt;
 use utoipa::ToSchema;
 
 /// A role in some namespaces, or in the whole cluster.
@@ -14,7 +15,7 @@ pub struct Grant {
     pub namespaces: Option<Vec<String>>,
 }
 
-/// All grants of a caller. Where several apply, the highest role counts.
+/// All grants of a caller. Where several apply, their permissions add up.
 #[derive(Clone, Debug, Default, Deserialize, Eq, Hash, PartialEq, Serialize, ToSchema)]
 #[serde(transparent)]
 pub struct Grants(pub Vec<Grant>);
@@ -79,15 +80,26 @@ pub struct GroupAccess {
     pub namespaces: Option<Vec<String>>,
 }
 
+/// The grants of the people of a team.
+#[derive(Clone, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+pub struct Team {
+    pub name: String,
+    pub grants: Grants,
+}
+
 /// An API key, without its text and its hash.
 #[derive(Clone, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
 #[serde(rename_all = "camelCase")]
 pub struct KeyAccess {
     pub name: String,
+    /// The highest role.
     pub role: String,
-    /// Absent for a cluster-wide role.
+    /// The namespaces of `role`. Absent for a cluster-wide role.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub namespaces: Option<Vec<String>>,
+    /// All grants of a key that has several.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub grants: Vec<Grant>,
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
@@ -97,9 +109,47 @@ pub struct KeyAccess {
 }
 
 impl KeyAccess {
+    /// Describes a key that has no expiry and no creator.
+    pub fn new(name: &str, grants: &Grants) -> Self {
+        let role = grants.highest_role();
+        let namespaces = match role.map(|role| grants.scope(role)) {
+            Some(Scope::Namespaces(patterns)) => Some(patterns),
+            Some(Scope::Cluster) | None => None,
+        };
+        Self {
+            name: name.to_owned(),
+            role: role.map_or("", Role::as_str).to_owned(),
+            namespaces,
+            grants: if grants.0.len() > 1 {
+                grants.0.clone()
+            } else {
+                Vec::new()
+            },
+            ..Self::default()
+        }
+    }
+
     /// Returns the API path of the key with this name.
     pub fn path(name: &str) -> String {
         format!("{KEYS_PATH}/{}", utf8_percent_encode(name, NON_ALPHANUMERIC))
+    }
+}
+
+// === impl Grant ===
+
+impl Grant {
+    fn covers(&self, namespace: &str) -> bool {
+        self.namespaces.as_ref().is_none_or(|all| matches_any(all, namespace))
+    }
+}
+
+/// Writes the value of the flag `--grant`, such as `operator:shop,edge`.
+impl fmt::Display for Grant {
+    fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
+        match &self.namespaces {
+            Some(patterns) => write!(f, "{}:{}", self.role, patterns.join(",")),
+            None => self.role.fmt(f),
+        }
     }
 }
 
@@ -117,8 +167,19 @@ impl Grants {
 
     /// Returns the highest role in a namespace. The empty name stands for objects without one.
     pub fn role_in(&self, namespace: &str) -> Option<Role> {
-        let covers = |grant: &&Grant| grant.namespaces.as_ref().is_none_or(|all| matches_any(all, namespace));
-        self.0.iter().filter(covers).map(|grant| grant.role).max()
+        let covering = self.0.iter().filter(|grant| grant.covers(namespace));
+        covering.map(|grant| grant.role).max()
+    }
+
+    /// Returns whether a grant includes a role in a namespace. The empty name stands for the whole
+    /// cluster.
+    pub fn allows(&self, role: Role, namespace: &str) -> bool {
+        (self.0.iter()).any(|grant| grant.role.includes(role) && grant.covers(namespace))
+    }
+
+    /// Returns whether a grant includes a role in any part of the cluster.
+    pub fn allows_anywhere(&self, role: Role) -> bool {
+        self.0.iter().any(|grant| grant.role.includes(role))
     }
 
     /// Returns the highest role that is not limited to namespaces.
@@ -126,10 +187,10 @@ impl Grants {
         self.role_in("")
     }
 
-    /// Returns the part of the cluster in which the caller has this role or a higher one.
+    /// Returns the part of the cluster in which the caller has a grant that includes this role.
     pub fn scope(&self, role: Role) -> Scope {
         let mut patterns = Vec::new();
-        for grant in self.0.iter().filter(|grant| grant.role >= role) {
+        for grant in self.0.iter().filter(|grant| grant.role.includes(role)) {
             match &grant.namespaces {
                 Some(namespaces) => patterns.extend(namespaces.iter().cloned()),
                 None => return Scope::Cluster,
@@ -214,6 +275,21 @@ mod tests {
         let roles = ["shop-dev", "shop-eu", "bank"].map(|namespace| grants.role_in(namespace));
         assert_eq!(roles, [Some(Role::Admin), Some(Role::Viewer), None]);
         assert_eq!(grants.scope(Role::Operator), Scope::Namespaces(vec!["shop-dev".into()]));
+    }
+
+    #[test]
+    fn agent_comments_only_with_another_grant() {
+        let grants = Grants(vec![
+            grant(Role::Agent, &["shop-*"]),
+            grant(Role::Commenter, &["shop-dev"]),
+        ]);
+        let may_comment = ["shop-dev", "shop-eu"].map(|namespace| grants.allows(Role::Commenter, namespace));
+        assert_eq!(may_comment, [true, false]);
+        assert_eq!(
+            grants.scope(Role::Commenter),
+            Scope::Namespaces(vec!["shop-dev".into()])
+        );
+        assert!(!Grants::cluster_wide(Role::Agent).allows_anywhere(Role::Commenter));
     }
 
     #[test]

@@ -18,6 +18,10 @@ pub const LABEL: &str = "label.";
 pub const ANSWER: &str = "answered";
 /// The duration of a silence that has an end instead.
 pub const UNTIL: &str = "until";
+/// Prefix of a choice of the field `role` that stands for the grants of a team.
+pub const TEAM: &str = "team:";
+/// The field with the role that a new key has outside its namespaces.
+pub const ELSEWHERE: &str = "elsewhere";
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub enum Method {
@@ -115,6 +119,10 @@ fn body(fields: &Query) -> Value {
             body["labels"] = labels.into();
             continue;
         }
+        if let ("role", Some(team)) = (name.as_str(), text.strip_prefix(TEAM)) {
+            body["team"] = team.into();
+            continue;
+        }
         body[&name] = match name.as_str() {
             // The form shows either a duration or the end.
             "duration" if has_end => continue,
@@ -122,18 +130,30 @@ fn body(fields: &Query) -> Value {
             "endsAt" => form_time(&name, fields).unwrap_or_default().into(),
             "assignees" => text.split_whitespace().collect(),
             "lessonsLearned" | "preventionActions" => text.lines().collect(),
-            "summary" | "rootCause" | "impact" | "owner" | "due" => text.into(),
-            "done" | "recognize" | "sendMessages" => (text == "true").into(),
+            "summary" | "rootCause" | "impact" | "owner" | "due" | "previousOwner" | "previousDue" => text.into(),
+            // The form of a silence returns to this incident.
+            "incident" => continue,
+            "done" | "recognize" | "sendMessages" | "statusNote" => (text == "true").into(),
             _ if text.is_empty() || name.starts_with("zone") => continue,
             "startsAt" => form_time(&name, fields).into(),
             "labels" => parse_labels(&text).fold(json!({}), |mut labels, (key, value)| {
                 labels[&key] = value.into();
                 labels
             }),
-            "namespaces" => text.split(',').map(str::trim).collect(),
+            "namespaces" => text.split([',', ' ']).filter(|name| !name.is_empty()).collect(),
             "remediationAccuracy" => text.parse::<i32>().map_or_else(|_| text.into(), Value::from),
             _ => text.into(),
         };
+    }
+    if let Some(members) = body.as_object_mut()
+        && let Some(elsewhere) = members.remove(ELSEWHERE)
+    {
+        // Without a list, the first role would cover the whole cluster. The API refuses an empty one.
+        let namespaces = members.remove("namespaces").unwrap_or_else(|| json!([]));
+        let own = members
+            .remove("role")
+            .map(|role| json!({"role": role, "namespaces": namespaces}));
+        body["grants"] = own.into_iter().chain([json!({"role": elsewhere})]).collect();
     }
     body
 }
@@ -158,6 +178,25 @@ mod tests {
     fn unchanged_text_is_not_sent() {
         let fields = "summary=a&original.summary=a&impact=&original.impact=b&label.impact=Impact&caller=1";
         assert_eq!(write(fields).body, json!({"impact": ""}));
+    }
+
+    #[test]
+    fn key_form_sends_grants_or_team() {
+        let body = write("role=operator&namespaces=shop&elsewhere=commenter").body;
+        let grants = json!([{"role": "operator", "namespaces": ["shop"]}, {"role": "commenter"}]);
+        assert_eq!(body, json!({"grants": grants}));
+        assert_eq!(
+            write("role=team:pay&namespaces=&elsewhere=").body,
+            json!({"team": "pay"})
+        );
+    }
+
+    #[test]
+    fn namespaces_part_at_commas_and_spaces() {
+        let body = write("namespaces=shop%20bank,%20edge-*,").body;
+        assert_eq!(body, json!({"namespaces": ["shop", "bank", "edge-*"]}));
+        // The API refuses an empty list, whereas no list would mean the whole cluster.
+        assert_eq!(write("namespaces=,").body, json!({"namespaces": []}));
     }
 
     #[test]

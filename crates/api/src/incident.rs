@@ -432,6 +432,28 @@ pub struct Comment {
     #[schema(format = DateTime)]
     pub at: String,
     pub text: String,
+    /// Absent for a note.
+    #[serde(default, skip_serializing_if = "CommentKind::is_note")]
+    pub kind: CommentKind,
+}
+
+/// The purpose of a comment.
+#[derive(Clone, Copy, Debug, Default, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "lowercase")]
+pub enum CommentKind {
+    /// An operator's note for approvers. It is a remark on the fixes of the incident.
+    #[default]
+    Note,
+    /// An operator's status note.
+    Status,
+    /// The comment of somebody who is no operator of the incident.
+    Commenter,
+}
+
+impl CommentKind {
+    pub fn is_note(&self) -> bool {
+        *self == Self::Note
+    }
 }
 
 /// An entry in the timeline of a post-mortem.

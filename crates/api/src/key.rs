@@ -1,6 +1,9 @@
 //! The creation and the list of API keys.
 
-use crate::{ListMeta, access::KeyAccess};
+use crate::{
+    ListMeta, Role,
+    access::{KeyAccess, Team},
+};
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -13,11 +16,16 @@ pub struct KeyList {
     pub kind: String,
     pub metadata: ListMeta,
     pub items: Vec<KeyAccess>,
+    /// The teams for which the caller may create a key.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub teams: Vec<Team>,
     /// The Secret or flag with the keys, if Opsdeck does not change them.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub managed_in: Option<String>,
 }
 
+/// Needs one of `role`, `grants` and `team`.
+///
 /// Unknown members are an error, because a misspelled `namespaces` would give the whole cluster.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields, rename_all = "camelCase")]
@@ -27,16 +35,27 @@ pub struct KeyBody {
     #[serde(default)]
     #[schema(required, min_length = 1, max_length = 64)]
     pub name: String,
-    #[serde(default)]
-    #[schema(required, value_type = crate::Role)]
-    pub role: String,
-    /// `*` stands for any text. The default is the whole cluster.
+    #[schema(value_type = Option<Role>)]
+    pub role: Option<String>,
+    /// The namespaces of `role`. `*` stands for any text. The default is the whole cluster.
     pub namespaces: Option<Vec<String>>,
+    /// Several roles, each with its namespaces.
+    pub grants: Option<Vec<GrantBody>>,
+    /// The key gets the grants that the people of this team have now.
+    pub team: Option<String>,
     /// A key expires with the key that creates it at the latest.
     #[schema(format = DateTime)]
     pub expires_at: Option<String>,
     /// A duration such as `90d`, instead of `expiresAt`.
     pub expires_in: Option<String>,
+}
+
+#[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct GrantBody {
+    pub role: Role,
+    /// `*` stands for any text. The default is the whole cluster.
+    pub namespaces: Option<Vec<String>>,
 }
 
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]

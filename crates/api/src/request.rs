@@ -57,7 +57,7 @@ pub struct FollowUpBody {
 /// An absent member stays as it is, and an empty one is removed.
 #[derive(Clone, Debug, Deserialize, ToSchema)]
 #[schema(example = json!({ "id": "5f0c2a91", "done": true }))]
-#[serde(deny_unknown_fields)]
+#[serde(deny_unknown_fields, rename_all = "camelCase")]
 pub struct FollowUpChange {
     #[serde(default)]
     #[schema(required)]
@@ -67,14 +67,22 @@ pub struct FollowUpChange {
     /// Such as `2026-10-31`.
     pub due: Option<String>,
     pub done: Option<bool>,
+    /// The owner that the caller has read. If there is another one by now, setting `owner` is a 409.
+    pub previous_owner: Option<String>,
+    /// The date that the caller has read. If there is another one by now, setting `due` is a 409.
+    pub previous_due: Option<String>,
 }
 
 #[derive(Clone, Debug, Deserialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
 #[schema(example = json!({ "text": "The database team looks into it" }))]
 pub struct CommentBody {
     #[serde(default)]
     #[schema(required, min_length = 1, max_length = 4096, pattern = r"\S")]
     pub text: String,
+    /// A status note is no remark on a fix, and renews no approval request.
+    #[serde(default)]
+    pub status_note: bool,
 }
 
 #[derive(Clone, Debug, Deserialize, ToSchema)]

@@ -4,14 +4,16 @@ use serde::{Deserialize, Serialize};
 use std::{fmt, str::FromStr};
 use utoipa::ToSchema;
 
-/// A role includes the permissions of the roles before it, except that viewers and agents send no
-/// alerts.
+/// A role includes the permissions of the roles before it, except that only operators and admins
+/// also send alerts, and that agents cannot comment.
 #[derive(Clone, Copy, Debug, Deserialize, Eq, Hash, Ord, PartialEq, PartialOrd, Serialize, ToSchema)]
 #[serde(rename_all = "lowercase")]
 pub enum Role {
     /// May only send alerts.
     Alerts,
     Viewer,
+    /// May also comment on incidents.
+    Commenter,
     /// May also propose fixes, but never votes.
     Agent,
     Operator,
@@ -21,11 +23,24 @@ pub enum Role {
 // === impl Role ===
 
 impl Role {
-    pub const ALL: [Self; 5] = [Self::Viewer, Self::Operator, Self::Admin, Self::Alerts, Self::Agent];
+    pub const ALL: [Self; 6] = [
+        Self::Viewer,
+        Self::Operator,
+        Self::Admin,
+        Self::Alerts,
+        Self::Agent,
+        Self::Commenter,
+    ];
 
     /// Returns the names of all roles, for messages.
     pub fn names() -> String {
         Self::ALL.map(Self::as_str).join(", ")
+    }
+
+    /// Returns whether this role may do what needs the `required` one. An agent repeats what it has
+    /// read in logs, so it cannot write to the people and chats of an incident.
+    pub fn includes(self, required: Self) -> bool {
+        self >= required && (self, required) != (Self::Agent, Self::Commenter)
     }
 
     pub fn sends_alerts(self) -> bool {
@@ -36,6 +51,7 @@ impl Role {
         match self {
             Self::Alerts => "alerts",
             Self::Viewer => "viewer",
+            Self::Commenter => "commenter",
             Self::Agent => "agent",
             Self::Operator => "operator",
             Self::Admin => "admin",
@@ -66,7 +82,7 @@ pub struct UnknownRole;
 
 impl fmt::Display for UnknownRole {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        f.write_str("unknown role, expected viewer, operator or admin, agent for an MCP client, or alerts for a sender of alerts")
+        f.write_str("unknown role, expected viewer, operator or admin, commenter for a viewer who comments, agent for an MCP client, or alerts for a sender of alerts")
     }
 }
 

@@ -25,7 +25,7 @@ use opsdeck_controllers::{
 use opsdeck_domain::{
     drills,
     fixes::Settings,
-    notifications::{channels::SlackRule, texts::weekly::Schedule},
+    notifications::{channels::FileChannel, texts::weekly::Schedule},
 };
 use opsdeck_instances::InstanceName;
 use opsdeck_remediation::proof::ProofTimes;
@@ -59,6 +59,7 @@ pub(crate) const PREVIEW_KEYS: &str = "
 - {key: preview, role: admin, name: preview}
 - {key: preview-operator, role: operator, name: preview-operator}
 - {key: preview-team, role: operator, name: preview-team, namespaces: [analytics]}
+- {key: preview-colleague, name: preview-colleague, grants: [{role: operator, namespaces: [analytics]}, {role: commenter}]}
 - {key: preview-agent, role: agent, name: preview-agent}
 - {key: preview-viewer, role: viewer, name: preview-viewer}
 ";
@@ -130,7 +131,7 @@ pub struct NotificationConfig {
     pub on_call: Option<Arc<opsdeck_controllers::on_call::Calendars>>,
     pub time_zone: Option<jiff::tz::TimeZone>,
     pub owner_label: Option<String>,
-    pub slack_channels: Vec<(SlackRule, Channel)>,
+    pub file_channels: Vec<(FileChannel, Option<Channel>)>,
     pub cluster_name: Option<String>,
     pub cluster_aliases: Vec<String>,
     pub silences: Vec<opsdeck_api::Silence>,
@@ -289,6 +290,7 @@ impl TryFrom<ServeArgs> for Config {
             None => KeySet::default(),
         };
         let has_cluster = uses_cluster(args.source, &args.cluster)?;
+        let team_file = args.oidc.team_file()?;
         let single_sign_on = args
             .oidc
             .single_sign_on(&args.url, session_secret.as_deref(), has_cluster)?;
@@ -332,6 +334,7 @@ impl TryFrom<ServeArgs> for Config {
             certificate: load_certificate(&args.access)?,
             access: AccessControl {
                 single_sign_on: single_sign_on.map(Arc::new),
+                team_file: team_file.map(Arc::new),
                 ..access_control(keys, &args.url, args.access)?
             },
             base_path: args.url.base_path,

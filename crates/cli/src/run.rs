@@ -47,8 +47,8 @@ const RATE_LIMIT_CLEANUP_INTERVAL: Duration = Duration::from_secs(5);
 /// A change and its audit event are each sent twice at most.
 const WRITE_SHUTDOWN_TIMEOUT: Duration = WRITE_TIMEOUT.saturating_mul(4);
 /// Shown in the terminal and on the sign-in form of `opsdeck preview`.
-const PREVIEW_HINT: &str =
-    "API keys of the preview: preview (admin), preview-operator, preview-viewer, preview-team (one namespace)";
+const PREVIEW_HINT: &str = "API keys of the preview: preview (admin), preview-operator, preview-viewer, preview-team \
+                            (one namespace), preview-colleague (also comments elsewhere)";
 
 /// Runs the server until it is stopped by a signal.
 pub fn run(config: Config) -> Result<(), BoxError> {
@@ -178,6 +178,9 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     tokio::spawn(clean_up_rate_limits(app.clone()));
     if let Some(single_sign_on) = app.access.single_sign_on.clone() {
         tokio::spawn(single_sign_on.follow());
+    }
+    if let Some(file) = app.access.team_file.clone() {
+        tokio::spawn(async move { file.follow().await });
     }
     tokio::spawn(config.rules.follow());
     if let Some(key_file) = config.key_file {

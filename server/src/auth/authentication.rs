@@ -6,6 +6,7 @@ pub use super::{
     error::AuthError,
 };
 use super::{
+    groups::GroupFile,
     keys::{Key, KeySet},
     person_session::PersonSession,
     session::CookiePolicy,
@@ -24,7 +25,7 @@ use axum::extract::{ConnectInfo, Request};
 use cookie::Cookie;
 use http::{HeaderMap, HeaderValue, Method, Uri, header};
 use jiff::Timestamp;
-use opsdeck_api::Phrase;
+use opsdeck_api::{Phrase, access::Team};
 use opsdeck_domain::access::principal::person_id;
 use opsdeck_store::catalog::Catalog;
 use std::{
@@ -46,6 +47,8 @@ pub struct AccessControl {
     /// Replaced as a whole when the keys are reloaded.
     pub keys: Arc<ArcSwap<KeySet>>,
     pub single_sign_on: Option<Arc<SingleSignOn>>,
+    /// The file of groups on a server without single sign-on, where it only names teams.
+    pub team_file: Option<Arc<GroupFile>>,
     pub cookies: CookiePolicy,
     /// Contains the sign-outs of all replicas. [`App::new`](crate::state::App::new) sets it.
     pub catalog: Arc<Catalog>,
@@ -65,6 +68,7 @@ impl AccessControl {
         Self {
             keys: Arc::new(ArcSwap::from_pointee(keys)),
             single_sign_on: None,
+            team_file: None,
             cookies: CookiePolicy::new("", false),
             catalog: Arc::new(Catalog::new(0)),
             dev_mode: false,
@@ -296,7 +300,17 @@ impl AccessControl {
     pub fn problems(&self) -> Vec<Phrase> {
         let keys = self.keys.load();
         let single_sign_on = self.single_sign_on.iter().flat_map(|sign_on| sign_on.problems(&keys));
-        keys.problems().chain(single_sign_on.map(Phrase::from)).collect()
+        let teams = self.team_file.iter().filter_map(|file| file.problem());
+        keys.problems()
+            .chain(single_sign_on.chain(teams).map(Phrase::from))
+            .collect()
+    }
+
+    /// Returns the teams that the file of groups names.
+    pub fn teams(&self) -> Vec<Team> {
+        let of_sign_on = self.single_sign_on.as_ref().map(|sign_on| &sign_on.groups);
+        let file = of_sign_on.or(self.team_file.as_deref());
+        file.map(|file| file.mapping().teams()).unwrap_or_default()
     }
 
     /// Returns whether any sessions rest on a secret that only this process knows.

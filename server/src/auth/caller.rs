@@ -136,9 +136,9 @@ impl Caller {
         }
     }
 
-    /// Returns whether the caller has this role or a higher one.
+    /// Returns whether the caller has a grant that includes this role, in any namespace.
     pub fn has_role(&self, required: Role) -> bool {
-        self.role.as_ref().is_ok_and(|role| *role >= required)
+        self.grants.allows_anywhere(required)
     }
 
     /// Returns the error for a caller that has lost its access during a request.

@@ -1,18 +1,26 @@
-//! The roles of the provider's groups: the YAML list, and its file.
+//! The roles of the provider's groups and of teams: the YAML list, and its file.
 
 use super::namespaces::NamespacesField;
 use crate::file_watch::FileWatch;
 use arc_swap::{ArcSwap, ArcSwapOption};
 use opsdeck_api::{
     Role,
-    access::{Grant, Grants, GroupAccess},
+    access::{Grant, Grants, GroupAccess, Team},
 };
 use serde::Deserialize;
-use std::{cmp::Reverse, path::PathBuf, sync::Arc};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    path::PathBuf,
+    sync::Arc,
+};
 
-/// Maps groups to roles. A group can have several entries.
+/// Maps groups and teams to roles. Each can have several entries.
 #[derive(Debug, Default)]
-pub struct GroupMapping(Vec<GroupAccess>);
+pub struct GroupMapping {
+    groups: Vec<GroupAccess>,
+    teams: BTreeMap<String, BTreeSet<Grant>>,
+}
 
 /// The file of `--oidc-groups-file`, and its last valid content.
 #[derive(Debug)]
@@ -33,7 +41,9 @@ pub enum GroupFileError {
 #[derive(Deserialize)]
 #[serde(deny_unknown_fields)]
 struct GroupEntry {
-    group: String,
+    group: Option<String>,
+    /// Names the grant for the keys of a team. It gives a person nothing.
+    team: Option<String>,
     role: String,
     #[serde(default)]
     namespaces: NamespacesField,
@@ -47,15 +57,52 @@ impl GroupMapping {
             let cause = error.without_snippet();
             format!("{cause}; an entry looks like `- {{group: sre, role: operator, namespaces: ['*-dev']}}`")
         })?;
-        let entries = (1..).zip(entries.unwrap_or_default());
-        entries
-            .map(|(number, entry)| entry.into_access().map_err(|error| format!("entry {number}: {error}")))
-            .collect::<Result<_, _>>()
-            .map(Self)
+        let mut mapping = Self::default();
+        for (number, entry) in (1..).zip(entries.unwrap_or_default()) {
+            mapping.add(entry).map_err(|error| format!("entry {number}: {error}"))?;
+        }
+        Ok(mapping)
+    }
+
+    fn add(&mut self, entry: GroupEntry) -> Result<(), String> {
+        let is_blank = |name: &Option<String>| name.as_ref().is_some_and(|name| name.trim().is_empty());
+        if is_blank(&entry.team) {
+            return Err("team is blank".into());
+        }
+        if is_blank(&entry.group) || (entry.group.is_none() && entry.team.is_none()) {
+            return Err("group is blank".into());
+        }
+        let role = entry.role.parse().ok().filter(|role| *role != Role::Alerts);
+        let role = role.ok_or_else(|| {
+            format!(
+                "the role {:?} is not viewer, commenter, agent, operator or admin",
+                entry.role
+            )
+        })?;
+        let namespaces = entry.namespaces.into_patterns().map_err(|error| error.to_string())?;
+        if let Some(team) = entry.team {
+            let namespaces = namespaces.clone();
+            self.teams.entry(team).or_default().insert(Grant { role, namespaces });
+        }
+        self.groups.extend(entry.group.map(|group| GroupAccess {
+            group,
+            role,
+            namespaces,
+        }));
+        Ok(())
+    }
+
+    /// Returns the teams by name, each with its highest role first.
+    pub fn teams(&self) -> Vec<Team> {
+        let team = |(name, grants): (&String, &BTreeSet<Grant>)| Team {
+            name: name.clone(),
+            grants: Grants(grants.iter().rev().cloned().collect()),
+        };
+        self.teams.iter().map(team).collect()
     }
 
     pub fn entries(&self) -> &[GroupAccess] {
-        &self.0
+        &self.groups
     }
 
     /// Returns the grants of a member of these groups, in an order that the file does not affect.
@@ -84,23 +131,7 @@ impl GroupMapping {
     }
 
     fn entries_of(&self, groups: &[String]) -> impl Iterator<Item = &GroupAccess> {
-        self.0.iter().filter(|entry| groups.contains(&entry.group))
-    }
-}
-
-// === impl GroupEntry ===
-
-impl GroupEntry {
-    fn into_access(self) -> Result<GroupAccess, String> {
-        if self.group.trim().is_empty() {
-            return Err("group is blank".into());
-        }
-        let role = self.role.parse().ok().filter(|role| *role != Role::Alerts);
-        Ok(GroupAccess {
-            role: role.ok_or_else(|| format!("the role {:?} is not viewer, agent, operator or admin", self.role))?,
-            namespaces: self.namespaces.into_patterns().map_err(|error| error.to_string())?,
-            group: self.group,
-        })
+        self.groups.iter().filter(|entry| groups.contains(&entry.group))
     }
 }
 
@@ -131,14 +162,21 @@ impl GroupFile {
     pub fn reload(&self) {
         let error = self.load().err();
         match &error {
-            None => tracing::info!(entries = self.mapping().0.len(), "groups loaded"),
+            None => {
+                let mapping = self.mapping();
+                tracing::info!(
+                    entries = mapping.groups.len(),
+                    teams = mapping.teams.len(),
+                    "groups loaded"
+                );
+            }
             Some(error) => tracing::error!(%error, "cannot load the list of groups, keeping the previous list"),
         }
         self.error.store(error.map(Arc::new));
     }
 
     /// Reloads the mapping whenever the file changes.
-    pub(super) async fn follow(&self) {
+    pub async fn follow(&self) {
         let mut watch = FileWatch::new(vec![self.path.clone()]);
         loop {
             // The first reload covers a change since `open`.
@@ -178,6 +216,24 @@ mod tests {
     }
 
     #[test]
+    fn team_has_grants_of_its_entries() {
+        let mapping = GroupMapping::parse(
+            "
+- {team: pay, group: /pay, role: commenter}
+- {team: pay, group: /pay, role: operator, namespaces: [shop]}
+- {team: pay, group: /pay-leads, role: operator, namespaces: [shop]}
+- {team: search, role: operator, namespaces: [search]}
+",
+        )
+        .unwrap();
+        let describe = |team: &Team| Vec::from_iter(team.grants.0.iter().map(|grant| format!("{} {grant}", team.name)));
+        let teams: Vec<_> = mapping.teams().iter().flat_map(describe).collect();
+        assert_eq!(teams, ["pay operator:shop", "pay commenter", "search operator:search"]);
+        // The name of a team is no group.
+        assert_eq!(mapping.grants(&names(&["pay", "search", ""])), Grants::default());
+    }
+
+    #[test]
     fn group_names_must_match_exactly() {
         let mapping = GroupMapping::parse(GROUPS).unwrap();
         assert_eq!(
@@ -196,6 +252,8 @@ mod tests {
             ),
             ("- {group: a}", "missing field `role`"),
             ("- {group: ' ', role: admin}", "entry 1: group is blank"),
+            ("- {role: admin}", "entry 1: group is blank"),
+            ("- {team: '', role: admin}", "entry 1: team is blank"),
             ("- {group: a, role: Admin}", "\"Admin\" is not viewer"),
             ("- {group: a, role: alerts}", "\"alerts\" is not viewer"),
             ("- {group: a, role: admin, namespaces: }", "namespaces must be a list"),

@@ -7,7 +7,7 @@ use super::{
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrased, Role,
-    access::{KeyAccess, Scope},
+    access::{Grant, Grants, KeyAccess, Scope},
 };
 use opsdeck_domain::{
     access::principal::Principal,
@@ -39,10 +39,13 @@ pub enum Refusal {
     Invalid(#[from] InvalidKeyList),
 }
 
-/// Returns whether all namespaces of a key are in the scope. None stands for the whole cluster.
-pub fn is_within(namespaces: Option<&[String]>, scope: &Scope) -> bool {
+/// Returns whether all grants of a key are in the scope. A key without permissions belongs to the
+/// admins of the whole cluster.
+pub fn is_within(Grants(grants): &Grants, scope: &Scope) -> bool {
     // Only a `*` of the scope matches a `*` of the key, so the key's pattern is never wider.
-    namespaces.map_or(*scope == Scope::Cluster, |all| all.iter().all(|it| scope.contains(it)))
+    let is_inside =
+        |grant: &Grant| (grant.namespaces.as_ref()).is_some_and(|all| all.iter().all(|it| scope.contains(it)));
+    *scope == Scope::Cluster || (!grants.is_empty() && grants.iter().all(is_inside))
 }
 
 /// Refuses the name of another key, under which the new one would vote and appear in audit events.
@@ -74,7 +77,7 @@ pub fn add(stored: &mut StoredKeys, new: &GeneratedKey, access: &KeyAccess, scop
 fn has_few_keys(keys: &KeySet, new: &KeyAccess) -> bool {
     let is_cluster_wide = |name: &String| {
         keys.iter()
-            .any(|key| key.identity == *name && key.namespaces().is_none())
+            .any(|key| key.identity == *name && key.grants.allows(Role::Admin, ""))
     };
     let Some(admin) = new.created_by.iter().rfind(|name| !is_cluster_wide(name)) else {
         return false;
@@ -87,7 +90,7 @@ fn has_few_keys(keys: &KeySet, new: &KeyAccess) -> bool {
 /// Removes the keys of this name in the scope, and returns them. Other entries can be invalid.
 pub fn revoke(stored: &mut StoredKeys, name: &str, scope: &Scope, now: Timestamp) -> Result<Vec<Key>, Refusal> {
     let keys = read(&stored.yaml, stored.admin_key.as_deref());
-    let is_named = |key: &&Key| key.identity == name && is_within(key.namespaces(), scope);
+    let is_named = |key: &&Key| key.identity == name && is_within(&key.grants, scope);
     let revoked: Vec<Key> = keys.iter().filter(is_named).cloned().collect();
     if revoked.is_empty() {
         return Err(Refusal::NotFound(name.to_owned()));
@@ -100,7 +103,8 @@ pub fn revoke(stored: &mut StoredKeys, name: &str, scope: &Scope, now: Timestamp
     let left = read(&yaml, admin_key.as_deref());
     let kept = keys.iter().filter(|key| !is_revoked(key));
     let is_newly_invalid = left.error().is_some() && keys.error().is_none();
-    if is_newly_invalid || !kept.map(Key::id).eq(left.iter().map(Key::id)) {
+    let rights = |key: &Key| (key.id(), key.grants.clone());
+    if is_newly_invalid || !kept.map(rights).eq(left.iter().map(rights)) {
         return Err(Refusal::Layout);
     }
     let is_admin = |key: &Key| key.grants.cluster_role() == Some(Role::Admin);

@@ -1,9 +1,13 @@
 //! API keys: the YAML list of keys, and the set in memory, which holds digests only.
 
 pub(super) mod entries;
+mod grants;
 mod restrictions;
 
-pub use self::restrictions::Restriction;
+pub use self::{
+    grants::{InvalidGrants, check_grants},
+    restrictions::Restriction,
+};
 use super::{cipher::CookieSecret, key_changes::SHARED_BYTES, namespaces::NamespacesField};
 use base64::{Engine as _, prelude::BASE64_URL_SAFE_NO_PAD};
 use hkdf::Hkdf;
@@ -17,7 +21,7 @@ use opsdeck_api::{
 use opsdeck_domain::access::principal::{Creator, Principal};
 use opsdeck_resources::moment;
 use serde::{Deserialize, de::IgnoredAny};
-use serde_json::Value;
+use serde_json::{Value, json};
 use sha2::{Digest as _, Sha256};
 use std::{collections::BTreeMap, fmt, sync::LazyLock};
 use subtle::ConstantTimeEq as _;
@@ -26,7 +30,7 @@ use subtle::ConstantTimeEq as _;
 const ADMIN_KEY_NAME: &str = "admin";
 
 /// The fields of [`KeyEntry`].
-const FIELDS: [&str; 9] = [
+const FIELDS: [&str; 10] = [
     "key",
     "keyHash",
     "role",
@@ -34,6 +38,7 @@ const FIELDS: [&str; 9] = [
     "description",
     "expiresAt",
     "namespaces",
+    "grants",
     "createdBy",
     "creatorId",
 ];
@@ -53,6 +58,7 @@ struct KeyDigest([u8; 32]);
 #[derive(Clone)]
 pub struct Key {
     digest: KeyDigest,
+    /// The highest role in any namespace.
     pub role: Result<Role, NoRole>,
     /// Empty without a role.
     pub grants: Grants,
@@ -126,6 +132,8 @@ struct KeyEntry {
     description: Option<String>,
     expires_at: Option<String>,
     namespaces: NamespacesField,
+    /// Replaces `role` and `namespaces`.
+    grants: Option<Value>,
     /// Of any type, because a list can have this field as a note of its author.
     created_by: Value,
     creator_id: Value,
@@ -175,7 +183,7 @@ impl InvalidKeyList {
 
 impl GeneratedKey {
     /// `plain`: the entry contains the key itself, because upstream does not support hashes.
-    pub fn new(Grant { role, namespaces }: Grant, name: &str, plain: bool) -> Self {
+    pub fn new(grants: &Grants, name: &str, plain: bool) -> Self {
         let key = random_key();
         let credential = if plain {
             format!("key: {key}")
@@ -184,8 +192,13 @@ impl GeneratedKey {
         };
         // A JSON string is a valid YAML string.
         let name = Value::from(name);
-        let entry = format!("- {credential}\n  role: {role}\n  name: {name}\n");
-        Self { key, entry }.with("namespaces", namespaces)
+        if let [Grant { role, namespaces }] = grants.0.as_slice() {
+            let entry = format!("- {credential}\n  role: {role}\n  name: {name}\n");
+            return Self { key, entry }.with("namespaces", namespaces.clone());
+        }
+        // The entry has no `role`, so a program that does not know `grants` gives the key nothing.
+        let entry = format!("- {credential}\n  name: {name}\n");
+        Self { key, entry }.with("grants", json!(grants))
     }
 
     /// Adds a field to the entry, unless its value is null.
@@ -245,7 +258,7 @@ impl Key {
         format!("{:.6}", self.id())
     }
 
-    pub(super) fn principal(&self) -> Principal {
+    pub(crate) fn principal(&self) -> Principal {
         // An agent cannot vote, and the admin who has set it up must be able to approve its fixes.
         let is_agent = self.role == Ok(Role::Agent);
         let name = if is_agent {
@@ -266,17 +279,12 @@ impl Key {
         (self.identity != format!("key-{}", self.id())).then_some(self.identity.as_str())
     }
 
-    pub fn namespaces(&self) -> Option<&[String]> {
-        self.grants.0.first()?.namespaces.as_deref()
-    }
-
     pub fn describe(&self) -> KeyAccess {
         KeyAccess {
-            name: self.identity.clone(),
             role: (self.role.as_ref()).map_or_else(|reason| reason.name().to_owned(), Role::to_string),
-            namespaces: self.namespaces().map(<[_]>::to_vec),
             expires_at: self.expires_at.map(moment::format),
             created_by: self.created_by.clone(),
+            ..KeyAccess::new(&self.identity, &self.grants)
         }
     }
 
@@ -306,7 +314,7 @@ impl KeySet {
         }
     }
 
-    /// Reads the YAML list. Skips entries without key or role; the last entry of a key wins.
+    /// Reads the YAML list. Skips entries without key or grant; the last entry of a key wins.
     ///
     /// An invalid entry grants nothing, and the others still apply. No earlier list has an effect,
     /// so a removed key is always refused, and all replicas accept the same keys.
@@ -460,9 +468,10 @@ impl KeyEntry {
     fn into_key(self, shared_secret: Option<&[u8]>) -> (Option<Key>, Option<String>) {
         let non_empty = |field: Option<String>| field.filter(|text| !text.is_empty());
         let (key, hash) = (non_empty(self.key), non_empty(self.key_hash));
-        let Some(role) = non_empty(self.role) else {
+        let role = non_empty(self.role);
+        if role.is_none() && self.grants.is_none() {
             return (None, None);
-        };
+        }
         let digest = match (&key, hash.as_deref().map(KeyDigest::parse)) {
             (Some(key), _) => KeyDigest::of(key),
             (None, Some(Some(digest))) => digest,
@@ -472,19 +481,31 @@ impl KeyEntry {
         let key_id = digest.id();
         let expiry = non_empty(self.expires_at).map(|text| moment::parse(&text));
         let namespaces = self.namespaces.into_patterns();
-        let invalid = match (&expiry, &namespaces) {
-            (Some(None), _) => Some((Restriction::Expiry, "expiresAt must be an RFC 3339 time".to_owned())),
-            (_, Err(error)) => Some((Restriction::Namespaces, error.to_string())),
+        let listed = self.grants.map(|field| match (&role, &namespaces) {
+            (None, Ok(None)) => grants::parse(field),
+            _ => Err(InvalidGrants::BesideRole),
+        });
+        let invalid = match (&expiry, &namespaces, &listed) {
+            (Some(None), ..) => Some((Restriction::Expiry, "expiresAt must be an RFC 3339 time".to_owned())),
+            (.., Some(Err(error))) => Some((Restriction::Grants, error.to_string())),
+            (_, Err(error), _) => Some((Restriction::Namespaces, error.to_string())),
             _ => None,
         };
         let misspelled = self
             .unknown_fields
             .iter()
             .find_map(|field| Restriction::resembling(field));
+        let written = role.unwrap_or_default();
+        let grants = match (listed, written.parse::<Role>(), namespaces) {
+            _ if invalid.is_some() || misspelled.is_some() => Grants::default(),
+            (Some(Ok(grants)), ..) => grants,
+            (None, Ok(role), Ok(namespaces)) => Grants(vec![Grant { role, namespaces }]),
+            _ => Grants::default(),
+        };
         let role = match (&invalid, misspelled) {
             (Some((restriction, _)), _) => Err(NoRole::Invalid(*restriction)),
             (None, Some(restriction)) => Err(NoRole::Misspelled(restriction)),
-            (None, None) => role.parse::<Role>().map_err(|_| NoRole::Unknown(role)),
+            (None, None) => grants.highest_role().ok_or(NoRole::Unknown(written)),
         };
         if let Err(reason) = &role {
             tracing::warn!(
@@ -514,9 +535,8 @@ impl KeyEntry {
         };
         let has_process_sessions = shared_secret.is_none() && key.is_none() && role != Ok(Role::Alerts);
         let signing_key = key.as_ref().filter(|_| role == Ok(Role::Alerts));
-        let grant = (role.as_ref().ok().zip(namespaces.ok())).map(|(&role, namespaces)| Grant { role, namespaces });
         let key = Key {
-            grants: Grants(grant.into_iter().collect()),
+            grants,
             signer: signing_key.and_then(|key| Hmac::new_from_slice(key.as_bytes()).ok()),
             digest,
             role,

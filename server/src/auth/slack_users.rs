@@ -60,6 +60,10 @@ impl SlackUsers {
             .map_err(|error| format!("cannot read {}: {error}", path.display()))
     }
 
+    pub(crate) fn iter(&self) -> impl Iterator<Item = &SlackUser> {
+        self.0.values()
+    }
+
     pub(crate) fn get(&self, workspace: &str, id: &str) -> Option<&SlackUser> {
         self.0.get(&(workspace.to_owned(), id.to_owned()))
     }
@@ -82,8 +86,9 @@ impl SlackUsers {
         if !is_id(&entry.id) || !is_id(&entry.workspace) || name.is_empty() {
             return Err(format!("invalid id, workspace or name; {EXAMPLE}"));
         }
-        let Ok(role @ (Role::Viewer | Role::Operator | Role::Admin)) = entry.role.parse::<Role>() else {
-            return Err("the role is not viewer, operator or admin".into());
+        let Ok(role @ (Role::Viewer | Role::Commenter | Role::Operator | Role::Admin)) = entry.role.parse::<Role>()
+        else {
+            return Err("the role is not viewer, commenter, operator or admin".into());
         };
         let namespaces = entry.namespaces.into_patterns().map_err(|error| error.to_string())?;
         let person_id = match (issuer, entry.subject.as_deref().map(str::trim)) {

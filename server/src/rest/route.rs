@@ -50,7 +50,7 @@ impl RequiredRole {
         match (self, caller) {
             (Self::Public, _) | (Self::AnyKey, Ok(_)) => Ok(()),
             (Self::Role(role), Ok(caller)) if caller.has_role(role) => Ok(()),
-            (Self::ClusterWide(role), Ok(caller)) if caller.grants.cluster_role() >= Some(role) => Ok(()),
+            (Self::ClusterWide(role), Ok(caller)) if caller.grants.allows(role, "") => Ok(()),
             (Self::ClusterWide(role), Ok(caller)) if caller.role.is_ok() => Err(missing_role(role, "")),
             (Self::AlertSender, Ok(caller)) if caller.role.as_ref().is_ok_and(|role| role.sends_alerts()) => Ok(()),
             (Self::Role(_) | Self::ClusterWide(_) | Self::AlertSender, Ok(caller)) => Err(match &caller.role {

@@ -1,6 +1,7 @@
 //! The operations of the API. Each handler declares its method and path.
 
 pub(super) mod access;
+pub(super) mod acknowledgements;
 pub(super) mod actions;
 pub(super) mod alerts;
 pub(super) mod analytics;
@@ -74,6 +75,7 @@ type Operation = fn() -> UtoipaMethodRouter<AppState>;
 
 const VIEWER: RequiredRole = RequiredRole::Role(Role::Viewer);
 const CLUSTER_VIEWER: RequiredRole = RequiredRole::ClusterWide(Role::Viewer);
+const COMMENTER: RequiredRole = RequiredRole::Role(Role::Commenter);
 const AGENT: RequiredRole = RequiredRole::Role(Role::Agent);
 const OPERATOR: RequiredRole = RequiredRole::Role(Role::Operator);
 const ADMIN: RequiredRole = RequiredRole::Role(Role::Admin);
@@ -95,14 +97,14 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (VIEWER, || routes!(logs::get_incident_logs)),
         (AGENT, || routes!(code::get_incident_code)),
         (VIEWER, || routes!(incidents::list_incident_remediations)),
-        (OPERATOR, || routes!(incidents::acknowledge_incident)),
-        (OPERATOR, || routes!(incidents::unacknowledge_incident)),
+        (OPERATOR, || routes!(acknowledgements::acknowledge_incident)),
+        (OPERATOR, || routes!(acknowledgements::unacknowledge_incident)),
         (OPERATOR, || routes!(incidents::snooze_incident)),
         (OPERATOR, || routes!(incidents::unsnooze_incident)),
         (OPERATOR, || routes!(incidents::resolve_incident)),
         (OPERATOR, || routes!(incidents::reopen_incident)),
         (OPERATOR, || routes!(incidents::assign_incident)),
-        (OPERATOR, || routes!(incidents::comment_on_incident)),
+        (COMMENTER, || routes!(incidents::comment_on_incident)),
         (OPERATOR, || routes!(judgements::dismiss_incident)),
         (OPERATOR, || routes!(judgements::correct_incident)),
         (OPERATOR, || routes!(judgements::declare_incident)),

@@ -136,15 +136,24 @@ impl ApiRequest {
         self.write_check()(object)
     }
 
+    /// Returns whether the caller has a role in all namespaces that an object belongs to.
+    pub(super) fn has_role_for<K: Indexed>(&self, role: Role, object: &K) -> bool {
+        self.role_check(role)(object).is_ok()
+    }
+
     /// Returns [`Self::require_role_for`] as a function that can outlive the request.
     pub(super) fn write_check<K: Indexed>(&self) -> impl Fn(&K) -> Result<(), Error> + Send + Sync + use<K> {
-        let (catalog, caller, role) = (self.app.catalog.clone(), self.caller.clone(), self.required_role);
+        self.role_check::<K>(self.required_role)
+    }
+
+    fn role_check<K: Indexed>(&self, role: Role) -> impl Fn(&K) -> Result<(), Error> + Send + Sync + use<K> {
+        let (catalog, caller) = (self.app.catalog.clone(), self.caller.clone());
         move |object: &K| {
             let grants = &caller.grants;
             if is_share(object.name()) {
                 return Err(Error::forbidden(ONLY_A_SHARE));
             }
-            if grants.cluster_role() >= Some(role) {
+            if grants.allows(role, "") {
                 return Ok(());
             }
             let visibility = catalog.snapshot().visibility(object, Timestamp::now());
@@ -158,7 +167,7 @@ impl ApiRequest {
 }
 
 fn require_role_in(grants: &Grants, role: Role, namespace: &str) -> Result<(), Error> {
-    if grants.role_in(namespace) >= Some(role) {
+    if grants.allows(role, namespace) {
         Ok(())
     } else {
         Err(missing_role(role, namespace))

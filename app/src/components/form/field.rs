@@ -76,7 +76,12 @@ impl FormField {
         let choices = choices
             .iter()
             .map(|(value, label)| ((*value).to_owned(), tr(label).to_owned()));
-        Self::new(name, label, Control::Select(choices.collect()))
+        Self::select_of(name, label, choices.collect())
+    }
+
+    /// Like [`Self::select`], for values and labels that come from data.
+    pub(crate) fn select_of(name: &str, label: &str, choices: Vec<(String, String)>) -> Self {
+        Self::new(name, label, Control::Select(choices))
     }
 
     pub(crate) fn value(self, value: &str) -> Self {

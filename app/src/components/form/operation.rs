@@ -34,6 +34,8 @@ pub(crate) struct Operation {
     label: String,
     /// CSS class of the button: `go` for the primary operation, `no` for a rejection.
     class: &'static str,
+    /// The role that the API requires.
+    role: Role,
     form: Option<Form>,
     /// Hidden fields of an operation without a form.
     values: Vec<FormField>,
@@ -108,6 +110,7 @@ impl Operation {
             verb,
             label: tr(label).to_owned(),
             class,
+            role: Role::Operator,
             form: None,
             values,
         })
@@ -118,9 +121,19 @@ impl Operation {
             verb,
             label: tr(label).to_owned(),
             class,
+            role: Role::Operator,
             form: Some(form),
             values: Vec::new(),
         })
+    }
+
+    /// Sets the role that the user needs in the namespace of the object.
+    pub(crate) fn for_role(self, role: Role) -> Self {
+        Self { role, ..self }
+    }
+
+    pub(crate) fn comment(label: &str, form: Form) -> Option<Self> {
+        Some(Self::with_form("comment", label, "", form)?.for_role(Role::Commenter))
     }
 }
 
@@ -151,7 +164,7 @@ pub(crate) fn operation_bar(
         .then(|| view! { <p class="dim">{read_only_reason(&object.namespace, permission)}</p> });
     let operations: Vec<_> = operations
         .into_iter()
-        .map(|operation| operation.filter(|_| may_write))
+        .map(|operation| operation.filter(|it| has_role(it.role, &object.namespace)))
         .collect();
     let offered: Vec<_> = operations.iter().flatten().map(|operation| operation.verb).collect();
     let has_more = (operations.iter().flatten()).any(|operation| is_folded(operation.verb));
@@ -183,6 +196,7 @@ fn operation_view(state: FormState, object: &ObjectRef, operation: Operation) ->
         class,
         form,
         values,
+        ..
     } = operation;
     let path = object.path(verb);
     let id = format!("{verb}-{}{}", object.name, object.section.replace('#', "-"));

@@ -1,7 +1,7 @@
 //! The actions that people can take on an incident, approval request, post-mortem or Instance.
 
 use crate::{
-    base::access::user_name,
+    base::access::{has_role, is_colleague, user_name},
     components::{
         fixes::approval::{self, approval_count, is_open, title},
         form::{Form, FormField, ObjectRef, Operation, PLAN_HASH, operation_bar, operation_forms},
@@ -12,23 +12,31 @@ use crate::{
 };
 use leptos::prelude::*;
 use opsdeck_api::{
+    Role,
+    acknowledgement::AffectedTeam,
     approval::ApprovalItem,
     incident::{IncidentItem, Stage},
     postmortem::PostMortemItem,
 };
 
-/// `links` join the menu "More". A share has no actions, because they would apply to other teams.
-pub(crate) fn incident_actions(incident: &IncidentItem, links: AnyView) -> AnyView {
+/// `links` join the menu "More". A share can only be acknowledged, because all other actions would
+/// apply to other teams.
+pub(crate) fn incident_actions(incident: &IncidentItem, team: Option<&AffectedTeam>, links: AnyView) -> AnyView {
+    let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name);
+    let is_owner = !incident.is_share() && has_role(Role::Operator, &incident.namespace);
+    if let Some(team) = team.filter(|_| !is_owner && incident.is_open()) {
+        return team_actions(object, incident, team);
+    }
     if incident.is_share() {
         return ().into_any();
     }
-    let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name);
     let (permission, mut operations) = match incident.status.stage {
-        Stage::Resolved => ("", vec![reopen_operation(), comment_operation()]),
-        Stage::Closed => ("", vec![comment_operation(), resolve_operation(incident)]),
+        Stage::Resolved => ("", vec![reopen_operation(), comment_operation(incident)]),
+        Stage::Closed => ("", vec![comment_operation(incident), resolve_operation(incident)]),
+        _ if is_colleague(&incident.namespace) => ("", vec![comment_operation(incident)]),
         _ => (
             tr("acknowledge, snooze and resolve"),
-            open_incident_operations(incident),
+            open_incident_operations(incident, team.is_some_and(|team| team.ringing)),
         ),
     };
     // With a diagnosis, the fix is the main action.
@@ -40,6 +48,25 @@ pub(crate) fn incident_actions(incident: &IncidentItem, links: AnyView) -> AnyVi
     operation_bar(object, permission, operations, &is_folded, [silence, Some(links)])
 }
 
+/// Renders the actions of an affected team, whose acknowledgement stops only its own alerts.
+fn team_actions(object: ObjectRef, incident: &IncidentItem, team: &AffectedTeam) -> AnyView {
+    let operation = |verb, label, applies: bool| {
+        let operation = Operation::one_click(verb, label)?.for_role(Role::Viewer);
+        applies.then_some(operation)
+    };
+    let is_acknowledged = team.acknowledged.is_some();
+    let mut operations = vec![
+        operation("acknowledge", "Acknowledge", !is_acknowledged || team.ringing),
+        operation("unacknowledge", "Unacknowledge", is_acknowledged),
+    ];
+    if !incident.is_share() {
+        operations.push(comment_operation(incident));
+    }
+    let is_urgent = team.ringing || incident.acknowledged.is_none();
+    let is_folded = |verb: &str| verb != "acknowledge" || !is_urgent;
+    operation_bar(object, "", operations, &is_folded, [None, None])
+}
+
 fn reopen_operation() -> Option<Operation> {
     let form = Form {
         consequence: view! { <p>{tr("Undoes the resolution. Only a person can resolve the incident again.")}</p> },
@@ -49,13 +76,26 @@ fn reopen_operation() -> Option<Operation> {
     Operation::with_form("reopen", "Reopen", "", form)
 }
 
-fn comment_operation() -> Option<Operation> {
+fn comment_operation(incident: &IncidentItem) -> Option<Operation> {
     let form = Form {
         consequence: view! { <p>{tr("Adds a comment to the timeline.")}</p> },
-        fields: vec![FormField::text_area("text", "Comment", "What the next person needs to know").required()],
+        fields: comment_fields(incident, tr("Comment")),
         button: tr("Add comment").into(),
     };
-    Operation::with_form("comment", "Comment", "", form)
+    Operation::comment(tr("Comment"), form)
+}
+
+/// Only an operator has a choice, because the comment of anybody else never affects a fix.
+fn comment_fields(incident: &IncidentItem, label: &str) -> Vec<FormField> {
+    let mut fields = vec![FormField::text_area("text", label, tr("What the next person needs to know")).required()];
+    if incident.is_open() && has_role(Role::Operator, &incident.namespace) {
+        let purposes = [
+            ("", tr("Note for approvers: shown with each fix")),
+            ("true", tr("Status note: affects no fix")),
+        ];
+        fields.push(FormField::select("statusNote", tr("Purpose"), &purposes));
+    }
+    fields
 }
 
 /// Renders the form for a comment below the headline, where the comment then stands.
@@ -63,14 +103,10 @@ pub(crate) fn note_form(incident: &IncidentItem) -> AnyView {
     let object = ObjectRef::new("/incidents", &incident.namespace, &incident.name).in_section("note");
     let form = Form {
         consequence: view! { <p>{tr("If chats follow this incident, they get the note too.")}</p> },
-        fields: vec![FormField::text_area("text", "Note", "What the next person needs to know").required()],
+        fields: comment_fields(incident, tr("Note")),
         button: tr("Save note").into(),
     };
-    operation_forms(
-        object,
-        "",
-        vec![Operation::with_form("comment", tr("Add note"), "", form)],
-    )
+    operation_forms(object, "", vec![Operation::comment(tr("Add note"), form)])
 }
 
 fn assign_operation() -> Option<Operation> {
@@ -82,7 +118,7 @@ fn assign_operation() -> Option<Operation> {
     Operation::with_form("assign", "Assign", "", form)
 }
 
-fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
+fn open_incident_operations(incident: &IncidentItem, rings_for_team: bool) -> Vec<Option<Operation>> {
     let acknowledged = incident.acknowledged.as_ref();
     let is_snoozed = incident.snoozed.is_some();
     let snooze = Form {
@@ -106,13 +142,14 @@ fn open_incident_operations(incident: &IncidentItem) -> Vec<Option<Operation>> {
         button: tr("Snooze incident").into(),
     };
     vec![
-        Operation::one_click("acknowledge", "Acknowledge")
-            .filter(|_| acknowledged.is_none_or(|it| it.partial || it.outdated)),
+        Operation::one_click("acknowledge", "Acknowledge").filter(|_| {
+            rings_for_team || acknowledged.is_none_or(|it| it.outdated || (it.partial && it.by != user_name()))
+        }),
         Operation::one_click("unacknowledge", "Unacknowledge").filter(|_| acknowledged.is_some()),
         Operation::with_form("snooze", if is_snoozed { "Snooze again" } else { "Snooze" }, "", snooze),
         Operation::one_click("unsnooze", "End snooze").filter(|_| is_snoozed),
         assign_operation(),
-        comment_operation(),
+        comment_operation(incident),
         resolve_operation(incident),
     ]
 }

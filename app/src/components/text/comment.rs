@@ -5,7 +5,7 @@ use crate::{
     tr, view,
 };
 use leptos::prelude::*;
-use opsdeck_api::incident::IncidentItem;
+use opsdeck_api::incident::{CommentKind, IncidentItem};
 
 /// The timeline has the rest of a note.
 const MAX_NOTE_CHARS: usize = 280;
@@ -37,7 +37,10 @@ pub(crate) fn newest_note(incident: &IncidentItem) -> Option<AnyView> {
         Some((end, _)) => view! { <p class="comment" dir="auto">{format!("{}…", &note.text[..end])}</p> },
         None => comment_text(&note.text),
     };
-    Some(view! { <p class="dim"><b>{person_name(&note.by).to_owned()}</b> ", " <Ago at=note.at.clone() /></p> {text} })
+    let kind = (note.kind == CommentKind::Status).then(|| tr(", status note"));
+    Some(
+        view! { <p class="dim"><b>{person_name(&note.by).to_owned()}</b> ", " <Ago at=note.at.clone() /> {kind}</p> {text} },
+    )
 }
 
 /// Returns the text before the first web address, the address, and the text after it.

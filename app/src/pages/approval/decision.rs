@@ -154,7 +154,9 @@ fn how_to_decide(approval: &ApprovalItem, own_vote: Option<&Vote>, refusal: Opti
     let rights = match own_vote.map(|vote| tr(&vote.decision)) {
         Some(decision) if is_person => tr_format!("You have {} this fix. Each person has one vote.", decision),
         Some(decision) => tr_format!("You have {} this fix. Each API key has one vote.", decision),
-        None if !has_role(Role::Operator, &approval.namespace) => tr("Viewers can't approve or reject.").to_owned(),
+        None if !has_role(Role::Operator, &approval.namespace) => {
+            tr("Only operators can approve or reject.").to_owned()
+        }
         None if approval.requires_sign_in && !is_person => tr("You can only reject.").to_owned(),
         None => refusal.map_or(tr("You can approve or reject."), tr).to_owned(),
     };

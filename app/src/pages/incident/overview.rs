@@ -1,8 +1,8 @@
 //! The first tab of an incident: the path, the graph and the fix, or the table of its workloads.
 
 use super::{
-    IncidentDetails, alerts, code, elsewhere, finding, graph, investigation, members, outages, path, sentence, tabs,
-    workload,
+    IncidentDetails, alerts, code, colleague, elsewhere, finding, graph, investigation, members, outages, path,
+    sentence, tabs, workload,
 };
 use crate::{
     base::access::has_role,
@@ -52,7 +52,8 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
     };
     let path = path::path(incident, diagnosis, ending).filter(|_| workload::has_path(incident, diagnosis));
     let is_told = path.is_some() && ending.fix.is_some() && !incident.is_open();
-    let table = members::table(details);
+    let mut table = members::table(details);
+    table.take_if(|_| path::names_all(diagnosis, &details.members));
     let mut graph = graph::of_incident(incident, diagnosis, &graph::fix_times(fixes)).filter(|_| table.is_none());
     let clues = if details.shows_workload() {
         Some(workload::panels(
@@ -62,7 +63,10 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
             details.leads_with_why().then(|| details.why_panel()).flatten(),
         ))
     } else {
-        details.clues().panels().filter(|_| details.needs_clues())
+        details
+            .clues()
+            .panels()
+            .filter(|_| details.needs_clues() || incident.is_share())
     };
     // Advice on a known cause, and a fix that waits or runs, stay on the first screen.
     let leads_with_clues = lacks_cause && !is_waiting && incident.status.stage != Stage::Applying;
@@ -83,6 +87,9 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
     // No proposal or permission can change a group or a host, so only its advice is left.
     let is_changeable = incident.shared.is_none() || incident.resource.kind == "Node" || !fixes.items.is_empty();
     let none = IncidentFixes::default();
+    // A colleague reads the progress and the notes first, and the graph below them.
+    let is_colleague = colleague::has_notes(incident);
+    let lower_graph = graph.take_if(|_| is_colleague);
     let fixes = if is_changeable { fixes } else { &none };
     view! {
         {if is_told { None } else { lead(details, path.is_some()) }} {notes(details)} {elsewhere::known_cause(diagnosis)}
@@ -93,10 +100,11 @@ pub(super) fn overview(details: &IncidentDetails) -> AnyView {
         {table} {leading_error}
         <div class="beside">
             {graph}
-            {is_waiting.then(|| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
+            {(is_waiting && !is_colleague).then(|| view! { <a class="btn go to-fix" href="#fix" rel="external">{tr("Review fix")}</a> })}
             {fix::fix_card(incident, fixes, advice.as_ref(), details.reported_fix.as_deref())}
+            {is_colleague.then(|| colleague::notes(details))}
         </div>
-        {error} {after} {analysis} {tabs::model(details).filter(|_| needs_model(details))}
+        {lower_graph} {error} {after} {analysis} {tabs::model(details).filter(|_| needs_model(details))}
         // Without a diagnosis, these parts are all that the page has.
         {incident.cause.is_empty().then(|| view! { {outages::all_events(details)} {tabs::facts(details)} })}
     }
@@ -158,8 +166,11 @@ fn needs_model(details: &IncidentDetails) -> bool {
 /// Renders the newest note. Above clues, its row also offers the next one.
 fn notes(details: &IncidentDetails) -> Option<AnyView> {
     let incident = &details.incident;
+    if colleague::has_notes(incident) {
+        return None;
+    }
     let note = newest_note(incident).filter(|_| !incident.cause.is_empty());
-    let may_add = details.shows_workload() && has_role(Role::Operator, &incident.namespace);
+    let may_add = details.shows_workload() && has_role(Role::Commenter, &incident.namespace);
     if note.is_none() && !may_add {
         return None;
     }

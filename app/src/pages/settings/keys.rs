@@ -7,7 +7,10 @@ use super::{
 };
 use crate::{
     PageContext, Submission,
-    base::{access::limit, client::convert},
+    base::{
+        access::{limit, roles},
+        client::convert,
+    },
     components::form::{FormField, PostForm, initial_values, outcome, success_notice},
     components::text::{
         copy::Command,
@@ -18,7 +21,8 @@ use crate::{
 use leptos::prelude::*;
 use opsdeck_api::{
     Query, Role,
-    access::KeyAccess,
+    access::{Grants, KeyAccess, Team},
+    form::{ELSEWHERE, TEAM},
     key::{KEYS_PATH, KeyList, NewKey},
 };
 
@@ -30,7 +34,7 @@ pub(super) fn section() -> AnyView {
         return view! { <p class="dim">{tr("Admins create and revoke API keys.")}</p> };
     };
 
-    let keys = keys.view_or_error(tr("the settings"), |KeyList { items, managed_in, .. }| {
+    let keys = keys.view_or_error(tr("the settings"), |KeyList { items, teams, managed_in, .. }| {
         let owner = managed_in.map(|place| {
             tr_format!("The keys in {} are managed outside Opsdeck, such as by Helm or Git. This page only prints the change to make there.", place)
         });
@@ -40,7 +44,7 @@ pub(super) fn section() -> AnyView {
             false => table(tr("API keys"), &columns, items.into_iter().map(row).collect()),
         };
 let votes = tr("In a quorum, you share one vote with the keys that you create. A key from “opsdeck keys add” has its own.");
-        view! { {owner.map(|text| view! { <p class="warn">{text}</p> })} {creation_form()} <p class="dim">{votes}</p> {keys} }
+        view! { {owner.map(|text| view! { <p class="warn">{text}</p> })} {creation_form(&teams)} <p class="dim">{votes}</p> {keys} }
     });
     view! { {outcome(KEYS_PATH, |answer| result(answer).map(success_notice).into_any())} {keys} }
 }
@@ -69,11 +73,19 @@ fn result(submission: &Submission) -> Option<AnyView> {
     })
 }
 
-fn creation_form() -> AnyView {
+fn creation_form(teams: &[Team]) -> AnyView {
     let values = initial_values(KEYS_PATH, Query::default());
-    let roles = Role::ALL.map(|role| (role.as_str(), role.as_str()));
-    let namespaces = match limit(Role::Admin) {
-        Some(own) => FormField::input("namespaces", &tr_format!("Namespaces, within {}", own)).required(),
+    let mut choices = Vec::from(Role::ALL.map(|role| (role.as_str().to_owned(), role.as_str().to_owned())));
+    for Team { name, .. } in teams {
+        choices.push((format!("{TEAM}{name}"), tr_format!("as team {}", name)));
+    }
+    let own = limit(Role::Admin);
+    let others = [("", tr("no access")), ("viewer", "viewer"), ("commenter", "commenter")];
+    let elsewhere = (own.is_none()).then(|| FormField::select(ELSEWHERE, tr("Everywhere else"), &others).view(&values));
+    let namespaces = match own {
+        Some(own) => {
+            FormField::input("namespaces", &tr_format!("Namespaces, within {}", own)).required_if(teams.is_empty())
+        }
         None => FormField::input(
             "namespaces",
             tr("Namespaces, such as shop, edge-* (empty: whole cluster)"),
@@ -81,14 +93,16 @@ fn creation_form() -> AnyView {
     };
     let fields = [
         FormField::input("name", tr("Holder")).required(),
-        FormField::select("role", tr("Role"), &roles)
+        FormField::select_of("role", tr("Role"), choices)
             .value(Role::Viewer.as_str())
             .required(),
         namespaces,
-        FormField::input("expiresIn", tr("Lifetime")).example(tr("such as 90d")),
     ];
+    let lifetime = FormField::input("expiresIn", tr("Lifetime")).example(tr("such as 90d"));
     PostForm::new(KEYS_PATH).returning_to("keys").view(view! {
         {fields.map(|field| field.view(&values)).collect_view()}
+        {elsewhere}
+        {lifetime.view(&values)}
         <button class="btn go" type="submit">{tr("Create key")}</button>
     })
 }
@@ -102,11 +116,16 @@ fn row(key: KeyAccess) -> AnyView {
     let revoke = PostForm::deleting(&KeyAccess::path(&key.name))
         .returning_to("keys")
         .view(button);
+    // A role stays on one line with its namespaces, however the cell wraps.
+    let rights = if key.grants.is_empty() {
+        view! { <td>{key.role} {unknown}</td> {namespaces(key.namespaces)} }
+    } else {
+        view! { <td colspan="2">{roles(&Grants(key.grants))}</td> }
+    };
     view! {
         <tr>
             <th scope="row">{key.name} {creators.map(|text| view! { <p class="dim">{text}</p> })}</th>
-            <td>{key.role} {unknown}</td>
-            {namespaces(key.namespaces)}
+            {rights}
             <td>{expiry(key.expires_at.as_deref(), expect_context::<PageContext>().now)}</td>
             <td><details>
                 <summary>{tr("Revoke…")}</summary>

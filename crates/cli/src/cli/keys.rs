@@ -3,12 +3,15 @@
 use super::{remote::ServerKeysCommand, serve::KeySecretArgs};
 use crate::config::ConfigError;
 use axum::BoxError;
-use clap::{Args, Subcommand};
-use opsdeck_api::{Role, access::Grant};
+use clap::{ArgGroup, Args, Subcommand};
+use opsdeck_api::{
+    Role,
+    access::{Grant, Grants},
+};
 use opsdeck_cluster::ClusterAccess;
 use opsdeck_server::auth::{
     key_store::change_file,
-    keys::{GeneratedKey, KeySet, random_key},
+    keys::{GeneratedKey, KeySet, check_grants, random_key},
     namespaces::check_patterns,
 };
 use opsdeck_store::source::kubernetes::{KeySecret, StoredKeys};
@@ -30,17 +33,22 @@ pub enum KeysCommand {
 }
 
 #[derive(Debug, Args)]
+#[command(group(ArgGroup::new("rights").required(true)))]
 pub struct HolderArgs {
-    /// viewer, operator or admin; agent for a key that reads and proposes fixes; alerts for a key
-    /// that can only send alerts.
-    #[arg(long)]
-    pub role: Role,
+    /// viewer, operator or admin; commenter for a viewer who may comment; agent for a key that
+    /// reads and proposes fixes; alerts for a key that can only send alerts.
+    #[arg(long, group = "rights")]
+    pub role: Option<Role>,
     /// Holder of the key, recorded in audit events.
     #[arg(long)]
     pub name: String,
     /// Limit the key to these namespaces. `*` is a wildcard [default: the whole cluster].
-    #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
+    #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',', conflicts_with = "grant")]
     pub namespaces: Option<Vec<String>>,
+    /// One of several roles, instead of --role. Repeat it, such as `--grant operator:shop --grant
+    /// commenter`. A role without namespaces covers the whole cluster.
+    #[arg(long, value_name = "ROLE[:NAMESPACE,…]", value_parser = parse_grant, group = "rights")]
+    pub grant: Vec<Grant>,
 }
 
 #[derive(Debug, Args)]
@@ -111,24 +119,38 @@ pub fn reset_admin(args: &ClusterKeysArgs) -> Result<(), BoxError> {
     Ok(())
 }
 
+fn parse_grant(text: &str) -> Result<Grant, BoxError> {
+    let (role, list) = text
+        .split_once(':')
+        .map_or((text, None), |(role, list)| (role, Some(list)));
+    let role = role.parse()?;
+    let namespaces = list.map(|list| trimmed(list.split(',')));
+    namespaces.as_deref().map_or(Ok(()), check_patterns)?;
+    Ok(Grant { role, namespaces })
+}
+
+fn trimmed(patterns: impl IntoIterator<Item = impl AsRef<str>>) -> Vec<String> {
+    patterns.into_iter().map(|it| it.as_ref().trim().to_owned()).collect()
+}
+
 impl GenerateKeyArgs {
     fn generate(&self) -> Result<GeneratedKey, ConfigError> {
-        let trim = |patterns: &Vec<String>| patterns.iter().map(|pattern| pattern.trim().to_owned()).collect();
-        let (role, namespaces): (_, Option<Vec<_>>) = (self.holder.role, self.holder.namespaces.as_ref().map(trim));
-        if let Some(patterns) = &namespaces {
-            check_patterns(patterns).map_err(|error| ConfigError(format!("--namespaces: {error}")))?;
-            // The operator gives the role `alerts` no permissions.
-            if self.plain && role != Role::Alerts {
-                let message = "--namespaces: the ChatCLI operator would accept a --plain key in all namespaces; \
-                               omit --plain";
-                return Err(ConfigError(message.into()));
+        let (flag, grants) = match self.holder.role {
+            Some(role) => {
+                let namespaces = self.holder.namespaces.as_ref().map(trimmed);
+                ("--namespaces", Grants(vec![Grant { role, namespaces }]))
             }
+            None => ("--grant", Grants(self.holder.grant.clone())),
+        };
+        check_grants(&grants).map_err(|error| ConfigError(format!("{flag}: {error}")))?;
+        // The operator gives the role `alerts` no permissions.
+        let is_limited = |grant: &Grant| grant.namespaces.is_some() && grant.role != Role::Alerts;
+        if self.plain && grants.0.iter().any(is_limited) {
+            return Err(ConfigError(format!(
+                "{flag}: the ChatCLI operator would accept a --plain key in all namespaces; omit --plain"
+            )));
         }
-        Ok(GeneratedKey::new(
-            Grant { role, namespaces },
-            &self.holder.name,
-            self.plain,
-        ))
+        Ok(GeneratedKey::new(&grants, &self.holder.name, self.plain))
     }
 }
 

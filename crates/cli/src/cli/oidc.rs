@@ -65,7 +65,8 @@ pub struct OidcArgs {
         value_delimiter = ','
     )]
     pub oidc_audiences: Vec<String>,
-    /// YAML list that maps groups to roles. Reloaded when it changes.
+    /// YAML list that maps groups and teams to roles. Reloaded when it changes. A list with teams
+    /// also works without --oidc-issuer.
     #[arg(long, env = "OPSDECK_OIDC_GROUPS_FILE", value_name = "FILE")]
     pub oidc_groups_file: Option<PathBuf>,
     /// Name of the provider on the sign-in page [default: the host of the issuer].
@@ -100,7 +101,7 @@ impl OidcArgs {
         let client_id = non_blank(self.oidc_client_id.as_deref()).ok_or_else(|| missing("--oidc-client-id"))?;
         let origin = (url.public_url.as_ref()).ok_or_else(|| missing("--public-url, to which the provider returns"))?;
         let groups = (self.oidc_groups_file).ok_or_else(|| missing("--oidc-groups-file, which gives groups roles"))?;
-        let groups = GroupFile::open(groups).map_err(|error| ConfigError(format!("--oidc-groups-file: {error}")))?;
+        let groups = open_groups(groups)?;
         let client_secret = self.oidc_client_secret_file.as_deref().map(read_secret).transpose()?;
         let secret = session_secret.or(client_secret.as_ref().map(|secret| secret.expose_secret().as_bytes()));
         let mcp_scopes = self.oidc_mcp_scopes.iter().flat_map(|scopes| scopes.split_whitespace());
@@ -131,6 +132,21 @@ impl OidcArgs {
         Ok(Some(SingleSignOn::new(provider, groups, options)))
     }
 
+    /// Returns the file of groups of a server without an issuer, which uses only its teams.
+    pub fn team_file(&self) -> Result<Option<GroupFile>, ConfigError> {
+        let (None, Some(path)) = (non_blank(self.oidc_issuer.as_deref()), &self.oidc_groups_file) else {
+            return Ok(None);
+        };
+        self.check_unused()?;
+        let file = open_groups(path.clone())?;
+        if file.mapping().teams().is_empty() {
+            return Err(ConfigError(
+                "--oidc-groups-file requires --oidc-issuer, or an entry with a team".into(),
+            ));
+        }
+        Ok(Some(file))
+    }
+
     /// Refuses flags that would be ignored without an issuer.
     fn check_unused(&self) -> Result<(), ConfigError> {
         let flags = [
@@ -138,7 +154,6 @@ impl OidcArgs {
             ("--oidc-client-secret-file", self.oidc_client_secret_file.is_some()),
             ("--oidc-audiences", !self.oidc_audiences.is_empty()),
             ("--oidc-mcp-scopes", !self.oidc_mcp_scopes.is_empty()),
-            ("--oidc-groups-file", self.oidc_groups_file.is_some()),
             ("--oidc-name", self.oidc_name.is_some()),
             ("--oidc-contact", self.oidc_contact.is_some()),
         ];
@@ -147,6 +162,10 @@ impl OidcArgs {
             None => Ok(()),
         }
     }
+}
+
+fn open_groups(path: PathBuf) -> Result<GroupFile, ConfigError> {
+    GroupFile::open(path).map_err(|error| ConfigError(format!("--oidc-groups-file: {error}")))
 }
 
 fn parse_session_lifetime(text: &str) -> Result<SignedDuration, &'static str> {

@@ -111,7 +111,7 @@ pub enum RemoteCommand {
         #[arg(long, value_name = "TEXT")]
         reason: Option<String>,
     },
-    /// Acknowledge an incident.
+    /// Acknowledge an incident, and show which alerts keep ringing.
     Ack(IncidentArgs),
     /// Add a note to an incident. The note is also posted to the incident's chats.
     #[command(after_help = "Example:\n  opsdeck comment 7 'The provider has confirmed an outage'")]
@@ -120,6 +120,9 @@ pub enum RemoteCommand {
         incident: IncidentArgs,
         /// The note.
         text: String,
+        /// Mark it as a status note, which is no remark on a fix and renews no approval request.
+        #[arg(long)]
+        status: bool,
     },
     /// List, create or expire silences.
     #[command(after_help = "Example:\n  opsdeck silence -n dev --for 2h --reason 'Load test'")]
@@ -217,9 +220,10 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Resolve { incident, reason } => {
             incidents::act(incident, "resolve", &json!({"resolution": reason}), "Resolved.").await?;
         }
-        RemoteCommand::Ack(args) => incidents::act(args, "acknowledge", &json!({}), "Acknowledged.").await?,
-        RemoteCommand::Comment { incident, text } => {
-            incidents::act(incident, "comment", &json!({"text": text}), "Note added.").await?;
+        RemoteCommand::Ack(args) => incidents::acknowledge(args).await?,
+        RemoteCommand::Comment { incident, text, status } => {
+            let body = json!({"text": text, "statusNote": status});
+            incidents::act(incident, "comment", &body, "Note added.").await?;
         }
         RemoteCommand::Silence(args) => silences::silence(args).await?,
         RemoteCommand::Dismiss(args) => silences::dismiss(args).await?,

@@ -2,11 +2,13 @@
 
 use crate::{
     openapi_validation::operations,
-    test_app::{ADMIN, AGENT, OPERATOR, TestApp, UNKNOWN_ROLE, VIEWER},
+    test_app::{ADMIN, AGENT, KEYS, OPERATOR, TestApp, UNKNOWN_ROLE, VIEWER},
 };
 use RequiredRole::{AnyKey, Public, Role};
 use http::Method;
-use opsdeck_api::Role::{Admin, Agent, Operator, Viewer};
+use jiff::Timestamp;
+use opsdeck_api::Role::{Admin, Agent, Commenter, Operator, Viewer};
+use opsdeck_store::source::sample;
 
 /// The role that an operation requires.
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -35,7 +37,7 @@ const OPERATIONS: &[(&str, &str, RequiredRole)] = &[
     ("POST", "/incidents/{name}/resolve", Role(Operator)),
     ("POST", "/incidents/{name}/reopen", Role(Operator)),
     ("POST", "/incidents/{name}/assign", Role(Operator)),
-    ("POST", "/incidents/{name}/comment", Role(Operator)),
+    ("POST", "/incidents/{name}/comment", Role(Commenter)),
     ("POST", "/incidents/{name}/unacknowledge", Role(Operator)),
     ("POST", "/incidents/{name}/unsnooze", Role(Operator)),
     ("POST", "/incidents/{name}/dismiss", Role(Operator)),
@@ -187,13 +189,15 @@ fn table_lists_every_operation() {
 
 #[tokio::test]
 async fn operations_require_their_role() {
-    let app = TestApp::with_sample_data().await;
+    let keys = format!("{KEYS}- {{key: commenter, role: commenter}}");
+    let app = TestApp::with_keys(sample::objects(Timestamp::now()), &keys).await;
     // API key, whether it is valid, and its role.
     let callers = [
         (None, false, None),
         (Some("no-such-key"), false, None),
         (Some(UNKNOWN_ROLE), true, None),
         (Some(VIEWER), true, Some(Viewer)),
+        (Some("commenter"), true, Some(Commenter)),
         (Some(AGENT), true, Some(Agent)),
         (Some(OPERATOR), true, Some(Operator)),
         (Some(ADMIN), true, Some(Admin)),
@@ -214,6 +218,7 @@ async fn operations_require_their_role() {
                 Public => None,
                 AnyKey | Role(_) if !is_valid => Some(401),
                 AnyKey => None,
+                Role(Commenter) if role == Some(Agent) => Some(403),
                 Role(required) => (role < Some(*required)).then_some(403),
             };
             match expected {

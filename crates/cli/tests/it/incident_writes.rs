@@ -4,7 +4,7 @@
 use crate::{
     fault_injection::Log,
     objects::issue,
-    test_app::{ADMIN, OPERATOR, TestApp, TestResponse, VIEWER},
+    test_app::{ADMIN, KEYS, OPERATOR, TestApp, TestResponse, VIEWER},
 };
 use http::Method;
 use jiff::{SignedDuration, Timestamp};
@@ -48,7 +48,9 @@ async fn acknowledge_records_the_key() {
         .key(VIEWER)
         .expect_ok()
         .await;
-    assert_eq!(response.text, read.text, "same as GET");
+    let result = r#","result":{"message":"Acknowledged.","alerts":[]}"#;
+    assert!(response.text.contains(result), "{}", response.text);
+    assert_eq!(response.text.replace(result, ""), read.text, "same as GET");
     assert_eq!(response.header("content-type"), Some("application/json; charset=utf-8"));
     let incident = response.json();
     let at = incident["spec"]["acknowledged"]["at"].clone();
@@ -365,6 +367,41 @@ async fn comments_keep_author_and_order() {
         ]
     );
     assert_eq!(audit_entries(&app).len(), 2);
+}
+
+async fn app_with_colleague() -> TestApp {
+    let colleague = "- {key: bo, name: bo, grants: [{role: operator, namespaces: [edge]}, {role: commenter}]}";
+    TestApp::with_keys(vec![issue("checkout-oom", "shop")], &[KEYS, colleague].concat()).await
+}
+
+#[tokio::test]
+async fn only_operator_writes_note_for_approvers() {
+    let app = app_with_colleague().await;
+    for (key, is_status, kind) in [
+        (OPERATOR, false, Value::Null),
+        (OPERATOR, true, json!("status")),
+        ("bo", false, json!("commenter")),
+        ("bo", true, json!("commenter")),
+    ] {
+        let body = json!({"text": "Do not roll back", "statusNote": is_status}).to_string();
+        let incident = triage(&app, "comment", key, &body).await.json();
+        assert_eq!(
+            incident["spec"]["comments"].as_array().unwrap().last().unwrap()["kind"],
+            kind
+        );
+    }
+    (triage(&app, "resolve", "bo", "{}").await).assert_error(403, "forbidden");
+}
+
+#[tokio::test]
+async fn commenter_cannot_push_out_a_note() {
+    let app = app_with_colleague().await;
+    triage(&app, "comment", OPERATOR, r#"{"text": "Do not roll back"}"#).await;
+    let body = json!({"text": "x".repeat(4096)}).to_string();
+    for _ in 0..20 {
+        assert_eq!(triage(&app, "comment", "bo", &body).await.status, 200);
+    }
+    assert!(annotations(&app).to_string().contains("Do not roll back"));
 }
 
 #[tokio::test]

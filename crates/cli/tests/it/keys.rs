@@ -27,6 +27,12 @@ const KEYS: &str = "# The platform team.
 - {key: shop, role: admin, name: shop, namespaces: [shop, shop-*], expiresAt: 2099-01-01T00:00:00Z}
 ";
 
+const TEAMS: &str = "
+- {team: payments, role: operator, namespaces: [shop, shop-*]}
+- {team: payments, role: commenter}
+- {team: stock, role: operator, namespaces: [shop-stock]}
+";
+
 struct Site {
     server: ServerProcess,
     directory: TempDir,
@@ -35,6 +41,7 @@ struct Site {
 impl Site {
     async fn start(keys: &str, mode: u32) -> Self {
         let directory = TempDir::new().unwrap();
+        fs::write(directory.path().join("teams"), TEAMS).unwrap();
         let file = directory.path().join("keys");
         fs::write(&file, keys).unwrap();
         fs::set_permissions(file, fs::Permissions::from_mode(mode)).unwrap();
@@ -43,6 +50,7 @@ impl Site {
         let start = r#"echo $$ > pid; trap '' XFSZ; exec "$0" "$@""#;
         command.args(["-c", start]).arg(crate::preview::binary());
         command.args("serve --source=embedded --data-dir=data --api-keys-file=keys".split(' '));
+        command.arg("--oidc-groups-file=teams");
         let server = ServerProcess::start(command.current_dir(&directory)).await;
         server.wait_until_ready().await;
         Self { server, directory }
@@ -69,6 +77,22 @@ impl Site {
 
     fn accepts(&self, key: &str) -> bool {
         self.send(key, "GET", "/whoami", "").status == 200
+    }
+
+    /// Runs `opsdeck keys` as the admin, and returns its output if it succeeds.
+    fn run(&self, arguments: &str) -> Option<String> {
+        let mut command = Command::new(crate::preview::binary());
+        command
+            .env_clear()
+            .env("OPSDECK_API_KEY", "root")
+            .env("HOME", self.directory.path());
+        command.env("OPSDECK_SERVER", format!("http://{}", self.server.address));
+        let output = command.arg("keys").args(arguments.split(' ')).output().unwrap();
+        (output.status.success()).then(|| String::from_utf8(output.stdout).unwrap().trim().to_owned())
+    }
+
+    fn grants(&self, key: &str) -> Value {
+        self.send(key, "GET", "/whoami", "").body["spec"]["grants"].take()
     }
 
     fn limit_file_size(&self, bytes: &str) {
@@ -153,6 +177,68 @@ async fn key_never_exceeds_its_creator() {
 }
 
 #[tokio::test]
+async fn terminal_creates_keys_with_several_grants() {
+    let site = Site::start(KEYS, 0o600).await;
+    let grants = json!([{"role": "operator", "namespaces": ["shop", "shop-*"]}, {"role": "commenter"}]);
+    for rights in ["--team payments", "--grant operator:shop,shop-* --grant commenter"] {
+        let key = site.run(&format!("create --name bo {rights}")).unwrap();
+        assert_eq!(site.grants(&key), grants);
+        let list = site.run("list").unwrap();
+        assert!(
+            list.contains("shop,shop-*") && list.ends_with("commenter  whole cluster"),
+            "{list}"
+        );
+        // A part of the key is outside of this admin's namespaces.
+        assert_eq!((site.revoke("shop", "bo"), site.revoke("root", "bo")), (404, 200));
+    }
+    for rights in [
+        "--team billing",
+        "--team payments --role admin",
+        "--team payments --namespaces shop",
+        "--grant viewer --namespaces shop",
+        "--grant viewer:",
+        "--grant viewer --grant alerts",
+        "--expires-in 1d",
+    ] {
+        assert_eq!(site.run(&format!("create --name bo {rights}")), None, "{rights}");
+    }
+    assert_eq!(site.file(), KEYS);
+}
+
+#[tokio::test]
+async fn no_grant_exceeds_the_creator() {
+    let site = Site::start(KEYS, 0o600).await;
+    let own = json!({"role": "operator", "namespaces": ["shop"]});
+    for (second, status) in [
+        (json!({"role": "commenter"}), 403),
+        (json!({"role": "viewer", "namespaces": ["bank"]}), 403),
+        (json!({"role": "viewer", "namespace": ["shop"]}), 400),
+        (json!({"role": "commenter", "namespaces": ["shop-*"]}), 201),
+    ] {
+        let body = json!({"name": "bo", "grants": [own, second]});
+        assert_eq!(site.create("shop", &body).status, status, "{body}");
+    }
+    let teams = site.send("shop", "GET", "/keys", "").body["teams"].take();
+    assert_eq!(
+        teams,
+        json!([{"name": "stock", "grants": [{"role": "operator", "namespaces": ["shop-stock"]}]}])
+    );
+    let status = |team| site.create("shop", &json!({"name": "ci", "team": team})).status;
+    assert_eq!(["payments", "stock"].map(status), [400, 201]);
+}
+
+#[tokio::test]
+async fn revoked_key_leaves_no_grant_behind() {
+    let entry = |name: &str, role: &str| {
+        format!("- key: {name}\n  name: {name}\n  grants:\n    - {{role: {role}}}\n    - role: viewer\n")
+    };
+    let kept = KEYS.to_owned() + &entry("bo", "commenter");
+    let site = Site::start(&(kept.clone() + &entry("eve", "admin")), 0o600).await;
+    assert_eq!(site.revoke("root", "eve"), 200);
+    assert_eq!(site.file(), kept);
+}
+
+#[tokio::test]
 async fn invalid_key_is_not_stored() {
     let site = Site::start(KEYS, 0o600).await;
     for (member, value, status) in [
@@ -162,6 +248,8 @@ async fn invalid_key_is_not_stored() {
         ("role", json!("owner"), 400),
         ("namespace", json!("shop"), 400),
         ("namespaces", json!([]), 400),
+        ("grants", json!([{"role": "admin"}]), 400),
+        ("team", json!("stock"), 400),
         ("expiresAt", json!("2020-01-01T00:00:00Z"), 400),
         ("expiresIn", json!("soon"), 400),
     ] {
@@ -223,7 +311,7 @@ async fn failed_write_leaves_list_intact() {
     site.limit_file_size(&(KEYS.len() + 112).to_string());
     let created = site.create("root", &json!({"name": "newcomer", "role": "viewer"}));
     assert_eq!((created.status, site.file().as_str()), (503, KEYS));
-    assert_eq!(fs::read_dir(&site.directory).unwrap().count(), 3);
+    assert_eq!(fs::read_dir(&site.directory).unwrap().count(), 4);
 
     site.limit_file_size("unlimited");
     assert_eq!((site.revoke("root", "shop"), site.accepts("shop")), (200, false));

@@ -3,7 +3,7 @@
 use crate::{
     openapi::addresses,
     openapi_validation::readable_paths,
-    test_app::{TestApp, VIEWER, names},
+    test_app::{KEYS, TestApp, VIEWER, names},
 };
 use serde_json::{Value, json};
 
@@ -132,7 +132,8 @@ fn objects() -> Vec<Value> {
 
 #[tokio::test]
 async fn responses_contain_no_credentials() {
-    let app = TestApp::with_objects(objects()).await;
+    let colleague = "- {key: colleague, grants: [{role: operator, namespaces: [edge]}, {role: commenter}]}";
+    let app = TestApp::with_keys(objects(), &[KEYS, colleague].concat()).await;
     let mut masked = 0;
     for path in readable_paths() {
         // An event stream does not end. Its items are the same as in the lists.
@@ -140,8 +141,12 @@ async fn responses_contain_no_credentials() {
             continue;
         }
         for target in addresses(&app, path).await {
-            for accept in ["application/json", "text/csv"] {
-                let response = app.get(&target).key(VIEWER).header("accept", accept).send().await;
+            for (key, accept) in [
+                (VIEWER, "application/json"),
+                (VIEWER, "text/csv"),
+                ("colleague", "application/json"),
+            ] {
+                let response = app.get(&target).key(key).header("accept", accept).send().await;
                 assert!(!response.text.contains(PLANTED), "{accept} {target}: {}", response.text);
                 masked += usize::from(response.text.contains("***"));
             }

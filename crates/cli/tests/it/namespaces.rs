@@ -6,10 +6,12 @@
 
 mod actions;
 mod calls;
+mod colleagues;
 mod incidents;
 mod objects;
 mod passwords;
 mod recording;
+mod strangers;
 mod world;
 
 use self::{
@@ -138,6 +140,11 @@ async fn limited_operator_finds_no_foreign_object() {
 #[tokio::test]
 async fn limited_admin_finds_no_foreign_object() {
     assert_foreign_objects_do_not_exist("admin").await;
+}
+
+#[tokio::test]
+async fn limited_commenter_finds_no_foreign_object() {
+    assert_foreign_objects_do_not_exist("mixed").await;
 }
 
 /// Shows that the tests above can fail for every operation.

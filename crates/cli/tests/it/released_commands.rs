@@ -223,7 +223,9 @@ fn config_check_warns_about_unknown_role() {
     let (code, output, error) = run(&["config", "check", "--api-keys-file", &file], &[("RUST_LOG", "off")]);
     assert_eq!((code, output.as_str()), (0, "The configuration is valid.\n"));
     assert!(error.starts_with("warning: the API key \"typo\" (id "), "{error}");
-    assert!(error.contains("role \"Admin\" and no permissions. Valid roles: viewer, operator, admin, alerts, agent\n"));
+    assert!(error.contains(
+        "role \"Admin\" and no permissions. Valid roles: viewer, operator, admin, alerts, agent, commenter\n"
+    ));
     assert!(error.contains("unknown fields, which are ignored: entry 2."), "{error}");
     assert_eq!(error.lines().count(), 2, "{error}");
     assert!(!error.contains("fixture-"), "{error}");
@@ -247,7 +249,7 @@ fn unknown_role_returns_403_with_roles() {
     assert_eq!(status, 403);
     assert_eq!(
         body["message"],
-        "insufficient permissions: the API key has the unknown role \"Admin\". Valid roles: viewer, operator, admin, alerts, agent"
+        "insufficient permissions: the API key has the unknown role \"Admin\". Valid roles: viewer, operator, admin, alerts, agent, commenter"
     );
 }
 

@@ -6,6 +6,7 @@ use http::Method;
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_channels::SlackApp;
 use opsdeck_controllers::{Name, notifications::Directory};
+use opsdeck_domain::storage::stored::keys::IMPACT;
 use opsdeck_resources::{API_VERSION, Change, Verb, manifest};
 use opsdeck_server::{auth::slack_users::SlackUsers, http::rate_limits::RateLimits, replies, state::App};
 use opsdeck_testkit::{
@@ -21,7 +22,12 @@ const USERS: &str = "
 - {id: UANA, workspace: T1, name: ana, role: viewer}
 - {id: UANA, workspace: T1, name: ana, role: operator, namespaces: [shop]}
 - {id: UBANK, workspace: T1, name: bo, role: admin, namespaces: [bank]}
-- {id: UVIEW, workspace: T1, name: vi, role: viewer}
+- {id: UVIEW, workspace: T1, name: vi, role: commenter}
+- {id: USAM, workspace: T1, name: sam, role: operator, namespaces: [shop]}
+- {id: UCAL, workspace: T1, name: cal, role: operator, namespaces: [shop]}
+- {id: UCAL, workspace: T1, name: cal, role: commenter}
+- {id: UDEB, workspace: T1, name: deb, role: operator, namespaces: [bank]}
+- {id: UDEB, workspace: T1, name: deb, role: commenter}
 ";
 const PAGER: &str = "default/default/team";
 
@@ -117,13 +123,64 @@ async fn only_mapped_operator_acknowledges_once() {
         assert!(answer.contains(reason), "{user}: {answer}");
     }
     let click = message.click("UANA", "Acknowledge");
-    assert_eq!(slack.deliver(&click).await, "ana has acknowledged the incident.");
+    assert!(slack.deliver(&click).await.starts_with("Acknowledged."));
     assert!(slack.deliver(&click).await.contains("acknowledged already"));
     assert!(slack.message_with(&["Acknowledged by: ana"]).await.labels().is_empty());
     post(&app, "/incidents/web/unacknowledge").await;
     assert!(slack.deliver(&click).await.contains("outdated"));
     assert_eq!(acknowledgements(&app), ["ana: Slack, user UANA, workspace T1"]);
     assert_eq!(slack.messages().len(), 1);
+}
+
+#[tokio::test]
+async fn answer_names_alerts_that_keep_ringing() {
+    let (slack, files) = slack();
+    let [shared, bank] = [(); 2].map(|()| Receiver::start(Vendor::PagerDuty));
+    let policies = vec![
+        policy("default", &shared, "webhook_secret", "secret-of-all"),
+        policy("bank", &bank, "webhook_secret", "secret-of-bank"),
+    ];
+    let app = start(policies, Some(&files)).await;
+    let message = slack.message_with(&["Incident opened"]).await;
+    let namespaces = json!({"bank": [["Deployment", "ledger"]]});
+    let spread = json!({"severity": "critical", "isOfTenant": true, "checksRights": true, "namespaces": namespaces});
+    let patch = json!({"metadata": {"annotations": {IMPACT: json!({"spread": spread}).to_string()}}});
+    let address = manifest::address(&object("Issue", "shop", "web", json!({}))).unwrap();
+    let change = Change::unconditional(address, Verb::Patch(patch));
+    app.state.source.write(change).await.unwrap();
+    shared.wait_for(1).await;
+    bank.wait_for(1).await;
+    let click = async |user| slack.deliver(&message.click(user, "Acknowledge")).await;
+    let ringing = async || {
+        let why = get(&app, "/incidents/web/why").await;
+        let answers = why["spec"]["answers"].as_array().unwrap().iter();
+        Vec::from_iter(
+            answers
+                .filter(|it| it["question"] == "ringing")
+                .map(|it| it["subjects"][0].clone()),
+        )
+    };
+    assert!(ringing().await.is_empty());
+
+    assert_eq!(
+        click("USAM").await,
+        "Acknowledged. The alert in another team's pager keeps ringing. An operator of the affected team can stop \
+         it. The alert in the shared pager keeps ringing. An operator of shop can stop it if they may also comment \
+         in each affected namespace."
+    );
+    assert_eq!(ringing().await.len(), 2);
+    assert_eq!(
+        click("UDEB").await.split(" keeps").next().unwrap(),
+        "Acknowledged. This counts only for bank. The alert in bank/bank/team stops. The alert in default/default/team"
+    );
+    assert_eq!(ringing().await, [PAGER]);
+    assert!(click("UDEB").await.contains("acknowledged already"));
+    bank.wait_for(2).await;
+    assert_eq!(shared.requests().len(), 1);
+
+    assert!(!click("UCAL").await.contains("ringing"));
+    assert!(ringing().await.is_empty());
+    shared.wait_for(2).await;
 }
 
 #[tokio::test]
@@ -144,7 +201,7 @@ async fn app_follows_disconnects_and_changed_files() {
     })
     .await;
     slack.install_app(files.path(), "xapp-second", USERS);
-    assert_eq!(slack.deliver(&click).await, "ana has acknowledged the incident.");
+    assert!(slack.deliver(&click).await.starts_with("Acknowledged."));
     assert!(!warnings().await.contains("Slack"));
 }
 

@@ -5,7 +5,11 @@ use super::{
     text::{self, Facts},
 };
 use opsdeck_api::{
-    ResourceRef, access::Scope, diagnosis::IncidentDiagnosis, incident::NUMBER_LABEL, stored_log::IncidentLog,
+    ResourceRef,
+    access::Scope,
+    diagnosis::IncidentDiagnosis,
+    incident::{CommentKind, NUMBER_LABEL},
+    stored_log::IncidentLog,
 };
 use opsdeck_domain::incidents::record::annotations;
 use opsdeck_domain::{
@@ -97,6 +101,8 @@ impl<K: Subject> Topic<K> {
         let page = format!("{}/{}/{}", K::info().page, self.object.namespace(), self.object.name());
         let link = dashboard_url.map(|url| format!("{url}{page}"));
         let comments = self.incident.iter().flat_map(annotations::comments);
+        // A coding agent can take the issue as its task, and commenters have no say in the repository.
+        let comments = comments.filter(|it| it.kind != CommentKind::Commenter);
         let notes: Vec<_> = comments.rev().map(|it| format!("{}: {}", it.by, it.text)).collect();
         let facts = Facts {
             notes: &notes,

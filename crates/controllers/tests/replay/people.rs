@@ -2,13 +2,23 @@
 
 use super::{defects::Defect, outcome::object_name, player::Player};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{ResourceRef, access::Scope};
+use opsdeck_api::{
+    ResourceRef, Role,
+    access::{Grant, Grants, Scope},
+    incident::CommentKind,
+};
 use opsdeck_channels::{Acknowledgement, Channel};
 use opsdeck_domain::{
     access::{audit::Author, principal::Principal},
     approvals::vote::NewVote,
     fixes::{FixState, Plan, approval, view},
-    incidents::{people::triage::Triage, record::status::is_open},
+    incidents::{
+        people::triage::Triage,
+        record::{
+            responses::{Responder, Standing},
+            status::is_open,
+        },
+    },
     notifications::texts::replies::why_not_acknowledged,
 };
 use opsdeck_resources::{AuditEvent, Change, ChannelType, Issue, Severity, Typed as _, Verb, vocabulary::VoteChoice};
@@ -46,13 +56,37 @@ pub(super) struct Deed {
     pub does: Does,
     pub object: String,
     pub rights: Scope,
+    pub reach: Reach,
     /// The person has read this severity.
     pub is_critical: bool,
 }
 
+/// The alerts that a deed may stop, according to the manual.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(super) enum Reach {
+    /// Those about the namespaces in which the person is an operator.
+    Operated,
+    /// Also the shared ones about the victims, because the person may comment everywhere.
+    Commented,
+    /// Only those of the person's own team, because the incident belongs to another.
+    Team,
+}
+
+/// Returns the grants of an operator of a namespace, or else of the cluster.
+pub(super) fn grants(namespace: Option<String>, is_commenter: bool) -> Grants {
+    let mut grants = Grants(vec![Grant {
+        role: Role::Operator,
+        namespaces: namespace.map(|it| vec![it]),
+    }]);
+    if is_commenter {
+        grants.0.extend(Grants::cluster_wide(Role::Commenter).0);
+    }
+    grants
+}
+
 impl Player {
     /// Acts on the newest incident of an object. None if there is nothing that the person can do.
-    pub(super) async fn act(&mut self, object: &str, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+    pub(super) async fn act(&mut self, object: &str, does: Does, grants: &Grants, now: Timestamp) -> Option<Deed> {
         let snapshot = self.harness.catalog.snapshot();
         let issues = snapshot.table::<Issue>().iter().map(|row| &row.object);
         let newest = issues
@@ -60,8 +94,23 @@ impl Player {
                 object_of(issue) == object || (object == GROUP && ResourceRef::is_group_kind(&issue.spec.resource.kind))
             })
             .max_by_key(|it| it.created());
-        let issue = newest.filter(|it| rights.contains(it.namespace()) && is_open(it) != (does == Does::Reopen))?;
-        self.change(issue, does, rights, now).await
+        let issue = newest.filter(|it| is_open(it) != (does == Does::Reopen))?;
+        let (rights, responder) = (grants.scope(Role::Operator), Responder::new(grants));
+        let may_act = match does {
+            Does::Acknowledge | Does::Unacknowledge => responder.standing(issue).is_some(),
+            _ => rights.contains(issue.namespace()),
+        };
+        if !may_act {
+            return None;
+        }
+        let mut deed = self.change(issue, does, (rights, responder), now).await?;
+        // The judge must not depend on the standing that Opsdeck has found.
+        if !deed.rights.contains(issue.namespace()) && !deed.rights.contains(&issue.spec.resource.namespace) {
+            deed.reach = Reach::Team;
+        } else if does == Does::Acknowledge && grants.allows(Role::Commenter, "") {
+            deed.reach = Reach::Commented;
+        }
+        Some(deed)
     }
 
     /// Delivers the event of PagerDuty's webhook for the acknowledgement of an alert.
@@ -83,8 +132,12 @@ impl Player {
         for issue in directory.paged_incidents(&snapshot, &route.id, &channel, &event) {
             let events = of_incident::<AuditEvent>(&snapshot, issue.namespace(), issue.name());
             let may_act = route.scope().contains(issue.namespace());
-            if may_act && why_not_acknowledged(&issue, &events, now, now).is_none() {
-                deeds.extend(self.change(&issue, Does::Acknowledge, route.scope(), now).await);
+            let responder = Responder::in_pager(&route.scope());
+            if may_act && why_not_acknowledged(&issue, &responder, &events, now, now).is_none() {
+                deeds.extend(
+                    self.change(&issue, Does::Acknowledge, (route.scope(), responder), now)
+                        .await,
+                );
             }
         }
         deeds
@@ -125,11 +178,18 @@ impl Player {
         Ok(())
     }
 
-    async fn change(&mut self, issue: &Arc<Issue>, does: Does, rights: Scope, now: Timestamp) -> Option<Deed> {
+    async fn change(
+        &mut self,
+        issue: &Arc<Issue>,
+        does: Does,
+        (rights, responder): (Scope, Responder),
+        now: Timestamp,
+    ) -> Option<Deed> {
         let deed = Deed {
             does,
             object: object_of(issue),
             rights,
+            reach: Reach::Operated,
             is_critical: issue.spec.severity == Severity::Critical,
         };
         let action = match does {
@@ -138,7 +198,7 @@ impl Player {
             Does::Snooze => Triage::Snooze(SNOOZE_TIME),
             Does::Resolve => Triage::Resolve(String::new()),
             Does::Reopen => Triage::Reopen("It is not over".into()),
-            Does::Comment => Triage::Comment(NOTE.into()),
+            Does::Comment => Triage::Comment(NOTE.into(), CommentKind::Note),
             Does::Approve => {
                 return self
                     .vote(&deed.object, VoteChoice::Approved, now)
@@ -158,10 +218,12 @@ impl Player {
                 return self.harness.store.write(deletion).await.ok().map(|_| deed);
             }
         };
+        let standing = responder.standing(issue).unwrap_or(Standing::Owner);
+        let action = action.with_standing(standing);
         // `Writer::update` would take the time of the audit event from the real clock.
         let mut current = issue.clone();
         loop {
-            let write = action.decide(&current, PERSON, &deed.rights, now).ok()?;
+            let write = action.decide(&current, PERSON, responder.clone(), now).ok()?;
             let by = Author::User(Principal::key(PERSON));
             match self
                 .writer()
@@ -173,7 +235,10 @@ impl Player {
                 Err(_) => return None,
             }
         }
-        self.history_judge.add_action(issue, does, now);
+        match standing {
+            Standing::Owner => self.history_judge.add_action(issue, does, now),
+            Standing::Affected => self.history_judge.add_team_action(issue, does, now),
+        }
         Some(deed)
     }
 

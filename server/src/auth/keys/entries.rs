@@ -34,10 +34,23 @@ fn split_flow(yaml: &str) -> Vec<String> {
     if !text.trim_start_matches(['-', ' ']).starts_with('[') {
         return vec![yaml.to_owned()];
     }
-    let entries = text.split('{').skip(1);
+    let mut entries: Vec<String> = Vec::new();
+    for piece in text.split('{').skip(1) {
+        match entries.last_mut() {
+            Some(entry) if has_open_grants(entry) => entry.extend(["{", piece]),
+            _ => entries.push(piece.to_owned()),
+        }
+    }
     entries
+        .iter()
         .map(|entry| format!("- {{{}\n", entry.trim_end_matches([' ', ',', ']'])))
         .collect()
+}
+
+/// Returns whether the start of an entry in braces ends within the list of its grants.
+fn has_open_grants(entry: &str) -> bool {
+    let grants = entry.split_once(Restriction::Grants.field()).unwrap_or_default().1;
+    grants.matches('[').count() > grants.matches(']').count()
 }
 
 fn without_comment(line: &str) -> &str {
@@ -65,7 +78,9 @@ fn starts_part(line: &str, part: &str, list_indent: usize) -> bool {
         }
     }
     let is_indented_entry = is_item(line) && (text[1..].trim_start().starts_with('{') || is_key(field_name(text)));
-    indent(line) <= list_indent || is_indented_entry
+    // A grant looks like an indented entry.
+    let has_grants = || part.lines().any(|line| field_name(line) == Restriction::Grants.field());
+    indent(line) <= list_indent || (is_indented_entry && !has_grants())
 }
 
 /// Returns whether a text starts with fields of the entry before it, with the wrong indentation.

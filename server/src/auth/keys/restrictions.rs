@@ -7,19 +7,18 @@ const MAX_MISSPELLING_EDITS: usize = 3;
 pub enum Restriction {
     Namespaces,
     Expiry,
+    Grants,
 }
 
 impl Restriction {
     /// Returns the restriction that the name of an unknown field probably stands for.
     pub(super) fn resembling(field: &str) -> Option<Self> {
         let word = field.to_lowercase().replace(['_', '-', ' '], "");
-        [Self::Namespaces, Self::Expiry].into_iter().find(|restriction| {
-            let (abbreviation, stem) = match restriction {
-                Self::Namespaces => ("ns", "namespace"),
-                Self::Expiry => ("exp", "expir"),
-            };
+        // An entry with a misspelled `grants` has no role, so it grants nothing anyway.
+        let candidates = [(Self::Namespaces, "ns", "namespace"), (Self::Expiry, "exp", "expir")];
+        candidates.into_iter().find_map(|(restriction, abbreviation, stem)| {
             let edits = strsim::osa_distance(&word, &restriction.field().to_lowercase());
-            word == abbreviation || word.contains(stem) || edits <= MAX_MISSPELLING_EDITS
+            (word == abbreviation || word.contains(stem) || edits <= MAX_MISSPELLING_EDITS).then_some(restriction)
         })
     }
 
@@ -27,6 +26,7 @@ impl Restriction {
         match self {
             Self::Namespaces => "namespaces",
             Self::Expiry => "expiresAt",
+            Self::Grants => "grants",
         }
     }
 
@@ -34,6 +34,7 @@ impl Restriction {
         match self {
             Self::Namespaces => "[shop]",
             Self::Expiry => "2027-03-31T00:00:00Z",
+            Self::Grants => "[{role: operator, namespaces: [shop]}, {role: commenter}]",
         }
     }
 }

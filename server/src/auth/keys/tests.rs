@@ -4,10 +4,6 @@ fn keys(yaml: &str) -> KeySet {
     KeySet::parse(yaml, None).unwrap()
 }
 
-fn cluster_wide(role: Role) -> Grant {
-    Grant { role, namespaces: None }
-}
-
 fn now() -> Timestamp {
     "2026-09-23T12:00:00Z".parse().unwrap()
 }
@@ -92,7 +88,7 @@ fn blank_field_counts_as_missing() {
 #[test]
 fn generated_entry_accepts_generated_key() {
     for plain in [false, true] {
-        let generated = GeneratedKey::new(cluster_wide(Role::Operator), "mira: \"on call\" #1", plain);
+        let generated = GeneratedKey::new(&Grants::cluster_wide(Role::Operator), "mira: \"on call\" #1", plain);
         let set = keys(&generated.entry);
         let key = set.find(&generated.key, now()).unwrap();
         assert_eq!(
@@ -106,7 +102,7 @@ fn generated_entry_accepts_generated_key() {
 
 #[test]
 fn session_secret_survives_reload() {
-    let generated = GeneratedKey::new(cluster_wide(Role::Viewer), "a", false);
+    let generated = GeneratedKey::new(&Grants::cluster_wide(Role::Viewer), "a", false);
     let (before, after) = (
         keys(&generated.entry),
         keys(&format!("{}- {{key: b, role: viewer}}\n", generated.entry)),
@@ -128,7 +124,7 @@ fn generated_entry_keeps_namespaces() {
         role: Role::Viewer,
         namespaces: Some(vec!["*-dev".into(), "42".into()]),
     };
-    let generated = GeneratedKey::new(grant.clone(), "a", false);
+    let generated = GeneratedKey::new(&Grants(vec![grant.clone()]), "a", false);
     let set = keys(&generated.entry);
     assert_eq!(set.find(&generated.key, now()).unwrap().grants.0, [grant]);
     assert_eq!(set.problems().count(), 0);
@@ -247,5 +243,37 @@ fn misplaced_restriction_widens_no_key() {
         "[{key: b, role: admin}, namespaces: [shop]}, {key: a, role: admin}]",
     ] {
         assert_eq!(usable(list), "a", "{list}");
+    }
+}
+
+#[test]
+fn invalid_grants_give_no_permissions() {
+    for fields in [
+        "grants: []",
+        "grants: admin",
+        "grants: [{role: Admin}]",
+        "grants: [{role: admin, namespace: [shop]}]",
+        "grants: [{role: admin, namespaces: }]",
+        "grants: [{role: viewer}, {role: alerts}]",
+        "grants: [{role: admin}], namespaces: [shop]",
+        "grants: [{role: admin}], namespace: [shop]",
+        "grants: [{role: viewer, namespaces: [shop]}], role: admin",
+    ] {
+        let set = KeySet::read(&format!("- {{key: a, {fields}}}"), None);
+        let key = set.find("a", now()).unwrap();
+        assert!(key.role.is_err() && key.grants.0.is_empty(), "{fields}");
+        assert!(set.problems().next().is_some(), "{fields}");
+    }
+}
+
+#[test]
+fn invalid_entry_keeps_grants_of_others() {
+    for yaml in [
+        "- key: a\n  grants:\n  - {role: viewer}\n  - {role: admin, namespaces: [shop]}\n- {key: [\n",
+        "[{key: a, grants: [{role: viewer}, {role: admin, namespaces: [shop]}]}, {key: [}]",
+    ] {
+        let set = KeySet::read(yaml, None);
+        let grants = set.find("a", now()).unwrap().grants.0.iter().map(Grant::to_string);
+        assert_eq!(Vec::from_iter(grants), ["viewer", "admin:shop"], "{yaml}");
     }
 }

@@ -10,7 +10,8 @@ use axum::{extract::Path, response::Response};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     List, Reason, Role, Single,
-    incident::{IncidentItem, StatePeriod, TimelineItem},
+    access::Scope,
+    incident::{CommentKind, IncidentItem, StatePeriod, TimelineItem},
     notification::IncidentNotifications,
     phrase,
     remediation::RemediationItem,
@@ -95,7 +96,11 @@ pub(crate) async fn get_incident_notifications(
     if notice.is_none() && !view::is_anybody_told(issue) {
         notice = Some(request.why_nobody_is_told(issue).await);
     }
+    let teams = request
+        .read_alerts(&[&**issue], &request.responder(), |reader| reader.team())
+        .await;
     let notifications = IncidentNotifications {
+        team: teams.into_iter().flatten().flatten().next(),
         deliveries: view::deliveries(issue, &request.scope()),
         notice: notice.unwrap_or_default(),
         ..reminder::progress(issue)
@@ -132,18 +137,6 @@ pub(crate) async fn list_incident_remediations(
     let rows = snapshot.table::<RemediationPlan>().matching(&plans);
     check_unambiguous(&name, rows.map(|row| row.namespace()))?;
     request.list_where::<RemediationPlan>(|_| plans).await
-}
-
-/// Acknowledge an incident
-#[utoipa::path(post, path = "/incidents/{name}/acknowledge", responses((status = 200, body = Single<IncidentItem>)))]
-pub(crate) async fn acknowledge_incident(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    triage_one(&request, &name, Triage::Acknowledge).await
-}
-
-/// Remove the acknowledgement of an incident
-#[utoipa::path(post, path = "/incidents/{name}/unacknowledge", responses((status = 200, body = Single<IncidentItem>)))]
-pub(crate) async fn unacknowledge_incident(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
-    triage_one(&request, &name, Triage::Unacknowledge).await
 }
 
 /// Snooze an incident
@@ -217,14 +210,44 @@ pub(crate) async fn assign_incident(
 }
 
 /// Comment on an incident
+///
+/// An operator's comment is a note for the approvers of a fix, unless it is a status note. A
+/// commenter's comment never affects a fix. The agent role cannot comment.
 #[utoipa::path(post, path = "/incidents/{name}/comment", responses((status = 200, body = Single<IncidentItem>)))]
 pub(crate) async fn comment_on_incident(
     Path(name): Path<String>,
     request: ApiRequest,
     Json(body): Json<CommentBody>,
 ) -> Result<Response, Error> {
-    let text = required_text("text", &body.text)?;
-    triage_one(&request, &name, Triage::Comment(text)).await
+    let mut text = required_text("text", &body.text)?;
+    let issue = request.find_for_write::<Issue>(&name)?;
+    let kind = if !request.has_role_for(Role::Operator, &*issue) {
+        mask_own_credentials(&request, &mut text);
+        CommentKind::Commenter
+    } else if body.status_note {
+        CommentKind::Status
+    } else {
+        CommentKind::Note
+    };
+    let issue = triage_issue(&request, issue, Triage::Comment(text, kind)).await?;
+    Ok(request.write_response(&*issue))
+}
+
+/// A commenter can paste the logs of the namespaces that they operate. The credentials of the
+/// incident's namespace are not masked, because the mask would confirm a guess.
+fn mask_own_credentials(request: &ApiRequest, text: &mut String) {
+    let (Some(observed), scope) = (request.app.observed(), request.caller.grants.scope(Role::Operator)) else {
+        return;
+    };
+    let listed = observed.cluster.namespaces.iter();
+    let mut names: BTreeSet<&str> = listed.filter_map(|it| it.metadata.name.as_deref()).collect();
+    // Opsdeck may lack the right to list namespaces.
+    if let Scope::Namespaces(patterns) = &scope {
+        names.extend(patterns.iter().map(String::as_str));
+    }
+    for name in names.into_iter().filter(|name| scope.contains(name)) {
+        observed.cluster.credentials(name).mask_repeats(text);
+    }
 }
 
 /// Returns a text without surrounding spaces.
@@ -250,7 +273,10 @@ pub(crate) async fn triage_issue(
     issue: Arc<Issue>,
     mut action: Triage,
 ) -> Result<Arc<Issue>, Error> {
-    if let Triage::Comment(text) | Triage::Reopen(text) | Triage::Resolve(text) = &mut action {
+    if let Triage::Comment(text, CommentKind::Note | CommentKind::Status)
+    | Triage::Reopen(text)
+    | Triage::Resolve(text) = &mut action
+    {
         request.app.credentials(issue.namespace()).mask_repeats(text);
     }
     let (address, audit_action, by) = (

@@ -4,8 +4,7 @@ use crate::{
     auth::{
         authentication::AuthMethod,
         key_changes::{self, Refusal, is_within},
-        keys::{GeneratedKey, Key, KeySet},
-        namespaces::check_patterns,
+        keys::{GeneratedKey, Key, KeySet, check_grants},
     },
     rest::{Error, json::Json, request::ApiRequest, response::json_bytes},
 };
@@ -18,8 +17,8 @@ use http::StatusCode;
 use jiff::Timestamp;
 use opsdeck_api::{
     List, Role, Single,
-    access::{Grant, KeyAccess},
-    key::{KeyBody, KeyList, NewKey},
+    access::{Grant, Grants, KeyAccess, Team},
+    key::{GrantBody, KeyBody, KeyList, NewKey},
     phrase,
 };
 use opsdeck_domain::{access::principal::person_id, formats::duration};
@@ -37,27 +36,30 @@ const RELOAD_POLL_INTERVAL: Duration = Duration::from_millis(10);
 #[utoipa::path(get, path = "/keys", responses((status = 200, body = KeyList)))]
 pub(crate) async fn list_keys(request: ApiRequest) -> Result<Response, Error> {
     let (keys, scope) = (request.app.access.keys.load(), request.caller.grants.scope(Role::Admin));
-    let own = keys.iter().filter(|key| is_within(key.namespaces(), &scope));
+    let own = keys.iter().filter(|key| is_within(&key.grants, &scope));
     let list = List::whole("KeyList", own.map(Key::describe).collect());
     request.json(&KeyList {
         api_version: list.api_version,
         kind: list.kind,
         metadata: list.metadata,
         items: list.items,
+        teams: managed_teams(&request),
         managed_in: request.app.key_store.managed_in(),
     })
 }
 
 /// Create an API key
 ///
-/// Only this response has the key. All replicas accept it within five seconds.
+/// Only this response has the key. All replicas accept it within five seconds. The caller must be an
+/// admin wherever the key has a grant.
 #[utoipa::path(post, path = "/keys", responses(
     (status = 201, body = Single<NewKey>),
     (status = 202, body = Single<NewKey>, description = "Not stored: add `entry` to the list in `managedIn`"),
 ))]
 pub(crate) async fn create_key(request: ApiRequest, Json(body): Json<KeyBody>) -> Result<Response, Error> {
-    let (access, new) = generate(&request, body)?;
-    let patterns = access.namespaces.iter().flatten();
+    let grants = requested_grants(&request, &body)?;
+    let (access, new) = generate(&request, &body, &grants)?;
+    let patterns = grants.0.iter().flat_map(|grant| grant.namespaces.iter().flatten());
     let unknown = || request.check_names(|names| Vec::from_iter(patterns.filter_map(|it| names.namespace(it))));
     request.confirmation.require(unknown)?;
     let managed_in = request.app.key_store.managed_in();
@@ -96,16 +98,78 @@ pub(crate) async fn revoke_key(Path(name): Path<String>, request: ApiRequest) ->
     request.json(&List::whole("KeyList", revoked))
 }
 
-fn generate(request: &ApiRequest, body: KeyBody) -> Result<(KeyAccess, GeneratedKey), Error> {
+/// Returns the teams whose grants are all within the namespaces of an admin.
+fn managed_teams(request: &ApiRequest) -> Vec<Team> {
+    let (mut teams, scope) = (request.app.access.teams(), request.caller.grants.scope(Role::Admin));
+    teams.retain(|team| is_within(&team.grants, &scope));
+    teams
+}
+
+fn requested_grants(request: &ApiRequest, body: &KeyBody) -> Result<Grants, Error> {
+    let (field, grants) = match (&body.role, &body.namespaces, &body.grants, &body.team) {
+        (role, namespaces, None, None) => {
+            let role = role.as_deref().unwrap_or_default().parse::<Role>();
+            let role = role.map_err(|error| Error::invalid("role", error.to_string()))?;
+            let namespaces = namespaces.clone();
+            ("namespaces", Grants(vec![Grant { role, namespaces }]))
+        }
+        (None, None, Some(grants), None) => {
+            // The usual advice, to remove the field, is wrong for a form with a second role.
+            if grants
+                .iter()
+                .any(|grant| grant.namespaces.as_ref().is_some_and(Vec::is_empty))
+            {
+                return Err(Error::invalid(
+                    "grants",
+                    phrase!("one of the roles has no namespace: name at least one"),
+                ));
+            }
+            let grant = |GrantBody { role, namespaces }| Grant { role, namespaces };
+            ("grants", Grants(grants.iter().cloned().map(grant).collect()))
+        }
+        (None, None, None, Some(name)) => return grants_of_team(request, name),
+        (.., Some(_)) => {
+            return Err(Error::invalid(
+                "team",
+                phrase!("a team's key has the team's roles and namespaces: set no others"),
+            ));
+        }
+        _ => {
+            return Err(Error::invalid(
+                "grants",
+                phrase!("grants replaces role and namespaces: move them into the list"),
+            ));
+        }
+    };
+    check_grants(&grants).map_err(|error| Error::invalid(field, error.to_string()))?;
+    Ok(grants)
+}
+
+/// A team with a grant outside the caller's namespaces counts as unknown, because a refusal would
+/// name those namespaces.
+fn grants_of_team(request: &ApiRequest, name: &str) -> Result<Grants, Error> {
+    let teams = managed_teams(request);
+    if let Some(team) = teams.iter().find(|team| team.name == name) {
+        return Ok(team.grants.clone());
+    }
+    let known = Vec::from_iter(teams.into_iter().map(|team| team.name)).join(", ");
+    let message = if !request.caller.grants.allows(Role::Admin, "") {
+        phrase!("this team is unknown, or has a role where you are no admin: ask an admin of the whole cluster")
+    } else if known.is_empty() {
+        phrase!("there are no teams: declare them under `teams` in the Helm chart, or in --oidc-groups-file")
+    } else {
+        phrase!("unknown team, expected one of: {known}")
+    };
+    Err(Error::invalid("team", message))
+}
+
+fn generate(request: &ApiRequest, body: &KeyBody, grants: &Grants) -> Result<(KeyAccess, GeneratedKey), Error> {
     let (caller, name) = (&request.caller, body.name.trim());
     let is_plain = name.chars().all(|c| c.is_alphanumeric() || " -_.@".contains(c));
     if !is_plain || !name.starts_with(char::is_alphanumeric) || name.chars().count() > MAX_NAME_CHARS {
         let message = "name must start with a letter or digit, and have up to 64 of them, spaces and -_.@";
         return Err(Error::invalid("name", message));
     }
-    let role = (body.role.parse::<Role>()).map_err(|error| Error::invalid("role", error.to_string()))?;
-    let checked = body.namespaces.as_deref().map_or(Ok(()), check_patterns);
-    checked.map_err(|error| Error::invalid("namespaces", error.to_string()))?;
     // Other routes take the namespace from the query. Ignoring it would give the whole cluster.
     if request.params.get("namespace").is_some() {
         return Err(Error::invalid(
@@ -113,8 +177,10 @@ fn generate(request: &ApiRequest, body: KeyBody) -> Result<(KeyAccess, Generated
             "set namespaces in the body, not in the query",
         ));
     }
-    for pattern in body.namespaces.as_deref().unwrap_or(&[String::new()]) {
-        request.require_role_in(pattern)?;
+    for grant in &grants.0 {
+        for pattern in grant.namespaces.as_deref().unwrap_or(&[String::new()]) {
+            request.require_role_in(pattern)?;
+        }
     }
     let own = request.own_key();
     let mut created_by = vec![caller.principal.name.clone()];
@@ -127,16 +193,13 @@ fn generate(request: &ApiRequest, body: KeyBody) -> Result<(KeyAccess, Generated
     }
     let inherited_id = own.as_ref().and_then(|key| key.creator_id.clone());
     let creator_id = caller.principal.person.as_ref().map(person_id).or(inherited_id);
-    let ends = [expiry(&body, request.now)?, own.and_then(|key| key.expires_at)];
+    let ends = [expiry(body, request.now)?, own.and_then(|key| key.expires_at)];
     let access = KeyAccess {
-        name: name.to_owned(),
-        role: body.role,
-        namespaces: body.namespaces,
         expires_at: ends.into_iter().flatten().min().map(moment::format),
         created_by,
+        ..KeyAccess::new(name, grants)
     };
-    let namespaces = access.namespaces.clone();
-    let new = GeneratedKey::new(Grant { role, namespaces }, name, false)
+    let new = GeneratedKey::new(grants, name, false)
         .with("expiresAt", access.expires_at.clone())
         .with("creatorId", creator_id)
         .with("createdBy", access.created_by.clone());
@@ -153,7 +216,11 @@ fn expiry(body: &KeyBody, now: Timestamp) -> Result<Option<Timestamp>, Error> {
         ),
         (Some(_), Some(_)) => ("expiresAt", None),
     };
-    let message = "set either expiresIn, such as 90d, or expiresAt, an RFC 3339 time in the future";
+    let message = if field == "expiresIn" {
+        "expiresIn must be a number with a unit, such as 12h or 90d"
+    } else {
+        "set either expiresIn, such as 90d, or expiresAt, an RFC 3339 time in the future"
+    };
     (end.filter(|end| *end > now).map(Some)).ok_or_else(|| Error::invalid(field, message))
 }
 
@@ -202,9 +269,11 @@ async fn wait_for_reload(request: &ApiRequest, is_done: impl Fn(&KeySet) -> bool
 
 async fn audit(request: &ApiRequest, event_type: &str, key: &KeyAccess) -> Result<(), Error> {
     let now = Timestamp::now();
+    let grants = Vec::from_iter(key.grants.iter().map(Grant::to_string)).join(" ");
     let details = [
         ("role", Some(key.role.clone())),
         ("namespaces", key.namespaces.as_ref().map(|all| all.join(", "))),
+        ("grants", (!grants.is_empty()).then_some(grants)),
         ("expiresAt", key.expires_at.clone()),
     ];
     let event = |namespace: &str| {

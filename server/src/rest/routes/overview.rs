@@ -92,7 +92,7 @@ fn expiring(request: &ApiRequest) -> Vec<Expiry> {
     }
     let (keys, managed) = (request.app.access.keys.load(), request.caller.grants.scope(Role::Admin));
     let is_admin = request.caller.grants.highest_role() == Some(Role::Admin);
-    let own = (keys.iter()).filter(|it| is_admin && is_within(it.namespaces(), &managed));
+    let own = (keys.iter()).filter(|it| is_admin && is_within(&it.grants, &managed));
     all.extend(own.filter_map(|it| Some((it.expires_at?, resource("APIKey", "", &it.identity)))));
     all.retain(|(time, _)| (request.now..request.now + EXPIRY_NOTICE).contains(time));
     all.sort_by_key(|(time, _)| *time);

@@ -62,11 +62,16 @@ pub(super) async fn log_in(args: &LoginArgs) -> Result<(), BoxError> {
     let WhoAmI {
         identity,
         role,
+        grants,
         expires_at,
         ..
     } = client.with_token(&token)?.get("/whoami").await?;
     Logins::read()?.add(&url, token)?;
     let end = expires_at.unwrap_or_default();
+    let role = match grants.0.as_slice() {
+        [] | [_] => role,
+        several => Vec::from_iter(several.iter().rev().map(ToString::to_string)).join(" "),
+    };
     to_stderr(|text| text.styled(GREEN, format!("Signed in to {url} as {identity} ({role}) until {end}.")));
     if api_key().is_some() {
         warn("commands use $OPSDECK_API_KEY for as long as it is set.");

@@ -4,6 +4,7 @@ use super::fixture_path;
 use crate::released_commands::{Server, opsdeck};
 use flate2::read::GzDecoder;
 use opsdeck::config::STORE_FILE;
+use opsdeck_server::auth::keys::KeySet;
 use opsdeck_store::source::embedded::{Store, StoreError};
 use serde_json::{Value, json};
 use std::{
@@ -120,5 +121,15 @@ fn first_key_file_still_opens() {
     }
     for key in ["fixture-expired", "fixture-no-role"] {
         assert_eq!(server.get("/whoami", key).0, 401, "{key}");
+    }
+}
+
+#[test]
+fn keys_with_grants_still_open() {
+    let yaml = fs::read_to_string(fixture_path("keys-with-grants.yaml")).unwrap();
+    let keys = KeySet::parse(&yaml, None).unwrap();
+    let grants = json!([{"role": "operator", "namespaces": ["shop", "shop-*"]}, {"role": "commenter"}]);
+    for text in ["fixture-hashed", "fixture-plain"] {
+        assert_eq!(json!(keys.find(text, jiff::Timestamp::now()).unwrap().grants), grants);
     }
 }

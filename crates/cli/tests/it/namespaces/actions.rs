@@ -13,7 +13,8 @@ use crate::{
 };
 use http::Method;
 use jiff::Timestamp;
-use opsdeck_domain::fixes::FixState;
+use opsdeck_domain::{fixes::FixState, incidents::record::responses};
+use opsdeck_resources::{Issue, Typed as _};
 use opsdeck_server::auth::authentication::AccessControl;
 use opsdeck_testkit::calls::alert;
 use opsdeck_testkit::oidc::Provider;
@@ -44,11 +45,20 @@ async fn admin_elsewhere_changes_nothing_as_viewer() {
         versions.retain(|object, _| object.namespace == namespace);
         versions
     };
-    let (viewed, administered) = (versions(OWN), versions(FOREIGN));
+    let acknowledged = || {
+        let snapshot = world.app.catalog().snapshot();
+        let own = snapshot.objects::<Issue>().filter(|it| it.namespace() == OWN);
+        own.filter(|it| responses::is_acknowledged(it)).count()
+    };
+    let (mut viewed, administered, by_owner) = (versions(OWN), versions(FOREIGN), acknowledged());
     for call in calls(&world).into_iter().filter(|call| !call.method.is_safe()) {
         let status = call.send(&world, ("authorization", &bearer)).await.status;
         assert!(!status.is_server_error() && status != 401, "{call:?}: {status}");
-        assert!(versions(OWN) == viewed, "{call:?}");
+        // An affected team acknowledges for itself, which the incident of the cause stores.
+        if call.operation.ends_with("acknowledge") {
+            viewed = versions(OWN);
+        }
+        assert!(versions(OWN) == viewed && acknowledged() == by_owner, "{call:?}");
         let mut frozen = world.freezes().into_iter().map(|freeze| freeze.namespace);
         assert!(frozen.all(|name| name.as_deref() == Some(FOREIGN)), "{call:?}");
         assert!(world.own_receiver.requests().is_empty(), "{call:?}");

@@ -2,15 +2,16 @@
 //! `crate::passwords` checks the reads.
 
 use super::{
-    OWN, api_key,
+    FOREIGN, OWN, api_key,
     calls::{SendCall as _, calls},
+    objects::OPEN_INCIDENT,
     recording::PASSWORD,
     world::World,
 };
 use crate::openapi_validation::{DOCUMENT, operations};
 use jiff::Timestamp;
 use opsdeck_domain::postmortem::{editing, follow_ups};
-use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan};
+use opsdeck_resources::{ApprovalRequest, AuditEvent, Issue, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::catalog::{Indexed, Snapshot};
 use opsdeck_testkit::calls::{Call, MARKER};
 use serde::Serialize;
@@ -21,8 +22,9 @@ const TEXTS: &str = "advice cause comments impact note notes overrideRootCause o
                      summary text title";
 /// The members that hold a name, an id or a time, and the description of a runbook, which is code.
 const OTHERS: &str = "acknowledgedBy action approver assignee channel description due duration endsAt expiresAt \
-                      expiresIn explanation id maxSeverity name namespace node planHash providedBy replaces \
-                      repository reviewer revision runbook severity startsAt verdict workload";
+                      expiresIn explanation id maxSeverity name namespace node planHash previousDue \
+                      previousOwner providedBy replaces repository reviewer revision runbook severity startsAt team \
+                      verdict workload";
 /// These need a Git server, or a post-mortem that asks for the action of a person.
 const REFUSED: [&str; 3] = [
     "POST /incidents/{name}/issue",
@@ -126,4 +128,22 @@ async fn no_write_stores_a_typed_password() {
     }
     refused.sort();
     assert_eq!(refused, REFUSED, "these requests test nothing");
+}
+
+#[tokio::test]
+async fn commenter_is_masked_with_own_passwords() {
+    let world = World::new(true, Timestamp::now()).await;
+    let snapshot = world.app.catalog().snapshot();
+    let foreign = snapshot
+        .objects::<Issue>()
+        .find(|it| it.namespace() == FOREIGN)
+        .unwrap();
+    let target = format!("/incidents/{}/comment?namespace={FOREIGN}", foreign.name());
+    let body = json!({"text": format!("Login with {PASSWORD} fails")}).to_string();
+    assert_eq!(world.app.post(&target, "colleague", &body).await.status, 200);
+    assert!(!stored(&world).contains(PASSWORD));
+    // This key only comments in the password's namespace, where a mask would confirm its guess.
+    let body = json!({"text": PASSWORD}).to_string();
+    let target = format!("/incidents/{OPEN_INCIDENT}/comment?namespace={OWN}");
+    assert!(world.app.post(&target, "mixed", &body).await.text.contains(PASSWORD));
 }

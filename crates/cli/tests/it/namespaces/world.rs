@@ -33,12 +33,14 @@ use serde_json::json;
 use std::{collections::BTreeMap, sync::Arc};
 use tokio::sync::watch;
 
-/// The keys of the team. Their texts are their roles.
+/// The keys of the team. The text of a key with one grant is its role.
 const TEAM_KEYS: &str = "
 - {key: viewer, role: viewer, name: team-viewer, namespaces: [shop]}
 - {key: operator, role: operator, name: team-operator, namespaces: [sh*]}
 - {key: admin, role: admin, name: team-admin, namespaces: [shop, edge]}
 - {key: alerts, role: alerts, name: team-alerts, namespaces: [shop]}
+- {key: mixed, name: team-mixed, grants: [{role: commenter, namespaces: [shop]}, {role: admin, namespaces: [edge]}]}
+- {key: colleague, name: team-colleague, grants: [{role: admin, namespaces: [shop]}, {role: commenter}]}
 ";
 
 pub(super) struct World {

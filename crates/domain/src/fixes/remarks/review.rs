@@ -59,8 +59,8 @@ impl Incident<'_> {
         } else {
             ""
         };
-        let latest = annotations::comments(issue).into_iter().rev().take(MAX_COMMENTS);
-        latest
+        let notes = annotations::comments(issue).into_iter().filter(|it| it.kind.is_note());
+        (notes.rev().take(MAX_COMMENTS))
             .map(|comment| {
                 let id = format!("comment {} {} {}", comment.at, comment.by, comment.text);
                 let object = ResourceRef::new(INCIDENT_KIND, namespace, issue.name());

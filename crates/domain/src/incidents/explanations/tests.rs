@@ -15,6 +15,7 @@ use crate::{
     storage::{stored::keys, wire},
 };
 use jiff::ToSpan as _;
+use opsdeck_api::incident::CommentKind;
 use opsdeck_api::{
     access::Scope,
     explanation::{ExplanationState, ModelAnswer, SentPart, TokenUsage},
@@ -99,7 +100,7 @@ fn records_give_way_to_comments() {
     let comment = |issue: &Issue| {
         patched(
             issue,
-            triage::comment(issue, &"c".repeat(21_000), "mira", noon())
+            triage::comment(issue, &"c".repeat(21_000), CommentKind::Note, "mira", noon())
                 .unwrap()
                 .verb,
         )

@@ -9,9 +9,9 @@ use crate::{
         record::{
             annotations::{self, COMMENTS, Edit},
             ending::Ending,
-            responses::{self, Response},
+            responses::{self, Responder, Response, Standing},
             state::State,
-            status,
+            status, team_responses,
         },
     },
     storage::{
@@ -20,7 +20,10 @@ use crate::{
     },
 };
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{Phrased, access::Scope, incident::Comment};
+use opsdeck_api::{
+    Phrased,
+    incident::{Comment, CommentKind},
+};
 use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 
 /// An action on an incident.
@@ -28,6 +31,9 @@ use opsdeck_resources::{Issue, IssueState, Typed as _, Verb, moment};
 pub enum Triage {
     Acknowledge,
     Unacknowledge,
+    /// Stops only the alerts of an affected team. See [`Triage::with_standing`].
+    AcknowledgeForTeam,
+    UnacknowledgeForTeam,
     /// Duration of the snooze.
     Snooze(SignedDuration),
     Unsnooze,
@@ -38,7 +44,7 @@ pub enum Triage {
     /// Name of a person. An empty name removes the assignment.
     Assign(String),
     /// Text of the comment.
-    Comment(String),
+    Comment(String, CommentKind),
 }
 
 /// Reason why an action is rejected.
@@ -50,6 +56,8 @@ pub enum TriageError {
     NothingToUndo(&'static str),
     #[error("the comment was not added: {0}. Upgrade Opsdeck, or correct the annotation")]
     NotStored(#[from] WriteError),
+    #[error("the acknowledgement was not changed: {0}. Upgrade Opsdeck, or correct the annotation")]
+    TeamNotStored(WriteError),
 }
 
 /// The incident is already resolved.
@@ -74,25 +82,52 @@ pub enum SnoozeError {
 // === impl Triage ===
 
 impl Triage {
+    /// Returns the action that an acknowledgement, or its removal, means for such a person.
+    #[must_use]
+    pub fn with_standing(self, standing: Standing) -> Self {
+        match (self, standing) {
+            (Self::Acknowledge, Standing::Affected) => Self::AcknowledgeForTeam,
+            (Self::Unacknowledge, Standing::Affected) => Self::UnacknowledgeForTeam,
+            (action, _) => action,
+        }
+    }
+
     pub fn audit_action(&self) -> AuditAction {
         match self {
             Self::Acknowledge => AuditAction::IssueAcknowledged,
             Self::Unacknowledge => AuditAction::IssueUnacknowledged,
+            Self::AcknowledgeForTeam => AuditAction::IssueTeamAcknowledged,
+            Self::UnacknowledgeForTeam => AuditAction::IssueTeamUnacknowledged,
             Self::Snooze(_) => AuditAction::IssueSnoozed,
             Self::Unsnooze => AuditAction::IssueUnsnoozed,
             Self::Resolve(_) => AuditAction::IssueResolved,
             Self::Reopen(_) => AuditAction::IssueReopened,
             Self::Assign(_) => AuditAction::IssueAssigned,
-            Self::Comment(_) => AuditAction::IssueCommented,
+            Self::Comment(..) => AuditAction::IssueCommented,
         }
     }
 
-    /// `rights` are the namespaces in which the person is an operator.
-    pub fn decide(&self, issue: &Issue, by: &str, rights: &Scope, now: Timestamp) -> Result<PlannedWrite, TriageError> {
+    /// The caller must have checked that the person may take the action.
+    pub fn decide(
+        &self,
+        issue: &Issue,
+        by: &str,
+        rights: impl Into<Responder>,
+        now: Timestamp,
+    ) -> Result<PlannedWrite, TriageError> {
         use Response::{Acknowledgement, Snooze};
+        let rights = &rights.into();
         match self {
             Self::Acknowledge => Ok(Acknowledgement.add_values(acknowledge(issue, by, now), Some(now), issue, rights)),
             Self::Unacknowledge => Ok(Acknowledgement.add_values(unacknowledge(issue)?, None, issue, rights)),
+            Self::AcknowledgeForTeam => write_for_team(issue, rights, Some((by, now))),
+            Self::UnacknowledgeForTeam => {
+                let namespaces = rights.affected_namespaces(issue);
+                if !(namespaces.iter()).any(|namespace| team_responses::acknowledgement(issue, namespace).is_some()) {
+                    return Err(TriageError::NothingToUndo("acknowledged"));
+                }
+                write_for_team(issue, rights, None)
+            }
             Self::Snooze(length) => {
                 let until = Some(later(now, *length));
                 Ok(Snooze.add_values(snooze(issue, *length, by, now), until, issue, rights))
@@ -101,7 +136,7 @@ impl Triage {
             Self::Resolve(how) => Ok(resolve(issue, how, by, now)?),
             Self::Reopen(reason) => reopen(issue, reason, by, now),
             Self::Assign(to) => Ok(assign(issue, to, by, now)),
-            Self::Comment(text) => Ok(comment(issue, text, by, now)?),
+            Self::Comment(text, kind) => Ok(comment(issue, text, *kind, by, now)?),
         }
     }
 }
@@ -126,6 +161,16 @@ pub fn unacknowledge(issue: &Issue) -> Result<PlannedWrite, TriageError> {
         .with_audit_detail("state", state(issue))
         .with_audit_detail("acknowledgedBy", earlier.by.unwrap_or_default())
         .with_audit_detail("acknowledgedAt", earlier.at.map(moment::format).unwrap_or_default()))
+}
+
+/// The audit event names no namespace, because the owner of the cause can read it with kubectl.
+fn write_for_team(
+    issue: &Issue,
+    rights: &Responder,
+    act: Option<(&str, Timestamp)>,
+) -> Result<PlannedWrite, TriageError> {
+    let verb = rights.write_for_team(issue, act).map_err(TriageError::TeamNotStored)?;
+    Ok(PlannedWrite::new(verb).with_audit_detail("state", state(issue)))
 }
 
 /// Replaces an existing snooze. Allowed in every state.
@@ -201,20 +246,42 @@ pub fn assign(issue: &Issue, to: &str, by: &str, now: Timestamp) -> PlannedWrite
 }
 
 /// Adds a comment. Allowed in every state.
-pub fn comment(issue: &Issue, text: &str, by: &str, now: Timestamp) -> Result<PlannedWrite, WriteError> {
+pub fn comment(
+    issue: &Issue,
+    text: &str,
+    kind: CommentKind,
+    by: &str,
+    now: Timestamp,
+) -> Result<PlannedWrite, WriteError> {
     let mut comments = annotations::comments(issue);
     comments.push(Comment {
         by: by.to_owned(),
         at: moment::format(now),
         text: text.to_owned(),
+        kind,
     });
-    // The audit log keeps the older ones.
-    let drop_oldest = |comments: &mut Vec<Comment>| comments.len() > 1 && comments.drain(..1).count() > 0;
-    let comments = COMMENTS.write_shrinking(issue, &mut comments, drop_oldest)?;
+    let comments = COMMENTS.write_shrinking(issue, &mut comments, drop_comment)?;
     let before = issue.annotation(COMMENTS.key).map_or(0, str::len);
     let mut annotations = explanations::make_room(issue, comments.len().saturating_sub(before));
     annotations[COMMENTS.key] = comments.into();
-    Ok(PlannedWrite::new(Verb::Patch(annotations_patch(annotations))).with_audit_detail("text", text))
+    let write = PlannedWrite::new(Verb::Patch(annotations_patch(annotations))).with_audit_detail("text", text);
+    Ok(match kind {
+        CommentKind::Note => write,
+        CommentKind::Status => write.with_audit_detail("kind", "status"),
+        CommentKind::Commenter => write.with_audit_detail("kind", "commenter"),
+    })
+}
+
+/// Makes room for the last comment. Notes go last, so that a talkative commenter cannot remove what
+/// approvers must read. The audit log keeps all comments.
+fn drop_comment(comments: &mut Vec<Comment>) -> bool {
+    let Some((_, earlier @ [_, ..])) = comments.split_last() else {
+        return false;
+    };
+    let oldest = |kind| earlier.iter().position(|comment| comment.kind == kind);
+    let position = oldest(CommentKind::Commenter).or_else(|| oldest(CommentKind::Status));
+    comments.remove(position.unwrap_or_default());
+    true
 }
 
 /// Reopens a resolved incident, in the open state that it had before a person resolved it.

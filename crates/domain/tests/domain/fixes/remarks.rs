@@ -149,6 +149,28 @@ fn comments_leave_room_for_other_remarks() {
 }
 
 #[test]
+fn status_notes_and_commenters_keep_votes() {
+    let comment = |kind| json!({"by": "ana", "at": noon(), "text": "do not roll back", "kind": kind});
+    for (kind, is_remark) in [("status", false), ("commenter", false), ("note", true)] {
+        with_incident(&[], |incident| {
+            let mut record = waiting::next(&approved(fix(Risk::Low), &incident), &incident);
+            record.hold_back("Frozen.".into());
+            // Later comments must not hide the first.
+            let comments = [vec![comment(kind)], vec![comment("commenter"); 30]].concat();
+            let mut issue = incident.issue().unwrap().clone();
+            issue.metadata.annotations = Some([(annotation::COMMENTS.into(), json!(comments).to_string())].into());
+            let commented = Incident {
+                subject: Some(FixSubject::Incident(&issue)),
+                ..incident
+            };
+            let after = commented.with_remarks(record.clone());
+            assert_eq!(quotes(&after.remarks).len(), usize::from(is_remark), "{kind}");
+            assert_eq!(after.approval != record.approval, is_remark, "{kind}");
+        });
+    }
+}
+
+#[test]
 fn shared_note_reaches_fix_of_merged_member() {
     with_incident(&[], |incident| {
         let with = |namespace: &str, text: &str, impact: serde_json::Value| -> Issue {

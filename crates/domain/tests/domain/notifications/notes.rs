@@ -23,6 +23,7 @@ impl Case {
             by: "mira".into(),
             at: moment::format(self.now),
             text: text.into(),
+            ..Comment::default()
         });
         self.annotate(annotation::COMMENTS, &json!(comments).to_string())
     }

@@ -1,4 +1,5 @@
 use super::{escalation, sla};
+use opsdeck_api::incident::CommentKind;
 use opsdeck_domain::{
     incidents::people::triage::Triage,
     views::metrics::{self, Sample},
@@ -20,7 +21,7 @@ fn each_event_of_an_incident_counts_once() {
     world.act(25, Triage::Acknowledge);
     world.act(26, Triage::Unacknowledge);
     world.act(30, Triage::Resolve(String::new()));
-    world.act(40, Triage::Comment("done".into()));
+    world.act(40, Triage::Comment("done".into(), CommentKind::Note));
     assert_eq!(
         lines(&world.samples),
         [

@@ -3,7 +3,10 @@ use super::{
     world::{World, minute, scoped},
 };
 use jiff::Timestamp;
-use opsdeck_api::reminder::DeadlineState::{self, Breached, Met, Running};
+use opsdeck_api::{
+    incident::CommentKind,
+    reminder::DeadlineState::{self, Breached, Met, Running},
+};
 use opsdeck_domain::{
     access::principal::Principal,
     fixes::{FixRecord, IncidentRef, Origin, Proposed},
@@ -85,10 +88,19 @@ fn warning_and_breach_come_on_time() {
 }
 
 #[test]
+fn comment_of_commenter_is_no_reaction() {
+    let mut world = world(json!({}));
+    world.act(7, Triage::Comment("any news?".into(), CommentKind::Commenter));
+    world.run_until(60);
+    assert_eq!(states(&world)[0], Breached);
+}
+
+#[test]
 fn each_reaction_of_a_person_counts() {
     let actions = [
         Triage::Acknowledge,
-        Triage::Comment("looking".into()),
+        Triage::Comment("looking".into(), CommentKind::Note),
+        Triage::Comment("looking".into(), CommentKind::Status),
         Triage::Assign("bo".into()),
         Triage::Resolve(String::new()),
     ];

@@ -7,13 +7,15 @@ use crate::{
     notifications::reminder::Inputs,
 };
 use jiff::Timestamp;
+use opsdeck_api::incident::CommentKind;
 use opsdeck_resources::{Issue, moment};
 
 pub(super) fn first(issue: &Issue, inputs: &Inputs<'_>) -> Option<Timestamp> {
     let annotated = annotations::reaction_times(issue);
     // An acknowledgement by kubectl can lack its time.
     let acknowledged = responses::is_acknowledged(issue).then_some(inputs.now);
-    let comments = annotations::comments(issue).into_iter();
+    // The question of another team must not keep a missed deadline from paging the owner.
+    let comments = (annotations::comments(issue).into_iter()).filter(|it| it.kind != CommentKind::Commenter);
     let commented = comments.filter_map(|comment| moment::parse(&comment.at));
     let statuses = inputs.requests.iter().filter_map(|request| request.status.as_ref());
     let votes = statuses.flat_map(|status| &status.decisions);
