@@ -69,6 +69,9 @@ oidc:
   # Ports of the provider's pods, or of its proxy. The NetworkPolicy opens these and the port of the issuer.
   ports: [443]
 
+# Teams by name, such as {payments: {namespaces: [shop], slack: {secretName: slack-payments}}}. Each has `namespaces`, and can have `groups`, `seesOtherTeams`, `slack`, `pager`, `repository`, `sourceCode` and `fixes`. See docs/how-to/teams.md.
+teams: {}
+
 incidents:
   # Also open incidents for single Jobs and pods that nothing is known to need, such as those of CI.
   singleRuns: false
@@ -138,7 +141,7 @@ gitops:
   secrets: []
   # Ports of the Git servers, or of their proxy. With `secrets`, the NetworkPolicy opens them.
   ports: [443]
-  # Repositories in which people may open issues. Each entry has `namespaces`, the `url` of a repository or an owner, and optionally `labels` and `assignees`. Needs `secrets`.
+  # Repositories in which people may open issues. Each entry has `namespaces`, the `url` of a repository or an owner, and optionally `labels` and `assignees`. With `default: true`, workloads need no annotation. Needs `secrets`.
   issues: []
   # Repositories whose code models, agents and operators may read. Each entry has `namespaces`, the `url` of one repository, and optionally `paths`. Needs `secrets`.
   sourceCode: []
@@ -159,6 +162,13 @@ notifications:
     webhookUrl: ""
     # Further channels by name, such as {shop: {secretName: slack-shop, namespaces: [shop]}}. Each has `webhookUrl` or a Secret with `webhook_url`, and can select `owners`, `namespaces` and `severities`.
     channels: {}
+  pager:
+    # Secret with the settings of a pager for the whole cluster, such as `routing_key`. See docs/reference/channels.md.
+    secretName: ""
+    # Type of that pager: pagerduty, opsgenie or webhook.
+    type: pagerduty
+    # Severities that it gets.
+    severities: [critical]
   heartbeat:
     # Secret with a URL that Opsdeck calls every minute while it works. Pods read it when they start.
     secretName: ""

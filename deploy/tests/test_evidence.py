@@ -97,10 +97,16 @@ def responds(url):
 
 @pytest.fixture(scope="module")
 def gitea():
+    with running_gitea(free_address()) as server:
+        yield server
+
+
+@contextmanager
+def running_gitea(address):
     with tempfile.TemporaryDirectory() as home:
-        address = free_address()
+        host, port = address.split(":")
         Path(home, "app.ini").write_text(
-            f"WORK_PATH = {home}\n[server]\nHTTP_ADDR = 127.0.0.1\nHTTP_PORT = {address.split(':')[1]}\n"
+            f"WORK_PATH = {home}\n[server]\nHTTP_ADDR = {host}\nHTTP_PORT = {port}\n"
             f"ROOT_URL = http://{address}/\nDISABLE_SSH = true\nOFFLINE_MODE = true\n[database]\nDB_TYPE = sqlite3\n"
             "[security]\nINSTALL_LOCK = true\n[cron.update_checker]\nENABLED = false\n"
         )

@@ -3,7 +3,6 @@
 The images of the node take the place of those in a registry, and a local server that of Slack.
 """
 
-import json
 import os
 import re
 import subprocess
@@ -65,9 +64,13 @@ def shop():
     return blocks
 
 
-def test_first_tutorial_repairs_web_server(shop, tmp_path, monkeypatch):
+@pytest.fixture(autouse=True)
+def binary_in_path(tmp_path, monkeypatch):
     (tmp_path / "opsdeck").symlink_to(Path(os.environ["OPSDECK_BIN"]).resolve())
     monkeypatch.setenv("PATH", str(tmp_path), prepend=os.pathsep)
+
+
+def test_first_tutorial_repairs_web_server(shop):
     break_it, diagnose, diagnosis, fix, dialog = shop
 
     run_block(break_it)
@@ -82,28 +85,35 @@ def test_first_tutorial_repairs_web_server(shop, tmp_path, monkeypatch):
 
 @pytest.mark.usefixtures("shop")
 def test_team_tutorial_reports_and_repairs_incident(slack):
-    _build_image, install, print_key, forward, break_it, curl, remove = code_blocks("team.md")
+    _build_image, install, forward, check, create_key, break_it, remove = code_blocks("team.md")
     # The stand-in has a private address, and the default soak time is two minutes.
     test_values = f"notifications.allowedNetworks[0]={slack.ip},remediation.soakTime=5s"
     assert WEBHOOK_URL in install
-    run_block(f"{install.replace(WEBHOOK_URL, slack.url)} --set '{test_values}'")
+    run_block(install.replace(WEBHOOK_URL, slack.url).replace("--wait", f"--wait --set '{test_values}'"))
 
     def is_sent(*texts):
         return any(all(text in message for text in texts) for message in slack.messages)
 
     with port_forward(forward):
-        browser = Browser(PUBLIC_URL, run_block(print_key))
+        connect = check.rpartition("\n")[0]
+
+        def has_started():
+            """A pod is ready before its first diagnosis, and before the API server serves the new kinds."""
+            status, output = subprocess.getstatusoutput(f"{connect}\nopsdeck doctor")
+            return status == 0 and "Its namespaces exist" in output
+
+        wait_for(has_started, True)
+        assert "A critical incident would reach payments-slack." in run_block(check)
+        assert is_sent("staging")
+        browser = Browser(PUBLIC_URL, run_block(f"{connect}\n{create_key}").strip())
 
         def call(method, path, **options):
             return browser.request(method, f"/api/v1{path}?namespace=shop", **options).json()
 
-        browser.request("POST", "/api/v1/notifications/test", json={"channel": "slack"})
-        assert is_sent("staging")
-
         run_block(break_it)
         wait_for(lambda: is_sent("staging", "Roll back Deployment web", f"{PUBLIC_URL}/"), True)
 
-        [incident] = json.loads(run_block(f"KEY=$({print_key})\n{curl}"))["items"]
+        [incident] = call("GET", "/incidents")["items"]
         fixes = f"/incidents/{incident['name']}/fixes"
         wait_for(lambda: [fix["state"] for fix in call("GET", fixes)["spec"]["items"]], ["WaitingForApproval"])
         approval = call("GET", fixes)["spec"]["items"][0]["approval"]

@@ -8,7 +8,8 @@ const INCIDENT: &str = "/incidents/web-oom-kill-1";
 fn channel(state: &str) -> Value {
     json!({
         "id": "shop/team/chat", "name": "chat", "type": "slack", "policy": {"namespace": "shop", "name": "team"},
-        "namespace": "shop", "destination": "hooks.example", "state": state, "message": "The reason.",
+        "namespace": "shop", "namespaces": ["shop"], "destination": "hooks.example",
+        "state": state, "message": "The reason.",
     })
 }
 

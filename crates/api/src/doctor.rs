@@ -41,6 +41,7 @@ crate::words! {
         Git = "Git",
         Model = "Model",
         Channels = "Notifications",
+        Teams = "Teams",
         Members = "Clusters",
     }
 }

@@ -64,8 +64,12 @@ pub struct ChannelStatus {
     pub kind: String,
     /// Null for a channel from the flags of the server.
     pub policy: Option<PolicyRef>,
-    /// The only namespace whose incidents the channel gets. Null for the whole cluster.
+    /// The only namespace that the policy of the channel covers. Null for any other channel.
     pub namespace: Option<String>,
+    /// The only namespaces whose incidents the channel gets, in which `*` stands for any text.
+    /// Absent for the whole cluster.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub namespaces: Option<Vec<String>>,
     /// The host of the receiver. Empty if the settings are invalid.
     pub destination: String,
     pub state: ChannelState,
@@ -133,6 +137,9 @@ pub struct IncidentNotifications {
     /// Oldest first. At most 20.
     #[serde(default)]
     pub reminders: Vec<ReminderItem>,
+    /// Present if the caller is an operator of an affected namespace.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub team: Option<crate::acknowledgement::AffectedTeam>,
 }
 
 /// One message to one channel.

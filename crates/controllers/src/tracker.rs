@@ -65,6 +65,8 @@ pub fn parse_rules(text: &str) -> Result<Vec<Rule>, String> {
         let mut names = rule.namespaces.iter().chain(&rule.labels).chain(&rule.assignees);
         let problem = if RepositoryUrl::parse(&rule.url).is_none() {
             "url must be that of a repository, an owner or a server, without credentials"
+        } else if rule.default && RepositoryUrl::parse(&rule.url).is_some_and(|url| url.segments.len() < 2) {
+            "the url of a default must be that of one repository"
         } else if rule.namespaces.is_empty() {
             "namespaces is empty. Use * for all"
         } else if names.any(|name| name.trim().is_empty() || name.contains(',')) {
@@ -118,12 +120,25 @@ impl Tracker {
 
     /// Returns the address of the target's repository, and the rule that allows it.
     pub fn repository_of(&self, target: &Target, namespace: &str) -> Result<(String, &Rule), Error> {
-        let Some(named) = &target.repository else {
+        let named = target.repository.as_deref();
+        let Some(named) = named.or_else(|| self.default_repository(namespace)) else {
             return Err(Error::Refused(phrase!(
                 "The workload names no repository. Give it or its namespace the annotation {REPOSITORY_ANNOTATION}."
             )));
         };
         self.allowed(named, namespace)
+    }
+
+    /// Returns the repository for the workloads of a namespace that name none.
+    pub fn default_repository(&self, namespace: &str) -> Option<&str> {
+        let mut rules = self.rules.iter();
+        Some(&rules.find(|rule| rule.default && rule.applies_to(namespace))?.url)
+    }
+
+    /// Checks the access to the issues of a repository.
+    pub async fn check(&self, url: &str) -> Result<(), Error> {
+        let connected = timeout(DESCRIBE_TIMEOUT, self.connect(url)).await;
+        connected.map_err(|_| too_slow())?.map(drop)
     }
 
     /// The most specific URL wins. The message leaves out `remote`, which can contain a password.

@@ -35,15 +35,10 @@ labels: {{- include "opsdeck.labels" . | nindent 2 }}
 {{ .Values.apiKeys.existingSecret | default (printf "%s-keys" (include "opsdeck.name" .)) }}
 {{- end }}
 
-{{- /* The value is missing after `helm upgrade --reuse-values` from a chart without fixes. */}}
-{{- define "opsdeck.remediation" -}}
-{{ .Values.permissions.remediation | default "none" }}
-{{- end }}
-
-{{- /* The names in notifications.secrets by namespace, as JSON. */}}
+{{- /* The Secrets of the channels by namespace, as JSON. */}}
 {{- define "opsdeck.channelSecrets" -}}
 {{- $secrets := dict }}
-{{- range (.Values.notifications).secrets }}
+{{- range include "opsdeck.channelSecretNames" . | fromJsonArray }}
 {{- $namespace := contains "/" . | ternary (dir .) $.Release.Namespace }}
 {{- $_ := set $secrets $namespace (append (get $secrets $namespace | default list) (base .)) }}
 {{- end }}
@@ -88,13 +83,13 @@ slack-app:
 on-call:
   secret: {secretName: {{ .Values.onCall.secretName | default (printf "%s-on-call" (include "opsdeck.name" .)) | quote }}, defaultMode: 288}
 {{- end }}
-{{- with ((.Values.notifications).slack).channels }}
+{{- if include "opsdeck.channels" . | fromJson }}
 slack-channels:
   projected:
     defaultMode: 288
     sources:
       - secret: {name: {{ include "opsdeck.name" $ }}-slack-channels}
-      {{- range $name, $channel := . }}
+      {{- range $name, $channel := ((.Values.notifications).slack).channels }}
       {{- with ($channel).secretName }}
       - secret: {name: {{ quote . }}, items: [{key: webhook_url, path: {{ $name }}.url}]}
       {{- end }}
@@ -114,9 +109,11 @@ model:
   secret: {secretName: {{ quote .secretName }}, defaultMode: 288, items: [{key: {{ .key | default "key" | quote }}, path: key}]}
 {{- end }}
 {{- end }}
-{{- if (.Values.oidc).issuer }}
+{{- if include "opsdeck.groups" . | fromJsonArray }}
 groups:
   configMap: {name: {{ include "opsdeck.name" . }}-groups}
+{{- end }}
+{{- if (.Values.oidc).issuer }}
 {{- with .Values.oidc.clientSecret }}
 {{- if .secretName }}
 oidc:
@@ -132,7 +129,6 @@ oidc:
 OPSDECK_OIDC_ISSUER: {{ quote .issuer }}
 OPSDECK_OIDC_CLIENT_ID: {{ quote .clientId }}
 OPSDECK_OIDC_CLIENT_SECRET_FILE: {{ (.clientSecret).secretName | empty | ternary "" "/etc/opsdeck/oidc/client-secret" | quote }}
-OPSDECK_OIDC_GROUPS_FILE: /etc/opsdeck/groups/groups.yaml
 OPSDECK_OIDC_GROUPS_CLAIM: {{ join "," .groupsClaims | quote }}
 OPSDECK_OIDC_SCOPES: {{ join "," .scopes | quote }}
 OPSDECK_OIDC_MCP_SCOPES: {{ join "," .mcpScopes | quote }}
@@ -183,6 +179,7 @@ tlsConfig:
 {{- /* Refuses values that are valid one by one, but do not work together. */}}
 {{- define "opsdeck.checkValues" -}}
 {{- include "opsdeck.checkOperatorValues" . }}
+{{- include "opsdeck.checkTeams" . }}
 {{- if eq .Values.image.tag "latest" }}
 {{- fail "image.tag is latest: set a version, so that all pods run the same one." }}
 {{- end }}
@@ -220,8 +217,12 @@ tlsConfig:
 {{- if and .Values.monitoring.tls (not (include "opsdeck.tlsSecret" .)) }}
 {{- fail "monitoring.tls needs a certificate: set tls.secretName or tls.issuerRef." }}
 {{- end }}
+{{- $hasGroup := false }}
+{{- range include "opsdeck.groups" . | fromJsonArray }}
+{{- $hasGroup = or $hasGroup .group }}
+{{- end }}
 {{- with .Values.oidc }}
-{{- if and (or .issuer .clientId .groups) (not (and .issuer .clientId .groups)) }}
+{{- if and (or .issuer .clientId .groups) (not (and .issuer .clientId $hasGroup)) }}
 {{- fail "Single sign-on needs oidc.issuer, oidc.clientId and at least one entry in oidc.groups: set all three." }}
 {{- end }}
 {{- if and .issuer (not $.Values.publicUrl) }}

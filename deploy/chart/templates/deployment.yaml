@@ -33,7 +33,11 @@ spec:
       {{- with ((.Values.notifications).slack).webhookUrl }}
       {{- $_ := set $checksums "checksum/slack-webhook" (sha256sum .) }}
       {{- end }}
-      {{- with ((.Values.notifications).slack).channels }}
+      {{- /* The kubelet would take a minute to bring a changed team to the pods. */}}
+      {{- with include "opsdeck.teams" . | fromJson }}
+      {{- $_ := set $checksums "checksum/teams" (toJson . | sha256sum) }}
+      {{- end }}
+      {{- with include "opsdeck.channels" . | fromJson }}
       {{- $_ := set $checksums "checksum/slack-channels" (toJson . | sha256sum) }}
       {{- end }}
       {{- with merge $checksums .Values.podAnnotations }}
@@ -100,7 +104,7 @@ spec:
               "OPSDECK_NO_APPROVAL_CONTROLLER" (and .Values.permissions.console .Values.permissions.approvals | empty | ternary "true" "")
               "OPSDECK_LEASE" (printf "%s-diagnosis" (include "opsdeck.name" .))
               "OPSDECK_REMEDIATION" (include "opsdeck.remediation" .)
-              "OPSDECK_REMEDIATION_NAMESPACES" (join "," .Values.permissions.remediationNamespaces)
+              "OPSDECK_REMEDIATION_NAMESPACES" (include "opsdeck.remediationNamespaces" . | fromJsonArray | join ",")
               "OPSDECK_REMEDIATION_MODE" (get $remediation "mode")
               "OPSDECK_CHAOS_NAMESPACES" (join "," .Values.permissions.chaos)
               "OPSDECK_CHAOS_IMAGE" (empty .Values.permissions.chaos | ternary "" (include "opsdeck.image" .))
@@ -110,12 +114,13 @@ spec:
               "OPSDECK_MEMORY_SECRETS" (printf "%s-memory" (include "opsdeck.name" .))
               "OPSDECK_AUDIT_SECRET" (printf "%s-audit" (include "opsdeck.name" .))
               "OPSDECK_GIT_SECRETS" (join "," ((.Values.gitops).secrets | default list))
-              "OPSDECK_ISSUE_REPOSITORIES" (empty (.Values.gitops).issues | ternary "" (toJson (.Values.gitops).issues))
-              "OPSDECK_SOURCE_CODE" (empty (.Values.gitops).sourceCode | ternary "" (toJson (.Values.gitops).sourceCode))
+              "OPSDECK_ISSUE_REPOSITORIES" (include "opsdeck.issueRepositories" . | trimPrefix "[]")
+              "OPSDECK_SOURCE_CODE" (include "opsdeck.sourceCode" . | trimPrefix "[]")
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
-              "OPSDECK_CHANNEL_SECRETS" (join "," $notifications.secrets)
+              "OPSDECK_CHANNEL_SECRETS" (include "opsdeck.channelSecretNames" . | fromJsonArray | join ",")
               "OPSDECK_SLACK_CHANNELS_DIR" (hasKey $volumes "slack-channels" | ternary "/etc/opsdeck/slack-channels" "")
+              "OPSDECK_OIDC_GROUPS_FILE" (hasKey $volumes "groups" | ternary "/etc/opsdeck/groups/groups.yaml" "")
               "OPSDECK_SLACK_APP_DIR" (hasKey $volumes "slack-app" | ternary "/etc/opsdeck/slack-app" "")
               "OPSDECK_ALLOWED_NETWORKS" (join "," $notifications.allowedNetworks)
               "OPSDECK_CLUSTER_NAME" (.Values.clusterName | default "")

@@ -1,4 +1,4 @@
-{{- if (.Values.oidc).issuer }}
+{{- if include "opsdeck.groups" . | fromJsonArray }}
 apiVersion: v1
 kind: ConfigMap
 metadata:
@@ -6,5 +6,5 @@ metadata:
   namespace: {{ quote .Release.Namespace }}
   labels: {{- include "opsdeck.labels" . | nindent 4 }}
 data:
-  groups.yaml: {{ toYaml .Values.oidc.groups | quote }}
+  groups.yaml: {{ include "opsdeck.groups" . | fromJsonArray | toYaml | quote }}
 {{- end }}

@@ -96,7 +96,7 @@ subjects:
 {{- if or (.Values.retention).incidents (.Values.retention).auditEvents }}
 {{- $_ := set $scopes "retention" $withOwn }}
 {{- end }}
-{{- $fixed := .Values.permissions.remediationNamespaces | default .Values.watchNamespaces }}
+{{- $fixed := include "opsdeck.remediationNamespaces" . | fromJsonArray | default .Values.watchNamespaces }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}
 {{- $_ := set $scopes "remediation-workloads" $fixed }}
 {{- with .Values.permissions.argoSyncNamespaces }}

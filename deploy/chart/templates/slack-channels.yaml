@@ -1,4 +1,4 @@
-{{- with ((.Values.notifications).slack).channels }}
+{{- with include "opsdeck.channels" . | fromJson }}
 {{- $rules := dict }}
 apiVersion: v1
 kind: Secret
@@ -9,7 +9,9 @@ metadata:
 type: Opaque
 data:
   {{- range $name, $channel := . }}
-  {{- if $channel }}
+  {{- if ($channel).type }}
+  {{- $_ := set $rules $name $channel }}
+  {{- else if $channel }}
   {{- if or (eq $name "slack") (eq (empty .webhookUrl) (empty .secretName)) }}
   {{- fail (printf "notifications.slack.channels.%s needs either webhookUrl or secretName, and another name than slack." $name) }}
   {{- end }}

@@ -69,5 +69,9 @@ class Pager(StandIn):
             self.open_alerts.discard(key)
         return HTTPStatus.ACCEPTED, {"status": "success", "message": "Event processed", "dedup_key": key}
 
+    def ringing(self) -> set[str]:
+        """Returns the open alerts that are not acknowledged."""
+        return self.open_alerts - {it["dedup_key"] for it in self.messages if it["event_action"] == "acknowledge"}
+
     def messages_since(self, start: float) -> list[dict[str, Any]]:
         return [message for message in self.messages if message["time"] >= start]

@@ -1,7 +1,7 @@
 //! The webhook of a PagerDuty channel. It can acknowledge only the incidents that this channel has
 //! paged, because the author of a policy knows its secret.
 
-use super::{Api, is_loading};
+use super::{Api, Outcome, is_loading};
 use crate::{
     auth::authentication::Caller,
     http::{client_ip::ClientIp, payload},
@@ -20,7 +20,7 @@ use opsdeck_api::{
     access::{Grant, Grants},
 };
 use opsdeck_channels::Acknowledgement;
-use opsdeck_domain::access::principal::Principal;
+use opsdeck_domain::{access::principal::Principal, incidents::record::responses::Responder};
 
 /// The id of the channel follows.
 pub(crate) const PREFIX: &str = "/hooks/pagerduty/";
@@ -71,13 +71,15 @@ async fn receive(
         tracing::info!(channel = id, reason, "acknowledgement in PagerDuty ignored");
     }
     for issue in issues {
-        let result = api.acknowledge(&caller, &issue, event.at).await;
+        let responder = Responder::in_pager(&caller.grants.scope(Role::Operator));
+        let result = api.acknowledge(&caller, responder, &issue, event.at).await;
         let ignored = match result {
             Err(error) if error.status().is_server_error() || error.reason() == Reason::Conflict => {
                 return Err(error.into_retryable());
             }
             Err(ref error) => Some(error.message()),
-            Ok(ignored) => ignored,
+            Ok(Outcome::Ignored(reason)) => Some(reason),
+            Ok(Outcome::Acknowledged(_)) => None,
         };
         if let Some(reason) = ignored {
             tracing::info!(channel = id, reason, "acknowledgement in PagerDuty ignored");
@@ -86,7 +88,7 @@ async fn receive(
     Ok(StatusCode::ACCEPTED)
 }
 
-fn caller(event: &Acknowledgement, channel: &str, namespace: Option<String>) -> Caller {
+fn caller(event: &Acknowledgement, channel: &str, namespaces: Option<Vec<String>>) -> Caller {
     // The suffix keeps a name from PagerDuty apart from the people and keys of Opsdeck.
     let principal = Principal {
         via: Some(format!("PagerDuty, user {}, channel {channel}", event.user_id)),
@@ -94,7 +96,7 @@ fn caller(event: &Acknowledgement, channel: &str, namespace: Option<String>) -> 
     };
     let grant = Grant {
         role: Role::Operator,
-        namespaces: namespace.map(|namespace| vec![namespace]),
+        namespaces,
     };
     Caller::of_reply(principal, Grants(vec![grant]))
 }

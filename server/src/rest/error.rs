@@ -326,7 +326,7 @@ impl From<TriageError> for Error {
     fn from(refusal: TriageError) -> Self {
         match refusal {
             TriageError::AlreadyResolved(resolved) => resolved.into(),
-            TriageError::NotStored(_) => Self::not_possible(refusal.phrase()),
+            TriageError::NotStored(_) | TriageError::TeamNotStored(_) => Self::not_possible(refusal.phrase()),
             TriageError::NothingToUndo(_) => Self::new(StatusCode::CONFLICT, Reason::NothingToUndo, refusal.phrase()),
         }
     }
@@ -369,9 +369,10 @@ impl From<VoteError> for Error {
             }
             VoteError::SharedVote(_) => Self::not_possible(message),
             VoteError::Withdrawn(_) => conflict(Reason::PlanChanged),
-            VoteError::OwnProposal | VoteError::AgentCredentials | VoteError::SignInRequired => {
-                Self::forbidden(message)
-            }
+            VoteError::OwnProposal
+            | VoteError::SharedProposal(_)
+            | VoteError::AgentCredentials
+            | VoteError::SignInRequired => Self::forbidden(message),
         }
     }
 }

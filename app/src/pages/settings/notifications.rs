@@ -87,8 +87,8 @@ fn channels(channels: Vec<ChannelStatus>, offer: Offer) -> AnyView {
 /// `anchor` is the id of the element, to which the browser returns after a test.
 fn channel(channel: ChannelStatus, anchor: &str, offer: Offer) -> AnyView {
     let label = state_label(channel.state, offer.is_sending);
-    let scope = match &channel.namespace {
-        Some(namespace) => tr_format!("Incidents in {}", namespace),
+    let scope = match &channel.namespaces {
+        Some(namespaces) => tr_format!("Incidents in {}", namespaces.join(", ")),
         None => tr("Incidents of the whole cluster").to_owned(),
     };
     let origin = match &channel.policy {

@@ -12,7 +12,7 @@ use opsdeck_api::silence::{Silence, SilenceBody};
 use opsdeck_channels::{Channel, SlackApp};
 use opsdeck_controllers::{heartbeat::Heartbeat, on_call::Calendars};
 use opsdeck_domain::notifications::{
-    channels::{FLAG_CHANNEL, SlackRule},
+    channels::{FLAG_CHANNEL, FileChannel},
     silences::request::configured,
     texts::weekly::Schedule,
 };
@@ -75,8 +75,10 @@ pub struct NotificationArgs {
     /// Label of workloads and namespaces that names their owner [default: team].
     #[arg(long, env = "OPSDECK_OWNER_LABEL", value_name = "KEY")]
     pub owner_label: Option<String>,
-    /// Directory with additional Slack channels. channels.yaml maps each name to its rules, such as
-    /// `shop: {namespaces: [shop]}`, and NAME.url has the webhook of each.
+    /// Directory with additional channels. channels.yaml maps each name to its rules, such as
+    /// `shop: {namespaces: [shop]}`, and NAME.url has its Slack webhook. Instead, an entry can have
+    /// a `type` and a `secretName` of --channel-secrets. With `scope: [shop, shop-*]`, a channel
+    /// gets only what a key of these namespaces may read.
     #[arg(long, env = "OPSDECK_SLACK_CHANNELS_DIR", value_name = "DIR")]
     pub slack_channels_dir: Option<PathBuf>,
     /// Name of the cluster on pages and in notifications. If it is set, alerts with a different
@@ -104,8 +106,8 @@ pub struct NotificationArgs {
         value_parser = parse_network
     )]
     pub allowed_networks: Vec<NetworkEntry>,
-    /// Secrets that NotificationPolicies may name: NAME in the namespace of the server, or
-    /// NAMESPACE/NAME [default: none].
+    /// Secrets that channels may name: NAME in the namespace of the server, or NAMESPACE/NAME
+    /// [default: none].
     #[arg(
         long,
         env = "OPSDECK_CHANNEL_SECRETS",
@@ -179,18 +181,26 @@ fn slack_webhook(url: &str) -> Result<Channel, &'static str> {
     channel.map_err(|_| "expected a URL such as https://hooks.slack.com/services/T000/B000/XXXX")
 }
 
-fn read_slack_channels(directory: &Path) -> Result<Vec<(SlackRule, Channel)>, String> {
+fn read_channels(directory: &Path) -> Result<Vec<(FileChannel, Option<Channel>)>, String> {
     const EXPECTED: &str = "entries such as `shop: {namespaces: [shop]}`";
     let read = |file: &str| read_text(directory.join(file)).map_err(|error| format!("{file}: {error}"));
-    let rules: BTreeMap<String, SlackRule> = serde_saphyr::from_str(&read("channels.yaml")?)
+    let rules: BTreeMap<String, FileChannel> = serde_saphyr::from_str(&read("channels.yaml")?)
         .map_err(|error| format!("channels.yaml: {}", yaml_error(&error, EXPECTED)))?;
     let channels = rules.into_iter().map(|(name, mut own)| {
         if name == FLAG_CHANNEL || !is_dns_label(&name) {
             return Err("channels.yaml: expected names such as shop-team, other than slack".to_owned());
         }
-        let channel = slack_webhook(&read(&format!("{name}.url"))?).map_err(|error| format!("{name}.url: {error}"))?;
-        own.rule.name = name;
-        Ok((own, channel))
+        own.rule.name.clone_from(&name);
+        if own.secret_name.is_some() {
+            return Ok((own, None));
+        }
+        if own.kind.as_ref().is_some_and(|kind| *kind != ChannelType::Slack) {
+            return Err(format!(
+                "channels.yaml: {name} needs a secretName, because it is no Slack webhook"
+            ));
+        }
+        let webhook = slack_webhook(&read(&format!("{name}.url"))?).map_err(|error| format!("{name}.url: {error}"))?;
+        Ok((own, Some(webhook)))
     });
     channels.collect()
 }
@@ -201,7 +211,7 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
     fn try_from(args: NotificationArgs) -> Result<Self, ConfigError> {
         let slack = args.slack_webhook_url.map(|url| slack_webhook(url.expose_secret()));
         let invalid = |error| ConfigError(format!("--slack-webhook-url: {error}"));
-        let further = (args.slack_channels_dir.as_deref()).map_or(Ok(Vec::new()), read_slack_channels);
+        let further = (args.slack_channels_dir.as_deref()).map_or(Ok(Vec::new()), read_channels);
         let heartbeat = args.heartbeat_url.map(|url| heartbeat(&url, args.heartbeat_method));
         let names = [args.cluster_name, args.operator_cluster_name].into_iter().flatten();
         let aliases = args.cluster_aliases.iter().map(|name| name.trim().to_owned());
@@ -213,7 +223,7 @@ impl TryFrom<NotificationArgs> for NotificationConfig {
             on_call: args.on_call.map(read_calendars).transpose()?,
             time_zone: args.time_zone,
             owner_label: args.owner_label,
-            slack_channels: further.map_err(|error| ConfigError(format!("--slack-channels-dir: {error}")))?,
+            file_channels: further.map_err(|error| ConfigError(format!("--slack-channels-dir: {error}")))?,
             cluster_name: names.map(|name| name.trim().to_owned()).find(|name| !name.is_empty()),
             cluster_aliases: aliases.filter(|name| !name.is_empty()).collect(),
             silences: parse_silences(args.silences.as_deref().unwrap_or("[]"))?,

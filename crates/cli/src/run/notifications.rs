@@ -106,7 +106,7 @@ pub(super) async fn open(
         weekly_review: config.notifications.weekly_review,
         on_call: config.notifications.on_call.clone().unwrap_or_default(),
         time_zone,
-        slack_channels: config.notifications.slack_channels.clone(),
+        file_channels: config.notifications.file_channels.clone(),
         fixes: fixes.store.clone(),
         sends_model_words: config
             .explanations

@@ -267,9 +267,9 @@ async fn slack_mentions_person_or_names_gap() {
     ]);
     let [slack, team] = [Vendor::SlackWebhook; 2].map(Receiver::start);
     let rule = serde_saphyr::from_str("{name: team, owners: [data], severities: [critical]}").unwrap();
-    let channels = vec![(rule, directory(Some(&team.url())).slack.unwrap())];
+    let channels = vec![(rule, directory(Some(&team.url())).slack)];
     let mut directory = directory(Some(&slack.url()));
-    directory.slack_channels = channels;
+    directory.file_channels = channels;
     directory.on_call = Arc::new(calendars(list));
     read(&directory.on_call, &client(), Timestamp::now()).await;
     let app = TestApp::with_directory(Vec::new(), directory, &[Name::Notifications]).await;

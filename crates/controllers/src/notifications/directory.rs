@@ -17,7 +17,7 @@ use opsdeck_api::{
 use opsdeck_channels::{Channel, InvalidSettings, Outcome, SlackApp, Verdict};
 use opsdeck_domain::{
     notifications::{
-        channels::{self, Definition, Installation, SharedState, SlackRule},
+        channels::{self, Definition, FileChannel, Installation, SharedState},
         routing::{is_pager, route::Route},
         texts::{
             message::{Message, Subject},
@@ -28,13 +28,13 @@ use opsdeck_domain::{
     storage::object::whole_second,
 };
 use opsdeck_outgoing::Client;
-use opsdeck_resources::{Issue, NotificationPolicy, Typed as _, moment};
+use opsdeck_resources::{Issue, NotificationPolicy, StringMap, Typed as _, moment};
 use opsdeck_store::{
     catalog::Snapshot,
     fixes::FixStore,
     lock,
     notifications::{ChannelStore, SecretCache},
-    source::BoxError,
+    source::{BoxError, kubernetes::operator_namespace},
 };
 use std::{
     sync::{Arc, Mutex},
@@ -84,7 +84,8 @@ pub struct Directory {
     pub weekly_review: Option<Schedule>,
     pub on_call: Arc<Calendars>,
     pub time_zone: TimeZone,
-    pub slack_channels: Vec<(SlackRule, Channel)>,
+    /// Each with the webhook of its file, unless it names a Secret.
+    pub file_channels: Vec<(FileChannel, Option<Channel>)>,
     /// Verifies the fixes that messages show beside their buttons.
     pub fixes: Arc<FixStore>,
     /// Messages may have the words of a model, which can quote logs.
@@ -159,7 +160,7 @@ impl Directory {
         let is_failing = |other: &&Destination| other.channel.is_err() || state.is_failing(&other.route.id);
         *lock(&self.activity.failing) = destinations.iter().filter(is_failing).count();
         let mut failing = destinations.iter().filter(is_failing);
-        *lock(&self.activity.working_at) = failing.all(|it| it.route.namespace.is_some()).then_some(now);
+        *lock(&self.activity.working_at) = failing.all(|it| it.route.namespaces.is_some()).then_some(now);
         destinations
     }
 
@@ -167,7 +168,7 @@ impl Directory {
     /// gone.
     pub(super) async fn keep_secrets(&self, snapshot: &Snapshot) {
         for definition in self.definitions(snapshot) {
-            if matches!(definition, Definition::Policy(_, channel) if channel.secret_ref.is_some()) {
+            if secret_of(definition).is_some() {
                 drop(self.channel(definition, FOR_OUTAGE).await);
             }
         }
@@ -301,10 +302,9 @@ impl Directory {
         settings
     }
 
-    /// Returns the only namespace whose incidents a channel gets, or None for the whole cluster.
-    pub fn scope_of(&self, snapshot: &Snapshot, id: &str) -> Result<Option<String>, TestError> {
-        let policy = self.definition(snapshot, id)?.policy();
-        Ok(policy.and_then(|policy| self.installation.scope_of(policy.namespace())))
+    /// Returns the only namespaces whose incidents a channel gets, or None for the whole cluster.
+    pub fn scope_of(&self, snapshot: &Snapshot, id: &str) -> Result<Option<Vec<String>>, TestError> {
+        Ok(self.installation.namespaces_of(self.definition(snapshot, id)?))
     }
 
     /// Sends a test message in the name of `by`, and stores the result as the last attempt.
@@ -365,7 +365,7 @@ impl Directory {
         let mut policies: Vec<&NotificationPolicy> = snapshot.objects().collect();
         policies.sort_by_key(|policy| (policy.namespace(), policy.name()));
         let flag = (self.slack.is_some() || self.slack_app.is_some()).then_some(Definition::Flag);
-        let further = self.slack_channels.iter().map(|(rule, _)| Definition::Slack(rule));
+        let further = self.file_channels.iter().map(|(own, _)| Definition::File(own));
         (flag
             .into_iter()
             .chain(further)
@@ -375,26 +375,25 @@ impl Directory {
     }
 
     async fn channel(&self, definition: Definition<'_>, read: SecretRead) -> Result<Channel, InvalidSettings> {
-        let Definition::Policy(policy, channel) = definition else {
-            if let Some((_, channel)) = self
-                .slack_channels
-                .iter()
-                .find(|(it, _)| it.rule.name == definition.id())
-            {
-                return Ok(channel.clone());
+        if let Some((namespace, name)) = secret_of(definition) {
+            let entries = self.secrets.get(&namespace, name, read.max_age, read.max_wait).await;
+            let describe = |error| secret_errors::describe(error, &namespace, name, &self.installation);
+            let config = match definition {
+                Definition::Policy(_, channel) => &channel.config,
+                Definition::Flag | Definition::File(_) => &StringMap::new(),
+            };
+            return Channel::with_secret(&definition.kind(), config, entries.map_err(describe)?);
+        }
+        let webhook = match (definition, &self.slack_app) {
+            (Definition::Policy(_, channel), _) => return Channel::new(&channel.kind, &channel.config),
+            (Definition::Flag, Some(app)) => return app.channel(),
+            (Definition::Flag, None) => self.slack.clone(),
+            (Definition::File(own), _) => {
+                let found = self.file_channels.iter().find(|(it, _)| it.rule.name == own.rule.name);
+                found.and_then(|(_, webhook)| webhook.clone())
             }
-            if let Some(app) = &self.slack_app {
-                return app.channel();
-            }
-            return (self.slack.clone()).ok_or_else(|| InvalidSettings("Set --slack-webhook-url.".into()));
         };
-        let Some(secret) = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty()) else {
-            return Channel::new(&channel.kind, &channel.config);
-        };
-        let (namespace, name) = (policy.namespace(), secret.name.as_str());
-        let entries = self.secrets.get(namespace, name, read.max_age, read.max_wait).await;
-        let describe = |error| secret_errors::describe(error, namespace, name, &self.installation);
-        Channel::with_secret(&channel.kind, &channel.config, entries.map_err(describe)?)
+        webhook.ok_or_else(|| InvalidSettings("Set --slack-webhook-url.".into()))
     }
 
     fn store_warning(&self, failure: &str) -> Phrase {
@@ -412,6 +411,18 @@ impl Directory {
     }
 }
 
+/// Returns the namespace and the name of the Secret with the settings of a channel.
+fn secret_of(definition: Definition<'_>) -> Option<(String, &str)> {
+    match definition {
+        Definition::Flag => None,
+        Definition::File(own) => Some((operator_namespace(), own.secret_name.as_deref()?)),
+        Definition::Policy(policy, channel) => {
+            let secret = channel.secret_ref.as_ref().filter(|secret| !secret.name.is_empty())?;
+            Some((policy.namespace().to_owned(), &secret.name))
+        }
+    }
+}
+
 impl Default for Directory {
     fn default() -> Self {
         Self {
@@ -421,7 +432,7 @@ impl Default for Directory {
             dashboard_url: None,
             installation: Installation::default(),
             slack: None,
-            slack_channels: Vec::new(),
+            file_channels: Vec::new(),
             slack_app: None,
             weekly_review: None,
             on_call: Arc::default(),

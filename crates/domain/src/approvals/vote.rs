@@ -58,6 +58,11 @@ pub enum VoteError {
     Withdrawn(Phrase),
     #[error("the policy requires that another person approves your proposal")]
     OwnProposal,
+    #[error(
+        "the proposal of {0} counts as yours, and the policy requires another person: an admin and the keys that they \
+         create have one vote; use single sign-on, or a key from `opsdeck keys add`"
+    )]
+    SharedProposal(String),
     #[error("the credentials of an agent cannot approve: a person must sign in, or use another API key")]
     AgentCredentials,
     #[error("the policy requires that approvers are signed-in people: use single sign-on; an API key can only reject")]

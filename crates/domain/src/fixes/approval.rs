@@ -11,7 +11,7 @@ use crate::{
     },
 };
 use jiff::Timestamp;
-use opsdeck_api::fix::Suggester;
+use opsdeck_api::{approval::Voter, fix::Suggester};
 use opsdeck_resources::{
     ApprovalRequest, ApprovalState, Typed as _, approval_request::ApprovalDecision, vocabulary::VoteChoice,
 };
@@ -150,7 +150,17 @@ pub fn own_proposal_refusal(record: &FixRecord, approver: &str) -> Option<VoteEr
         return Some(VoteError::AgentCredentials);
     }
     let shares_seat = (record.proposal.seat.as_ref()).is_some_and(|seat| approver::is_same_seat(seat, approver));
-    (has_policy && (shares_seat || is_proposer(record, approver))).then_some(VoteError::OwnProposal)
+    if !has_policy || !(shares_seat || is_proposer(record, approver)) {
+        return None;
+    }
+    let voter = Voter::of(approver);
+    let has_created_key = record.proposal.seat.is_some() || voter.creator.is_some();
+    match record.proposal.origin.person() {
+        Some(proposer) if has_created_key && proposer.name != voter.name => {
+            Some(VoteError::SharedProposal(proposer.name.clone()))
+        }
+        _ => Some(VoteError::OwnProposal),
+    }
 }
 
 /// Returns whether an agent has proposed the fix with the API key or the token of this voter.

@@ -13,7 +13,7 @@ use crate::{
 use jiff::SignedDuration;
 use opsdeck_api::{
     Phrase, Phrases,
-    approval::{ApprovalDiff, voter},
+    approval::{ApprovalDiff, Voter, voter},
     fix::{Fix, FixApproval, FixOperation, GitOps},
     phrase,
     remark::FixEffect,
@@ -284,19 +284,25 @@ fn operations(execution: Option<&Execution>) -> Vec<FixOperation> {
 }
 
 fn approval(plan: &Plan, caller: &Principal) -> Option<FixApproval> {
+    const SHARED_VOTE: &str =
+        "Another person must approve the fix: an admin and the keys that they create have one vote.";
     let (record, approval) = (&plan.record, plan.record.approval.as_ref()?);
     let request = mirror::request(plan)?;
     let caller = approver::of_created_key(caller).unwrap_or_else(|| approver::of_principal(caller));
     let evaluation = record.evaluation()?;
     let is_pending = approval.state == ApprovalState::Pending && record.is_waiting();
     let approvals = evaluation.seats().into_iter();
-    let has_voted = earlier_vote(&request, &evaluation, &caller).is_some();
+    let earlier = earlier_vote(&request, &evaluation, &caller).map(|vote| Voter::of(&vote.approver));
+    let (has_voted, own) = (earlier.is_some(), Voter::of(&caller));
+    let is_shared = earlier.is_some_and(|first| first.name != own.name && first.creator.or(own.creator).is_some());
     let vote_refusal = match record.state() {
+        FixState::WaitingForApproval if is_shared => Some(SHARED_VOTE),
         FixState::WaitingForApproval if has_voted => Some("You have voted. Another person must approve the fix."),
         FixState::WaitingForApproval => own_proposal_refusal(record, &caller).map(|refusal| match refusal {
             VoteError::AgentCredentials => {
                 "An agent has proposed this fix with your API key. Approve it with another one."
             }
+            VoteError::SharedProposal(_) => SHARED_VOTE,
             _ => "The policy requires that another person approves your proposal.",
         }),
         _ => None,

@@ -1,5 +1,7 @@
 //! Judges the parts of an installation that the server uses all the time, by their latest results.
 
+pub mod teams;
+
 use crate::monitoring::prometheus::points::Coverage;
 use opsdeck_api::{
     controller::{ControllerState, ControllerStatus},

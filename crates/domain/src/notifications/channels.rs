@@ -69,18 +69,26 @@ pub struct Installation {
 #[derive(Clone, Copy, Debug)]
 pub enum Definition<'a> {
     Flag,
-    /// A webhook of `--slack-channels-dir`, which has the name of its rule.
-    Slack(&'a SlackRule),
+    File(&'a FileChannel),
     Policy(&'a NotificationPolicy, &'a NotificationChannel),
 }
 
-/// Selects the incidents for a webhook of `--slack-channels-dir`.
+/// A channel of `--slack-channels-dir`, which has the name of its rule.
 #[derive(Clone, Debug, Deserialize)]
-pub struct SlackRule {
+#[serde(rename_all = "camelCase")]
+pub struct FileChannel {
     #[serde(flatten)]
     pub rule: NotificationRule,
     #[serde(default)]
     pub owners: Vec<String>,
+    /// The default is Slack.
+    #[serde(rename = "type")]
+    pub kind: Option<ChannelType>,
+    /// The Secret with the settings, in Opsdeck's namespace. Without one, a file has a webhook URL.
+    pub secret_name: Option<String>,
+    /// Makes it the channel of a team, like that of a policy in one of these namespaces. The
+    /// `namespaces` of the rule only select incidents, and hide nothing in their messages.
+    pub scope: Option<Vec<String>>,
 }
 
 /// The state of the channels that all replicas share. It has no credentials.
@@ -118,6 +126,15 @@ impl Installation {
     /// Returns the only namespace that a policy in `namespace` covers, or None for all.
     pub fn scope_of(&self, namespace: &str) -> Option<String> {
         (!self.own_namespaces.iter().any(|own| own == namespace)).then(|| namespace.to_owned())
+    }
+
+    /// Returns the only namespaces that a channel covers, or None for all.
+    pub fn namespaces_of(&self, channel: Definition<'_>) -> Option<Vec<String>> {
+        match channel {
+            Definition::Flag => None,
+            Definition::File(own) => own.scope.clone(),
+            Definition::Policy(policy, _) => Some(vec![self.scope_of(policy.namespace())?]),
+        }
     }
 
     /// Returns the state and the reason for a channel that is off.
@@ -209,9 +226,9 @@ impl Installation {
             name: channel.name().to_owned(),
             kind: channel.kind(),
             policy: policy.map(reference),
-            namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
+            namespaces: self.namespaces_of(channel),
             owners: match channel {
-                Definition::Slack(own) => own.owners.clone(),
+                Definition::File(own) => own.owners.clone(),
                 _ => policy.map(owners::of_policy).unwrap_or_default(),
             },
             rules: channel.rules(),
@@ -242,6 +259,7 @@ impl Installation {
             kind: channel.kind().to_string(),
             policy: policy.map(reference),
             namespace: policy.and_then(|policy| self.scope_of(policy.namespace())),
+            namespaces: self.namespaces_of(channel),
             state,
             message,
             destination: destination.unwrap_or_default(),
@@ -264,14 +282,14 @@ impl<'a> Definition<'a> {
 
     pub fn id(self) -> String {
         match self {
-            Self::Flag | Self::Slack(_) => self.name().to_owned(),
+            Self::Flag | Self::File(_) => self.name().to_owned(),
             Self::Policy(policy, channel) => format!("{}/{}", policy_id(policy), channel.name),
         }
     }
 
     pub fn policy(self) -> Option<&'a NotificationPolicy> {
         match self {
-            Self::Flag | Self::Slack(_) => None,
+            Self::Flag | Self::File(_) => None,
             Self::Policy(policy, _) => Some(policy),
         }
     }
@@ -279,14 +297,15 @@ impl<'a> Definition<'a> {
     fn name(self) -> &'a str {
         match self {
             Self::Flag => FLAG_CHANNEL,
-            Self::Slack(own) => &own.rule.name,
+            Self::File(own) => &own.rule.name,
             Self::Policy(_, channel) => &channel.name,
         }
     }
 
     pub fn kind(self) -> ChannelType {
         match self {
-            Self::Flag | Self::Slack(_) => ChannelType::Slack,
+            Self::Flag => ChannelType::Slack,
+            Self::File(own) => own.kind.clone().unwrap_or(ChannelType::Slack),
             Self::Policy(_, channel) => channel.kind.clone(),
         }
     }
@@ -297,7 +316,7 @@ impl<'a> Definition<'a> {
                 name: "default".into(),
                 ..NotificationRule::default()
             };
-            if let Self::Slack(own) = self {
+            if let Self::File(own) = self {
                 rule.clone_from(&own.rule);
             }
             if rule.severities.is_empty() {

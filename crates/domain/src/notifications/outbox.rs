@@ -23,10 +23,7 @@ use crate::{
             self, DeliveryRecord, Entry, MAX_AGE, Phase,
             unsent::{Reason, Unsent},
         },
-        routing::{
-            self, is_pager,
-            route::{self, Route},
-        },
+        routing::{self, is_pager, route::Route},
     },
     storage::{imported::imported_at, object::whole_second, stored::keys},
 };
@@ -63,9 +60,7 @@ pub fn advance(
     now: Timestamp,
 ) -> Advanced {
     let issue = incident.issue;
-    let covering = routes
-        .iter()
-        .filter(|route| route::covers(route.namespace.as_deref(), issue));
+    let covering = routes.iter().filter(|route| route.covers(issue));
     let (all_routes, routes) = (routes, Vec::from_iter(covering));
     let is_unheard = routes.is_empty() && (all_routes.is_empty() || Impact::of(issue).spread.is_none());
     let is_unseen = record.seen.phase == Phase::Unseen;
@@ -237,7 +232,7 @@ fn takes_event(record: &DeliveryRecord, event: &Event, issue: &Issue, route: &Ro
 /// Returns the time before which a channel is not told the end of a closed incident.
 fn end_held_until(route: &Route, issue: &Issue, now: Timestamp) -> Option<Timestamp> {
     // The channel of a team does not get the root, so the merged incident stands for it.
-    let is_of_team = route.namespace.is_some() || route.rules.iter().all(|rule| !rule.namespaces.is_empty());
+    let is_of_team = route.namespaces.is_some() || route.rules.iter().all(|rule| !rule.namespaces.is_empty());
     let misses_root = |merge: Merge| (is_of_team && merge.is_foreign) || !route.owners.is_empty();
     let is_held = routing::pages(route) || Impact::of(issue).merge.is_some_and(misses_root);
     is_held.then(|| impact::alert_ends_at(issue))?.filter(|at| now < *at)
@@ -309,6 +304,7 @@ fn end_former_spread(record: &mut DeliveryRecord, issue: &Issue) {
     }
     record.seen.renewed_at = renewed_at;
     record.notices.clear();
+    record.has_told_acknowledgement = false;
     record.notice_levels.clear();
     if record.seen.phase == Phase::Open && is_open(issue) {
         record.seen.phase = Phase::Closed;
@@ -410,10 +406,9 @@ fn end_outdated(
         let candidate = Candidate {
             entry: Some(entry).filter(|entry| entry.is_pending())?,
             event: None,
-            route: routes.iter().find(|route| {
-                route.id == entry.channel
-                    && (entry.is_notice || route::covers(route.namespace.as_deref(), incident.issue))
-            }),
+            route: routes
+                .iter()
+                .find(|route| route.id == entry.channel && (entry.is_notice || route.covers(incident.issue))),
             incident,
             record,
             now,

@@ -15,6 +15,7 @@ mod limit;
 mod migration;
 mod need;
 mod requests;
+pub mod ringing;
 pub mod table;
 
 pub(crate) use calls::Call;
@@ -44,11 +45,7 @@ use crate::{
             unsent::{Reason, Unsent},
         },
         reminder::Audience,
-        routing::{
-            pages,
-            route::{Route, covers},
-            selects_start, why_no_start,
-        },
+        routing::{pages, route::Route, selects_start, why_no_start},
     },
     storage::object::whole_second,
 };
@@ -104,7 +101,7 @@ impl Pagers {
     ) -> Option<Timestamp> {
         let (incident, issue, now) = (inputs.incident, inputs.incident.issue, inputs.now);
         let paged = Vec::from_iter(inputs.routes.iter().filter(|route| is_paged(record, route)));
-        let is_covered = |route: &Route| covers(route.namespace.as_deref(), issue);
+        let is_covered = |route: &Route| route.covers(issue);
         let covering = Vec::from_iter(inputs.routes.iter().filter(|route| is_covered(route)));
         let all_calls = if paged.iter().any(|route| is_covered(route)) {
             calls::of_incident(incident, &record.seen, &covering, now)

@@ -43,6 +43,9 @@ pub struct Rule {
     pub labels: Vec<String>,
     #[serde(default)]
     pub assignees: Vec<String>,
+    /// The repository gets the issues of the workloads that name none.
+    #[serde(default)]
+    pub default: bool,
 }
 
 /// The request for an issue, and its result.

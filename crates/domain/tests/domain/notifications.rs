@@ -1,6 +1,7 @@
 //! Decisions about notifications, with a given clock.
 
 mod calls;
+mod cards;
 mod events;
 mod findings;
 mod merging;
@@ -65,7 +66,7 @@ fn route(kind: ChannelType) -> Route {
         name: kind.to_string(),
         kind,
         policy: None,
-        namespace: None,
+        namespaces: None,
         rules: vec![NotificationRule::default()],
         throttle: None,
         templates: StringMap::new(),

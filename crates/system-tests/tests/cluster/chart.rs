@@ -5,6 +5,7 @@ mod admission;
 mod commands;
 mod instances;
 mod operator;
+mod teams;
 
 use crate::helm::{render, template};
 use clap::CommandFactory as _;

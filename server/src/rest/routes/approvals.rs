@@ -218,7 +218,10 @@ async fn vote_on_fix(
         }
         for creator in request.own_key().into_iter().flat_map(|key| key.created_by) {
             let creator = approver::of_principal(&Principal::key(creator));
-            own_proposal_refusal(&plan.record, &creator).map_or(Ok(()), Err)?;
+            if let Some(refusal) = own_proposal_refusal(&plan.record, &creator) {
+                let own = own_proposal_refusal(&plan.record, &vote.approver);
+                return Err(own.unwrap_or(refusal).into());
+            }
         }
     }
     let approval = request.fixes().vote(plan, shown, vote).await?;

@@ -1,5 +1,7 @@
 //! The check of the whole installation.
 
+mod teams;
+
 use super::{diagnosis::current_status, retention::rooms, warnings::warnings};
 use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::response::Response;
@@ -8,7 +10,7 @@ use opsdeck_api::{
     Single,
     doctor::{
         CheckState::{Failed, Off, Warning},
-        CheckedPart::{self, Channels, Git, Model, Rights, Server},
+        CheckedPart::{self, Channels, Git, Model, Rights, Server, Teams},
         DoctorBody, DoctorReport, PartCheck,
     },
     notification::ChannelState,
@@ -32,13 +34,17 @@ const TOO_SLOW: &str = "No result within 25 seconds. The service is slow, or a N
 pub(crate) async fn check_installation(request: ApiRequest, Json(body): Json<DoctorBody>) -> Result<Response, Error> {
     let (app, snapshot) = (&request.app, request.snapshot());
     let (executor, settings, latest) = (app.executor.as_ref(), &app.fixes.settings, app.observed());
-    let (rights, git, model, channels) = tokio::join!(
+    let teams = app.access.teams();
+    let (rights, git, model, channels, trackers) = tokio::join!(
         in_time(Rights, fix_rights(executor, &app.fixes)),
         in_time(Git, repositories(executor, &settings.git_secrets, &snapshot, &latest)),
         in_time(Model, model(app.explainer.as_deref(), request.now)),
         in_time(Channels, channels(&request, body.send_messages)),
+        in_time(Teams, teams::repositories(app, &teams)),
     );
-    let mut checks = [latest_results(&request), rights, git, model, channels].concat();
+    let mut of_teams = [teams::incidents(&request, &teams).await, trackers].concat();
+    of_teams.sort_by(|a, b| a.name.cmp(&b.name));
+    let mut checks = [latest_results(&request), rights, git, model, channels, of_teams].concat();
     checks.sort_by_key(|check| check.part);
     request.json(&Single::<_, ()>::report("DoctorReport", DoctorReport { checks }))
 }

@@ -11,7 +11,7 @@ use opsdeck_api::{
     access::Scope,
     audit::CHANNEL_TESTED,
     controller::ControllerState,
-    notification::{Attempt, ChannelStatus, NotificationSettings, TestBody},
+    notification::{Attempt, ChannelStatus, NotificationSettings, PolicyRef, TestBody},
     phrase,
     why::{WhyAnswer, WhyQuestion},
 };
@@ -56,7 +56,9 @@ pub(crate) async fn list_channels(request: ApiRequest) -> Result<Response, Error
 pub(crate) async fn test_channel(request: ApiRequest, Json(body): Json<TestBody>) -> Result<Response, Error> {
     request.require_notifications()?;
     let covered = request.app.notifications.scope_of(&request.snapshot(), &body.channel)?;
-    request.require_role_in(&covered.unwrap_or_default())?;
+    for namespace in covered.unwrap_or_else(|| vec![String::new()]) {
+        request.require_role_in(&namespace)?;
+    }
     let attempt = request.send_test(body.channel).await?;
     request.json(&Single::<_, ()>::report("Attempt", attempt))
 }
@@ -138,11 +140,14 @@ impl ApiRequest {
     async fn channels_for_caller(&self) -> (Vec<ChannelStatus>, Vec<Route>) {
         // Channels that the caller cannot see also get the incident, if they cover the cluster.
         let (snapshot, scope) = (self.unrestricted_catalog().snapshot(), self.scope());
-        let is_relevant = |covered: &Option<String>| covered.as_ref().is_none_or(|name| scope.contains(name));
+        // A channel without a policy can cover some namespaces of the caller, and others.
+        let is_relevant = |policy: &Option<PolicyRef>, covered: &Option<Vec<String>>| {
+            policy.is_none() || covered.iter().flatten().all(|name| scope.contains(name))
+        };
         let mut channels = self.app.notifications.settings(&snapshot).await.channels;
         let mut routes = self.app.notifications.routes(&snapshot, self.now).await;
-        channels.retain(|channel| is_relevant(&channel.namespace));
-        routes.retain(|route| is_relevant(&route.namespace));
+        channels.retain(|channel| is_relevant(&channel.policy, &channel.namespaces));
+        routes.retain(|route| is_relevant(&route.policy, &route.namespaces));
         (channels, routes)
     }
 

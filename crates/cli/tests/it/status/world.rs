@@ -432,7 +432,7 @@ impl World {
             name: "slack".into(),
             kind: ChannelType::Slack,
             policy: None,
-            namespace: None,
+            namespaces: None,
             rules: vec![NotificationRule::default()],
             throttle: None,
             templates: BTreeMap::new(),

@@ -54,6 +54,6 @@ impl Directory {
     /// tenant chooses their readers and their text.
     pub(super) fn has_buttons(&self, route: &Route, channel: Option<&Channel>) -> bool {
         let sender = self.slack_app.as_ref().zip(channel);
-        route.namespace.is_none() && sender.is_some_and(|(app, channel)| app.is_sender_of(channel))
+        route.namespaces.is_none() && sender.is_some_and(|(app, channel)| app.is_sender_of(channel))
     }
 }

@@ -28,7 +28,7 @@ impl Pager {
             name: "pager".into(),
             kind: ChannelType::Pagerduty,
             policy: None,
-            namespace: None,
+            namespaces: None,
             rules: Vec::new(),
             throttle: None,
             templates: Default::default(),

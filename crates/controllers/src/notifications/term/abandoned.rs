@@ -101,7 +101,8 @@ impl Term<'_> {
 
     /// Gives the resolve to the lane of the channel, which retries it like any message.
     fn end_abandoned(&mut self, key: AlertKey, route: &Route, snapshot: &Snapshot, now: Timestamp) {
-        let namespace = route.namespace.as_deref().unwrap_or(snapshot.own_namespace());
+        let scope = route.scope();
+        let namespace = scope.only_namespace().unwrap_or(snapshot.own_namespace());
         // The lanes know their jobs by the key of an incident. No Issue has a slash in its name.
         let job = (namespace.to_owned(), format!("{}/{}", route.id, key.id()));
         self.remember_abandoned(job, DeliveryRecord::of_abandoned(key, route, now));

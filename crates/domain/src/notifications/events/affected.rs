@@ -13,6 +13,7 @@ use crate::{
     },
     storage::object::resource,
 };
+use opsdeck_api::access::Scope;
 use opsdeck_resources::{Issue, ResourceRef};
 
 /// Returns the objects that a notice names.
@@ -20,16 +21,16 @@ pub(crate) fn objects(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
     let objects = selected(spread, route);
     // A level of an escalation names its channels, whatever their rules are.
     if objects.is_empty() {
-        return in_namespace(spread, route.namespace.as_deref());
+        return in_scope(spread, &route.scope());
     }
     objects
 }
 
-/// Returns the affected objects of one namespace, or of all.
-pub(crate) fn in_namespace(spread: &Spread, only: Option<&str>) -> Vec<ResourceRef> {
+/// Returns the affected objects in the namespaces of a scope.
+pub(crate) fn in_scope(spread: &Spread, scope: &Scope) -> Vec<ResourceRef> {
     let mut objects = Vec::new();
     for (namespace, names) in &spread.namespaces {
-        if only.is_none_or(|own| own == namespace) {
+        if scope.contains(namespace) {
             objects.extend(names.iter().map(|(kind, name)| resource(kind, namespace, name)));
             objects.extend(names.is_empty().then(|| resource("", namespace, "")));
         }
@@ -39,7 +40,7 @@ pub(crate) fn in_namespace(spread: &Spread, only: Option<&str>) -> Vec<ResourceR
 
 /// Returns the affected objects whose own incidents the channel would get.
 pub(crate) fn selected(spread: &Spread, route: &Route) -> Vec<ResourceRef> {
-    let mut objects = in_namespace(spread, route.namespace.as_deref());
+    let mut objects = in_scope(spread, &route.scope());
     if !route.owners.is_empty() {
         objects = spread.owners.values().cloned().collect();
         objects.retain(|object| route.scope().contains(&object.namespace));

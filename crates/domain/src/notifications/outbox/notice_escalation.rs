@@ -1,7 +1,7 @@
 //! Escalates the notice to an affected team by that team's own EscalationPolicy.
 //!
-//! The team has no incident to acknowledge. Its levels advance until somebody with rights to its
-//! namespace acknowledges the outage, the team silences its workloads, or they recover.
+//! The levels advance until an operator of the team's namespace acknowledges the outage, the team
+//! silences its workloads, or they recover.
 
 use super::notices;
 use crate::{
@@ -12,6 +12,7 @@ use crate::{
             drilled,
             impact::{self, Impact, Spread},
             responses::Concern,
+            team_responses,
         },
     },
     notifications::{
@@ -21,14 +22,14 @@ use crate::{
         reminder::{Policies, Scoped, escalation},
         routing::{
             problem::RoutedProblem,
-            route::{Route, covers, message_id},
+            route::{Route, message_id},
             selects_start,
         },
     },
     storage::object::whole_second,
 };
 use jiff::Timestamp;
-use opsdeck_api::notification::EventKind;
+use opsdeck_api::{access::Scope, notification::EventKind};
 use opsdeck_resources::{EscalationPolicy, ResourceRef, Severity, Typed as _, escalation_policy::EscalationLevel};
 use std::{
     collections::{BTreeMap, BTreeSet},
@@ -72,10 +73,8 @@ pub(super) fn advance(
     };
     let (mut next_times, mut told, mut calls) = (Vec::new(), BTreeSet::new(), BTreeMap::<_, Call>::new());
     for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
-        if Concern::whole(issue, &incident.joined)
-            .limited_to(|it| it == namespace)
-            .is_acknowledged()
-        {
+        let concern = Concern::whole(issue, &incident.joined).limited_to(|it| it == namespace);
+        if concern.is_acknowledged() || team_responses::acknowledgement(issue, namespace).is_some() {
             continue;
         }
         let objects = unsilenced_objects(&spread, namespace, incident, &mut next_times, now);
@@ -134,7 +133,7 @@ fn unsilenced_objects(
     now: Timestamp,
 ) -> Vec<(ResourceRef, Severity)> {
     let mut objects = Vec::new();
-    for object in affected::in_namespace(spread, Some(namespace)) {
+    for object in affected::in_scope(spread, &Scope::Namespaces(vec![namespace.to_owned()])) {
         let effect = incident.silences.on_problem(&object, None, now);
         next_times.extend(effect.changes_at);
         if effect.silenced.is_none() {
@@ -156,12 +155,12 @@ fn ends_at(reached: NoticeLevel, levels: &[EscalationLevel]) -> Option<Timestamp
 /// Returns the channels that a level names, or else the team's channels whose rules match.
 fn audience<'a>(level: &EscalationLevel, own: RoutedProblem<'_>, routes: &'a [Route]) -> Vec<&'a Route> {
     let names = escalation::channels(level);
-    let may_get = |route: &&Route| covers(route.namespace.as_deref(), own) && own.has_owner_among(&route.owners);
+    let may_get = |route: &&Route| route.covers(own) && own.has_owner_among(&route.owners);
     let candidates = routes.iter().filter(may_get);
     let (named, mut others): (Vec<_>, Vec<_>) = candidates.partition(|route| names.contains(&route.name));
     if !named.is_empty() {
         return named;
     }
-    others.retain(|route| route.namespace.is_some() && selects_start(route, own));
+    others.retain(|route| route.namespaces.is_some() && selects_start(route, own));
     others
 }

@@ -10,6 +10,7 @@ use crate::{
         record::{
             correction,
             impact::{self, HEALTHY_TIME, Impact},
+            responses,
         },
     },
     notifications::{
@@ -17,14 +18,10 @@ use crate::{
             Incident,
             affected::{key, problem, selected, wants_end},
         },
+        pacing::is_read_by_people,
         pagers::{Holders, is_paged},
         record::{DeliveryRecord, Entry, alert::AlertKey},
-        routing::{
-            pages,
-            problem::RoutedProblem,
-            route::{Route, covers},
-            selects_start,
-        },
+        routing::{pages, problem::RoutedProblem, route::Route, selects_start},
     },
 };
 use jiff::Timestamp;
@@ -50,6 +47,9 @@ pub(super) fn advance(
     if correction::is_worse(&spread.severity, issue) {
         root.severity = &spread.severity;
     }
+    if spread.ended_at.is_none() {
+        tell_acknowledgement(record, issue, routes, now);
+    }
     for route in routes {
         let is_told = record.notices.contains_key(&route.id);
         let wait = if pages(route) { HEALTHY_TIME } else { RECOVERY_TIME };
@@ -57,7 +57,7 @@ pub(super) fn advance(
             Some(at) if is_told && now < at => next_times.push(at),
             Some(_) if is_told => end(record, issue, route, now),
             None if !is_told && !record.seen.is_silenced => {
-                let gets_root = covers(route.namespace.as_deref(), issue) && selects_start(route, root);
+                let gets_root = route.covers(issue) && selects_start(route, root);
                 let knows = gets_root || knows_outage(record, incident, route, holders);
                 let is_heard = |object: &ResourceRef| {
                     let effect = incident.silences.on_problem(object, None, now);
@@ -76,7 +76,25 @@ pub(super) fn advance(
             _ => {}
         }
     }
+    // The first notices say themselves whether the cause is acknowledged.
+    record.has_told_acknowledgement =
+        !record.notices.is_empty() && (record.has_told_acknowledgement || responses::is_acknowledged(issue));
     next_times.into_iter().min()
+}
+
+/// Tells the chats that somebody works on the cause. That happens once, so that the owner of the
+/// root cannot flood other teams. An alert keeps ringing, so a pager or a webhook gets nothing.
+fn tell_acknowledgement(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route], now: Timestamp) {
+    if record.has_told_acknowledgement || !responses::is_acknowledged(issue) {
+        return;
+    }
+    for route in routes {
+        if let Some(alert) = record.notices.get(&route.id).cloned()
+            && is_read_by_people(&route.kind)
+        {
+            add(record, EventKind::Acknowledged, alert, issue, route, now);
+        }
+    }
 }
 
 /// Returns whether a channel has the root, or is a chat that has one of its merged incidents. A

@@ -4,10 +4,11 @@ use crate::{
     formats::duration::later,
     incidents::record::{
         impact::{self, Impact, Spread},
-        origin,
+        origin, owners,
         responses::Concern,
         state::State,
         status::{self, is_open},
+        team_responses,
     },
     notifications::{
         events::{Incident, affected},
@@ -16,10 +17,7 @@ use crate::{
             alert::{Outage, Pager},
             unsent::Reason,
         },
-        routing::{
-            route::{Route, covers},
-            selects_namespace, selects_start,
-        },
+        routing::{route::Route, selects_namespace, selects_start},
     },
 };
 use jiff::{SignedDuration, Timestamp};
@@ -101,8 +99,7 @@ impl Situation {
         {
             opened_at = opened_at.min(spread.opened_at().max(issue.created_or_zero()));
         }
-        let concern = |issue, joined| Concern::whole(issue, joined).limited_to(|it| selects_namespace(route, it));
-        let own = concern(issue, &incident.joined);
+        let own = concern(issue, &incident.joined, route);
         let mut acknowledged_at = None;
         if is_open(issue) || impact.is_merged() {
             acknowledged_at = own.acknowledged_at();
@@ -114,10 +111,13 @@ impl Situation {
             let silence = record.seen.is_silenced.then_some(Reason::Silenced);
             is_recovering.then_some(Reason::Recovering).or(silence)
         } else if let Some(root) = incident.root {
-            let gets_root = covers(route.namespace.as_deref(), root) && selects_start(route, root);
+            let gets_root = route.covers(root) && selects_start(route, root);
             // Otherwise the alert of a joined incident would ring on beside that of its root.
             if gets_root {
-                acknowledged_at = acknowledged_at.max(concern(root, &[]).acknowledged_at());
+                acknowledged_at = acknowledged_at.max(concern(root, &[], route).acknowledged_at());
+            } else {
+                let team = team_responses::acknowledgement(root, &issue.spec.resource.namespace);
+                acknowledged_at = acknowledged_at.max(team.and_then(|act| act.at));
             }
             let is_replaced = gets_root || DeliveryRecord::of(root).pagers.contains_key(&route.id);
             // A pager that learns nothing of the root still needs this incident.
@@ -150,11 +150,14 @@ impl Situation {
             .map(|it| incident.silences.on_problem(it, None, now))
             .collect();
         let is_silenced = effects.iter().all(|effect| effect.silenced.is_some());
+        let namespaces: Vec<_> = objects.iter().map(|object| object.namespace.clone()).collect();
+        let team_at = team_responses::of_all(incident.issue, &namespaces).and_then(|act| act.at);
         let concern = |issue| Concern {
             issue,
             joined: &[],
             severity: &spread.severity,
-            namespaces: objects.iter().map(|object| object.namespace.clone()).collect(),
+            namespaces: namespaces.clone(),
+            is_cluster_wide: false,
         };
         let is_of_team = |it: &&Issue| objects.iter().any(|own| own.namespace == it.spec.resource.namespace);
         let concerns = || incident.joined.iter().copied().filter(is_of_team).map(concern);
@@ -165,7 +168,10 @@ impl Situation {
                 severity: spread.severity.clone(),
             },
             ends_at: (!record.notices.contains_key(&route.id)).then_some(Timestamp::MIN),
-            acknowledged_at: concerns().filter_map(|concern| concern.acknowledged_at()).max(),
+            acknowledged_at: concerns()
+                .filter_map(|concern| concern.acknowledged_at())
+                .max()
+                .max(team_at),
             wait: recovery.or(is_silenced.then_some(Reason::Silenced)),
             snoozed_until: concerns().filter_map(|concern| concern.snoozed_until(now)).max(),
             returned_at: spread.returned_at.filter(|at| Some(*at) > spread.renewed_at),
@@ -175,6 +181,11 @@ impl Situation {
 
     pub(super) fn need(&self, now: Timestamp) -> Need {
         self.need_if(self.acknowledged_at.is_some(), now)
+    }
+
+    /// Returns whether an acknowledgement has followed the alert of the latest call.
+    pub(super) fn answers_further(&self, pager: &Pager) -> bool {
+        self.acknowledged_at > pager.acknowledged_before_further
     }
 
     /// Returns the first need that applies.
@@ -208,4 +219,17 @@ impl Situation {
     fn relapse_ends_at(&self) -> Option<Timestamp> {
         self.returned_at.map(|at| later(at, RELAPSE_TIME))
     }
+}
+
+/// Returns the part of an outage that a channel is responsible for. A policy of the whole cluster
+/// can have the pager of an affected team, which its rules or its owners then tell.
+pub(super) fn concern<'a>(issue: &'a Issue, joined: &'a [&'a Issue], route: &Route) -> Concern<'a> {
+    let is_for_cause =
+        selects_namespace(route, &issue.spec.resource.namespace) && owners::selects(&route.owners, issue);
+    let whole = if route.namespaces.is_none() && is_for_cause {
+        Concern::cluster_wide(issue, joined)
+    } else {
+        Concern::whole(issue, joined)
+    };
+    whole.limited_to(|namespace| selects_namespace(route, namespace))
 }

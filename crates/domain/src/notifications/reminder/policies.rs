@@ -30,7 +30,7 @@ pub struct Policies {
 impl<K> Scoped<K> {
     /// Returns whether a channel can get some of the incidents that the object covers.
     pub(crate) fn overlaps(&self, route: &Route) -> bool {
-        self.namespace.is_none() || route.namespace.is_none() || self.namespace == route.namespace
+        self.namespace.as_ref().is_none_or(|own| route.scope().contains(own))
     }
 }
 

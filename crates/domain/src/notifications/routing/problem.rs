@@ -31,12 +31,16 @@ impl<'a> From<&'a Issue> for RoutedProblem<'a> {
 }
 
 impl RoutedProblem<'_> {
-    pub(crate) fn is_in(&self, namespace: &str) -> bool {
-        let home = match self.issue {
+    /// Returns the namespace to which the problem belongs, wherever its Issue is stored.
+    pub(super) fn home(&self) -> &str {
+        match self.issue {
             Some(issue) => origin::displaced_from(issue).unwrap_or(issue.namespace()),
             None => &self.resource.namespace,
-        };
-        namespace == home && tenancy::is_in(namespace, self.resource)
+        }
+    }
+
+    pub(crate) fn is_in(&self, namespace: &str) -> bool {
+        namespace == self.home() && tenancy::is_in(namespace, self.resource)
     }
 
     /// An empty list selects all owners.

@@ -23,8 +23,9 @@ pub struct Route {
     pub name: String,
     pub kind: ChannelType,
     pub policy: Option<PolicyRef>,
-    /// The only namespace whose incidents the channel gets. None for the whole cluster.
-    pub namespace: Option<String>,
+    /// The only namespaces whose incidents the channel gets, and whose names its readers may see.
+    /// `*` stands for any text. None for the whole cluster.
+    pub namespaces: Option<Vec<String>>,
     /// The rules select only the incidents of these owners. Empty for all incidents.
     pub owners: Vec<String>,
     /// The rules that name the channel. Without one, it gets only escalations.
@@ -60,7 +61,16 @@ pub struct SentMessage {
 impl Route {
     /// Returns the namespaces that the readers of the channel may see.
     pub fn scope(&self) -> Scope {
-        (self.namespace.clone()).map_or(Scope::Cluster, |namespace| Scope::Namespaces(vec![namespace]))
+        self.namespaces.clone().map_or(Scope::Cluster, Scope::Namespaces)
+    }
+
+    /// Returns whether an incident is within the scope of the channel, as [`covers`] does.
+    pub(crate) fn covers<'a>(&self, problem: impl Into<RoutedProblem<'a>>) -> bool {
+        if self.namespaces.is_none() {
+            return true;
+        }
+        let problem = problem.into();
+        self.scope().contains(problem.home()) && problem.is_in(problem.home())
     }
 }
 
@@ -70,7 +80,7 @@ pub(crate) fn object_hash(issue: &Issue) -> String {
 }
 
 /// Returns whether a [believed](crate::access::tenancy::is_believed) incident is within the scope
-/// of a channel.
+/// of a policy.
 /// An incident belongs to the namespace of its workload, also if Opsdeck has stored it in its own.
 pub(crate) fn covers<'a>(scope: Option<&str>, problem: impl Into<RoutedProblem<'a>>) -> bool {
     scope.is_none_or(|namespace| problem.into().is_in(namespace))

@@ -2,9 +2,9 @@
 
 use super::{
     briefing::Briefing,
-    figures,
+    essentials, figures,
     message::{IncidentFacts, Message, Subject},
-    notice,
+    notice::Notice,
     replies::Buttons,
     template,
     topic::{self, Topic},
@@ -31,7 +31,8 @@ use crate::{
     },
     notifications::{
         events::{Incident, Request, findings},
-        record::{Entry, EntrySubject, alert::AlertKey, notes, page_key::PageKey},
+        pacing::is_read_by_people,
+        record::{DeliveryRecord, Entry, EntrySubject, alert::AlertKey, notes, page_key::PageKey},
         reminder::reminders,
         routing::route::Route,
     },
@@ -76,6 +77,7 @@ pub(crate) fn headline(entry: &Entry) -> &'static str {
         _ if entry.is_merge() => "Incident merged",
         EventKind::Opened | EventKind::CauseFound if entry.is_notice => "Workloads affected",
         EventKind::Escalated if entry.is_notice => "Workloads still affected",
+        EventKind::Acknowledged if entry.is_notice && is_read_by_people(&entry.kind) => "Cause acknowledged",
         EventKind::Resolved if entry.is_notice => "Workloads no longer affected",
         EventKind::Opened if entry.subject == EntrySubject::AfterSilence => "Incident no longer silenced",
         EventKind::Opened if entry.subject == EntrySubject::BeyondSilence => "Silenced incident affects others",
@@ -125,12 +127,17 @@ impl Sender<'_> {
             };
             self.without_incident(entry, facts, "incidents")
         } else if entry.is_notice {
-            self.without_incident(entry, notice::facts(entry, incident.issue, route), "workloads")
+            self.notice(entry, Notice::of(entry, incident.issue, insight, route))
         } else {
             self.about_incident(entry, incident, insight, route, now)
         };
         if let (Subject::Incident(_, facts), Some(alert)) = (&mut message.subject, &entry.alert) {
             facts.set_alert(alert);
+        }
+        if let Subject::Incident(_, facts) = &mut message.subject
+            && is_read_by_people(&route.kind)
+        {
+            facts.has_card = DeliveryRecord::of(incident.issue).has_card_before(entry);
         }
         message
     }
@@ -140,6 +147,15 @@ impl Sender<'_> {
         let mut facts = facts_of_ended_alert(entry);
         facts.set_alert(key);
         self.without_incident(entry, facts, "incidents")
+    }
+
+    fn notice(self, entry: &Entry, notice: Notice) -> Message {
+        let mut message = self.without_incident(entry, notice.facts, "workloads");
+        message.text = notice.text;
+        if let Some((namespace, name)) = &notice.incident {
+            message.link = self.link(&["incidents", namespace, name]);
+        }
+        message
     }
 
     fn about_incident(
@@ -153,7 +169,7 @@ impl Sender<'_> {
         let issue = incident.issue;
         let scope = route.scope();
         let topic = Topic::of(entry, incident);
-        let mut facts = facts(entry, issue, &topic, insight, &scope, now);
+        let mut facts = facts(entry, issue, &topic, insight, route, now);
         let request = topic
             .request
             .filter(|(request, _)| request.current_state() == ApprovalState::Pending);
@@ -164,24 +180,22 @@ impl Sender<'_> {
             let typed = &topic.incident;
             let explanation =
                 explanation(entry, incident, typed).map(|text| redaction::text(&text, &scope).into_owned());
-            let mut lines = Vec::from_iter(explanation.into_iter().chain(request.map(votes)));
-            if entry.subject == EntrySubject::BeyondSilence {
-                lines.push(victims_line(incident, &scope, now));
-            }
-            if let Some(earlier) = &typed.relations.same_fault_as
-                && entry.event == EventKind::Opened
-            {
-                lines.push(format!("The same fault was in the earlier incident {earlier}."));
-            }
-            if entry.is_start() || matches!(entry.event, EventKind::MoreSevere | EventKind::Escalated) {
-                lines.extend(alert_lines(issue));
+            let votes = request.map(votes);
+            let victims = (entry.subject == EntrySubject::BeyondSilence).then(|| victims_line(incident, &scope, now));
+            let background = background(entry, issue, typed);
+            let mut lines = Vec::from_iter(explanation);
+            if is_read_by_people(&route.kind) {
+                lines.extend(victims);
+                (facts.votes, facts.background) = (votes.unwrap_or_default(), text(&background.join("\n")));
+            } else {
+                lines.extend(votes.into_iter().chain(victims).chain(background));
             }
             lines.join("\n")
         });
         let link = match &entry.subject {
             EntrySubject::Request(name) => self.link(&["approvals", issue.namespace(), name]),
             // The team cannot read the Issue in Opsdeck's namespace.
-            _ => match route.namespace.as_deref().and(origin::displaced_from(issue)) {
+            _ => match route.namespaces.as_ref().and(origin::displaced_from(issue)) {
                 Some(namespace) => self.link(&["incidents", namespace, &share_name::of(issue)]),
                 None => self.link(&["incidents", issue.namespace(), issue.name()]),
             },
@@ -261,10 +275,10 @@ fn facts(
     issue: &Issue,
     topic: &Topic<'_>,
     insight: Option<&AIInsight>,
-    scope: &Scope,
+    route: &Route,
     now: Timestamp,
 ) -> IncidentFacts {
-    let spec = &issue.spec;
+    let (spec, scope) = (&issue.spec, &route.scope());
     let report = redaction::report(issue, insight, scope);
     let is_current = topic.is_described_by(&report);
     // The ChatCLI operator stores the analysis of a language model instead of a report.
@@ -295,7 +309,7 @@ fn facts(
     };
     let (suspects, others): (Vec<_>, Vec<_>) = report.changes.iter().partition(|change| change.is_suspect());
     let describe = |change| change_line(change, &spec.resource.namespace);
-    IncidentFacts {
+    let mut facts = IncidentFacts {
         page_key: PageKey::Plain,
         buttons: Buttons::default(),
         owner: text(owners::of_incident(issue).unwrap_or_default()),
@@ -342,7 +356,7 @@ fn facts(
         other_changes: others.into_iter().take(MAX_CHANGES).map(describe).collect(),
         fix,
         briefing: Briefing::default(),
-        is_fix_applied: applied.is_some(),
+        fix_stage: topic.fix_stage(),
         approval_link: None,
         approved_by: text(
             &applied
@@ -351,7 +365,12 @@ fn facts(
                 .unwrap_or_default(),
         ),
         outage: outage.map(duration::format).unwrap_or_default(),
+        ..IncidentFacts::default()
+    };
+    if is_read_by_people(&route.kind) {
+        essentials::select(&mut facts, &report, now);
     }
+    facts
 }
 
 /// Masks the parts on their own, because the name of an object can look like that of a credential.
@@ -419,7 +438,13 @@ fn explanation(entry: &Entry, incident: &Incident<'_>, typed: &incident::Inciden
         E::Commented if let EntrySubject::Notes(keys) = &entry.subject => notes::text(issue, keys),
         E::Commented => findings::text(&incident.findings, &entry.subject),
         E::Corrected => notes::correction_line(issue).or_else(|| Some("The correction was withdrawn.".into())),
-        E::Acknowledged => by("Acknowledged", annotations::acknowledgement(issue)?.by.as_ref()),
+        E::Acknowledged => {
+            let is_partial = typed.responses.acknowledgement.as_ref().is_some_and(|it| it.is_partial);
+            let limit = "This counts only for that person's namespaces. The incident's page names the alerts that \
+                         keep ringing, and who can stop them.";
+            let author = by("Acknowledged", annotations::acknowledgement(issue)?.by.as_ref())?;
+            sentences([Some(author), is_partial.then(|| limit.to_owned())])
+        }
         E::Resolved if typed.relations.root == Some(Root::Elsewhere) => {
             Some("The cause is outside this namespace, and has an incident there.".into())
         }
@@ -480,6 +505,20 @@ fn victims_line(incident: &Incident<'_>, scope: &Scope, now: Timestamp) -> Strin
         count => format!("{} and {} more", names.join(", "), count - MAX_VICTIMS),
     };
     format!("The problem affects {names}, which the silence does not cover.")
+}
+
+/// Returns the earlier incident with the same fault, and the firing alerts.
+fn background(entry: &Entry, issue: &Issue, typed: &incident::Incident) -> Vec<String> {
+    let mut lines = Vec::new();
+    if let Some(earlier) = &typed.relations.same_fault_as
+        && entry.event == EventKind::Opened
+    {
+        lines.push(format!("The same fault was in the earlier incident {earlier}."));
+    }
+    if entry.is_start() || matches!(entry.event, EventKind::MoreSevere | EventKind::Escalated) {
+        lines.extend(alert_lines(issue));
+    }
+    lines
 }
 
 /// Returns the runbook and the labels of the firing alerts of an incident.

@@ -117,7 +117,7 @@ impl Setup<'_> {
 
     fn has_matching_pager(&self, issue: &Issue) -> bool {
         let mut pagers = self.routes.iter().filter(|route| pages(route));
-        pagers.any(|route| covers(route.namespace.as_deref(), issue) && mismatch(route, issue).is_none())
+        pagers.any(|route| route.covers(issue) && mismatch(route, issue).is_none())
     }
 
     fn is_to_pager(&self, call: &Entry) -> bool {
@@ -178,11 +178,7 @@ impl Setup<'_> {
     /// Names the channels that come nearest to a match, because the others are meant for other
     /// teams. Once a channel selects the incident, only the pagers are of interest.
     fn nearest_mismatches(&self, issue: &Issue, record: &DeliveryRecord) -> Vec<WhyAnswer> {
-        let covering = || {
-            self.routes
-                .iter()
-                .filter(|route| covers(route.namespace.as_deref(), issue))
-        };
+        let covering = || self.routes.iter().filter(|route| route.covers(issue));
         let is_selected = covering().any(|route| mismatch(route, issue).is_none());
         let missed: Vec<_> = covering()
             .filter(|route| pages(route) || !is_selected)
@@ -230,7 +226,7 @@ pub(super) fn without_delivery(
 ) -> WhyAnswer {
     let seen = DeliveryRecord::of(issue).seen;
     let is_imported = |it: &ChannelStatus| it.state == ChannelState::Imported && covers(it.namespace.as_deref(), issue);
-    let covering = || routes.iter().filter(|route| covers(route.namespace.as_deref(), issue));
+    let covering = || routes.iter().filter(|route| route.covers(issue));
     let selecting: Vec<_> = covering().filter(|route| mismatch(route, issue).is_none()).collect();
     let was_on =
         |route: &&Route| whole_second(route.since) <= events::opened_at(issue) || (pages(route) && is_open(issue));
@@ -287,7 +283,7 @@ pub(super) fn without_delivery(
 
 fn setting_of(mismatch: &Mismatch, route: &Route) -> &'static str {
     if route.policy.is_none() {
-        return "Channels in the chart value `notifications.slack.channels` choose their incidents.";
+        return "The chart values `teams`, `notifications.pager` and `notifications.slack.channels` choose the incidents.";
     }
     match mismatch {
         Mismatch::Owner => "Change the owners of the channel, or the owner label of the workload.",

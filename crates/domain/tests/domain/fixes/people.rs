@@ -276,7 +276,8 @@ fn proposal_of_key_counts_as_creators() {
             let json = serde_json::to_string(&*plan.record).unwrap();
             let plan = stored(serde_json::from_str(&json).unwrap(), 1);
             for voter in [&admin, &later, &created_key("second", &later)] {
-                assert_eq!(approve(&plan, voter).unwrap_err(), VoteError::OwnProposal);
+                let refusal = approve(&plan, voter).unwrap_err();
+                assert_eq!(refusal, VoteError::SharedProposal("helper".into()));
                 assert!(view::fix(&plan, voter).approval.unwrap().vote_refusal.is_some());
             }
             for colleague in [person("Bo", "2"), created_key("ci", &person("Bo", "2"))] {

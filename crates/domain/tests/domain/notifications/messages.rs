@@ -14,7 +14,9 @@ use opsdeck_domain::{
     storage::stored::keys,
 };
 use opsdeck_resources::{
-    AIInsight, ApprovalRequest, ChannelType::Slack, IssueState, NotificationPolicy, RemediationPlan, Severity, Verb,
+    AIInsight, ApprovalRequest,
+    ChannelType::{Slack, Webhook},
+    IssueState, NotificationPolicy, RemediationPlan, Severity, Verb,
 };
 use opsdeck_testkit::fixtures::{self, noon, texts};
 use serde_json::json;
@@ -54,7 +56,7 @@ fn change_names_object_and_suspicion() {
         ),
         change("Service", "data", "db", "metadata.creationTimestamp", Some("time")),
     ];
-    let mut case = Case::new(&[Slack]);
+    let mut case = Case::new(&[Webhook]);
     let facts = last_facts(case.annotate(keys::CHANGES, &json!(changes).to_string()), None);
     let suspects = [
         "Secret db-password: deleted",
@@ -87,7 +89,7 @@ fn only_fresh_figure_is_called_now() {
 
 #[test]
 fn message_has_the_masked_report() {
-    let mut case = Case::new(&[Slack]);
+    let mut case = Case::new(&[Webhook]);
     case.issue.spec.description = "checkout:\nOut of memory at postgres://app:hunter2@db".into();
     let mut stored = report::of(&case.issue, None);
     stored.cause = "It cannot reach postgres://app:hunter2@db.".into();
@@ -126,7 +128,7 @@ fn message_names_commit_with_safe_link() {
 
 #[test]
 fn impact_has_the_numbers_of_graph() {
-    let mut case = Case::new(&[Slack]);
+    let mut case = Case::new(&[Webhook]);
     let series = json!({"resource": case.issue.spec.resource, "signal": "success_ratio", "before": 1, "worst": 0.04});
     let time = noon();
     let graph = json!({"from": time, "until": time, "stepSeconds": 5, "series": [series]});
@@ -148,7 +150,7 @@ fn channel_of_namespace_gets_no_other() {
     let insight = fixtures::insight().annotated(keys::REPORT, &json!(stored).to_string());
     for (namespace, is_named) in [(None, true), (Some("shop".to_owned()), false)] {
         let mut case = Case::new(&[Slack]);
-        case.routes[0].namespace = namespace;
+        case.routes[0].namespaces = namespace.map(|name| vec![name]);
         let message = last_message(&mut case, Some(&insight));
         assert_eq!(format!("{message:?}").contains("teller"), is_named);
     }
@@ -166,8 +168,8 @@ fn team_gets_only_own_masked_clues() {
     let insight = fixtures::insight().annotated(keys::REPORT, &stored.to_string());
     let all = ["vault is sealed (log)", "refused password=*** (log, 38 times)"];
     for (namespace, expected) in [(None, &all[..]), (Some("shop".to_owned()), &all[1..])] {
-        let mut case = Case::new(&[Slack]);
-        case.routes[0].namespace = namespace;
+        let mut case = Case::new(&[Webhook]);
+        case.routes[0].namespaces = namespace.map(|name| vec![name]);
         let Subject::Incident(_, facts) = last_message(&mut case, Some(&insight)).subject else {
             panic!("not about an incident");
         };
@@ -178,7 +180,7 @@ fn team_gets_only_own_masked_clues() {
 
 #[test]
 fn approval_message_links_to_the_request() {
-    let mut case = Case::new(&[Slack]);
+    let mut case = Case::new(&[Webhook]);
     case.send();
     let plan = fixtures::plan().with(|plan| plan.spec.strategy = "Restart it".into());
     case.plans.push(RemediationPlan::clone(&plan));

@@ -90,7 +90,7 @@ fn released_records_keep_their_keys() {
         ),
     ] {
         let mut case = Case::new(&[Pagerduty]);
-        case.routes[0].namespace = members.get("notices").map(|_| "bank".into());
+        case.routes[0].namespaces = members.get("notices").map(|_| vec!["bank".into()]);
         let seen = json!({"phase": "open", "severity": case.issue.spec.severity});
         let mut record = json!({"seen": seen, "events": 1, "deliveries": [], "followers": ["pagerduty"]});
         record
@@ -145,7 +145,7 @@ fn policy_of_affected_team_escalates_notice() {
         let mut case = Case::new(&[Slack, Pagerduty]);
         case.routes
             .iter_mut()
-            .for_each(|route| route.namespace = Some("bank".into()));
+            .for_each(|route| route.namespaces = Some(vec!["bank".into()]));
         case.routes[1].rules.clear();
         case.escalations = vec![policy];
         let send = Case::send_all;

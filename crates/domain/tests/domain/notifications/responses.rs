@@ -41,7 +41,7 @@ fn spread_beyond_rights_pages_shared_channels() {
         (scope(&["shop"]), false),
     ] {
         let mut case = Case::new(&[Pagerduty, Pagerduty, Slack]);
-        (case.routes[1].id, case.routes[1].namespace) = ("shop".into(), Some("shop".into()));
+        (case.routes[1].id, case.routes[1].namespaces) = ("shop".into(), Some(vec!["shop".into()]));
         case.send_all();
         assert_eq!(case.decide(&Triage::Acknowledge, &rights).send(), [Acknowledged; 3]);
         spread_to_bank(case.at(2));

@@ -83,10 +83,27 @@ fn namespaced_channel_gets_only_its_own() {
         ("shop", "Node", "", false),
     ] {
         let mut case = Case::new(&[Webhook]);
-        case.routes[0].namespace = Some("shop".into());
+        case.routes[0].namespaces = Some(vec!["shop".into()]);
         case.issue.metadata.namespace = Some(stored_in.into());
         (case.issue.spec.resource.kind, case.issue.spec.resource.namespace) = (kind.into(), about.into());
         assert_eq!(case.send() == [Opened], is_selected, "{kind} of {about} in {stored_in}");
+    }
+}
+
+#[test]
+fn team_channel_covers_its_patterns() {
+    for (stored_in, about, is_selected) in [
+        ("shop", "shop", true),
+        ("shop-eu", "shop-eu", true),
+        ("shopping", "shopping", false),
+        ("shop-eu", "shop", false),
+        ("bank", "shop-eu", false),
+    ] {
+        let mut case = Case::new(&[Webhook]);
+        case.routes[0].namespaces = Some(vec!["shop".into(), "shop-*".into()]);
+        case.issue.metadata.namespace = Some(stored_in.into());
+        case.issue.spec.resource.namespace = about.into();
+        assert_eq!(case.send() == [Opened], is_selected, "{about} in {stored_in}");
     }
 }
 
@@ -218,7 +235,7 @@ fn silence_has_a_reason() {
     let cases: [(Change, &str); 5] = [
         (|case| case.routes.clear(), "no notification channel"),
         (
-            |case| case.routes[0].namespace = Some("bank".into()),
+            |case| case.routes[0].namespaces = Some(vec!["bank".into()]),
             "covers the namespace",
         ),
         (|case| case.routes[0].rules.clear(), "No rule"),

@@ -37,7 +37,7 @@ fn route(name: &str, namespace: &str) -> Route {
         name: name.into(),
         kind: ChannelType::Webhook,
         policy: None,
-        namespace: Some(namespace.into()),
+        namespaces: Some(vec![namespace.into()]),
         rules: Vec::new(),
         throttle: None,
         templates: Default::default(),

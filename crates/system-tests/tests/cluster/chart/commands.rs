@@ -105,7 +105,8 @@ fn two_slack_urls_are_refused() {
 #[ignore = "needs helm"]
 fn values_of_team_guide_render() {
     let guide = include_str!("../../../../../docs/how-to/teams.md");
-    let objects = objects(guide.split("```").nth(1).unwrap().trim_start_matches("yaml\n"));
+    let mut blocks = guide.split("```").filter_map(|it| it.strip_prefix("yaml\n"));
+    let objects = objects(blocks.find(|it| it.contains("onCall:")).unwrap());
     for expected in [
         ("OPSDECK_WEEKLY_REVIEW", "Monday 09:00"),
         ("OPSDECK_ON_CALL", "/etc/opsdeck/on-call/on-call.yaml"),
