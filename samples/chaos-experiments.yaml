@@ -82,7 +82,7 @@ spec:
   policyRef: chaos-safety
   ruleName: chaos-experiment-approval
   requiredApprovers: 1
-  timeoutMinutes: 30
+  timeoutMinutes: 720
   blastRadius:
     description: >-
       pod_failure on StatefulSet staging/ledger-db: 1 of 3 pods unavailable for 3 minutes

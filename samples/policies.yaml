@@ -13,7 +13,7 @@ spec:
         severities: [critical, high]
       mode: quorum
       requiredApprovers: 2
-      timeoutMinutes: 30
+      timeoutMinutes: 720
     - name: resources-auto
       match:
         actionTypes: [AdjustResources, RestartDeployment, AdjustHPA]

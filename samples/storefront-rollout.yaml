@@ -125,7 +125,7 @@ spec:
   policyRef: shop-changes
   ruleName: rollback-quorum
   requiredApprovers: 2
-  timeoutMinutes: 30
+  timeoutMinutes: 720
   blastRadius:
     description: >-
       9 pods behind 3 services (storefront, storefront-assets, storefront-preview); 3 pods are

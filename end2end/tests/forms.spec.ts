@@ -100,6 +100,51 @@ for (const javaScriptEnabled of [true, false])
       expect(await list(server.url, "postmortems", "key-of-mira")).toMatchObject([{ rootCause: "a leak", impact: "no orders" }]);
     });
 
+    test("newer owner of a follow-up needs a tick", async ({ page }) => {
+      await using server = await startServer({ keys: KEYS, objects: OBJECTS });
+      const post = (verb: string, body: object) => server.post("key-of-tomasz", `/postmortems/api-review/${verb}?namespace=shop`, body);
+      const followUp = async () => (await list(server.url, "postmortems", "key-of-mira"))[0].followUps[0];
+      expect(await post("follow-ups", { text: "Add an index" })).toBe(200);
+      await openAs(page, server.url + POST_MORTEM, "key-of-mira");
+      await ready(page);
+      await formToggle(page, "Owner and date").click();
+      await page.getByRole("textbox", { name: "Owner" }).fill("Mira");
+      expect(await post("update-follow-up", { id: (await followUp()).id, owner: "Tomasz" })).toBe(200);
+      if (!javaScriptEnabled) await button(page, "Save").click();
+      await expect(page.locator(".field .notice")).toContainText("Tomasz");
+      await field(page, "Replace it with mine").check();
+      await button(page, "Save").click();
+      await expect.poll(followUp).toMatchObject({ owner: "Mira" });
+    });
+
+    test("other selectors keep the values and the origin", async ({ page }) => {
+      await using server = await startServer({ keys: KEYS, objects: OBJECTS });
+      await openAs(page, `${server.url}/silences/new?namespace=shop&workload=api&incident=shop/api-latency`, "key-of-mira");
+      await ready(page);
+      await page.getByRole("radio", { name: "Namespace shop" }).check();
+      await page.getByRole("radio", { name: "4 hours" }).check();
+      await field(page, "Reason").fill("Load test");
+      await button(page, "Other selectors").click();
+      await expect(field(page, "Workload")).toHaveValue("");
+      await ready(page);
+      await expect(page.getByRole("radio", { name: "4 hours" })).toBeChecked();
+      await field(page, "Reason").press("Enter");
+      await expect(page).toHaveURL(server.url + INCIDENT);
+      expect(await list(server.url, "silences", "key-of-mira")).toMatchObject([{ namespace: "shop", reason: "Load test" }]);
+    });
+
+    test("question repeats the pressed button", async ({ page }) => {
+      await using preview = await startPreview();
+      const waiting = () => list(preview.url, "approvals?state=Pending&q=booking-api", KEY.admin);
+      await expect.poll(waiting).toHaveLength(1);
+      const [broken] = await list(preview.url, "incidents?resource=booking-api", KEY.admin);
+      await openAs(page, `${preview.url}${address("incidents", broken)}/fix`, KEY.admin);
+      await button(page, "Propose to stop it").click();
+      await field(page, "Continue anyway").check();
+      await button(page, "Send again").click();
+      await expect.poll(waiting).toMatchObject([{ actions: [{ type: "ScaleDeployment" }] }]);
+    });
+
     test("admin deletes a runbook", async ({ page }) => {
       await using server = await startServer({ keys: KEYS });
       const trigger = { signalType: "latency", severity: "low", resourceKind: "Deployment" };
@@ -192,6 +237,16 @@ test("cause form returns with its saved rule", async ({ page }) => {
   await button(page, "Save cause and rule").click();
   await expect(page).toHaveURL(server.url + INCIDENT);
   expect(await list(server.url, "log-rules", "key-of-mira")).toMatchObject([{ advice: "Activate it at the gateway." }]);
+});
+
+test("freezes of one scope share their button", async ({ page }) => {
+  await using preview = await startPreview();
+  for (const [key, namespace] of [[KEY.admin, "travel"], [KEY.admin, "shop"], [KEY.operator, "travel"]] as const)
+    await fetch(`${preview.url}/api/v1/fix-settings/freeze`, { method: "POST", headers: { "X-API-Key": key }, body: JSON.stringify({ namespace, reason: "Sale" }) });
+  await openAs(page, `${preview.url}/settings`, KEY.admin);
+  await page.getByRole("link", { name: "Freeze fixes" }).click();
+  await expect(page.locator(".freeze", { hasText: "travel" })).toContainText(/preview has frozen.*preview-operator has frozen/);
+  await expect(button(page, "End freeze")).toHaveCount(2);
 });
 
 test("key with a foreign character gets a message", async ({ page }) => {

@@ -39,4 +39,20 @@ test.describe("on a phone without JavaScript", () => {
     expect(await page.evaluate(() => document.documentElement.scrollWidth)).toBe(PHONE.width);
     await expect(page.getByRole("heading", { level: 1 })).toHaveText("REST API");
   });
+
+  test("short words stay whole", async ({ page }) => {
+    await page.goto("/docs/api");
+    const broken = await page.evaluate(() => {
+      for (const section of document.querySelectorAll("details")) section.open = true;
+      const [texts, range, found] = [document.createTreeWalker(document.body, NodeFilter.SHOW_TEXT), new Range(), [] as string[]];
+      while (texts.nextNode())
+        for (const { 0: word, index } of texts.currentNode.textContent!.matchAll(/\b(default|boolean|integer)\b/g)) {
+          range.setStart(texts.currentNode, index);
+          range.setEnd(texts.currentNode, index + word.length);
+          if (range.getClientRects().length > 1) found.push(word);
+        }
+      return found;
+    });
+    expect(broken).toEqual([]);
+  });
 });

@@ -84,6 +84,7 @@ test("a change by somebody else needs confirmation", async ({ page }) => {
   expect((await fetch(`${server.url}/api/v1/runbooks/rotate?namespace=shop`, update)).status).toBe(200);
   await button(page, "Save runbook").click();
   await expect(page.getByRole("alert")).toContainText("Somebody else has changed this runbook");
+  await expect(page.getByRole("link", { name: "Show their version" })).toHaveAttribute("href", "/runbooks/shop/rotate");
   await button(page, "Save runbook").click();
   await expect(page.locator(".lead")).toHaveText("mine");
 });
@@ -107,6 +108,16 @@ test("leaving with unsaved changes needs confirmation", async ({ page }) => {
   await page.close({ runBeforeUnload: true });
   expect((await dialog).type()).toBe("beforeunload");
   await (await dialog).accept();
+});
+
+test("team starts in its namespace and its language", async ({ page }) => {
+  await using server = await startServer({ keys: "- {key: key-of-shop, role: operator, name: shop, namespaces: [shop]}" });
+  await openAs(page, `${server.url}/runbooks/new`, "key-of-shop");
+  await page.goto(`${server.url}/runbooks/new?lang=pt-BR`);
+  await expect(page.getByLabel("Namespace")).toHaveValue("shop");
+  await page.getByLabel("Ação", { exact: true }).selectOption("ScaleDeployment");
+  await button(page, "Salvar runbook").click();
+  await expect(page.getByRole("alert")).toContainText("Informe um valor para replicas.");
 });
 
 test("viewers cannot edit", async ({ page }) => {

@@ -83,15 +83,18 @@ impl Editor {
     }
 
     /// Returns the refusal that the next page shows. Without a session, that is the sign-in page,
-    /// from which the user can copy the content of the form.
-    pub fn refusal(&self, error: Option<ApiError>, is_signed_in: bool) -> Option<Submission> {
+    /// from which the user can copy the content of the form. A question repeats `button`.
+    pub fn refusal(&self, error: Option<ApiError>, button: &str, is_signed_in: bool) -> Option<Submission> {
         let (path, label, text) = match self {
             Self::Runbook(editor) => (editor.api_path(), "Runbook", editor.typed_values()),
             Self::Fix(editor) => (editor.api_path(), "Proposal", editor.typed_values()),
             Self::Proposal(editor) => (editor.api_path(), "Reason", editor.typed_values()),
         };
         let error = if is_signed_in { error? } else { ApiError::new(401, "") };
-        let fields = Query::default().and("act", &path).and("text", &text);
+        let fields = Query::default()
+            .and("act", &path)
+            .and("text", &text)
+            .with("button", button);
         Some(Submission::new(&fields.and("label.text", label), Err(error)))
     }
 

@@ -5,11 +5,15 @@ mod names;
 
 pub use names::Names;
 
-use crate::incidents::{people::triage::Triage, record::annotations};
+use crate::incidents::{
+    people::triage::Triage,
+    record::{annotations, correction},
+};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     Phrase, Silence,
     fix::{Fix, Freeze},
+    log_rule::{IncidentPatterns, LogRule},
     phrase,
 };
 use opsdeck_remediation::actions;
@@ -18,6 +22,9 @@ use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
 const MAX_USUAL_SNOOZE: SignedDuration = SignedDuration::from_hours(7 * 24);
+const MAX_USUAL_SILENCE: SignedDuration = SignedDuration::from_hours(90 * 24);
+/// A form shows the end of a silence without its seconds, and sends it back that way.
+const FORM_PRECISION: SignedDuration = SignedDuration::from_mins(1);
 /// A larger number without a unit can be meant as bytes.
 const MIN_USUAL_BYTES: f64 = 1024.0 * 1024.0;
 
@@ -76,8 +83,8 @@ pub fn missing_units(proposed: &[Action]) -> Vec<Question> {
 
 /// Asks if a new silence takes the place of an equal one that lasts longer.
 pub fn shortened_silence(old: &Silence, new: &Silence, now: Timestamp) -> Option<Question> {
-    let new_end = moment::parse(new.ends_at.as_deref()?)?;
-    let text = match old.ends_at.as_deref().and_then(moment::parse) {
+    let new_end = end_of(new)?;
+    let text = match end_of(old) {
         Some(end) if end <= new_end => return None,
         Some(end) => phrase!(
             "A silence with the same selectors and reason ends in {}. Replace it with this shorter one?",
@@ -87,6 +94,79 @@ pub fn shortened_silence(old: &Silence, new: &Silence, now: Timestamp) -> Option
     };
     let subject = json!(["silence", old.id, old.ends_at]).to_string();
     Some(Question { subject, text })
+}
+
+/// Asks if an edit makes an active silence end sooner. A colleague may have extended the silence
+/// since the form was opened.
+pub fn shortening_edit(old: &Silence, new: &Silence, now: Timestamp) -> Option<Question> {
+    let old_end = end_of(old)?;
+    if !old.active || old_end.duration_since(end_of(new)?) < FORM_PRECISION {
+        return None;
+    }
+    Some(Question {
+        subject: json!(["edit", old.id, old.ends_at]).to_string(),
+        text: phrase!(
+            "At present, this silence ends in {}. Shorten it?",
+            length(old_end.duration_since(now))
+        ),
+    })
+}
+
+/// Asks about an end that can have the wrong year, unless the edited silence lasts as long already.
+pub fn long_silence(old: Option<&Silence>, new: &Silence) -> Option<Question> {
+    let end = end_of(new)?;
+    let duration = end.duration_since(moment::parse(new.starts_at.as_deref()?)?);
+    let is_usual = duration <= MAX_USUAL_SILENCE || new.max_severity.is_some() || new.window.is_some();
+    if is_usual || old.and_then(end_of) >= Some(end) {
+        return None;
+    }
+    let text = phrase!(
+        "This silence stops all notifications for {}. Silence for that long?",
+        length(duration)
+    );
+    Some(Question::new(text))
+}
+
+fn end_of(silence: &Silence) -> Option<Timestamp> {
+    moment::parse(silence.ends_at.as_deref()?)
+}
+
+/// Asks before a cause takes the place of the one that somebody else has named.
+pub fn replaced_cause(issue: &Issue, cause: &str, by: &str) -> Option<Question> {
+    let correction = correction::of(issue)?;
+    let (author, earlier) = (correction.by, correction.cause?);
+    if author == by || earlier == cause {
+        return None;
+    }
+    let text = phrase!("{author} has named the cause “{earlier}”. Replace it with yours?");
+    Some(Question::new(text))
+}
+
+/// `old` is the rule with the same text and scope.
+pub fn replaced_rule(old: &LogRule, new: &LogRule) -> Option<Question> {
+    if old.author == new.author || (&old.title, &old.advice) == (&new.title, &new.advice) {
+        return None;
+    }
+    Some(Question {
+        subject: json!(old).to_string(),
+        text: phrase!(
+            "{} has saved the rule “{}” for this text. Replace that rule?",
+            old.author,
+            old.title
+        ),
+    })
+}
+
+/// Asks about a new rule that would not have recognized its own incident.
+pub fn unmatched_rule(found: &IncidentPatterns) -> Option<Question> {
+    if found.stored_lines == 0 || found.matching_lines > 0 {
+        return None;
+    }
+    let text = phrase!(
+        "No stored line of this incident has the words “{}”. Is the text correct?",
+        found.text
+    );
+    Some(Question::new(text))
 }
 
 /// Asks before the freezes that several people have set for one scope end together.

@@ -62,8 +62,9 @@ async fn submit(State(pages): State<Pages>, uri: Uri, form: PostedForm) -> Respo
         Ok(None) => None,
         Err(error) => Some(error),
     };
+    let button = form.fields.first("button").unwrap_or_default();
     let outcome = FormOutcome {
-        action: editor.refusal(error, form.auth.caller().is_ok()),
+        action: editor.refusal(error, button, form.auth.caller().is_ok()),
         page: Some(editor),
         ..FormOutcome::default()
     };
@@ -75,6 +76,7 @@ async fn submit(State(pages): State<Pages>, uri: Uri, form: PostedForm) -> Respo
 async fn open(pages: &Pages, auth: &AuthResult, language: Language, uri: &Uri) -> Editor {
     let api = pages.api_client(auth.clone()).in_language(language);
     let choices = EditorChoices {
+        language,
         signals: Signal::KNOWN,
         actions: &ACTIONS,
         param_errors: |step| {

@@ -40,7 +40,11 @@ pub(super) fn result_view(state: FormState, object: ObjectRef) -> AnyView {
         let (is_sending, answers) = results.get();
         let messages = answers.into_iter().map(|(verb, answer)| match &answer.error {
             None if verb == "bulk" => bulk_results(list, &Vec::from_iter(answer.results.iter().flat_map(convert))),
-            None => view! { {success_message(&verb)} " " },
+            None => {
+                // An acknowledgement tells which alerts it has stopped.
+                let own = answer.results.first().and_then(|it| it["result"]["message"].as_str());
+                view! { {own.unwrap_or(success_message(&verb)).to_owned()} " " }
+            }
             Some(error) => {
                 let link = match error.status {
                     // The input is wrong, not the page.
@@ -105,12 +109,18 @@ pub(crate) fn refusal_notice(answer: &Submission, links: Option<AnyView>) -> Opt
 /// Renders the question with which the API has answered the form of this path.
 pub(super) fn question(state: FormState, path: String, has_focus: bool) -> AnyView {
     let question = move || {
-        let (id, text) = state.answer(|it| it == path)?.question()?;
+        let answer = state.answer(|it| it == path)?;
+        let (id, text) = answer.question()?;
+        // An editor has several buttons that save, and the nearest one can propose something else.
+        let button = answer.values.get("button").map(|value| {
+            view! { <div class="buttons"><button class="btn" type="submit" name="button" value=value.clone()>{tr("Send again")}</button></div> }
+        });
         Some(view! {
             <div class="notice question" role="alert" tabindex="-1" autofocus=has_focus>
                 <p><b>{capitalize(&text)}</b></p>
                 <p>{tr("Nothing is saved yet. Change the form, or confirm and send it again.")}</p>
                 <label class="check"><input type="checkbox" name=ANSWER value=id /> {tr("Continue anyway")}</label>
+                {button}
             </div>
         })
     };
@@ -134,6 +144,13 @@ fn in_words_of_form(answer: &Submission, error: &ApiError) -> ApiError {
             error.message = error.message.replace(name, &format!("“{label}”"));
         }
     }
+    // A name that is also a plain word stands for its field only as the subject of the message.
+    if let (400, Some((name, rest))) = (error.status, error.message.split_once(' '))
+        && let Some(label) = answer.labels.get(&name.to_ascii_lowercase())
+        && !label.eq_ignore_ascii_case(name)
+    {
+        error.message = format!("“{label}” {rest}");
+    }
     // The server tells why a fix cannot be undone.
     if answer.path.contains("/undo?") {
         error.reason = None;
@@ -152,11 +169,13 @@ fn bulk_results(list: &str, results: &[BulkItem]) -> AnyView {
         total if list == "/approvals" => tr_format!("{} of {} approvals recorded", done.clone().count(), total),
         total => tr_format!("{} of {} incidents updated", done.clone().count(), total),
     };
-    let has_failed = failed.clone().next().is_some();
+    let needs_attention = results
+        .iter()
+        .any(|result| !is_done(&result) || result.message.is_some());
     let items = failed.chain(done).map(|result| {
         let name = result.name.as_str();
         let message = match result.code {
-            ..400 => tr("Done.").to_owned(),
+            ..400 => result.message.as_deref().unwrap_or(tr("Done.")).to_owned(),
             status => error_message(&ApiError {
                 status,
                 ..convert(&json!(result)).unwrap_or_default()
@@ -173,7 +192,7 @@ fn bulk_results(list: &str, results: &[BulkItem]) -> AnyView {
         }
     });
     view! {
-        <details class="more" open=has_failed>
+        <details class="more" open=needs_attention>
             <summary>{summary}</summary>
             <ul>{items.collect_view()}</ul>
         </details>
@@ -264,6 +283,19 @@ mod tests {
         let error = ApiError::new(400, "expiresIn needs a name of a unit");
         let error = in_words_of_form(&Submission::new(&fields, Err(error.clone())), &error);
         assert_eq!(error_message(&error), "“Lifetime” needs a name of a unit.");
+    }
+
+    #[test]
+    fn subject_of_refusal_becomes_the_label() {
+        let fields = opsdeck_api::Query::parse("label.text=Comment&label.reason=Reason");
+        for (message, shown) in [
+            ("text is required", "“Comment” is required."),
+            ("reason is required", "Reason is required."),
+        ] {
+            let error = ApiError::new(400, message);
+            let error = in_words_of_form(&Submission::new(&fields, Err(error.clone())), &error);
+            assert_eq!(error_message(&error), shown);
+        }
     }
 
     #[test]

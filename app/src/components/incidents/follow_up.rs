@@ -36,9 +36,13 @@ pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, not
     } else {
         tr("Mark as done")
     };
+    let mut fields = with_owner_and_date(id, item);
+    for (name, value) in [("previousOwner", &item.owner), ("previousDue", &item.due)] {
+        fields.push(FormField::hidden(name, value.as_deref().unwrap_or_default()));
+    }
     let plan = Form {
         consequence: ().into_any(),
-        fields: with_owner_and_date(id, item),
+        fields,
         button: tr("Save").into(),
     };
     let owner = item.owner.clone().unwrap_or_else(|| tr("No owner").into());

@@ -41,6 +41,7 @@ pub(crate) fn notes(incident: &IncidentItem, earlier: Option<Correction>) -> Any
 
 fn correction(title: String, correction: Correction) -> AnyView {
     let severities = correction.severity.zip(correction.original_severity);
+    let severities = severities.filter(|(new, old)| new != old);
     view! {
         <div class="notice">
             <p><b>{title}</b> " " <Ago at=correction.at /></p>

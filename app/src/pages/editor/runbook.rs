@@ -3,6 +3,7 @@
 mod draft;
 
 use crate::{
+    Language,
     base::{
         access::{has_role, has_role_anywhere, limit, read_only_reason},
         client::{ApiError, ServerApi},
@@ -29,6 +30,7 @@ use opsdeck_api::{
     incident::INCIDENTS,
     kinds::SEVERITY,
     runbook::{RunbookItem, RunbookStep},
+    whoami::WhoAmI,
 };
 use std::hash::{DefaultHasher, Hash as _, Hasher as _};
 
@@ -44,11 +46,15 @@ pub struct RunbookEditor {
     unavailable: Option<ApiError>,
     /// Messages by the id of their field.
     errors: StringMap,
+    /// Somebody else has saved the runbook since the form was opened.
+    has_conflict: bool,
 }
 
 /// Values that the custom resources allow.
 #[derive(Clone, Copy, Debug)]
 pub struct EditorChoices {
+    /// The language of the errors, which are found before there is a page to tell it.
+    pub language: Language,
     pub signals: &'static [&'static str],
     pub actions: &'static [ActionInfo],
     /// Returns the parameters that would make a step fail.
@@ -79,6 +85,7 @@ impl RunbookEditor {
             focus: String::new(),
             unavailable: None,
             errors: StringMap::new(),
+            has_conflict: false,
         };
         if let Some(object) = object {
             (editor.draft.runbook.namespace, editor.draft.runbook.name) = object;
@@ -88,6 +95,14 @@ impl RunbookEditor {
                     editor.draft.runbook = response.spec;
                 }
                 Err(error) => editor.unavailable = Some(error),
+            }
+        } else if let Ok(user) = api.get::<Single<WhoAmI>>("/whoami").await {
+            let (scope, namespace) = (
+                user.spec.grants.scope(Role::Operator),
+                &mut editor.draft.runbook.namespace,
+            );
+            if !scope.contains(namespace) {
+                scope.only_namespace().unwrap_or_default().clone_into(namespace);
             }
         }
         editor
@@ -113,7 +128,7 @@ impl RunbookEditor {
             return Err(ApiError::new(400, tr("Correct the marked fields.")));
         }
         if self.draft.version != stored_version {
-            self.draft.version = stored_version;
+            (self.draft.version, self.has_conflict) = (stored_version, true);
             let message =
                 tr("Somebody else has changed this runbook since you opened it. Save again to replace their version.");
             return Err(ApiError::new(409, message));
@@ -200,8 +215,11 @@ impl RunbookEditor {
             true => href("/runbooks"),
             false => object_href("/runbooks", &runbook.namespace, &runbook.name),
         };
+        let theirs = self.has_conflict.then(|| {
+            view! { <p><a class="go" href=back.clone() target="_blank">{tr("Show their version in a new tab")}</a></p> }
+        });
         let content = view! {
-                {hidden("version", &self.draft.version)}
+                {theirs} {hidden("version", &self.draft.version)}
                 <fieldset class="panel">
                     <legend>{tr("Runbook")}</legend>
                     {self.is_new.then(|| fields.field("name", name.required(), &runbook.name))}

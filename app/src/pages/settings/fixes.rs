@@ -44,7 +44,7 @@ pub(super) fn section() -> AnyView {
                 <p class="notice">{with_code(tr("A freeze does not stop `opsdeck fix` in the terminals of your teams. Name their groups in `remediation.freezeReaders`."))}</p>
             })}
             {refusal("/fix-settings/")}
-            {spec.freezes.iter().cloned().map(freeze).collect_view()}
+            {freezes(&spec.freezes)}
             {controls}
             <h3>{tr("Rights and limits")}</h3>
             {facts(&spec)}
@@ -105,18 +105,37 @@ fn facts(settings: &FixSettings) -> AnyView {
     }
 }
 
-fn freeze(freeze: Freeze) -> AnyView {
-    let text = describe_freeze(&freeze);
+/// The freezes of one scope end together, so they share a notice and its button.
+fn freezes(all: &[Freeze]) -> AnyView {
+    let mut scopes = Vec::new();
+    for freeze in all {
+        if !scopes.contains(&freeze.namespace) {
+            scopes.push(freeze.namespace.clone());
+        }
+    }
+    let notices = scopes.into_iter().map(|namespace| frozen_scope(all, namespace));
+    notices.collect_view().into_any()
+}
+
+fn frozen_scope(all: &[Freeze], namespace: Option<String>) -> AnyView {
+    let lines = all.iter().filter(|it| it.namespace == namespace).map(|freeze| {
+        let age = freeze
+            .since
+            .clone()
+            .map(|at| view! { <span class="faint">" · " <Ago at=at /></span> });
+        view! { <p>{describe_freeze(freeze)} {age}</p> }
+    });
+    let lines = lines.collect_view();
     // A question belongs to the path, and must not appear at the freeze of another namespace.
-    let path = format!("{UNFREEZE}#{}", freeze.namespace.as_deref().unwrap_or_default());
-    let may_end = has_role(Role::Operator, freeze.namespace.as_deref().unwrap_or_default());
+    let path = format!("{UNFREEZE}#{}", namespace.as_deref().unwrap_or_default());
+    let may_end = has_role(Role::Operator, namespace.as_deref().unwrap_or_default());
     let controls = view! {
-        <input type="hidden" name="namespace" value=freeze.namespace />
+        <input type="hidden" name="namespace" value=namespace />
         <button class="btn" type="submit">{tr("End freeze")}</button>
     };
     view! {
         <div class="notice bad freeze">
-            <p>{text} " " {freeze.since.map(|at| view! { <span class="faint"><Ago at=at /></span> })}</p>
+            <div>{lines}</div>
             {may_end.then(|| PostForm::new(&path).returning_to("fixes").view(controls))}
         </div>
     }

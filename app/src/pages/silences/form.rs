@@ -48,7 +48,7 @@ type Scope = (String, Query);
 
 /// The links from this page to itself load it again, so it reads its query only once.
 pub(crate) fn new_silence() -> AnyView {
-    let query = page_query();
+    let query = with_scope_in_fields(page_query());
     let scopes = scopes(&query);
     let values = initial_values(SILENCES_PATH, default_values(&query, &scopes));
     let typed = RwSignal::new(values.clone());
@@ -72,12 +72,14 @@ pub(crate) fn new_silence() -> AnyView {
     let (origin, back) = origin(&query);
     let has_scopes = !scopes.is_empty();
     let what = if has_scopes {
-        scope_fields(scopes, &values, typed)
+        scope_fields(scopes, &values)
     } else {
         selector_fields(&values)
     };
     let controls = view! {
-        {query.first("replaces").map(|id| hidden("replaces", id))}
+        // Enter presses the first button of a form.
+        <button type="submit" hidden=""></button>
+        {["replaces", "incident"].map(|name| query.first(name).map(|value| hidden(name, value))).collect_view()}
         <div class="stack" on:change=on_change>
             {what} {time_fields(&values)}
             {FormField::input("reason", tr("Reason")).required().view(&values)}
@@ -86,7 +88,7 @@ pub(crate) fn new_silence() -> AnyView {
         <div aria-live="polite">{preview.view_or_empty(move |it| it.map(|it| effect(it, has_scopes)).into_any())}</div>
         <div class="buttons">
             {submit_button(typed)}
-            {(!has_scopes).then(|| view! { <button class="btn" type="submit" formmethod="get" formnovalidate="" formaction=href(NEW_SILENCE_PAGE) name="all" value="true">{tr("Show matches")}</button> })}
+            {(!has_scopes).then(|| all_fields_button("btn", tr("Show matches")))}
             {cancel_link(href(&origin))}
         </div>
     };
@@ -108,6 +110,18 @@ pub(crate) fn new_silence() -> AnyView {
             {form}
         </div>
     }
+}
+
+/// Renders a button that opens this page with a field for each selector, and keeps all values.
+fn all_fields_button(class: &'static str, label: &'static str) -> AnyView {
+    let page = href(NEW_SILENCE_PAGE);
+    view! { <button class=class type="submit" formmethod="get" formnovalidate="" formaction=page name="all" value="true">{label}</button> }
+}
+
+/// Turns the scope that [`all_fields_button`] has put into the URL into its selectors.
+fn with_scope_in_fields(query: Query) -> Query {
+    let scope = Query::parse(query.first("selectors").unwrap_or_default());
+    (scope.pairs()).fold(query.without("selectors"), |all, (name, value)| all.with(name, value))
 }
 
 /// Returns the path and the name of the page to which the form returns.
@@ -166,7 +180,7 @@ fn scopes(query: &Query) -> Vec<Scope> {
     {
         return scopes;
     }
-    let all = selectors(&query.clone().without("selectors"));
+    let all = selectors(query);
     if let Some(name) = all.first("workload").or(all.first("node")) {
         if all.first("cause").is_some() {
             scopes.push((tr_format!("This problem in {}", name), all.clone()));
@@ -184,9 +198,7 @@ fn scopes(query: &Query) -> Vec<Scope> {
     scopes
 }
 
-fn scope_fields(scopes: Vec<Scope>, values: &Query, typed: RwSignal<Query>) -> AnyView {
-    let page = href(NEW_SILENCE_PAGE);
-    let all_fields = move || typed.get().without("selectors").with("all", "true").on(&page);
+fn scope_fields(scopes: Vec<Scope>, values: &Query) -> AnyView {
     let choices = scopes.into_iter().map(|(label, selectors)| {
         let (text, path) = (selectors.to_string(), selectors.on(MATCHES_PATH));
         let is_checked = values.first("selectors") == Some(text.as_str());
@@ -202,7 +214,7 @@ fn scope_fields(scopes: Vec<Scope>, values: &Query, typed: RwSignal<Query>) -> A
     view! {
         <fieldset>
             <legend>{tr("What")}</legend>
-            <a class="go aside" href=all_fields rel="external">{tr("Other selectors")}</a>
+            {all_fields_button("aside", tr("Other selectors"))}
             <div class="scopes">{choices}</div>
         </fieldset>
     }
@@ -266,11 +278,11 @@ fn time_fields(values: &Query) -> AnyView {
         <fieldset>
             <legend>{tr("For how long")}</legend>
             <div class="durations">{durations.collect_view()}</div>
-            <div class="pair until">{time("endsAt", tr("End"))}</div>
             <details open={!value(values, "startsAt").is_empty()}>
                 <summary class="aside">{tr("Start later")}</summary>
                 <div class="pair">{time("startsAt", tr("Start"))}</div>
             </details>
+            <div class="pair until">{time("endsAt", tr("End"))}</div>
         </fieldset>
     }
 }

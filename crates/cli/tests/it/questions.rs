@@ -72,6 +72,12 @@ fn silence(mut selectors: Value, duration: &str) -> Value {
     selectors
 }
 
+fn runbook(namespace: &str) -> Value {
+    let trigger = json!({"signalType": "latency", "severity": "low", "resourceKind": "Deployment"});
+    let steps = json!([{"name": "Restart", "action": "RestartDeployment"}]);
+    json!({"name": "restart", "namespace": namespace, "trigger": trigger, "steps": steps})
+}
+
 #[tokio::test]
 async fn unknown_name_is_saved_after_confirmation() {
     let preview = Preview(start().await);
@@ -84,6 +90,7 @@ async fn unknown_name_is_saved_after_confirmation() {
         ("/silences", silenced(json!({"namespace": "travle"})), "travel"),
         ("/silences", silenced(json!({"workload": "itinerery"})), "itinerary"),
         (FREEZE, json!({"namespace": "bilings"}), "billing"),
+        ("/runbooks", runbook("travle"), "travel"),
         (
             "/keys",
             json!({"name": "ci", "role": "viewer", "namespaces": ["shop", "trav*", "shoop"]}),
@@ -111,8 +118,9 @@ async fn unknown_name_is_saved_after_confirmation() {
         ADMIN,
         "true",
         "/incidents/declare",
-        &declared("travel", Some("loyalty")),
+        &declared("travel ", Some("loyalty ")),
     );
+    preview.save(ADMIN, "true", "/runbooks", &runbook("default"));
     preview.save(ADMIN, "", "/incidents/declare", &declared("nowhere", None));
 }
 
@@ -164,6 +172,85 @@ async fn shorter_silence_needs_confirmation() {
     assert_eq!(end(), week["endsAt"]);
     let hour = preview.save(ADMIN, &id, "/silences", &lasting("1h"));
     assert_eq!(end(), hour["endsAt"]);
+}
+
+#[tokio::test]
+async fn edit_asks_before_undoing_an_extension() {
+    let preview = Preview(start().await);
+    let shown = preview.save(
+        ADMIN,
+        "true",
+        "/silences",
+        &silence(json!({"namespace": "travel"}), "1h"),
+    );
+    let (id, end) = (shown["id"].as_str().unwrap(), shown["endsAt"].as_str().unwrap());
+    // A form sends the end without its seconds.
+    let end = format!("{}:00Z", &end[..16]);
+    let edit = json!({"namespace": "travel", "reason": "Tests", "replaces": id, "endsAt": end});
+    preview.save(ADMIN, "true", "/silences", &edit);
+    preview.save(
+        OPERATOR,
+        "true",
+        &format!("/silences/{id}/extend"),
+        &json!({"duration": "7d"}),
+    );
+    let [id, text] = preview.ask("/silences", &edit);
+    assert!(text.contains("ends in 7 days"), "{text}");
+    preview.save(ADMIN, &id, "/silences", &edit);
+}
+
+#[tokio::test]
+async fn silence_in_wrong_year_is_stopped() {
+    let preview = Preview(start().await);
+    let mut body = json!({"namespace": "travel", "reason": "Tests", "endsAt": "2207-01-01T00:00:00Z"});
+    let [id, text] = preview.ask("/silences", &body);
+    assert!(text.ends_with("Silence for that long?"), "{text}");
+    body["replaces"] = preview.save(ADMIN, &id, "/silences", &body)["id"].take();
+    preview.save(ADMIN, "true", "/silences", &body);
+
+    let past = silence(json!({"namespace": "travel", "startsAt": "2020-01-01T00:00:00Z"}), "1h");
+    let refused = preview.post(ADMIN, "true", "/silences", &past);
+    assert!(refused.text.contains("choose a later start"), "{refused:?}");
+}
+
+#[tokio::test]
+async fn cause_of_a_colleague_needs_confirmation() {
+    let preview = Preview(start().await);
+    for (workload, route) in [("tickets", "/cause"), ("loyalty", "/correct")] {
+        let path = preview.incident(workload, route);
+        for own in ["Ful disk", "Full disk"] {
+            preview.save(OPERATOR, "true", &path, &json!({"cause": own}));
+        }
+        let body = json!({"cause": "Expired key"});
+        let [id, text] = preview.ask(&path, &body);
+        assert!(
+            text.starts_with("preview-operator has named the cause “Full disk”"),
+            "{text}"
+        );
+        assert_eq!(
+            preview.save(ADMIN, &id, &path, &body)["correction"]["cause"],
+            "Expired key"
+        );
+    }
+}
+
+#[tokio::test]
+async fn doubtful_log_rule_needs_confirmation() {
+    let preview = Preview(start().await);
+    let path = preview.incident("tickets", "/cause");
+    let rule = |text, advice| json!({"cause": "Old series", "recognize": true, "text": text, "advice": advice});
+    let [_, text] = preview.ask(&path, &rule("the airline expcts series", "Wait"));
+    assert!(text.starts_with("No stored line"), "{text}");
+    preview.save(
+        OPERATOR,
+        "true",
+        &path,
+        &rule("the airline expects series", "Restart it"),
+    );
+    let [_, text] = preview.ask(&path, &rule("the airline expects series", "Wait"));
+    assert!(text.ends_with("Replace that rule?"), "{text}");
+    let rules = preview.get("/log-rules")["items"].take();
+    assert!(rules[0]["advice"] == "Restart it" && rules[1].is_null(), "{rules}");
 }
 
 #[tokio::test]

@@ -97,6 +97,8 @@ pub fn add(postmortem: &PostMortem, body: &FollowUpBody) -> Result<PlannedWrite,
         owner: body.owner.clone(),
         due: body.due.clone(),
         done: Some(false),
+        previous_owner: None,
+        previous_due: None,
     };
     if body.owner.is_none() && body.due.is_none() && !RECORD.read_or_default(postmortem).contains_key(&change.id) {
         return Ok(write);
@@ -107,10 +109,18 @@ pub fn add(postmortem: &PostMortem, body: &FollowUpBody) -> Result<PlannedWrite,
 }
 
 pub fn update(postmortem: &PostMortem, change: &FollowUpChange) -> Result<PlannedWrite, PostMortemError> {
-    match list(postmortem).iter().any(|it| it.id == change.id) {
-        true => store(postmortem, change),
-        false => Err(PostMortemError::Invalid("id", UNKNOWN_ID.into())),
+    let Some(stored) = list(postmortem).into_iter().find(|it| it.id == change.id) else {
+        return Err(PostMortemError::Invalid("id", UNKNOWN_ID.into()));
+    };
+    for (new, read, stored) in [
+        (&change.owner, &change.previous_owner, stored.owner),
+        (&change.due, &change.previous_due, stored.due),
+    ] {
+        if new.is_some() && read.as_ref().is_some_and(|read| *read != stored.unwrap_or_default()) {
+            return Err(PostMortemError::Outdated);
+        }
     }
+    store(postmortem, change)
 }
 
 /// Returns the write that hands the progress of each reworded follow-up to its new text.

@@ -259,6 +259,19 @@ mod tests {
         }
     }
 
+    /// The browser tests share one preview, which can run for an hour on a slow machine.
+    #[test]
+    fn pending_requests_last_for_hours() {
+        let objects = objects(noon());
+        let requests = objects.iter().filter(|it| it["kind"] == "ApprovalRequest");
+        for request in requests.filter(|it| it["status"]["state"] == "Pending") {
+            let created: jiff::Timestamp = text(request, "/metadata/creationTimestamp").parse().expect("a time");
+            let timeout = request["spec"]["timeoutMinutes"].as_i64().expect("a timeout");
+            let minutes_left = timeout - noon().duration_since(created).as_mins();
+            assert!(minutes_left > 8 * 60, "{:?}", key(request));
+        }
+    }
+
     #[test]
     fn references_resolve() {
         let objects = objects(noon());

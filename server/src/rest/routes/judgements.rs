@@ -22,6 +22,7 @@ use opsdeck_domain::{
     access::audit::AuditAction,
     formats::text::typed_line,
     incidents::{people::judgement, record::correction::MAX_CAUSE_CHARS},
+    questions,
 };
 use opsdeck_resources::{Address, Issue, ResourceRef, Severity, is_dns_label};
 
@@ -63,6 +64,10 @@ pub(crate) async fn correct_incident(
     }
     request.mask_texts::<Issue>(&name, &mut cause)?;
     let by = request.caller.principal.name.clone();
+    if let Some(cause) = &cause {
+        let shown = request.find::<Issue>(&request.snapshot(), &name)?.object.clone();
+        (request.confirmation).require(|| questions::replaced_cause(&shown, cause, &by))?;
+    }
     let rule = move |issue: &Issue, now| {
         let plan = judgement::correct(issue, severity.as_ref(), cause.as_deref(), &by, now);
         plan.map_err(Error::not_possible)
@@ -80,7 +85,10 @@ pub(crate) async fn correct_incident(
 pub(crate) async fn declare_incident(request: ApiRequest, Json(body): Json<DeclareBody>) -> Result<Response, Error> {
     let mut title = line("title", &body.title, MAX_TITLE_CHARS)?;
     let severity = severity(body.severity.as_deref().unwrap_or("high"))?;
-    let resource = declared_resource(body.namespace, body.workload.as_deref())?;
+    let resource = declared_resource(
+        body.namespace.trim().to_owned(),
+        body.workload.as_deref().map(str::trim),
+    )?;
     let snapshot = request.snapshot();
     request.require_synced::<Issue>()?;
     request.app.credentials(&resource.namespace).mask_repeats(&mut title);

@@ -23,6 +23,7 @@ use opsdeck_domain::{
         people::judgement,
         record::correction::MAX_CAUSE_CHARS,
     },
+    questions::{self, Question},
 };
 use opsdeck_resources::{AIInsight, Issue, Typed as _};
 
@@ -74,14 +75,19 @@ pub(crate) async fn get_incident_patterns(Path(name): Path<String>, request: Api
     request.require_synced::<AIInsight>()?;
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored();
-    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
-    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
     let text = request.params.get("text");
     if text.is_some_and(|it| it.chars().count() > MAX_TEXT_CHARS) {
         return Err(Error::invalid("text", "the text is too long: use up to 200 characters"));
     }
-    let found = patterns::of(&report, text);
+    let found = patterns_of(&request, issue, text);
     Ok(request.with_warnings(request.json(&Single::<_, ()>::report("IncidentPatterns", found))?))
+}
+
+fn patterns_of(request: &ApiRequest, issue: &Issue, text: Option<&str>) -> IncidentPatterns {
+    let snapshot = request.snapshot();
+    let insight = (snapshot.table::<AIInsight>()).get(issue.namespace(), &report::insight_name(issue));
+    let report = redaction::report(issue, insight.map(|row| &**row.stored()), &request.scope());
+    patterns::of(&report, text)
 }
 
 /// Name the cause of an incident
@@ -99,6 +105,7 @@ pub(crate) async fn name_incident_cause(
     let mut text = printable(body.text.unwrap_or_default().trim()).to_string();
     let snapshot = request.snapshot();
     let issue = request.find::<Issue>(&snapshot, &name)?.stored().clone();
+    let shown = request.find::<Issue>(&snapshot, &name)?.object.clone();
     // The roles come first, because an error about a masked text could confirm a guess.
     request.require_role_for(&*issue)?;
     let mut scoped = None;
@@ -109,17 +116,33 @@ pub(crate) async fn name_incident_cause(
     }
     request.mask_texts::<Issue>(&name, [&mut cause, &mut advice, &mut text])?;
     let by = request.caller.principal.name.clone();
+    let mut saved = None;
     if let Some(mut rule) = scoped {
         let credentials = request.app.credentials(issue.namespace());
         [rule.title, rule.advice, rule.text] = [&cause, &advice, &text].map(|it| credentials.mask(it));
-        let rule = log_rules::completed(rule, &by, request.now)?;
-        store(&request, &rule, SAVED_EVENT, |stored| stored.add(&rule)).await?;
+        saved = Some(log_rules::completed(rule, &by, request.now)?);
     } else if !advice.is_empty() {
         cause = with_advice(&cause, &advice)?;
+    }
+    request.confirmation.require(|| {
+        let about_rule = saved.as_ref().and_then(|rule| question_about(&request, &issue, rule));
+        questions::replaced_cause(&shown, &cause, &by)
+            .into_iter()
+            .chain(about_rule)
+    })?;
+    if let Some(rule) = &saved {
+        store(&request, rule, SAVED_EVENT, |stored| stored.add(rule)).await?;
     }
     let correct =
         move |issue: &Issue, now| judgement::correct(issue, None, Some(&cause), &by, now).map_err(Error::not_possible);
     Ok(request.write_response(&*request.update(&name, AuditAction::IssueCorrected, correct).await?))
+}
+
+fn question_about(request: &ApiRequest, issue: &Issue, rule: &LogRule) -> Option<Question> {
+    match visible(request).iter().find(|it| it.id == rule.id) {
+        Some(old) => questions::replaced_rule(old, rule),
+        None => questions::unmatched_rule(&patterns_of(request, issue, Some(&rule.text))),
+    }
 }
 
 /// Without a rule, the correction is the only place for the advice.

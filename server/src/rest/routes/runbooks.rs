@@ -67,6 +67,12 @@ pub(crate) async fn save_fix_as_runbook(Path(name): Path<String>, request: ApiRe
 
 async fn create(request: &ApiRequest, address: Address, input: &RunbookInput) -> Result<Response, Error> {
     let planned = input.create(&address)?;
+    request.require_role_in(&address.namespace)?;
+    // Every cluster has this namespace, but Opsdeck may know only those with workloads.
+    if address.namespace != "default" {
+        let unknown = || request.check_names(|names| names.namespace(&address.namespace));
+        request.confirmation.require(unknown)?;
+    }
     let created = request.create(address, AuditAction::RunbookCreated, planned).await?;
     let mut response = runbook_response(request, &created);
     *response.status_mut() = StatusCode::CREATED;

@@ -114,11 +114,12 @@ pub(crate) async fn create_silence(request: ApiRequest, Json(mut body): Json<Sil
     if let Some(id) = &body.replaces {
         let old = find_for_write(&request, id).await?;
         silence = edited(&old, &body, &request.caller.principal.name, request.now)?;
-        replaced = Some(ended_now(old, &request));
+        replaced = Some(old);
     } else if request.confirmation.is_wanted() {
         read_stored(&request).await?;
     }
     (request.confirmation).require(|| questions_about(&request, &silence, replaced.as_ref()))?;
+    let replaced = replaced.map(|old| ended_now(old, &request));
     let create = |stored: &mut StoredSilences| {
         let mut event = Event::Created;
         if let Some(old) = &replaced {
@@ -150,6 +151,8 @@ fn questions_about(request: &ApiRequest, silence: &Silence, replaced: Option<&Si
         let equal = visible(request).into_iter().find(|it| it.id == silence.id);
         all.extend(equal.and_then(|old| questions::shortened_silence(&old, silence, request.now)));
     }
+    all.extend(replaced.and_then(|old| questions::shortening_edit(old, silence, request.now)));
+    all.extend(questions::long_silence(replaced, silence));
     all
 }
 

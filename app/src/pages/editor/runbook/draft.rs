@@ -157,11 +157,8 @@ impl Draft {
                 );
             }
             for error in (choices.param_errors)(step) {
-                check(
-                    false,
-                    &id(&format!("param.{}", error.param)),
-                    &error.fill(tr(error.message)),
-                );
+                let message = choices.language.translation(error.message).unwrap_or(error.message);
+                check(false, &id(&format!("param.{}", error.param)), &error.fill(message));
             }
         }
         errors
@@ -204,6 +201,7 @@ mod tests {
             ..ActionInfo::default()
         };
         EditorChoices {
+            language: crate::Language::English,
             signals: &[],
             actions: vec![patch_config].leak(),
             param_errors: |_| Vec::new(),

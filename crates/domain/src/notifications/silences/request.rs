@@ -25,8 +25,12 @@ pub fn requested(body: &SilenceBody, author: &str, now: Timestamp) -> Result<Sil
     let may_last = silence.ends_at.is_some() || silence.max_severity.is_some() || silence.window.is_some();
     let message = "the silence needs an end: set endsAt, or a duration such as 2h";
     require(may_last, "endsAt", message)?;
-    let message = "endsAt is in the past: choose a later end";
-    require(now < super::ends_at(&silence), "endsAt", message)?;
+    let is_to_come = now < super::ends_at(&silence);
+    if filled(&body.duration).is_some() {
+        let message = "startsAt is so far in the past that the silence is over: choose a later start";
+        require(is_to_come, "startsAt", message)?;
+    }
+    require(is_to_come, "endsAt", "endsAt is in the past: choose a later end")?;
     silence.starts_at.get_or_insert(moment::format(now));
     silence.active = super::period(&silence, now).0;
     Ok(silence)
