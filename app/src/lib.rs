@@ -15,7 +15,7 @@ macro_rules! erased_view {
         ::leptos::prelude::IntoAny::into_any(::leptos::view! { $($nodes)* }.into_inner())
     };
 }
-pub(crate) use base::language::{tr, tr_format};
+pub(crate) use base::language::{tr, tr_format, tr_of};
 pub(crate) use erased_view as view;
 
 mod base;
@@ -45,7 +45,7 @@ pub use {
         provider_failure::ProviderFailure,
         search::{
             destinations::{FoundPages, find_pages},
-            wording::describe_results,
+            wording::{describe_result, searched_translation},
         },
         wallboard::wallboard,
     },

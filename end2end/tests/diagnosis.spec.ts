@@ -1,10 +1,10 @@
 // `opsdeck diagnose --web` shows the problems of a recorded cluster.
 import { spawn } from "node:child_process";
 import { once } from "node:events";
-import { mkdtempSync, writeFileSync } from "node:fs";
+import { mkdtempSync, readFileSync, writeFileSync } from "node:fs";
 import { tmpdir } from "node:os";
 import { join } from "node:path";
-import { expect, findViolations, hydrated, openTab, PHONE, SIGNED_OUT, test } from "../fixtures.ts";
+import { expect, findViolations, hydrated, openTab, PHONE, rows, SIGNED_OUT, test } from "../fixtures.ts";
 import { BIN, stopServer } from "../server.ts";
 
 test.use({ storageState: SIGNED_OUT });
@@ -32,11 +32,24 @@ function pod(name: string, ready: boolean): object {
   };
 }
 
+/** Returns a recording in which the sidecar of the sample data has broken these workloads. */
+function sharedChange(workloads: string[]): string {
+  const seconds = (age: string) => [...age.matchAll(/(\d+)([dms])/g)].reduce((sum, [, count, unit]) => sum + Number(count) * { d: 86_400, m: 60, s: 1 }[unit!]!, 0);
+  const copies = (file: string) =>
+    workloads.map((workload) => {
+      const [namespace, name] = workload.split("/");
+      const values: Record<string, string> = { namespace: namespace!, name: name!, node: "worker", note: "" };
+      return readFileSync(`../samples/shared-change/${file}`, "utf8").replace(/\$(\w+)/g, (_, key) => values[key]!);
+    });
+  const recording = [...copies("workload.yaml"), ...copies("log.txt")].join("");
+  return recording.replace(/now-(\w+)/g, (_, age) => new Date(Date.parse(TIME) - seconds(age) * 1000).toISOString().replace(".000", ""));
+}
+
 /** Starts the dashboard on a recording, and returns the link that signs in. */
-async function diagnose(objects: object[]): Promise<AsyncDisposable & { link: string }> {
+async function diagnose(objects: object[] | string): Promise<AsyncDisposable & { link: string }> {
   const directory = mkdtempSync(join(tmpdir(), "opsdeck-"));
   const file = join(directory, "recording.json");
-  writeFileSync(file, JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
+  writeFileSync(file, typeof objects === "string" ? objects : JSON.stringify({ apiVersion: "v1", kind: "List", items: objects }));
   const child = spawn(BIN, ["diagnose", "--web", "-f", file], { stdio: ["ignore", "pipe", "ignore"] });
   const [output] = await once(child.stdout, "data");
   const link = /http:\S+/.exec(String(output))![0];
@@ -55,6 +68,39 @@ test("healthy cluster shows what was checked", async ({ page }) => {
   await expect(page.getByRole("banner").getByRole("status")).toHaveText("Recording");
   expect(await findViolations(page)).toEqual([]);
 });
+
+for (const javaScriptEnabled of [true, false]) {
+  test.describe(javaScriptEnabled ? "with JavaScript" : "without JavaScript", () => {
+    test.use({ javaScriptEnabled });
+
+    test("pages of a shared table have every workload", { tag: "@slow" }, async ({ page }) => {
+      const workloads = Array.from({ length: 25 }, (_, index) => `${index < 13 ? "bank" : "shop"}/service-${index + 10}`);
+      await using server = await diagnose(sharedChange(workloads));
+      await page.goto(server.link);
+      await page.locator(".urgent").getByRole("link", { name: "logship 2.0 broke 25 workloads" }).click();
+      if (javaScriptEnabled) await hydrated(page);
+      const table = page.getByRole("region", { name: "Workloads" });
+      const names = rows(page).locator(".c-member");
+      await expect(table.getByRole("heading", { level: 2 })).toHaveText("25 down");
+      await expect(names).toHaveText(workloads.slice(0, 20));
+
+      await table.getByRole("link", { name: "Next" }).click();
+      await expect(names).toHaveText(workloads.slice(20));
+      await expect(table.getByRole("heading", { level: 2 })).toHaveText("25 down");
+      await expect(table.getByRole("link", { name: "Next" })).toHaveCount(0);
+
+      await page.goto(page.url().replace("page=2", "page=9"));
+      await table.getByRole("link", { name: "Previous" }).click();
+      await expect(names).toHaveText(workloads.slice(20));
+
+      await openTab(page, "Logs");
+      const logs = page.getByRole("region", { name: "Logs" });
+      await expect(logs.getByRole("listitem")).toHaveCount(20);
+      await logs.getByRole("link", { name: "Next" }).click();
+      await expect(logs.getByRole("listitem")).toHaveText(workloads.slice(20).map((name) => new RegExp(`${name}.*FATAL config`)));
+    });
+  });
+}
 
 for (const { name, viewport } of [{ name: "desktop", viewport: { width: 1360, height: 860 } }, { name: "phone", viewport: PHONE }]) {
   test.describe(name, () => {

@@ -4,6 +4,7 @@ import { expect, KEY, PHONE, rows, SIGNED_OUT, test } from "../fixtures.ts";
 import { startPreview } from "../server.ts";
 
 const SEVERITIES = ["Info", "Low", "Warning", "Medium", "High", "Critical"];
+const HEALTH = ["Failing", "Affected", "Silenced", "Unknown", "Rolling out", "Healthy"];
 const navigation = (page: Page) => page.getByRole("navigation", { name: "Pages" }).first();
 const hrefs = (links: Element[]) => links.map((link) => link.getAttribute("href")!);
 const numberIn = (text: string) => Number(text.replaceAll("\u202f", "").match(/\d+(?=\D*$)/)?.[0] ?? 0);
@@ -38,7 +39,7 @@ async function column(page: Page, index: number): Promise<(string | number)[]> {
   const cells = await page.locator(`table.rows > tbody > tr > td:nth-child(${index + 1})`).evaluateAll((all) =>
     all.map((cell) => {
       const line = (cell.querySelector("summary b") ?? cell).cloneNode(true) as Element;
-      for (const rest of line.querySelectorAll("p, .tag, .faint")) rest.remove();
+      for (const rest of line.querySelectorAll("p, small, .tag, .faint")) rest.remove();
       return { text: line.textContent!.trim(), time: line.querySelector("time")?.dateTime, classes: [...cell.classList] };
     }),
   );
@@ -47,7 +48,8 @@ async function column(page: Page, index: number): Promise<(string | number)[]> {
     .map(({ text, time, classes }) => {
       if (time) return classes.includes("c-age") ? -Date.parse(time) : Date.parse(time);
       if (classes.includes("c-sev")) return SEVERITIES.indexOf(text);
-      if (classes.includes("num")) return parseFloat(text.replace("\u2212", "-").replaceAll("\u202f", ""));
+      if (classes.includes("w-state")) return HEALTH.indexOf(text.replace("Scaled to 0", "Healthy"));
+      if (classes.includes("num") || classes.includes("w-memory")) return parseFloat(text.replace("\u2212", "-").replaceAll("\u202f", ""));
       return text.toLowerCase().normalize("NFD").replace(/\p{M}/gu, "");
     });
 }
@@ -67,12 +69,47 @@ async function expectSortedColumns(page: Page, list: string, headers = "thead th
 }
 
 test("columns sort by what they show", async ({ page }) => {
-  // Workloads ranks its states, and shows its figures as gauges.
-  for (const list of await lists(page)) if (list !== "/workloads") await expectSortedColumns(page, list);
+  for (const list of await lists(page)) await expectSortedColumns(page, list);
 });
 
 test("translated columns sort by their translation", async ({ page }) => {
   for (const list of ["/incidents", "/approvals", "/audit"]) await expectSortedColumns(page, `${list}?lang=pt-BR`, "thead th:not(.c-sev, .num)");
+});
+
+test("Portuguese tabs agree, and headers fit", async ({ page }) => {
+  await page.goto("/incidents?lang=pt-BR&stage=FixReady");
+  await expect(page.locator(".list-head .tabs a")).toHaveText([/^Não resolvidos/, "Resolvidos", "Todos"]);
+  const cut = (all: Element[]) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.textContent);
+  expect(await page.locator("thead th").evaluateAll(cut)).toEqual([]);
+});
+
+test("a filter takes the names of its chip", async ({ page }) => {
+  for (const list of await lists(page)) {
+    await page.goto(withQuery(list, "namespace=shop&namespace=travel"));
+    const field = page.locator("[data-filter=namespace] input[name=namespace]");
+    if ((await field.count()) === 0) continue;
+    const [count, shown] = [await rows(page).count(), await field.inputValue()];
+    const response = await page.goto(withQuery(list, `namespace=${shown}`));
+    expect.soft([response!.status(), await rows(page).count()], list).toEqual([200, count]);
+  }
+});
+
+test("an empty result offers to clear the filters", async ({ page }) => {
+  for (const list of ["/incidents", "/workloads"]) {
+    await page.goto(`${list}?namespace=none`);
+    await expect(page.getByRole("link", { name: "Clear the filters" }).last()).toHaveAttribute("href", list);
+  }
+});
+
+test("each state of a fix is a filter", async ({ page }) => {
+  await page.goto("/remediations?waiting=all");
+  const states = (await rows(page).locator(".c-state").allInnerTexts()).map((text) => text.trim());
+  for (const state of new Set(states)) {
+    await page.goto("/remediations");
+    await page.locator("[data-filter=stage] summary").click();
+    await page.locator("[data-filter=stage]").getByRole("link", { name: state, exact: true }).click();
+    await expect(rows(page).locator(".c-state")).toHaveText(states.filter((it) => it === state));
+  }
 });
 
 test("exports have the rows of all pages", async ({ page }) => {
@@ -159,6 +196,21 @@ test.describe("with a shared incident", () => {
     await page.setExtraHTTPHeaders({ "X-API-Key": KEY.viewer });
     await page.reload();
     await expect(navigation(page).getByRole("link", { name: /^Approvals/ })).toHaveText("Approvals");
+  });
+
+  test("counts of Reports lead to as many incidents", async ({ page }) => {
+    await using preview = await openPreview(page);
+    for (const query of ["", "namespace=messaging"]) {
+      await page.goto(`${preview.url}/analytics/reports?${query}`);
+      const counts = await page.locator("main :is(dd, td) > a[href^='/incidents']").evaluateAll((all) =>
+        all.map((link) => [link.getAttribute("href")!, (link.closest("td")?.nextElementSibling ?? link).textContent!]),
+      );
+      expect(counts.length).toBeGreaterThan(3);
+      for (const [list, count] of counts) {
+        await page.goto(preview.url + list!);
+        await expect.soft(rows(page), list).toHaveCount(parseInt(count!));
+      }
+    }
   });
 
   test("an incident has one row of approvals", async ({ page }) => {

@@ -15,6 +15,7 @@ mod links;
 mod listing;
 mod middleware;
 mod params;
+mod parts;
 mod path;
 mod questions;
 mod request;

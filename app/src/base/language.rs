@@ -97,6 +97,13 @@ pub(crate) fn tr(text: &str) -> &str {
     Language::current().translation(text).unwrap_or(text)
 }
 
+/// Translates an adjective, which agrees with its noun in Portuguese. The key of "All" for the noun
+/// "incidents" is `All [incidents]`. Without that key, the text has its usual translation.
+pub(crate) fn tr_of<'a>(noun: &str, text: &'a str) -> &'a str {
+    let own = Language::current().translation(&format!("{text} [{noun}]"));
+    own.unwrap_or_else(|| tr(text))
+}
+
 /// Translates a text and replaces each `{}` with the next value.
 macro_rules! tr_format {
     ($text:literal, $($value:expr),+ $(,)?) => {

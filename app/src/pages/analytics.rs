@@ -7,14 +7,14 @@ mod trends;
 use crate::{
     components::{
         data::resource::use_spec,
-        lists::filter::{TextFilter, period_tabs},
+        lists::filter::{TextFilter, period_tabs, with_split_names},
         text::{
             format::resource_name,
             link::{api_href, href, use_query},
             time::{Clock, zone_note},
         },
     },
-    tr, tr_format, view,
+    tr, tr_format, tr_of, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -31,7 +31,11 @@ const RELOAD_INTERVAL: Duration = Duration::from_secs(60);
 pub(crate) fn analytics() -> AnyView {
     Clock::provide_server_zone();
     let query = use_query();
-    let path = move || query.get().on("/analytics/review");
+    let path = move || {
+        with_split_names(&query.get())
+            .with("match", "shown")
+            .on("/analytics/review")
+    };
     let review = use_spec::<Review>(path).reload_every(RELOAD_INTERVAL);
     let reports = move || href(&query.get().without("owner").without("days").on("/analytics/reports"));
     view! {
@@ -93,7 +97,14 @@ fn owners(known: &[String], query: &Query) -> AnyView {
     if !owners.contains(&selected) {
         owners.push(selected);
     }
-    let label = |owner: &str| if owner.is_empty() { tr("All") } else { owner }.to_owned();
+    let label = |owner: &str| {
+        if owner.is_empty() {
+            tr_of("owners", "All")
+        } else {
+            owner
+        }
+        .to_owned()
+    };
     let link = |owner: &str, class: &'static str| {
         let (target, is_current) = (
             href(&query.clone().with("owner", owner).on(PATH)),

@@ -13,7 +13,7 @@ use crate::{
             verdict::{verdict_badge, verdict_incident},
         },
         lists::{
-            filter::{ChoiceFilter, TextFilter, period_tabs},
+            filter::{ChoiceFilter, TextFilter, period_tabs, with_split_names},
             pager::Pager,
         },
         text::{
@@ -48,7 +48,7 @@ pub(crate) fn changes() -> AnyView {
     let query = use_query();
     let path = move || {
         let size = query.with(|query| query.first("pageSize").unwrap_or(PAGE_SIZE).to_owned());
-        query.get().with("pageSize", &size).on(PATH)
+        with_split_names(&query.get()).with("pageSize", &size).on(PATH)
     };
     let list: ApiResource<ChangeList> = use_api(path).reload_every(POLL_INTERVAL);
     let shows_all = Memo::new(move |_| query.with(is_widest));

@@ -17,7 +17,7 @@ use crate::{
             panel::panel,
         },
         lists::{
-            filter::{ChoiceFilter, TextFilter, filter_control},
+            filter::{ChoiceFilter, TextFilter, filter_control, with_split_names},
             pager::Pager,
         },
         text::{
@@ -58,7 +58,11 @@ pub(crate) fn clusters() -> AnyView {
         return view! { {title} <p class="notice">{tr("Only people with a role for the whole cluster see other clusters.")}</p> };
     }
     let query = use_query();
-    let path = move || query.get().and("pageSize", "50").on("/fleet/incidents");
+    let path = move || {
+        with_split_names(&query.get())
+            .and("pageSize", "50")
+            .on("/fleet/incidents")
+    };
     let data = use_api_with(path, |api, path, _| load(api, path)).reload_every(POLL_INTERVAL);
     view! {
         {title}

@@ -21,7 +21,7 @@ use crate::{
     components::{
         details::field::{Fact, incident_link, non_empty},
         lists::cell::Cell,
-        text::link::{href, use_query},
+        text::link::href,
     },
     tr, view,
 };
@@ -120,10 +120,21 @@ pub(crate) struct HiddenFlag {
     pub(crate) name: &'static str,
     pub(crate) singular: &'static str,
     pub(crate) plural: &'static str,
+    /// The filters that also show these objects, because they can ask for them.
+    pub(crate) shown_by: &'static [&'static str],
 }
 
 const WIDE_NUMBER: &str = "c-fact c-wide num";
 const PERCENT: &str = "\u{202f}%";
+
+// === impl HiddenFlag ===
+
+impl HiddenFlag {
+    /// Returns whether another filter of the query ends the hiding.
+    pub(crate) fn is_overridden(&self, query: &Query) -> bool {
+        query.first(self.name).is_none() && self.shown_by.iter().any(|name| query.first(name).is_some())
+    }
+}
 
 // === impl StateTab ===
 
@@ -224,9 +235,8 @@ fn incident(namespace: &str, name: &str, title: Option<&str>) -> Option<AnyView>
 }
 
 /// Returns the kind that the current URL belongs to.
-pub(crate) fn use_kind() -> Memo<Option<&'static KindView>> {
+pub(crate) fn use_kind(query: Memo<Query>) -> Memo<Option<&'static KindView>> {
     let params = use_params_map();
-    let query = use_query();
     Memo::new(move |_| {
         let list = params.with(|params| params.get("list").unwrap_or_default());
         query.with(|query| find(&list, query))

@@ -19,7 +19,7 @@ use crate::{
         },
         details::field::faint,
         form::bulk::{all_pages_checkbox, page_checkbox, row_checkbox, selection_actions},
-        lists::{cell::Cell, pager::Pager, period::PERIOD_PARAMETERS, sort::SortHeader},
+        lists::{cell::Cell, filter::with_split_names, pager::Pager, period::PERIOD_PARAMETERS, sort::SortHeader},
         text::{
             copy::copy_button,
             format::plural,
@@ -49,7 +49,7 @@ use serde_json::Value;
 
 #[component]
 pub(crate) fn ListPage() -> impl IntoView {
-    let kind = use_kind();
+    let kind = use_kind(use_query());
     move || match kind.get() {
         Some(kind) => with_cleanup(|| list_page(kind)),
         None => view! { <NotFound /> },
@@ -137,19 +137,23 @@ fn strict_query(kind: &KindView, page: &Query) -> Query {
 
 /// Returns the query for the API, with defaults for order, page size and hidden flags.
 fn api_query(kind: &KindView, page: &Query) -> Query {
-    let mut query = page.clone();
+    let mut query = with_split_names(page);
     for (name, _) in kind.page_query().pairs() {
         query = query.without(name);
     }
     for flag in kind.hidden_flags {
         query = match page.first(flag.name) {
+            None if flag.is_overridden(page) => query,
             None | Some("") => query.with(flag.name, "false"),
             Some("all") => query.without(flag.name),
             Some(_) => query,
         };
     }
-    if (kind.info.filters.iter())
-        .any(|it| it.choices().is_empty() && it.values != FilterValues::Flag && page.first(it.name).is_some())
+    let typed = (kind.info.filters.iter()).filter(|it| it.choices().is_empty() && it.values != FilterValues::Flag);
+    if typed
+        .map(|it| it.name)
+        .chain(["q"])
+        .any(|name| page.first(name).is_some())
     {
         query = query.with("match", "shown");
     }
@@ -202,7 +206,7 @@ fn hidden_counts(kind: &'static KindView) -> Option<AnyView> {
             let query = query.get_untracked().without("page");
             let mut links = Vec::new();
             for (flag, count) in loaded {
-                if count == 0 || query.first(flag.name).is_some() {
+                if count == 0 || query.first(flag.name).is_some() || flag.is_overridden(&query) {
                     continue;
                 }
                 let separator = if links.is_empty() { tr("Hidden: ") } else { ", " };
@@ -422,6 +426,11 @@ mod tests {
             incident_query("chaos=all&snoozed=true&sort=-riskScore&page=2"),
             "snoozed=true&sort=-riskScore&page=2&pageSize=50"
         );
+    }
+
+    #[test]
+    fn chip_with_several_names_is_split() {
+        assert!(incident_query("namespace=shop,+bank").starts_with("namespace=shop&namespace=bank&"));
     }
 
     #[test]

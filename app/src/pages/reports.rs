@@ -16,7 +16,7 @@ use crate::{
             figures::{cell, collapsed, table},
         },
         lists::{
-            filter::{ChoiceFilter, TextFilter},
+            filter::{ChoiceFilter, TextFilter, of_resource, with_split_names},
             period::{invalid_date_notice, period_filters, with_utc_period},
         },
         text::{
@@ -25,7 +25,7 @@ use crate::{
             time::{Ago, Clock, DAY, format_date, format_duration, parse_time, zone_note},
         },
     },
-    tr, tr_format, view,
+    tr, tr_format, tr_of, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -96,8 +96,8 @@ fn section<T: DeserializeOwned + 'static>(
 ) -> AnyView {
     let (query, clock, heading) = (use_query(), Clock::current(), tr(heading));
     let report: ApiResource<T> = use_api(move || {
-        let query = with_utc_period(clock, query.get()).with("timeZone", &clock.zone_name());
-        query.on(&format!("/analytics/{route}"))
+        let query = with_utc_period(clock, with_split_names(&query.get())).with("timeZone", &clock.zone_name());
+        query.with("match", "shown").on(&format!("/analytics/{route}"))
     });
     report.view_or_error(heading, move |report| {
         let filters = query.with_untracked(|query| Filters::new(clock, query));
@@ -135,14 +135,29 @@ fn summary(summary: &AnalyticsSummary, filters: &Filters) -> AnyView {
     let critical = part(summary.critical_issues, total);
     let chaos = if_any(summary.chaos_induced_issues);
     let pending = if_any(summary.pending_approvals);
+    let fixes = if_any(summary.total_remediations);
+    // The list of fixes has no period.
+    let fixes = if filters.has_period() {
+        (tr("Fixes"), fixes.map(cell))
+    } else {
+        linked("Fixes", fixes, &list("/remediations", "started=true&waiting=all"))
+    };
     let post_mortems = part(summary.post_mortems_requiring_human_action, summary.total_post_mortems);
     let rows = vec![
         linked("Incidents", Some(format_count(total)), &incidents("")),
-        linked("Resolved", resolved, &incidents("state=Resolved")),
-        linked("Contained", contained, &incidents("state=Contained")),
-        linked("Critical", critical, &incidents("severity=critical")),
+        linked(tr_of("incidents", "Resolved"), resolved, &incidents("state=Resolved")),
+        linked(
+            tr_of("incidents", "Contained"),
+            contained,
+            &incidents("state=Contained"),
+        ),
+        linked(
+            tr_of("incidents", "Critical"),
+            critical,
+            &incidents("severity=critical"),
+        ),
         linked("Chaos experiments", chaos, &incidents("chaos=true")),
-        linked("Fixes", if_any(summary.total_remediations), &list("/remediations", "")),
+        fixes,
         linked("Fix ready", pending, &list("/approvals", "state=Pending")),
         linked(
             "Post-mortems with required actions",
@@ -202,14 +217,11 @@ fn top_resources(resources: &[TopResource], filters: &Filters) -> Option<AnyView
         return None;
     }
     let rows = resources.iter().map(|resource| {
-        let mut query = Query::parse("chaos=all&snoozed=all").with("q", &resource.name);
-        if !filters.has_namespace() {
-            query = query.with("namespace", &resource.namespace);
-        }
+        let object = ResourceRef::new(&resource.kind, &resource.namespace, &resource.name);
         let label = resource_label(&ResourceRef::new(&resource.kind, "", &resource.name));
         vec![
             view! {
-                <a class="go" href=filters.in_period("/incidents", query)>
+                <a class="go" href=filters.in_period("/incidents", of_resource(Query::parse("chaos=all&snoozed=all"), &object))>
                     {label}
                 </a>
                 <span class="faint">{(!resource.namespace.is_empty()).then(|| tr_format!(" in {}", resource.namespace))}</span>
@@ -273,11 +285,8 @@ fn compliance(report: &ComplianceReport, filters: &Filters) -> Option<AnyView> {
         .with("to", &report.period.end);
     let withdrawn = approvals.withdrawn.unwrap_or_default();
     shown.extend([
-        linked(
-            "Approvals",
-            Some(format_count(requests)),
-            &filters.in_namespaces("/approvals", Query::default()),
-        ),
+        // The list of approvals has no period.
+        fact("Approvals", format_count(requests)),
         of_requests(tr("Approved automatically"), approvals.auto_approved),
         of_requests(tr("Approved by people"), approvals.manual_approved),
         of_requests(tr("Rejected"), approvals.rejected),

@@ -27,6 +27,8 @@ pub static AUDIT_EVENTS: KindInfo = KindInfo {
             (INCIDENT_CREATED, "Incident created"),
             ("issue_acknowledged", "Incident acknowledged"),
             ("issue_unacknowledged", "Incident unacknowledged"),
+            ("issue_team_acknowledged", "Acknowledged by an affected team"),
+            ("issue_team_unacknowledged", "Unacknowledged by an affected team"),
             ("issue_snoozed", "Incident snoozed"),
             ("issue_unsnoozed", "Incident unsnoozed"),
             ("issue_contained", "Incident contained"),
@@ -210,4 +212,10 @@ pub struct AuditEventItem {
     #[schema(format = DateTime)]
     #[serde_with(skip_apply)]
     pub creation_timestamp: String,
+}
+
+/// Returns the words with which pages show a known type of event.
+pub fn type_label(event_type: &str) -> Option<&'static str> {
+    let mut types = AUDIT_EVENTS.filter("type")?.suggestions.iter();
+    types.find(|(value, _)| *value == event_type).map(|(_, label)| *label)
 }

@@ -90,13 +90,13 @@ impl Query {
         }
     }
 
-    /// Appends the query string to a path.
+    /// Appends the query string to a path, which can have parameters of its own.
     pub fn on(&self, path: &str) -> String {
         if self.is_empty() {
-            path.to_owned()
-        } else {
-            format!("{path}?{self}")
+            return path.to_owned();
         }
+        let separator = if path.contains('?') { '&' } else { '?' };
+        format!("{path}{separator}{self}")
     }
 }
 

@@ -1,12 +1,37 @@
 //! Remediation plans. Each plan is one attempt to fix an incident.
 
-use crate::{Action, fix::FixState};
+use crate::{Action, approval::IssueName, fix::FixState};
 use crate::{
     Phrase,
-    kind_info::{Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields},
+    kind_info::{Choice, Filter, FilterValues, ISSUE, KindInfo, NAMESPACE, SearchFields},
 };
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
+
+/// The values of the filter `stage`, with the words that the list shows.
+const STAGES: &[Choice] = &[
+    ("Preparing", "Preparing"),
+    ("Pending", "Pending"),
+    ("Suggested", "Suggested"),
+    ("FixReady", "Fix ready"),
+    ("Approved", "Approved"),
+    ("WaitingForMerge", "Waiting for merge"),
+    ("Applying", "Applying"),
+    ("Verifying", "Verifying"),
+    ("Fixed", "Fixed"),
+    ("Completed", "Completed"),
+    ("Contained", "Contained"),
+    ("Inconclusive", "Inconclusive"),
+    ("Failed", "Failed"),
+    ("Undoing", "Undoing"),
+    ("Undone", "Undone"),
+    ("RolledBack", "Rolled back"),
+    ("Refused", "Refused"),
+    ("Rejected", "Rejected"),
+    ("Expired", "Expired"),
+    ("Withdrawn", "Withdrawn"),
+    ("NotApplied", "Not applied"),
+];
 
 pub static REMEDIATIONS: KindInfo = KindInfo {
     kind: "RemediationPlan",
@@ -21,7 +46,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
         NAMESPACE,
         Filter::new(
             "state",
-            "State",
+            "ChatCLI state",
             FilterValues::Any(&[
                 ("Pending", "Pending"),
                 ("WaitingApproval", "Fix ready"),
@@ -32,7 +57,9 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
                 ("RolledBack", "Rolled back"),
             ]),
         ),
+        Filter::new("stage", "State", FilterValues::Any(STAGES)),
         ISSUE,
+        Filter::new("started", "Started", FilterValues::Flag),
         Filter::new("waiting", "Waiting for approval", FilterValues::Flag),
     ],
     has_period: false,
@@ -67,6 +94,7 @@ pub static REMEDIATIONS: KindInfo = KindInfo {
         "title",
         "issueTitle",
         "undoes",
+        "sharedIssue",
     ],
     search: SearchFields {
         title: "/strategy",
@@ -84,6 +112,8 @@ pub struct RemediationItem {
     pub issue_ref: String,
     /// The title of the incident, in lists, if Opsdeck has opened it.
     pub issue_title: Option<String>,
+    /// The shared incident, in lists, if the fix is for one of its workloads.
+    pub shared_issue: Option<IssueName>,
     pub attempt: i32,
     #[schema(value_type = String)]
     pub strategy: Phrase,
@@ -149,6 +179,38 @@ pub struct AgenticStep {
 // === impl RemediationItem ===
 
 impl RemediationItem {
+    /// Returns the value of the filter `stage`. None for a state that only a newer operator knows.
+    pub fn stage(&self) -> Option<&'static str> {
+        let word = match (self.fix_state, self.state.as_str()) {
+            _ if self.has_contained() => "Contained",
+            (Some(state), _) => state.label(),
+            _ if self.is_dropped() => "NotApplied",
+            (None, "") => "Pending",
+            (None, "WaitingApproval") => "FixReady",
+            (None, "Executing") => "Applying",
+            (None, state) => state,
+        };
+        let stage = STAGES.iter().find(|(value, label)| word == *value || word == *label);
+        stage.map(|(value, _)| *value)
+    }
+
+    /// Returns whether the fix has only stopped the damage. The other inconclusive fixes that are
+    /// `Completed` have changed nothing, or never started.
+    pub fn has_contained(&self) -> bool {
+        self.fix_state == Some(FixState::Inconclusive)
+            && self.state == "Completed"
+            && self.started_at.is_some()
+            && self.actions.iter().any(|it| it.params.contains_key("containment"))
+    }
+
+    /// Returns the namespace and the name of the incident that pages link to.
+    pub fn incident(&self) -> (&str, &str) {
+        match &self.shared_issue {
+            Some(issue) => (&issue.namespace, &issue.name),
+            None => (&self.namespace, &self.issue_ref),
+        }
+    }
+
     /// Returns whether the fix has ended before it ran.
     pub fn is_dropped(&self) -> bool {
         self.state == "Failed" && self.started_at.is_none()

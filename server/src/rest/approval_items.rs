@@ -5,19 +5,13 @@ use super::request::ApiRequest;
 use opsdeck_api::{
     approval::{ApprovalItem, IssueName},
     incident::NUMBER_LABEL,
-    member::is_share,
 };
 use opsdeck_domain::{
-    fixes::{Plan, approval::plan_of, parts},
-    incidents::record::responses,
-    storage::object::{is_managed, uid},
+    fixes::{Plan, approval::plan_of},
+    storage::object::is_managed,
 };
-use opsdeck_resources::{ApprovalRequest, ApprovalState, Issue, Typed as _};
-use opsdeck_store::{
-    catalog::{Selection, Snapshot},
-    history::shared_incidents,
-    json,
-};
+use opsdeck_resources::{ApprovalRequest, ApprovalState, Typed as _};
+use opsdeck_store::{catalog::Selection, json};
 
 impl ApiRequest {
     /// Reads the key of the fixes if a request needs it. Other lists must not wait for the cluster.
@@ -57,28 +51,14 @@ impl ApiRequest {
 
     fn add_shared_incident(&self, item: &mut ApprovalItem, plan: &Plan) {
         let snapshot = self.snapshot();
-        if let Some(issue) = self.shared_incident(&snapshot, plan) {
+        if let Some(issue) = self.shared_incident(&snapshot, plan.object.namespace(), &plan.record.incident) {
             item.severity = Some(issue.spec.severity.to_string());
-            item.issue_title = Some(issue.spec.description.to_string());
+            item.issue_title = Some(self.title_of(issue));
             item.issue_number = issue.label(NUMBER_LABEL).map(str::to_owned);
             item.issue = Some(IssueName {
                 namespace: issue.namespace().into(),
                 name: issue.name().into(),
             });
         }
-    }
-
-    /// Returns the shared incident, or the caller's share of it, if the fix is for one of its
-    /// workloads.
-    pub(super) fn shared_incident<'a>(&self, snapshot: &'a Snapshot, plan: &Plan) -> Option<&'a Issue> {
-        let (root, namespace) = (parts::root_uid(&plan.record.incident)?, plan.object.namespace());
-        // The fixes of a namespace's shared incident continue after its merge into a wider one.
-        let all = self.unrestricted_catalog().snapshot();
-        let former = shared_incidents(&all, root)
-            .into_iter()
-            .find(|issue| issue.namespace() == namespace);
-        let wider = former.and_then(|former| responses::root_of(former, all.believed_issues()));
-        let mut issues = shared_incidents(snapshot, wider.map_or(root, uid)).into_iter();
-        issues.find(|issue| !is_share(issue.name()) || issue.namespace() == namespace)
     }
 }

@@ -108,7 +108,8 @@ impl ApiRequest {
     fn listed_incident<'a>(&self, snapshot: &'a Snapshot, row: &Request, plans: &[Plan]) -> Option<&'a Issue> {
         let name = &row.object.spec.issue_ref.name;
         if name.starts_with(PART_PREFIX) {
-            return self.shared_incident(snapshot, plan_of(&row.object, plans)?);
+            let plan = plan_of(&row.object, plans)?;
+            return self.shared_incident(snapshot, plan.object.namespace(), &plan.record.incident);
         }
         snapshot.get::<Issue>(row.namespace(), name)
     }

@@ -3,6 +3,7 @@
 use super::{
     Error, csv,
     items::{Items, MAX_BUFFERED_BYTES, join},
+    parts::part_of,
     request::ApiRequest,
     response::json_bytes,
 };
@@ -47,8 +48,9 @@ impl ApiRequest {
     /// Reads the selection. The search for the names that a page shows reads all incidents.
     pub(super) async fn with_selection<K: Indexed>(self) -> Result<(Self, Selection), Error> {
         let has_values = |name| K::info().filter(name).is_some() && self.params.get(name).is_some();
+        let names = ["issue", "resource", "namespace", "owner", "cause"];
         if self.params.get("match") == Some("shown")
-            && ["issue", "resource", "namespace", "owner"].into_iter().any(has_values)
+            && (self.params.get("q").is_some() || names.into_iter().any(has_values))
         {
             return self.prepare_blocking(|request| Ok(request.selection::<K>())).await;
         }
@@ -85,13 +87,14 @@ impl ApiRequest {
     fn list_selected<K: Indexed>(&self, snapshot: &Snapshot, selection: &Selection) -> Result<Response, Error> {
         let render = |request: &Self, snapshot: &Snapshot, row: &Row<K>| request.listed_item(snapshot, row);
         if self.is_export() || !selection.sort.shown_fields().is_empty() {
-            let rows = self.sorted_rows::<K>(snapshot, selection, &|row| render(self, snapshot, row))?;
+            let rows = self.sorted_rows::<K>(snapshot, selection, &|row| self.sorted_item(snapshot, row))?;
             return self.respond_with_rows(snapshot, &rows, render);
         }
         let (page, size) = (self.params.page(), self.params.page_size());
         let rows = snapshot.table::<K>().page(selection, page, size)?;
         let mut body = page_start(&rows, page, size);
-        if self.translates(K::KIND) || rows.size() >= MAX_BUFFERED_BYTES {
+        let has_parts = rows.rows.iter().any(|row| part_of(row).is_some());
+        if self.translates(K::KIND) || has_parts || rows.size() >= MAX_BUFFERED_BYTES {
             return Ok(Items::new(&rows.rows, render).into_list(self, snapshot, body));
         }
         body.reserve(rows.size() + 3);
@@ -149,7 +152,7 @@ impl ApiRequest {
         for filter in K::info().filters {
             selection = selection.filter(filter.name, self.filter_values(filter));
         }
-        if self.params.one_of("match", ["exact", "shown"]) == Some("shown") {
+        if self.params.matches_shown() {
             selection = self.admit_shown::<K>(selection);
         }
         selection

@@ -85,6 +85,11 @@ impl Params {
         })
     }
 
+    /// Returns whether filters also accept the names that the dashboard shows.
+    pub(super) fn matches_shown(&self) -> bool {
+        self.one_of("match", ["exact", "shown"]) == Some("shown")
+    }
+
     /// Returns the parameters `from` and `to`.
     pub(super) fn period(&self) -> (Option<Timestamp>, Option<Timestamp>) {
         let read = |name, bound| {
@@ -155,7 +160,7 @@ impl Params {
                 return Some(describe(filter, "the names in /api/v1/namespaces"));
             }
             let is_cause = |value: &String| value == origin::DECLARED_CAUSE || origin::is_detectable(value);
-            if filter.name == "cause" && !values.iter().all(is_cause) {
+            if filter.name == "cause" && self.get("match") != Some("shown") && !values.iter().all(is_cause) {
                 return Some(describe(filter, "the causes of the manual, such as ImageNotFound"));
             }
             let is_valid = |value: &String| valid.is_empty() || valid.iter().any(|other| is_same(other, value));

@@ -89,6 +89,10 @@ impl ApiRequest {
 
     /// Returns the masked JSON of a list item, in the language of the request.
     pub(super) fn listed_item<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>) -> Bytes {
+        self.with_incident_of_part(snapshot, row, self.translated_item(snapshot, row))
+    }
+
+    fn translated_item<K: Indexed>(&self, snapshot: &Snapshot, row: &Row<K>) -> Bytes {
         if !self.translates(K::KIND) {
             return row.item.clone();
         }

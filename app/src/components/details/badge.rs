@@ -130,7 +130,7 @@ impl StateLabel {
 
     pub(crate) fn plan(plan: &RemediationItem) -> Self {
         match plan.fix_state {
-            _ if has_contained(plan) => Self::incident_state("Contained"),
+            _ if plan.has_contained() => Self::incident_state("Contained"),
             Some(state) => Self::fix(state),
             None if plan.is_dropped() => Self::new(Tone::Neutral, Icon::Ban, "Not applied"),
             None => Self::plan_state(&plan.state),
@@ -252,10 +252,48 @@ pub(crate) fn severity_class(severity: &str) -> &'static str {
     }
 }
 
-/// The other inconclusive fixes that are `Completed` have changed nothing, or never started.
-fn has_contained(plan: &RemediationItem) -> bool {
-    plan.fix_state == Some(FixState::Inconclusive)
-        && plan.state == "Completed"
-        && plan.started_at.is_some()
-        && plan.actions.iter().any(|it| it.params.contains_key("containment"))
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use opsdeck_api::remediation::REMEDIATIONS;
+
+    #[test]
+    fn state_filter_of_fixes_has_shown_words() {
+        use FixState::*;
+        let running = [
+            Preparing,
+            Suggested,
+            WaitingForApproval,
+            Approved,
+            WaitingForMerge,
+            Applying,
+            Verifying,
+            Undoing,
+        ];
+        let ended = [
+            Refused,
+            Fixed,
+            Inconclusive,
+            Failed,
+            Undone,
+            Rejected,
+            Expired,
+            Withdrawn,
+        ];
+        let own = running.into_iter().chain(ended).map(|state| (Some(state), ""));
+        let of_operator = REMEDIATIONS.filter("state").unwrap().choices();
+        let choices = REMEDIATIONS.filter("stage").unwrap().choices();
+        for (fix_state, state) in own.chain(of_operator.iter().map(|(state, _)| (None, *state))) {
+            for started_at in [None, Some("2026-09-23T12:00:00Z".to_owned())] {
+                let plan = RemediationItem {
+                    fix_state,
+                    state: state.into(),
+                    started_at,
+                    ..RemediationItem::default()
+                };
+                let choice = choices.iter().find(|(value, _)| Some(*value) == plan.stage());
+                assert_eq!(choice.map(|(_, label)| *label), Some(StateLabel::plan(&plan).text()));
+            }
+        }
+    }
 }

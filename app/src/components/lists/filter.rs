@@ -9,7 +9,7 @@ use crate::{tr, view};
 use leptos::{ev::SubmitEvent, prelude::*};
 use leptos_router::hooks::use_navigate;
 use opsdeck_api::{
-    Query,
+    Query, ResourceRef,
     kinds::{Choice, Filter, FilterValues, ISSUE},
 };
 
@@ -163,6 +163,29 @@ pub(crate) fn FilterMenu(
             <div class="fold">{children()}</div>
         </details>
     }
+}
+
+/// Repeats a filter for each name in a text such as "shop, bank", which is how its chip shows them.
+pub(crate) fn with_split_names(query: &Query) -> Query {
+    let mut split = Query::default();
+    for (name, value) in query.pairs() {
+        if !["namespace", "owner", "resource", "kind", "name"].contains(&name) {
+            split = split.and(name, value);
+            continue;
+        }
+        for part in value.split(',') {
+            split = split.and(name, part.trim());
+        }
+    }
+    split
+}
+
+/// Narrows the query of a list to the incidents of one object.
+pub(crate) fn of_resource(mut query: Query, object: &ResourceRef) -> Query {
+    if !object.namespace.is_empty() {
+        query = query.with("namespace", &object.namespace);
+    }
+    query.with("kind", &object.kind).with("resource", &object.name)
 }
 
 /// Returns hidden inputs that keep the other query parameters when a form is sent.

@@ -147,11 +147,7 @@ pub(crate) fn signal_label(signal: &str) -> String {
 
 /// Returns the label of the type of an audit event, as the filter of the list has it.
 pub(crate) fn event_label(kind: &str) -> String {
-    let filters = opsdeck_api::audit::AUDIT_EVENTS.filters.iter();
-    let known = filters
-        .flat_map(|filter| filter.suggestions)
-        .find(|(value, _)| *value == kind);
-    known.map_or_else(|| signal_label(kind), |(_, label)| tr(label).to_owned())
+    opsdeck_api::audit::type_label(kind).map_or_else(|| signal_label(kind), |label| tr(label).to_owned())
 }
 
 /// Formats the name of a JSON member: `timeoutMinutes` as `Timeout minutes`.

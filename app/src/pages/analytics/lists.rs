@@ -5,6 +5,7 @@ use crate::{
         charts::chart::StackedBar,
         details::figures::collapsed,
         incidents::follow_up::follow_up,
+        lists::filter::of_resource,
         text::{
             format::{capitalize, field_label, format_count, format_percent, plural, resource_name},
             link::{href, object_href},
@@ -87,9 +88,10 @@ fn row(
 }
 
 fn cause(count: &CauseCount, most: u64, has_earlier: bool, incidents: &Query) -> AnyView {
-    let (name, filter) = match &count.title {
-        Some(title) => (capitalize(tr(title)), "cause"),
-        None => (field_label(&count.cause), "q"),
+    let name = (count.title.as_ref()).map_or_else(|| field_label(&count.cause), |title| capitalize(tr(title)));
+    let list = match &count.title {
+        Some(_) => incidents.clone().with("cause", &name),
+        None => incidents.clone().with("q", &count.cause),
     };
     let earlier = if has_earlier {
         tr_format!("was {}", format_count(count.earlier))
@@ -97,7 +99,7 @@ fn cause(count: &CauseCount, most: u64, has_earlier: bool, incidents: &Query) ->
         String::new()
     };
     row(
-        href(&incidents.clone().with(filter, &count.cause).on("/incidents")),
+        href(&list.on("/incidents")),
         [name, count.names.join(", ")],
         vec![
             ("incidents", count.incidents),
@@ -122,7 +124,7 @@ fn noisiest(all: &[NoisyResource], incidents: &Query) -> (Vec<AnyView>, &'static
         details.extend((night > 0).then(|| tr_format!("{} at night", format_count(night))));
         let class = if has_pages { "pages" } else { "incidents" };
         row(
-            href(&incidents.clone().with("resource", &object.name).on("/incidents")),
+            href(&of_resource(incidents.clone(), object).on("/incidents")),
             [resource_name(object).to_owned(), details.join(" · ")],
             vec![
                 ("critical", night),

@@ -217,7 +217,7 @@ fn folded_fix(fix: &Fix, page: String, checkbox: Option<AnyView>) -> AnyView {
 /// `offered` has the name of the workload and the value of each checkbox.
 fn footer(offered: Vec<(String, String)>, selection: Selection) -> AnyView {
     let total = offered.len();
-    let left_out = ArcMemo::new(move |_| {
+    let left_out = Memo::new(move |_| {
         let values = selection.values.get();
         let others = offered.iter().filter(|(_, value)| !values.contains(value));
         selection
@@ -225,8 +225,8 @@ fn footer(offered: Vec<(String, String)>, selection: Selection) -> AnyView {
             .get()
             .then(|| Vec::from_iter(others.map(|(name, _)| name.clone())))
     });
-    let (is_sending, for_label) = (is_approving(), left_out.clone());
-    let label = move || match for_label.get() {
+    let is_sending = is_approving();
+    let label = move || match left_out.get() {
         _ if is_sending() => tr("Approving…").to_owned(),
         Some(names) if names.len() < total => {
             tr_format!("Approve {}", plural((total - names.len()) as u64, "fix", "fixes"))
@@ -261,7 +261,7 @@ fn pages(details: &IncidentDetails) -> Option<AnyView> {
     Some(view! {
         <div class="pager body"><nav aria-label=tr("Pagination")>
             <span class="dim">{tr_format!("{} of {}", meta.page, last)}</span>
-            {link(meta.page.saturating_sub(1), "Previous")} {link(meta.page + 1, "Next")}
+            {link(meta.page.saturating_sub(1).min(last), "Previous")} {link(meta.page + 1, "Next")}
         </nav></div>
     })
 }

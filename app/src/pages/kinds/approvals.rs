@@ -54,7 +54,7 @@ fn row(item: ApprovalItem) -> Vec<Cell> {
         ),
         _ => (object_href(PATH, &item.namespace, &item.name), None),
     };
-    let link = view! { <a href=target.clone() rel=rel>{title(&item)}</a> };
+    let link = view! { <a href=target.clone() rel=rel title=title(&item)>{title(&item)}</a> };
     let review = view! { <a class="btn" href=target rel=rel>{tr("Review")}</a> };
     let incident = match &item.issue {
         Some(it) => incident_link(&it.namespace, &it.name, item.issue_title.as_deref()),

@@ -163,9 +163,7 @@ fn event_details(item: &AuditEventItem) -> AnyView {
                     view! {
                         <dt>{tr("Events of")}</dt>
                         <dd>
-                            <a class="go mono" href=events>
-                                {incident}
-                            </a>
+                            <a class="go" href=events>{item.issue_title.as_deref().map_or(incident, translate_title)}</a>
                         </dd>
                     }
                 })}

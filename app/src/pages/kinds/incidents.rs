@@ -32,11 +32,13 @@ pub(crate) static VIEW: KindView = KindView {
             name: "snoozed",
             singular: "snoozed",
             plural: "snoozed",
+            shown_by: &[],
         },
         HiddenFlag {
             name: "chaos",
             singular: "chaos experiment",
             plural: "chaos experiments",
+            shown_by: &[],
         },
     ],
     state_tabs: &[
@@ -76,7 +78,7 @@ fn row(item: IncidentItem) -> Vec<Cell> {
 }
 
 /// The risk of Opsdeck's own incidents only repeats their severity.
-pub(super) fn is_rated(item: &IncidentItem) -> bool {
+pub(crate) fn is_rated(item: &IncidentItem) -> bool {
     item.cause.is_empty()
 }
 
@@ -89,7 +91,7 @@ pub(super) fn owner(item: &IncidentItem) -> Option<String> {
 }
 
 /// Returns the affected namespaces, or the kind of an object that has none.
-fn place(item: &IncidentItem) -> String {
+pub(crate) fn place(item: &IncidentItem) -> String {
     let namespaces = item
         .shared
         .as_ref()
@@ -104,7 +106,7 @@ fn is_only_silenced(item: &IncidentItem) -> bool {
     item.silenced.is_some() && item.status.stage == Stage::Broken
 }
 
-pub(super) fn state(item: &IncidentItem) -> StateLabel {
+pub(crate) fn state(item: &IncidentItem) -> StateLabel {
     if is_only_silenced(item) {
         return StateLabel::new(Tone::Neutral, Icon::Ban, "Silenced");
     }

@@ -82,7 +82,10 @@ fn event(field: &str, item: &AuditEventItem) -> Option<Value> {
 fn fix(field: &str, item: &RemediationItem) -> Option<Value> {
     Some(match field {
         "shownTitle" => item.title.as_deref().unwrap_or(&item.name).into(),
-        "shownIncident" => incident_label(&item.namespace, &item.issue_ref, item.issue_title.as_deref()).into(),
+        "shownIncident" => {
+            let (namespace, name) = item.incident();
+            incident_label(namespace, name, item.issue_title.as_deref()).into()
+        }
         "shownState" => StateLabel::plan(item).text().into(),
         _ => return None,
     })

@@ -21,6 +21,7 @@ pub(super) static VIEW: KindView = KindView {
         name: "waiting",
         singular: "waiting for approval",
         plural: "waiting for approval",
+        shown_by: &["stage", "state"],
     }],
     // The navigation has Runbooks only once one exists.
     action: super::runbooks::new_link,
@@ -30,7 +31,8 @@ pub(super) static VIEW: KindView = KindView {
 };
 
 fn row(item: RemediationItem) -> Vec<Cell> {
-    let incident = incident(&item.namespace, &item.issue_ref, item.issue_title.as_deref());
+    let (namespace, name) = item.incident();
+    let incident = incident(namespace, name, item.issue_title.as_deref());
     // Agentic plans have no list of actions, only a count of the steps taken.
     let steps = match item.agentic_mode {
         true => view! { {item.agentic_step_count} <span class="faint">{tr(" agentic")}</span> },

@@ -14,7 +14,7 @@ use crate::{
         },
     },
     pages::kinds::KindView,
-    tr, view,
+    tr, tr_of, view,
 };
 use leptos::prelude::*;
 use opsdeck_api::{Query, kinds::FilterValues};
@@ -55,23 +55,25 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
             // The tabs offer all its values.
             continue;
         }
-        let control = if kind.hidden_flags.iter().any(|flag| flag.name == filter.name) {
+        let control = if let Some(flag) = kind.hidden_flags.iter().find(|flag| flag.name == filter.name) {
             let choices = &[("all", "shown"), ("true", "only")];
-            view! { <ChoiceFilter path=path name=filter.name label=filter.label choices=choices default="hidden" /> }
+            let menu = view! { <ChoiceFilter path=path name=filter.name label=filter.label choices=choices default="hidden" /> };
+            hidden_if(Box::new(move |query| flag.is_overridden(query)), menu)
         } else if filter.name == "state" && kind.info.filter("stage").is_some() {
             // People choose a stage. A link can still select the states of the ChatCLI operator.
-            let query = use_query();
-            let is_only = move |states: &[&str]| query.with(|query| query.all("state").eq(states.iter().copied()));
-            let is_unused = move || {
-                query.with(|query| kind.state_tab(query).is_some())
+            let is_unused = move |query: &Query| {
+                let is_only = |states: &[&str]| query.all("state").eq(states.iter().copied());
+                is_only(&[])
+                    || kind.state_tab(query).is_some()
                     || kind.state_shortcuts.iter().any(|(_, states)| is_only(states))
             };
-            view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
-        } else if filter.name == "open" {
-            // The shortcuts select open incidents by their states. A link can use this filter.
-            let query = use_query();
-            let is_unused = move || query.with(|query| query.first("open").is_none());
-            view! { <div class="linked-filter" hidden=is_unused>{filter_control(path, filter)}</div> }
+            hidden_if(Box::new(is_unused), filter_control(path, filter))
+        } else if matches!(filter.name, "open" | "started") {
+            // People select these objects by their states. A link can use the filter.
+            hidden_if(
+                Box::new(move |query| query.first(filter.name).is_none()),
+                filter_control(path, filter),
+            )
         } else {
             filter_control(path, filter)
         };
@@ -83,6 +85,11 @@ fn controls(kind: &'static KindView) -> Vec<(&'static str, AnyView)> {
     let text = view! { <TextFilter path=path name="q" label="Text" hint="Words to find" /> };
     controls.push(("Text", text));
     controls
+}
+
+fn hidden_if(is_unused: Box<dyn Fn(&Query) -> bool + Send + Sync>, control: AnyView) -> AnyView {
+    let query = use_query();
+    view! { <div class="linked-filter" hidden=move || query.with(|query| is_unused(query))>{control}</div> }
 }
 
 /// Shows a tab for each of the kinds that share the page.
@@ -128,7 +135,7 @@ pub(super) fn state_tabs(kind: &'static KindView) -> Option<AnyView> {
     let tabs = kind.state_tabs.iter().map(|tab| {
         let target = move || href(&with_values(query.get(), kind.tab_filter, tab.values).on(kind.info.page));
         let is_current = move || query.with(|query| kind.state_tab(query).is_some_and(|it| it.label == tab.label));
-        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{tr(tab.label)} " " {count.take()}</a> }
+        view! { <a href=target aria-current=move || is_current().then_some("true") data-noscroll="">{tr_of(kind.plural, tab.label)} " " {count.take()}</a> }
     });
     let tabs: Vec<AnyView> = tabs.collect();
     Some(view! { <div class="tabs" role="group" aria-label=tr("State")>{tabs}</div> })

@@ -25,18 +25,16 @@ impl Filters {
         Self { clock, query }
     }
 
-    pub(super) fn has_namespace(&self) -> bool {
-        self.query.first("namespace").is_some()
+    pub(super) fn has_period(&self) -> bool {
+        PERIOD_PARAMETERS.iter().any(|name| self.query.first(name).is_some())
     }
 
-    /// Returns the URL of a list with the selected namespaces, for any time.
-    pub(super) fn in_namespaces(&self, path: &str, query: Query) -> String {
-        let namespaces = self.query.all("namespace");
-        href(
-            &namespaces
-                .fold(query, |query, name| query.and("namespace", name))
-                .on(path),
-        )
+    /// Returns the URL of a list for any time. It has the selected namespaces unless `query` has one.
+    pub(super) fn in_namespaces(&self, path: &str, mut query: Query) -> String {
+        if query.first("namespace").is_none() {
+            query = (self.query.all("namespace")).fold(query, |query, name| query.and("namespace", name));
+        }
+        href(&query.on(path))
     }
 
     /// Returns the URL of a list with the selected namespaces and period.

@@ -123,7 +123,7 @@ fn result(href: String, [title, detail, category]: [&str; 3], external: bool) ->
 }
 
 /// Removes the case, and the accents of Portuguese.
-fn normalize(text: &str) -> String {
+pub(super) fn normalize(text: &str) -> String {
     let plain = |letter| match letter {
         'á' | 'à' | 'â' | 'ã' => 'a',
         'ç' => 'c',

@@ -11,14 +11,18 @@ use crate::{
             badge::{State, StateLabel},
             health::{gauge, label, pips, reason, workload_label},
         },
-        lists::{filter::TextFilter, pager::Pager, sort::SortHeader},
+        lists::{
+            filter::{TextFilter, with_split_names},
+            pager::Pager,
+            sort::SortHeader,
+        },
         text::{
             format::{capitalize, format_count, signal_label},
             link::{href, object_href, use_query, workload_href},
             time::{Age, Ago},
         },
     },
-    tr, tr_format, view,
+    tr, tr_format, tr_of, view,
 };
 use leptos::prelude::*;
 use leptos_meta::Title;
@@ -35,6 +39,8 @@ type Column = (
     &'static str,
     fn(&WorkloadItem) -> Option<AnyView>,
 );
+
+const FILTERS: [&str; 5] = ["health", "namespace", "kind", "name", "owner"];
 
 const COLUMNS: [Column; 9] = [
     ("w-state", "State", "health", |it| {
@@ -57,7 +63,7 @@ const COLUMNS: [Column; 9] = [
 pub(crate) fn workloads() -> AnyView {
     let query = use_query();
     let path = move || {
-        with_partial_name(query.get())
+        with_partial_name(with_split_names(&query.get()))
             .and("pageSize", "50")
             .and("sort", "health")
             .on(PATH)
@@ -80,7 +86,7 @@ pub(crate) fn workloads() -> AnyView {
             .0
             .iter()
             .map(|(health, count)| chip(&format!("{health:?}"), label(*health), *count));
-        view! { {chip("", tr("All").into_any(), counts.total())} {each.collect_view()} }
+        view! { {chip("", tr_of("workloads", "All").into_any(), counts.total())} {each.collect_view()} }
     });
     view! {
         <Title text=tr("Workloads") />
@@ -108,9 +114,12 @@ fn with_partial_name(query: Query) -> Query {
 fn table(WorkloadList { metadata, items, .. }: WorkloadList) -> AnyView {
     let shown = items.len();
     if metadata.total_count == 0 {
-        return view! {
-            <EmptyNotice why=tr("No known workload matches.")>{tr("Opsdeck knows workloads only while it reads a cluster.")}</EmptyNotice>
+        let advice = if use_query().with_untracked(|query| FILTERS.iter().any(|name| query.first(name).is_some())) {
+            view! { <a class="go" href=href(PATH)>{tr("Clear the filters")}</a> }
+        } else {
+            tr("Opsdeck knows workloads only while it reads a cluster.").into_any()
         };
+        return view! { <EmptyNotice why=tr("No known workload matches.")>{advice}</EmptyNotice> };
     }
     let columns = Vec::from_iter(
         COLUMNS

@@ -1,5 +1,7 @@
 //! The shared incident of the preview: its members, their fixes, and the share of one team.
 
+mod lists;
+mod acknowledgements;
 mod states;
 
 use crate::preview::{VIEWER_KEY, binary};
@@ -466,11 +468,10 @@ async fn undo_after_resolution_names_its_incident() {
         preview.get(ADMIN, &approval).body["spec"]["issue"]["name"],
         whole["name"]
     );
-    let list = preview.get(ADMIN, "/approvals").text;
-    assert!(
-        list.contains(text(&undo["title"])) && !list.contains("of part."),
-        "{list}"
-    );
+    // The undo shares its row with the fixes of the other members, until those are withdrawn.
+    let list = || preview.get(ADMIN, "/approvals").text;
+    wait_until("the undo has a row", async || list().contains(text(&undo["title"]))).await;
+    assert!(!list().contains("of part."));
     let proposed = format!("Fix proposed by preview: {}", text(&undo["title"]));
     assert!(history(&preview, ADMIN, &whole).contains(&proposed));
 }

@@ -29,9 +29,10 @@ pub use top_resources::top_resources;
 pub use trends::{Bucket, trends};
 pub use week::{describe_week, week};
 
+use crate::incidents::record::owners;
 use jiff::{Timestamp, civil::Date, tz::TimeZone};
 use opsdeck_api::Number;
-use opsdeck_resources::Typed;
+use opsdeck_resources::{Address, Issue, Typed};
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Selects the objects of a report.
@@ -44,6 +45,16 @@ pub struct Scope {
     pub to: Option<Timestamp>,
     /// The zone of the days by which a report counts. None stands for UTC.
     pub time_zone: Option<TimeZone>,
+    /// Set if the report has to count like the lists of the dashboard.
+    pub shown: Option<Shown>,
+}
+
+/// The objects that a list shows for a filter, although they are stored with other values. A shared
+/// incident has the namespaces and the owners of its workloads.
+#[derive(Clone, Debug, Default, Eq, PartialEq)]
+pub struct Shown {
+    pub in_namespaces: BTreeSet<Address>,
+    pub of_owners: BTreeSet<Address>,
 }
 
 /// The mean of durations. Sums are exact, so the result does not depend on the order.
@@ -79,15 +90,23 @@ impl Scope {
 
     /// Matches namespace and time.
     fn matches(&self, object: &impl Typed) -> bool {
-        let created = object.created_or_zero();
-        self.has_namespace(object)
-            && self.from.is_none_or(|from| from <= created)
-            && self.to.is_none_or(|to| created <= to)
+        self.has_time(object.created_or_zero()) && self.has_namespace(object)
+    }
+
+    fn has_time(&self, at: Timestamp) -> bool {
+        self.from.is_none_or(|from| from <= at) && self.to.is_none_or(|to| at <= to)
+    }
+
+    /// An empty list of owners selects all.
+    fn has_owner(&self, wanted: &[String], issue: &Issue) -> bool {
+        owners::selects(wanted, issue) || self.shown.iter().any(|it| it.of_owners.contains(&issue.address()))
     }
 
     /// Matches the namespace only.
     fn has_namespace(&self, object: &impl Typed) -> bool {
-        self.namespaces.is_empty() || self.namespaces.contains(object.namespace())
+        self.namespaces.is_empty()
+            || self.namespaces.contains(object.namespace())
+            || self.shown.iter().any(|it| it.in_namespaces.contains(&object.address()))
     }
 
     /// Returns the objects that match namespace and time.

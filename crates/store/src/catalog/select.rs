@@ -36,6 +36,9 @@ pub struct Page<K> {
 // === impl Selection ===
 
 impl Selection {
+    /// The name under which [`Self::admit`] lets rows pass the search.
+    pub const SEARCH: &str = "q";
+
     /// Keeps rows with any of these values. No values keep all rows.
     #[must_use]
     pub fn filter<V: Into<String>>(mut self, filter: &'static str, values: impl IntoIterator<Item = V>) -> Self {
@@ -166,8 +169,9 @@ impl<K: Typed> Table<K> {
         let mut sets: Vec<_> = filters
             .map(|(filter, values)| {
                 let mut slots = self.slots_with(filter, values);
-                for (_, (namespace, name)) in selection.admitted.iter().filter(|(own, _)| own == filter) {
-                    slots.to_mut().extend(self.slot(namespace, name));
+                let admitted = self.admitted_slots(selection, filter);
+                if !admitted.is_empty() {
+                    *slots.to_mut() |= admitted;
                 }
                 slots
             })
@@ -187,10 +191,19 @@ impl<K: Typed> Table<K> {
         }
         if !selection.words.is_empty() {
             let rows = self.order.rows(slots.iter());
+            let admitted = self.admitted_slots(selection, Selection::SEARCH);
             let found = (slots.iter().zip(rows))
-                .filter(|(_, row)| row.contains_all(&selection.words))
+                .filter(|(slot, row)| admitted.contains(*slot) || row.contains_all(&selection.words))
                 .map(|(slot, _)| slot);
             slots = Cow::Owned(found.collect());
+        }
+        slots
+    }
+
+    fn admitted_slots(&self, selection: &Selection, filter: &str) -> RoaringBitmap {
+        let mut slots = RoaringBitmap::new();
+        for (_, (namespace, name)) in selection.admitted.iter().filter(|(own, _)| *own == filter) {
+            slots.extend(self.slot(namespace, name));
         }
         slots
     }

@@ -347,6 +347,7 @@ fn scope(request: &ApiRequest) -> Scope {
         from,
         to,
         time_zone: None,
+        shown: request.shown_in_reports(),
     }
 }
 

@@ -141,6 +141,7 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     }
     if path.starts_with("/analytics/") {
         add_parameter(operation, NAMESPACE.name, "", filter_schema(&NAMESPACE));
+        add_match(operation);
         if !["/analytics/week", "/analytics/review"].contains(&path) {
             add_period(operation);
         }
@@ -189,13 +190,7 @@ fn describe(path: &str, method: &str, operation: &mut Value, schemas: &Value) {
     }
 }
 
-fn add_filters(operation: &mut Value, info: &KindInfo) {
-    for filter in info.filters {
-        add_parameter(operation, filter.name, "", filter_schema(filter));
-    }
-    if info.has_period {
-        add_period(operation);
-    }
+fn add_match(operation: &mut Value) {
     let shown = "With `shown`, filters also accept the names that the dashboard shows, such as an incident's number.";
     add_parameter(
         operation,
@@ -203,6 +198,16 @@ fn add_filters(operation: &mut Value, info: &KindInfo) {
         shown,
         json!({ "type": "string", "enum": ["exact", "shown"] }),
     );
+}
+
+fn add_filters(operation: &mut Value, info: &KindInfo) {
+    for filter in info.filters {
+        add_parameter(operation, filter.name, "", filter_schema(filter));
+    }
+    if info.has_period {
+        add_period(operation);
+    }
+    add_match(operation);
     let search = "Search text. All words must occur, in any order.";
     add_parameter(operation, "q", search, json!({ "type": "string" }));
     let fields = [COMMON_SORT_FIELDS, info.sort_fields].concat().join("|");

@@ -1,17 +1,21 @@
 //! Search across all kinds that have a list, and across workloads, pods, nodes and pages.
 
-use crate::rest::{Error, request::ApiRequest};
+use crate::rest::{Error, request::ApiRequest, shown::searched_text};
 use axum::response::Response;
 use bytes::Bytes;
 use opsdeck_api::{
-    List, Query, fix::FixState, incident::INCIDENTS, incident::IncidentStatus, kinds::KindInfo, search::SearchResult,
+    List, Query,
+    fix::FixState,
+    incident::{INCIDENTS, IncidentStatus, PART_PREFIX},
+    kinds::KindInfo,
+    search::SearchResult,
 };
-use opsdeck_app::{FoundPages, describe_results, find_pages};
+use opsdeck_app::{FoundPages, describe_result, find_pages};
 use opsdeck_domain::views::{
     search::{Rank, SearchQuery, TopResults, headline},
     workloads::{Row, View},
 };
-use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan};
+use opsdeck_resources::{AIInsight, ApprovalRequest, AuditEvent, Issue, Kind, PostMortem, RemediationPlan, Typed as _};
 use opsdeck_store::{
     catalog::{Indexed, Snapshot},
     source::SyncState,
@@ -19,7 +23,7 @@ use opsdeck_store::{
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::Deserialize as _;
 use serde_json::Value;
-use std::collections::HashSet;
+use std::collections::{HashMap, HashSet};
 
 const DEFAULT_LIMIT: usize = 20;
 const MAX_LIMIT: usize = 50;
@@ -46,11 +50,14 @@ struct Options {
 
 /// A search in progress.
 struct Search<'a> {
+    request: &'a ApiRequest,
     query: &'a SearchQuery,
     snapshot: &'a Snapshot,
     results: &'a mut TopResults<Match>,
     /// The namespaces and names of the incidents that were added for one of their objects.
     incidents: HashSet<(&'a str, &'a str)>,
+    /// The shared incidents of the parts that were looked up.
+    parts: HashMap<(&'a str, &'a str), Option<&'a Issue>>,
 }
 
 /// Search objects of all kinds
@@ -109,10 +116,12 @@ fn list(
     if let Some(query) = SearchQuery::parse(text) {
         let mut results = TopResults::new(limit);
         let mut search = Search {
+            request,
             query: &query,
             snapshot,
             results: &mut results,
             incidents: HashSet::new(),
+            parts: HashMap::new(),
         };
         for &(kind, info) in kinds {
             if options.is_grouped {
@@ -128,7 +137,10 @@ fn list(
         items.extend(results.into_sorted().map(|found| found.describe(&query)));
     }
     if options.is_for_dashboard {
-        describe_results(&mut items, request.language());
+        for result in &mut items {
+            let item = shown_item(request, snapshot, result).unwrap_or_default();
+            result.display = Some(describe_result(result, &item, request.language()));
+        }
         let pages = find_pages(text, request.language());
         total += pages.before_objects.len() + pages.after_objects.len();
         items = with_pages(items, pages, limit);
@@ -137,6 +149,21 @@ fn list(
     list.metadata.total_count = total as u64;
     list.metadata.page_size = limit as u64;
     list
+}
+
+/// Returns the list item of an incident or a fix, which has the words of its row.
+fn shown_item(request: &ApiRequest, snapshot: &Snapshot, result: &SearchResult) -> Option<Value> {
+    let SearchResult {
+        kind, namespace, name, ..
+    } = result;
+    let item = if kind == Kind::Issue.as_str() {
+        request.listed_item::<Issue>(snapshot, snapshot.table().get(namespace, name)?)
+    } else if kind == Kind::RemediationPlan.as_str() {
+        request.listed_item::<RemediationPlan>(snapshot, snapshot.table().get(namespace, name)?)
+    } else {
+        return None;
+    };
+    serde_json::from_slice(&item).ok()
 }
 
 /// Many objects do not displace the pages, and many pages leave half of the room to the objects.
@@ -153,7 +180,7 @@ fn with_pages(mut objects: Vec<SearchResult>, pages: FoundPages, limit: usize) -
 
 // === impl Search ===
 
-impl Search<'_> {
+impl<'a> Search<'a> {
     fn add(&mut self, rank: Rank, info: &'static KindInfo, item: &Bytes) {
         self.results.add(rank, || Match::Stored(info, item.clone()));
     }
@@ -186,15 +213,32 @@ impl Search<'_> {
     }
 
     fn add_objects(&mut self, kind: Kind, info: &'static KindInfo) {
-        self.snapshot.for_each_row(kind, &mut |text, item| {
-            let rank = match kind {
-                Kind::Issue => self.query.rank_incident(text),
-                _ => self.query.rank(text),
-            };
-            if let Some(rank) = rank {
+        let (query, snapshot) = (self.query, self.snapshot);
+        if kind == Kind::Issue {
+            let language = self.request.language();
+            for row in snapshot.table::<Issue>().iter() {
+                if let Some(rank) = query.rank_incident(&searched_text(row, language)) {
+                    self.add(rank, info, &row.item);
+                }
+            }
+            return;
+        }
+        snapshot.for_each_row(kind, &mut |text, item| {
+            if let Some(rank) = query.rank(text) {
                 self.add(rank, info, item);
             }
         });
+    }
+
+    /// Returns the namespace and the name of the incident under which an object is grouped.
+    fn incident(&mut self, namespace: &'a str, name: &'a str) -> (&'a str, &'a str) {
+        if !name.starts_with(PART_PREFIX) {
+            return (namespace, name);
+        }
+        let (request, snapshot) = (self.request, self.snapshot);
+        let shared = *(self.parts.entry((namespace, name)))
+            .or_insert_with(|| request.incident_of_part(snapshot, namespace, name));
+        shared.map_or((namespace, name), |issue| (issue.namespace(), issue.name()))
     }
 
     fn add_grouped(&mut self, kind: Kind, info: &'static KindInfo) {
@@ -211,13 +255,15 @@ impl Search<'_> {
     /// Adds the incidents of the matching objects. An object is added itself if the query is its
     /// name, or if the caller sees no incident of it.
     fn add_incidents<K: Indexed>(&mut self, info: &'static KindInfo, incident: fn(&K) -> &str) {
-        let (query, snapshot) = (self.query, self.snapshot);
+        let (query, snapshot, language) = (self.query, self.snapshot, self.request.language());
         for row in snapshot.table::<K>().iter() {
             let Some(rank) = query.rank(row.text()) else { continue };
-            let (namespace, name) = (row.namespace(), incident(&row.object));
+            let (namespace, name) = self.incident(row.namespace(), incident(&row.object));
             match snapshot.table::<Issue>().get(namespace, name) {
                 Some(issue) if rank != Rank::ExactName => {
-                    if self.incidents.insert((namespace, name)) && query.rank_incident(issue.text()).is_none() {
+                    if self.incidents.insert((namespace, name))
+                        && query.rank_incident(&searched_text(issue, language)).is_none()
+                    {
                         self.add(Rank::AllWords, &INCIDENTS, &issue.item);
                     }
                 }

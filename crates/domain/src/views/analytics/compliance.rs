@@ -178,7 +178,15 @@ fn approvals<'a>(
 
 fn events<'a>(events: impl IntoIterator<Item = &'a AuditEvent>, during: &Scope) -> AuditSummary {
     let mut summary = AuditSummary::default();
-    for event in during.select(events) {
+    for event in during.in_namespaces(events) {
+        // The list has the time of the event, which a restore or an import keeps.
+        let happened = during
+            .shown
+            .as_ref()
+            .and_then(|_| event.spec.timestamp.as_ref()?.parse());
+        if !during.has_time(happened.unwrap_or_else(|| event.created_or_zero())) {
+            continue;
+        }
         summary.total_events += 1;
         increment(&mut summary.by_severity, &event.spec.severity);
         increment(&mut summary.by_event_type, &event.spec.event_type);

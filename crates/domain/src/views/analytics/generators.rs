@@ -136,6 +136,6 @@ pub(super) fn scopes() -> impl Strategy<Value = Scope> {
         namespaces: namespaces.into_iter().map(str::to_owned).collect(),
         from,
         to,
-        time_zone: None,
+        ..Scope::default()
     })
 }

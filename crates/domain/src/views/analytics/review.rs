@@ -65,7 +65,7 @@ pub fn review(
         issues.iter().map(|it| it.created_or_zero()).min(),
         now.timestamp(),
     );
-    issues.retain(|it| owners::selects(wanted, it));
+    issues.retain(|it| scope.has_owner(wanted, it));
     let follow_ups = open_follow_ups(scope.in_namespaces(objects.postmortems), &issues, wanted, now);
     retain_since(&mut issues, periods[periods.len() - 1].start);
     let findings = objects

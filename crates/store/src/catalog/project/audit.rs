@@ -2,7 +2,11 @@
 
 use super::{Context, Project, Projection};
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, audit::AuditEventItem, phrase};
+use opsdeck_api::{
+    Phrase,
+    audit::{AuditEventItem, type_label},
+    phrase,
+};
 use opsdeck_domain::{
     access::{audit::person_of, principal::person_id},
     fixes::reported,
@@ -108,6 +112,7 @@ impl Project for AuditEvent {
         incidents.dedup();
         let projection = Projection::of(&item).text([
             &*item.event_type,
+            type_label(&item.event_type).unwrap_or_default(),
             &item.actor_name,
             &item.actor_subject,
             &item.actor_id,

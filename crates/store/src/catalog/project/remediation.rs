@@ -8,7 +8,7 @@ use opsdeck_api::{
 };
 use opsdeck_domain::{
     fixes::{self, FixRecord, signature, takeover, view, waiting::CHANGED_BY_OTHERS},
-    incidents::evidence::redaction,
+    incidents::{evidence::redaction, record::history::is_only_proposed},
     masking,
     storage::wire,
 };
@@ -29,6 +29,7 @@ pub fn remediation_item(plan: &RemediationPlan) -> RemediationItem {
         namespace: wire::namespace(meta),
         issue_ref: spec.issue_ref.name.clone(),
         issue_title: None,
+        shared_issue: None,
         attempt: spec.attempt,
         strategy: phrase(&spec.strategy),
         state: status.state.to_string(),
@@ -137,6 +138,8 @@ impl Project for RemediationPlan {
             ])
             .urgency(urgency)
             .flag("waiting", urgency == 0 && item.fix_state != Some(FixState::Approved))
+            .flag("started", !is_only_proposed(self))
+            .filter_value("stage", item.stage().unwrap_or_default())
             .filter_value("state", item.state)
             .filter_value("issue", item.issue_ref)
     }
