@@ -1,10 +1,13 @@
 //! The parts of a message that every channel shows, without control characters and of bounded size.
 
-use crate::text::{cut, json_width, one_line, printable};
+use crate::{
+    card,
+    text::{cut, json_width, one_line, printable},
+};
 use opsdeck_api::{diagnosis::Certainty, incident::Stage, notification::EventKind};
 use opsdeck_domain::notifications::texts::{
     briefing::Briefing,
-    message::{IncidentFacts, Message, Subject, SummaryLine},
+    message::{FixStage, IncidentFacts, Message, Subject, SummaryLine},
     replies::Buttons,
 };
 use opsdeck_resources::Severity;
@@ -26,9 +29,29 @@ const MAX_SUMMARY_BYTES: usize = 6000;
 const MAX_SUMMARY_LINE_BYTES: usize = 500;
 const MAX_SUMMARY_LINES: usize = 20;
 const MAX_MENTIONS: usize = 20;
+const APPROVE: &str = "Review and approve the fix";
 
-/// A label and its value, which is never empty.
+/// A label and its value, which is never empty. On a card, a value can stand without a label.
 pub(crate) type Field = (Cow<'static, str>, String);
+
+/// The selection of the facts of an incident.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub(crate) enum Form {
+    /// All facts, under the labels that pagers and webhooks use as keys.
+    Record,
+    Card,
+    Update,
+}
+
+impl Form {
+    /// Returns the form of a new message in a chat, or of a mail.
+    pub(crate) fn for_people(message: &Message) -> Self {
+        match &message.subject {
+            Subject::Incident(event, incident) if card::is_update(*event, incident) => Self::Update,
+            _ => Self::Card,
+        }
+    }
+}
 
 #[derive(Debug, Default)]
 pub(crate) struct Content {
@@ -55,8 +78,12 @@ impl Content {
         Self::escaped(message, str::to_owned)
     }
 
-    /// Applies `escape` before the texts are cut, so that the limits hold for the result.
     pub(crate) fn escaped(message: &Message, escape: fn(&str) -> String) -> Self {
+        Self::in_form(message, Form::Record, escape)
+    }
+
+    /// Applies `escape` before the texts are cut, so that the limits hold for the result.
+    pub(crate) fn in_form(message: &Message, form: Form, escape: fn(&str) -> String) -> Self {
         let line = |text: &str, max| cut(&escape(&one_line(text)), max, json_width);
         let paragraph = |text: &str, max| cut(&escape(&printable(text)), max, json_width);
         let title = Some(line(&message.title, MAX_TITLE_BYTES)).filter(|title| !title.is_empty());
@@ -70,29 +97,24 @@ impl Content {
         let mut room = MAX_ALL_DETAILS_BYTES;
         match &message.subject {
             // The readers of a note have the details already.
-            Subject::Incident(EventKind::Commented, incident) => content.facts.extend(facts(incident)),
-            Subject::Incident(_, incident) => {
-                content.buttons = incident.buttons.clone();
+            Subject::Incident(EventKind::Commented, incident) if form == Form::Record => {
                 content.facts.extend(facts(incident));
-                content.details.extend(details(incident, message));
-                if matches!(incident.buttons.vote, Some(Ok(_))) {
-                    content.briefing = incident.briefing.clone();
-                } else {
-                    let fields = briefing(&incident.briefing);
-                    room = room.saturating_sub(fields.len() * FIELD_MARKUP_BYTES);
-                    content.details.extend(fields);
-                }
-                content
-                    .details
-                    .push(("Owner".into(), cut(&incident.owner, MAX_NAME_BYTES, json_width)));
-                content
-                    .details
-                    .push(("On call".into(), cut(&incident.on_call, MAX_NAME_BYTES, json_width)));
+            }
+            Subject::Incident(event, incident) => {
+                let remarks = match form {
+                    Form::Record => content.add_record(incident, message),
+                    Form::Card => content.add_card(incident, message),
+                    Form::Update => content.add_update(*event, incident, message),
+                };
+                room = room.saturating_sub(remarks * FIELD_MARKUP_BYTES);
                 content.mentions = mentions(incident);
-                let approval = (incident.approval_link.as_deref()).filter(|url| Some(*url) != message.link.as_deref());
-                content
-                    .links
-                    .extend(link(approval).map(|url| ("Review and approve the fix".into(), url)));
+                let has_own_page = incident.approval_link != message.link;
+                if form != Form::Record && !has_own_page {
+                    content.links.iter_mut().for_each(|(label, _)| *label = APPROVE.into());
+                } else if has_own_page && (form != Form::Update || incident.asks_for_reaction(*event)) {
+                    let approval = link(incident.approval_link.as_deref());
+                    content.links.extend(approval.map(|url| (APPROVE.into(), url)));
+                }
             }
             Subject::Summary(summary) => {
                 content.mentions = mentions(&summary.facts);
@@ -121,17 +143,74 @@ impl Content {
         content
     }
 
+    /// Returns the number of fields with remarks, as the two functions below do.
+    fn add_record(&mut self, incident: &IncidentFacts, message: &Message) -> usize {
+        self.facts.extend(facts(incident));
+        self.details.extend(details(incident, message));
+        let remarks = self.add_buttons(incident);
+        for (label, name) in [("Owner", &incident.owner), ("On call", &incident.on_call)] {
+            self.details.push((label.into(), cut(name, MAX_NAME_BYTES, json_width)));
+        }
+        remarks
+    }
+
+    fn add_card(&mut self, incident: &IncidentFacts, message: &Message) -> usize {
+        (self.facts, self.details) = (card::facts(incident, message), card::details(incident, message));
+        let remarks = self.add_buttons(incident);
+        self.details.push(field(("", incident.votes.clone())));
+        remarks
+    }
+
+    fn add_update(&mut self, event: EventKind, incident: &IncidentFacts, message: &Message) -> usize {
+        self.facts = card::update_facts(event, incident, message);
+        self.details = card::update_details(event, incident, message);
+        if !matches!(event, EventKind::ApprovalWaiting | EventKind::ApprovalExpiring) {
+            return 0;
+        }
+        // The warning of an expiry follows the request, which has had the remarks.
+        let mut remarks = 0;
+        if event == EventKind::ApprovalWaiting {
+            remarks = self.add_briefing(&incident.briefing);
+        }
+        self.details.push(field(("", incident.votes.clone())));
+        remarks
+    }
+
+    fn add_buttons(&mut self, incident: &IncidentFacts) -> usize {
+        self.buttons = incident.buttons.clone();
+        if matches!(incident.buttons.vote, Some(Ok(_))) {
+            self.briefing = incident.briefing.clone();
+            return 0;
+        }
+        self.add_briefing(&incident.briefing)
+    }
+
+    fn add_briefing(&mut self, given: &Briefing) -> usize {
+        let fields = briefing(given);
+        let count = fields.len();
+        self.details.extend(fields);
+        count
+    }
+
+    /// Returns the facts of a card or an update as one line.
+    pub(crate) fn fact_line(&self) -> String {
+        self.facts.iter().map(labeled).collect::<Vec<_>>().join(" · ")
+    }
+
     /// Returns everything but the title, in paragraphs.
     pub(crate) fn plain_text(&self) -> String {
+        let facts = self.facts.iter().map(labeled).collect::<Vec<_>>().join("\n");
+        self.paragraphs([self.text.clone(), facts])
+    }
+
+    /// Returns `first`, and then the lines, the details and the links.
+    pub(crate) fn paragraphs(&self, first: [String; 2]) -> String {
         let lines = self.lines.iter().map(|line| match &line.link {
             Some(link) => format!("{} {link}", line.text),
             None => line.text.clone(),
         });
-        let mut paragraphs = vec![
-            self.text.clone(),
-            self.facts.iter().map(labeled).collect::<Vec<_>>().join("\n"),
-            lines.chain(self.omitted.clone()).collect::<Vec<_>>().join("\n"),
-        ];
+        let mut paragraphs = first.to_vec();
+        paragraphs.push(lines.chain(self.omitted.clone()).collect::<Vec<_>>().join("\n"));
         paragraphs.extend(self.details.iter().chain(&self.links).map(labeled));
         paragraphs.retain(|paragraph| !paragraph.is_empty());
         paragraphs.join("\n\n")
@@ -139,6 +218,9 @@ impl Content {
 }
 
 pub(crate) fn labeled((label, value): &Field) -> String {
+    if label.is_empty() {
+        return value.clone();
+    }
     format!("{label}: {value}")
 }
 
@@ -193,15 +275,17 @@ fn facts(incident: &IncidentFacts) -> [Field; 8] {
     .map(field)
 }
 
-fn field((label, value): (&'static str, String)) -> Field {
+pub(crate) fn field((label, value): (&'static str, String)) -> Field {
     (label.into(), value)
 }
 
+/// Returns an empty text if the message shows `text` already.
+pub(crate) fn unless_in(shown: &[&String], text: &str) -> String {
+    let is_shown = shown.iter().any(|shown| shown.contains(text));
+    if is_shown { String::new() } else { text.to_owned() }
+}
+
 fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
-    let unless_in = |shown: &[&String], text: &String| {
-        let is_shown = shown.iter().any(|shown| shown.contains(text));
-        if is_shown { String::new() } else { text.clone() }
-    };
     // The cause is in the present tense.
     let cause = if incident.is_over { "" } else { &incident.cause }.to_owned();
     let certainty = incident.certainty.filter(|_| !cause.is_empty());
@@ -210,7 +294,11 @@ fn details(incident: &IncidentFacts, message: &Message) -> Vec<Field> {
     } else {
         "Cause"
     };
-    let fix_label = if incident.is_fix_applied { "Fix" } else { "Proposed fix" };
+    let fix_label = if incident.fix_stage == FixStage::Applied {
+        "Fix"
+    } else {
+        "Proposed fix"
+    };
     let details = [
         (
             "Description",
@@ -245,7 +333,7 @@ fn briefing(Briefing { remarks, effects }: &Briefing) -> Vec<Field> {
 }
 
 /// Labels are not escaped, so only a valid name becomes a part of one.
-fn other_changes_label(incident: &IncidentFacts) -> Cow<'static, str> {
+pub(crate) fn other_changes_label(incident: &IncidentFacts) -> Cow<'static, str> {
     let namespace = &incident.resource.namespace;
     if opsdeck_resources::is_dns_label(namespace) {
         return format!("Also changed in {namespace}").into();

@@ -7,7 +7,7 @@ mod socket;
 
 use crate::{
     InvalidSettings, Outcome, Verdict,
-    content::Content,
+    content::{Content, Form},
     endpoint::Endpoint,
     response,
     settings::{Settings, invalid},
@@ -104,16 +104,15 @@ impl Slack {
         reference: Option<&str>,
         now: Timestamp,
     ) -> Outcome {
-        let content = Content::new(message);
         if !self.is_bot {
-            let body = self.with_options(blocks::message(&content));
+            let body = self.with_options(render(message, Form::for_people(message)));
             let request = self.endpoint.request(Method::POST, "", &body);
             let judge = |response: &_| response::judge(response, &self.endpoint, "webhook_url", now);
             return self.endpoint.call(client, request, judge).await;
         }
         let earlier = reference.and_then(|reference| reference.split_once('/'));
         if let (Subject::Incident(event, _), Some(earlier)) = (&message.subject, earlier) {
-            let outcome = self.update(client, *event, &content, earlier, now).await;
+            let outcome = self.update(client, *event, message, earlier, now).await;
             // Slack refuses to update a message that is deleted, too old, or from another app.
             if outcome.verdict != Verdict::Refused {
                 return outcome;
@@ -125,7 +124,12 @@ impl Slack {
                 answer: "There is no message to update".into(),
             };
         }
-        let body = self.with_options(blocks::message(&content));
+        // Later events edit this message, so it is the card, which has the buttons.
+        let form = match message.subject {
+            Subject::Incident(EventKind::Commented, _) => Form::Update,
+            _ => Form::Card,
+        };
+        let body = self.with_options(render(message, form));
         self.call_api(client, POST, &body, now).await
     }
 
@@ -134,20 +138,20 @@ impl Slack {
         &self,
         client: &Client,
         event: EventKind,
-        content: &Content,
+        message: &Message,
         (channel, ts): (&str, &str),
         now: Timestamp,
     ) -> Outcome {
         // A note changes nothing that the first message says.
         if event != EventKind::Commented {
-            let mut body = blocks::message(content);
+            let mut body = render(message, Form::Card);
             (body["channel"], body["ts"]) = (json!(channel), json!(ts));
             let updated = self.call_api(client, UPDATE, &body, now).await;
             if !updated.is_accepted() || !needs_attention(event) {
                 return updated;
             }
         }
-        let mut reply = self.with_options(blocks::reply(content));
+        let mut reply = self.with_options(render(message, Form::Update));
         (reply["channel"], reply["thread_ts"]) = (json!(channel), json!(ts));
         // Otherwise only those who follow the thread would see the reply.
         reply["reply_broadcast"] = json!(true);
@@ -173,6 +177,14 @@ impl Slack {
         }
         body
     }
+}
+
+fn render(message: &Message, form: Form) -> Value {
+    let content = Content::in_form(message, form, str::to_owned);
+    if form == Form::Update {
+        return blocks::reply(&content);
+    }
+    blocks::message(&content)
 }
 
 /// Returns whether somebody must notice an event. An update alone notifies nobody.

@@ -3,7 +3,12 @@
 //! All text is in a `TextRun`, because a `TextBlock` and a `FactSet` interpret Markdown.
 
 use crate::{
-    InvalidSettings, Outcome, content::Content, endpoint::Endpoint, response, settings::Settings, text::break_markup,
+    InvalidSettings, Outcome,
+    content::{Content, Form},
+    endpoint::Endpoint,
+    response,
+    settings::Settings,
+    text::break_markup,
 };
 use http::Method;
 use jiff::Timestamp;
@@ -42,15 +47,24 @@ impl Teams {
 
 fn card(message: &Message) -> Value {
     // A workflow turns `<at>` into a mention, and Teams evaluates `{{DATE()}}` in a `TextRun`.
-    let content = Content::escaped(message, break_markup);
+    let content = Content::in_form(message, Form::for_people(message), break_markup);
     let mut title = bold(&content.title);
     (title["size"], title["color"]) = (json!("Medium"), json!(color(&message.subject)));
     let mut body = vec![paragraph([title])];
+    if !content.facts.is_empty() {
+        let mut facts = run(&content.fact_line());
+        (facts["size"], facts["isSubtle"]) = (json!("Small"), json!(true));
+        body.push(paragraph([facts]));
+    }
     if !content.text.is_empty() {
         body.push(paragraph([run(&content.text)]));
     }
-    for (label, value) in content.facts.iter().chain(&content.details) {
-        body.push(paragraph([bold(&format!("{label}: ")), run(value)]));
+    for (label, value) in &content.details {
+        body.push(if label.is_empty() {
+            paragraph([run(value)])
+        } else {
+            paragraph([bold(&format!("{label}: ")), run(value)])
+        });
     }
     for line in &content.lines {
         let mut text = run(&line.text);

@@ -1,6 +1,6 @@
 //! Writes a notification as a mail with a text part and an HTML part.
 
-use crate::content::{self, Content};
+use crate::content::{self, Content, Form};
 use jiff::Timestamp;
 use lettre::message::{
     Mailbox, Mailboxes, MultiPart,
@@ -19,7 +19,8 @@ pub(super) fn mail(
     message: &Message,
     now: Timestamp,
 ) -> Result<lettre::Message, lettre::error::Error> {
-    let (content, domain) = (Content::new(message), from.email.domain());
+    let content = Content::in_form(message, Form::for_people(message), str::to_owned);
+    let domain = from.email.domain();
     let incident = match &message.subject {
         Subject::Incident(_, facts) => Some(&**facts),
         Subject::Summary(_) | Subject::Review(_) | Subject::Test => None,
@@ -38,7 +39,8 @@ pub(super) fn mail(
         builder = builder.in_reply_to(thread.clone()).references(thread);
     }
     let color = incident.map_or(NEUTRAL_COLOR, |incident| content::color(&incident.severity));
-    let plain = format!("{}\n\n{}", content.title, content.plain_text());
+    let paragraphs = content.paragraphs([content.fact_line(), content.text.clone()]);
+    let plain = format!("{}\n\n{paragraphs}", content.title);
     builder.multipart(MultiPart::alternative_plain_html(plain, html(&content, color)))
 }
 
@@ -65,13 +67,17 @@ fn html(content: &Content, color: &str) -> String {
         format!("<h1 style=\"font-size:1.2em;border-left:6px solid {color};padding-left:8px\">{title}</h1>"),
     ];
     let paragraph = |text: &str| format!("<p>{}</p>", escape(text));
+    if !content.facts.is_empty() {
+        parts.push(format!("<p><small>{}</small></p>", escape(&content.fact_line())));
+    }
     parts.extend((!content.text.is_empty()).then(|| paragraph(&content.text)));
-    parts.push("<table cellpadding=\"4\">".to_owned());
-    parts.extend(content.facts.iter().chain(&content.details).map(|(label, value)| {
-        let value = escape(value);
-        format!("<tr valign=\"top\"><th scope=\"row\" align=\"left\">{label}</th><td>{value}</td></tr>")
+    // A table would leave the values half of a phone's screen.
+    parts.extend(content.details.iter().map(|(label, value)| {
+        if label.is_empty() {
+            return paragraph(value);
+        }
+        format!("<p><b>{label}:</b> {}</p>", escape(value))
     }));
-    parts.push("</table>".to_owned());
     let lines = content
         .lines
         .iter()

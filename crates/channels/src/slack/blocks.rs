@@ -10,17 +10,12 @@ use crate::{
 use serde_json::{Value, json};
 
 const MAX_HEADER_CHARS: usize = 150;
-/// The limit of a field. That of a section is higher.
+/// The limit of a text is 3000.
 const MAX_TEXT_CHARS: usize = 2000;
 
 pub(super) fn message(content: &Content) -> Value {
     let mut blocks = vec![json!({"type": "header", "text": plain(&content.title, MAX_HEADER_CHARS)})];
-    blocks.extend(section(&content.text));
-    if !content.facts.is_empty() {
-        let fields = content.facts.iter().map(|fact| plain(&labeled(fact), MAX_TEXT_CHARS));
-        blocks.push(json!({"type": "section", "fields": fields.collect::<Value>()}));
-    }
-    blocks.extend(content.details.iter().filter_map(|detail| section(&labeled(detail))));
+    blocks.extend(paragraphs(content));
     blocks.extend(content.lines.iter().map(|line| {
         let mut elements = vec![plain(&line.text, MAX_TEXT_CHARS)];
         elements.extend(line.link.as_deref().map(|url| link(url, "Open")));
@@ -31,10 +26,20 @@ pub(super) fn message(content: &Content) -> Value {
     body(content, blocks)
 }
 
-/// Returns a short message for the thread of an incident.
+/// Returns an update, or the answer to a click. Neither has a large title.
 pub(super) fn reply(content: &Content) -> Value {
-    let blocks = section(&content.title).into_iter().chain(section(&content.text));
+    let blocks = section(&content.title).into_iter().chain(paragraphs(content));
     body(content, blocks.collect())
+}
+
+fn paragraphs(content: &Content) -> Vec<Value> {
+    let mut blocks = Vec::new();
+    if !content.facts.is_empty() {
+        blocks.push(json!({"type": "context", "elements": [plain(&content.fact_line(), MAX_TEXT_CHARS)]}));
+    }
+    blocks.extend(section(&content.text));
+    blocks.extend(content.details.iter().filter_map(|detail| section(&labeled(detail))));
+    blocks
 }
 
 fn body(content: &Content, mut blocks: Vec<Value>) -> Value {

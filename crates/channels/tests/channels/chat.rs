@@ -34,7 +34,7 @@ async fn start_and_end_show_their_facts() {
         (facts.evidence, facts.approval_link) = ("FATAL no heap".into(), Some(approval.into()));
     });
     let end = incident_with(EventKind::Resolved, |facts| {
-        (facts.is_over, facts.is_fix_applied) = (true, true);
+        (facts.is_over, facts.fix_stage) = (true, FixStage::Applied);
         (facts.outage, facts.approved_by) = ("4m2s".into(), "ana".into());
     });
     for vendor in [Vendor::SlackWebhook, Vendor::Teams] {
@@ -55,6 +55,67 @@ async fn start_and_end_show_their_facts() {
             let body = fixture.last().body;
             assert_eq!(shown.map(|part| body.contains(part)), [true; 4], "{body}");
             assert_eq!(hidden.map(|part| body.contains(part)), [false; 2], "{body}");
+        }
+    }
+}
+
+#[tokio::test]
+async fn card_has_cause_before_votes() {
+    let message = incident_with(EventKind::Opened, |facts| {
+        (facts.affected, facts.votes) = ("cart".into(), "Approvals: 0 of 1.".into());
+    });
+    for vendor in [Vendor::SlackWebhook, Vendor::SlackApi, Vendor::Teams] {
+        let fixture = Fixture::new(vendor);
+        fixture.deliver(&message, None).await;
+        let body = fixture.last().body;
+        let parts = [
+            "INC-",
+            "0 of 3",
+            "cart",
+            "64Mi",
+            "checkout:2",
+            "Proposed fix",
+            "Approvals",
+        ];
+        let places = parts.map(|part| body.find(part).unwrap());
+        assert!(places.is_sorted(), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn advice_is_a_next_step() {
+    let message = incident_with(EventKind::Opened, |facts| facts.fix_stage = FixStage::Advice);
+    for vendor in [Vendor::SlackWebhook, Vendor::SlackApi, Vendor::Teams] {
+        let fixture = Fixture::new(vendor);
+        fixture.deliver(&message, None).await;
+        let body = fixture.last().body;
+        assert!(body.contains("Next step: ") && !body.contains("Proposed"), "{body}");
+    }
+}
+
+#[tokio::test]
+async fn update_never_repeats_the_card() {
+    use EventKind as E;
+    for vendor in [Vendor::SlackWebhook, Vendor::SlackApi, Vendor::Teams] {
+        let fixture = Fixture::new(vendor);
+        let reference = fixture.deliver(&incident(E::Opened), None).await;
+        for (event, news) in [
+            (E::Commented, "INC-"),
+            (E::Corrected, "INC-"),
+            (E::Escalated, "INC-"),
+            (E::SlaBreached, "INC-"),
+            (E::MoreSevere, "0 of 3"),
+            (E::ApprovalWaiting, "128Mi"),
+            (E::ApprovalExpiring, "Approvals: 0 of 1"),
+            (E::FixFailed, "128Mi"),
+        ] {
+            let message = incident_with(event, |facts| {
+                (facts.has_card, facts.votes) = (true, "Approvals: 0 of 1.".into());
+            });
+            fixture.deliver(&message, reference.as_deref()).await;
+            let body = fixture.last().body;
+            let repeats = ["64Mi", "checkout:2"].iter().any(|part| body.contains(part));
+            assert!(body.contains(news) && !repeats, "{event:?}: {body}");
         }
     }
 }

@@ -14,7 +14,7 @@ mod webhook;
 use jiff::Timestamp;
 use opsdeck_api::notification::EventKind;
 use opsdeck_channels::{Channel, Outcome, Verdict};
-use opsdeck_domain::notifications::texts::message::{IncidentFacts, Message, Subject, Summary, SummaryLine};
+use opsdeck_domain::notifications::texts::message::{FixStage, IncidentFacts, Message, Subject, Summary, SummaryLine};
 use opsdeck_outgoing::Client;
 use opsdeck_resources::{IssueState, ResourceRef, Severity};
 use opsdeck_testkit::receivers::{Received, Receiver, Vendor};
@@ -109,6 +109,7 @@ fn incident_with(event: EventKind, change: impl FnOnce(&mut IncidentFacts)) -> M
         cause: "The container exceeds its limit of 64Mi".into(),
         changes: vec!["The image changed to checkout:2".into()],
         fix: "Raise the limit to 128Mi".into(),
+        fix_stage: FixStage::Proposed,
         ..IncidentFacts::default()
     };
     change(&mut facts);
@@ -153,7 +154,7 @@ async fn every_channel_gets_all_facts() {
 }
 
 #[tokio::test]
-async fn every_channel_gets_clues_and_checks() {
+async fn only_programs_get_the_checks() {
     let message = incident_with(EventKind::Opened, |facts| {
         facts.clues = vec!["unknown key".into(), "queue full".into()];
         facts.ruled_out = "CPU: not throttled".into();
@@ -162,9 +163,11 @@ async fn every_channel_gets_clues_and_checks() {
         let fixture = Fixture::new(vendor);
         fixture.deliver(&message, None).await;
         let body = fixture.last().body;
-        for fact in ["unknown key", "queue full", "CPU: not throttled"] {
+        for fact in ["unknown key", "queue full"] {
             assert!(body.contains(fact), "{vendor:?} lacks {fact}: {body}");
         }
+        let is_program = matches!(vendor, Vendor::PagerDuty | Vendor::Opsgenie | Vendor::Webhook);
+        assert_eq!(body.contains("CPU: not throttled"), is_program, "{vendor:?}: {body}");
     }
 }
 

@@ -66,6 +66,9 @@ pub struct DeliveryRecord {
     /// The channels that were told only that their workloads are affected.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub notices: BTreeMap<String, AlertKey>,
+    /// The chats among `notices` know that somebody has acknowledged the cause.
+    #[serde(skip_serializing_if = "std::ops::Not::not")]
+    pub has_told_acknowledgement: bool,
     /// The escalations of the affected teams, by a hash of their namespace.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub notice_levels: BTreeMap<String, NoticeLevel>,
@@ -141,6 +144,25 @@ impl DeliveryRecord {
     pub(crate) fn has_told(&self, channel: &str) -> bool {
         let is_told = |entry: &Entry| entry.channel == channel && entry.is_sent_or_pending() && !entry.is_notice;
         self.follows(channel) || self.deliveries.iter().any(is_told)
+    }
+
+    /// Returns whether the channel of an entry has an earlier message that describes this outage.
+    /// The line of a summary describes none. A pending entry counts, because a channel gets its
+    /// messages in order, and the result of the last one may not be stored yet.
+    pub(crate) fn has_card_before(&self, entry: &Entry) -> bool {
+        let mut has_card = false;
+        for earlier in self.deliveries.iter().take_while(|it| it.id != entry.id) {
+            if earlier.channel != entry.channel || earlier.is_notice != entry.is_notice {
+                continue;
+            }
+            let is_sent = matches!(earlier.state, DeliveryState::Sent | DeliveryState::Pending);
+            match earlier.event {
+                EventKind::Opened | EventKind::Reopened => has_card = is_sent,
+                EventKind::Commented | EventKind::Acknowledged | EventKind::ApprovalEnded => {}
+                _ => has_card |= is_sent,
+            }
+        }
+        has_card
     }
 
     /// Returns whether a chat or a pager follows the incident itself, and not only a notice.

@@ -1,6 +1,7 @@
 //! Writes the message of a delivery when it is sent, so that it is true at that moment.
 
 pub mod briefing;
+mod essentials;
 mod figures;
 pub mod message;
 mod notice;

@@ -13,20 +13,40 @@ const MAX_FIGURE_AGE: SignedDuration = SignedDuration::from_secs(90);
 
 /// Returns a text such as `1 of 3 replicas ready; memory: 90 MiB before, 180 MiB at worst`.
 pub(super) fn impact(report: &IncidentDiagnosis, now: Timestamp) -> String {
-    let replicas = (report.replicas).map(|count| format!("{} of {} replicas ready", count.ready, count.desired));
     let affected = match report.affected_count {
         0 => None,
         1 => Some("1 other object affected".to_owned()),
         count => Some(format!("{count} other objects affected")),
     };
-    let counts: Vec<_> = replicas.into_iter().chain(affected).collect();
+    let counts: Vec<_> = replicas(report).into_iter().chain(affected).collect();
     let mut parts = vec![counts.join(", ")];
-    if let Some(graph) = &report.graph {
-        let series = graph.series.iter().take(MAX_TRENDS);
-        parts.extend(series.filter_map(|series| figures(series, graph, report, now)));
-    }
+    parts.extend(trends(report, &[], now));
     parts.retain(|part| !part.is_empty());
     parts.join("; ")
+}
+
+/// Returns the replicas, and the first series that has moved. The cause tells of restarts, and the
+/// list of affected workloads of their replicas.
+pub(super) fn main_impact(report: &IncidentDiagnosis, now: Timestamp) -> String {
+    let trend = trends(report, &[Signal::ReadyReplicas, Signal::Restarts], now)
+        .into_iter()
+        .next();
+    Vec::from_iter(replicas(report).into_iter().chain(trend)).join("; ")
+}
+
+fn replicas(report: &IncidentDiagnosis) -> Option<String> {
+    (report.replicas).map(|count| format!("{} of {} replicas ready", count.ready, count.desired))
+}
+
+fn trends(report: &IncidentDiagnosis, left_out: &[Signal], now: Timestamp) -> Vec<String> {
+    let Some(graph) = &report.graph else {
+        return Vec::new();
+    };
+    let is_wanted = |series: &&IncidentSeries| !left_out.iter().any(|it| series.signal == it.name());
+    let series = graph.series.iter().take(MAX_TRENDS).filter(is_wanted);
+    series
+        .filter_map(|series| figures(series, graph, report, now))
+        .collect()
 }
 
 /// Returns None if a series tells nothing about the problem.

@@ -41,7 +41,8 @@ pub enum Subject {
     Test,
 }
 
-/// An incident as it is when the message is sent. Unknown texts are empty.
+/// An incident as it is when the message is sent. Unknown texts are empty. A chat or a mail gets
+/// fewer changes, clues and figures than a pager or a webhook.
 #[derive(Clone, Debug, Default, PartialEq)]
 pub struct IncidentFacts {
     pub namespace: String,
@@ -84,8 +85,7 @@ pub struct IncidentFacts {
     pub other_changes: Vec<String>,
     pub fix: String,
     pub briefing: Briefing,
-    /// `fix` has run, or is running.
-    pub is_fix_applied: bool,
+    pub fix_stage: FixStage,
     /// The page of the request that waits for votes on `fix`.
     pub approval_link: Option<String>,
     pub approved_by: String,
@@ -93,6 +93,30 @@ pub struct IncidentFacts {
     pub outage: String,
     pub page_key: PageKey,
     pub buttons: Buttons,
+    /// The channel has the card of this outage, so that an update needs only the news.
+    pub has_card: bool,
+    /// The names of the objects that fail because of the problem. Only for people.
+    pub affected: String,
+    /// A gap in the rights of Opsdeck that can hide the cause. Only for people.
+    pub unchecked: String,
+    /// The lines that people read after the cause, such as the runbook of an alert. Programs get
+    /// them in [`Message::text`].
+    pub background: String,
+    /// The approvals of `fix`. Programs get them in [`Message::text`].
+    pub votes: String,
+}
+
+#[derive(Clone, Copy, Debug, Default, Eq, PartialEq)]
+pub enum FixStage {
+    /// Nobody can approve it, so a person has to act.
+    #[default]
+    Advice,
+    /// It waits for votes, or for the merge of its pull request.
+    Proposed,
+    /// It waits for a change window, the end of a freeze, or another fix.
+    Approved,
+    /// It has run, or is running.
+    Applied,
 }
 
 #[derive(Clone, Debug, Default, PartialEq)]

@@ -1,5 +1,6 @@
 //! Selects the fix and the facts that are true of an incident when a message is sent.
 
+use super::message::FixStage;
 use crate::{
     fixes::{self, FixState},
     incidents::record::{incident, state::State},
@@ -70,6 +71,20 @@ impl<'a> Topic<'a> {
             incident: typed,
             is_over,
             request,
+        }
+    }
+
+    pub(super) fn fix_stage(&self) -> FixStage {
+        let Some(plan) = self.plan else {
+            return FixStage::Advice;
+        };
+        match fixes::state(plan) {
+            _ if !is_proposal(plan) => FixStage::Applied,
+            FixState::Approved => FixStage::Approved,
+            FixState::WaitingForApproval | FixState::WaitingForMerge => FixStage::Proposed,
+            // The ChatCLI operator creates a request before its plan says so.
+            _ if self.request.is_some() => FixStage::Proposed,
+            _ => FixStage::Advice,
         }
     }
 

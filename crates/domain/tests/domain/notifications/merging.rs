@@ -6,7 +6,7 @@ use opsdeck_api::notification::EventKind::*;
 use opsdeck_domain::{
     notifications::{
         record::RECORD,
-        texts::message::{IncidentFacts, Subject},
+        texts::message::{FixStage, IncidentFacts, Subject},
     },
     storage::stored::keys,
 };
@@ -175,7 +175,7 @@ fn start_has_line_fix_and_link() {
     let facts = case.set_fix(PlanState::WaitingApproval).facts();
     assert_eq!(case.send(), [Opened]);
     assert!(facts.evidence.starts_with("FATAL cannot reach") && !facts.evidence.contains("hunter2"));
-    assert_eq!((&*facts.fix, facts.is_fix_applied), ("Roll back", false));
+    assert_eq!((&*facts.fix, facts.fix_stage), ("Roll back", FixStage::Proposed));
     let link = facts.approval_link.unwrap();
     assert!(link.ends_with("/approvals/shop/approval-checkout-oom-plan-1"), "{link}");
 }
@@ -188,8 +188,8 @@ fn end_has_outage_and_no_symptoms() {
     let facts = case.at(6).set_state(IssueState::Resolved).facts();
     assert_eq!((&*facts.outage, &*facts.impact, &*facts.evidence), ("4m", "", ""));
     assert_eq!(
-        (&*facts.fix, facts.is_fix_applied, facts.is_over),
-        ("Roll back", true, true)
+        (&*facts.fix, facts.fix_stage, facts.is_over),
+        ("Roll back", FixStage::Applied, true)
     );
 
     case.plans.clear();

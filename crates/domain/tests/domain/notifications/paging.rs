@@ -158,7 +158,8 @@ fn policy_of_affected_team_escalates_notice() {
             case.decide(&Triage::Acknowledge, rights);
         }
         let if_escalated = |event| if is_escalated { vec![event] } else { vec![] };
-        assert_eq!(send(case.at(10)), [vec![], if_escalated(Escalated)]);
+        let in_chat = Vec::from_iter(acknowledger.is_some().then_some(EventKind::Acknowledged));
+        assert_eq!(send(case.at(10)), [in_chat, if_escalated(Escalated)]);
         assert!(send(case.at(20)).concat().is_empty());
         assert_eq!(send(case.at(60)), [vec![], if_escalated(Opened)], "a repetition");
         spread["endedAt"] = json!(minutes(60));

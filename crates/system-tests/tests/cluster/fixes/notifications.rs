@@ -30,7 +30,7 @@ async fn fix_is_announced_from_start_to_end() {
         request == start || request.contains("Approval waiting: web"),
         "{request}"
     );
-    for part in ["replicas ready", "shop:bad", "Proposed fix: Roll"] {
+    for part in ["Proposed fix: Roll", "Approvals: 0 of 1"] {
         assert!(request.contains(part), "{part} in {request}");
     }
 
