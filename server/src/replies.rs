@@ -8,10 +8,16 @@ use crate::{
     rest::Error,
     state::AppState,
 };
-use axum::{Router, body::Body};
+use axum::{
+    Router,
+    body::{Body, to_bytes},
+};
 use http::{Request, header};
 use jiff::Timestamp;
-use opsdeck_domain::notifications::texts::replies::why_not_acknowledged;
+use opsdeck_api::Role;
+use opsdeck_domain::{
+    incidents::record::responses::Responder, notifications::texts::replies::why_not_acknowledged, views::shares,
+};
 use opsdeck_resources::{AuditEvent, Issue, Kind, Typed as _};
 use opsdeck_store::{fixes::of_incident, source::SyncState};
 use serde_json::{Value, json};
@@ -37,30 +43,61 @@ fn is_loading(app: &AppState) -> bool {
     (kinds.into_iter()).any(|kind| matches!(app.source.sync_state(kind), SyncState::Syncing))
 }
 
+/// The effect of an acknowledgement from a chat or a pager.
+enum Outcome {
+    /// Has the sentences about the alerts.
+    Acknowledged(String),
+    /// Has the reason.
+    Ignored(&'static str),
+}
+
 impl Api {
-    /// Acknowledges an incident, or returns why the answer from the time `at` is ignored.
-    async fn acknowledge(&self, caller: &Caller, issue: &Issue, at: Timestamp) -> Result<Option<&'static str>, Error> {
+    /// Acknowledges an incident, unless the answer from the time `at` is outdated.
+    async fn acknowledge(
+        &self,
+        caller: &Caller,
+        responder: Responder,
+        issue: &Issue,
+        at: Timestamp,
+    ) -> Result<Outcome, Error> {
         let (snapshot, namespace, name) = (self.app.catalog.snapshot(), issue.namespace(), issue.name());
         let events = of_incident::<AuditEvent>(&snapshot, namespace, name);
-        if let Some(reason) = why_not_acknowledged(issue, &events, at, Timestamp::now()) {
-            return Ok(Some(reason));
+        if let Some(reason) = why_not_acknowledged(issue, &responder, &events, at, Timestamp::now()) {
+            return Ok(Outcome::Ignored(reason));
         }
-        let target = format!("incidents/{name}/acknowledge?namespace={namespace}");
-        self.post(caller, &target, json!({})).await?;
-        Ok(None)
+        let visible = self.app.catalog.snapshot_of(caller.grants.scope(Role::Viewer));
+        let target = match responder.affected_namespaces(issue).first() {
+            Some(own) if visible.get::<Issue>(namespace, name).is_none() => {
+                format!("incidents/{}/acknowledge?namespace={own}", shares::name(issue))
+            }
+            _ => format!("incidents/{name}/acknowledge?namespace={namespace}"),
+        };
+        let mut request = request(caller, &target, &json!({}))?;
+        request.extensions_mut().insert(responder);
+        let body = to_bytes(self.send(request).await?, usize::MAX).await;
+        let body: Value = serde_json::from_slice(&body.map_err(Error::internal)?).map_err(Error::internal)?;
+        let message = body["spec"]["result"]["message"].as_str().unwrap_or_default();
+        Ok(Outcome::Acknowledged(message.to_owned()))
     }
 
     async fn post(&self, caller: &Caller, target: &str, body: Value) -> Result<(), Error> {
-        let request = Request::post(format!("/api/v1/{target}"))
-            .header(header::CONTENT_TYPE, "application/json")
-            .extension(AuthResult(Ok(Arc::new(caller.clone()))))
-            .body(Body::from(body.to_string()))
-            .map_err(Error::internal)?;
+        self.send(request(caller, target, &body)?).await.map(drop)
+    }
+
+    async fn send(&self, request: Request<Body>) -> Result<Body, Error> {
         let Ok(mut response) = self.routes.clone().oneshot(request).await;
         match response.extensions_mut().remove::<Error>() {
             Some(error) => Err(error),
-            None if response.status().is_success() => Ok(()),
+            None if response.status().is_success() => Ok(response.into_body()),
             None => Err(Error::unavailable(response.status().to_string())),
         }
     }
+}
+
+fn request(caller: &Caller, target: &str, body: &Value) -> Result<Request<Body>, Error> {
+    Request::post(format!("/api/v1/{target}"))
+        .header(header::CONTENT_TYPE, "application/json")
+        .extension(AuthResult(Ok(Arc::new(caller.clone()))))
+        .body(Body::from(body.to_string()))
+        .map_err(Error::internal)
 }

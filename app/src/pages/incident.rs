@@ -3,6 +3,7 @@
 mod alerts;
 mod clues;
 mod code;
+mod colleague;
 mod deadlines;
 pub(crate) mod diagnosis;
 mod elsewhere;

@@ -40,6 +40,56 @@ async fn forms_follow_role_in_namespace() {
 }
 
 #[tokio::test]
+async fn colleague_gets_only_own_actions() {
+    use opsdeck_api::fix::{Fix, FixApproval, FixState, IncidentFixes};
+    let item = IncidentItem {
+        name: "web".into(),
+        cause: "Crash".into(),
+        ..incident()
+    };
+    let ledger = json!({"kind": "Deployment", "name": "ledger", "namespace": "bank"});
+    let path = json!([{"role": "Cause", "resource": item.resource}, {"role": "Affected", "resource": ledger}]);
+    let report = json!({"cause": "No pod is ready.", "certainty": "shown", "path": path, "affectedCount": 1});
+    let fixes = IncidentFixes {
+        items: vec![Fix {
+            namespace: "shop".into(),
+            state: FixState::WaitingForApproval,
+            approval: Some(FixApproval::default()),
+            ..Fix::default()
+        }],
+        ..IncidentFixes::default()
+    };
+    let notifications = json!({"deliveries": [], "team": {"namespaces": ["bank"], "ringing": true}});
+    let ringing = opsdeck_api::why::WhyQuestion::Ringing.answer("An operator of bank can stop it.", "");
+    let page = with_grants(json!([{"role": "commenter"}, {"role": "operator", "namespaces": ["bank"]}]))
+        .with("/incidents/web", &json!({"spec": item}))
+        .with("/incidents/web/diagnosis", &json!({"spec": report}))
+        .with("/incidents/web/fixes", &json!({"spec": fixes}))
+        .with("/incidents/web/notifications", &json!({"spec": notifications}))
+        .with(
+            "/incidents/web/why",
+            &json!({"spec": {"answers": [ringing.about("bank-pager")]}}),
+        )
+        .render("/incidents/shop/web")
+        .await;
+    for text in [
+        "Cause, in shop",
+        "Affected, in bank",
+        ">Yours<",
+        "Logs of ledger",
+        "Only shop can approve.",
+        "Latest note",
+        "/acknowledge?namespace=shop",
+        "Still ringing: bank-pager. An operator of bank can stop it.",
+    ] {
+        page.assert_contains(text);
+    }
+    for text in ["/approve?", "/resolve?", "/snooze?", "Review fix", "read-only access"] {
+        page.assert_lacks(text);
+    }
+}
+
+#[tokio::test]
 async fn limited_caller_is_told_the_namespaces() {
     let api = with_grants(json!([
         {"role": "viewer", "namespaces": ["edge", "shop-*"]},

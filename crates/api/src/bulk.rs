@@ -38,6 +38,7 @@ pub struct BulkItem {
     pub code: u16,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<Reason>,
+    /// The reason for a refusal, or the limits of an acknowledgement.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub message: Option<String>,
 }

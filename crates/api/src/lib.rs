@@ -10,6 +10,7 @@ mod words;
 mod workload_kind;
 
 pub mod access;
+pub mod acknowledgement;
 pub mod alert;
 pub mod analytics;
 pub mod approval;

@@ -40,6 +40,8 @@ crate::words! {
         NoIncident = "No incident",
         PartOf = "Part of",
         Paged = "Paged",
+        /// Somebody has acknowledged the incident, but that does not stop this alert.
+        Ringing = "Still ringing",
         NotPaged = "Not paged",
         /// Opsdeck cannot tell whether somebody was paged.
         Paging = "Paging",

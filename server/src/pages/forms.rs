@@ -112,8 +112,8 @@ pub(super) async fn sign_out(State(pages): State<Pages>, request: Request) -> Re
 /// Sends a form to the API. The field `caller` is the id of the caller for which its page was
 /// rendered, and `retry` is that page.
 ///
-/// The results of bulk actions and of test messages are too long for a cookie. The response shows
-/// the page with the results immediately.
+/// The results of bulk actions, test messages and acknowledgements of alerts are too long for a
+/// cookie. The response shows the page with the results immediately.
 pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Response {
     let write = Write::of(&form.fields);
     let submission = Submission::new(&form.fields, form.send(&pages, &write).await);
@@ -121,7 +121,8 @@ pub(super) async fn act(State(pages): State<Pages>, form: PostedForm) -> Respons
     let path = write.path.as_str();
     // A new key belongs in no cookie, and another replica may still list a revoked one.
     let has_results = form::is_bulk(path) || path.starts_with(KEYS_PATH) || [DOCTOR_PATH, TEST_PATH].contains(&path);
-    if submission.error.is_none() && !has_results {
+    let names_alerts = (submission.results.first()).is_some_and(|it| it["result"]["alerts"][0].is_object());
+    if submission.error.is_none() && !has_results && !names_alerts {
         let cookie = pages.completed_action_cookie(&submission.path);
         return with_cookies(see_other(&pages.app.base_path, &next), [cookie]);
     }

@@ -1,6 +1,6 @@
 //! The clicks on the buttons of the Slack app.
 
-use super::{Api, is_loading};
+use super::{Api, Outcome, is_loading};
 use crate::{
     auth::{authentication::Caller, slack_users::SlackUsers},
     rest::{self, Error},
@@ -11,6 +11,7 @@ use opsdeck_api::{Reason, Role};
 use opsdeck_channels::{Button, Click, SlackApp};
 use opsdeck_domain::{
     access::principal::Principal,
+    incidents::record::responses::Responder,
     notifications::texts::replies::{ButtonTarget, ShownFix, progress},
     storage::object::uid,
 };
@@ -83,24 +84,26 @@ impl Api {
     /// Returns a sentence about the effect.
     async fn handle_click(&self, click: &Click) -> Result<String, Error> {
         let (caller, target) = (caller(&self.app, click)?, &click.target);
+        let (snapshot, responder) = (self.app.catalog.snapshot(), Responder::new(&caller.grants));
+        let issue = snapshot.get::<Issue>(&target.namespace, &target.name);
+        let issue = issue.filter(|issue| uid(*issue) == target.uid && responder.standing(issue).is_some());
+        if click.button == Button::Acknowledge
+            && let Some(issue) = issue
+        {
+            return match self.acknowledge(&caller, responder, issue, click.at).await? {
+                Outcome::Acknowledged(message) => Ok(message),
+                Outcome::Ignored(reason) => Err(Error::not_possible(reason)),
+            };
+        }
         // The API checks the roles, but hides a foreign namespace behind "not found".
-        if caller.grants.role_in(&target.namespace) < Some(Role::Operator) {
+        if !caller.grants.allows(Role::Operator, &target.namespace) {
             let message = format!("You need the operator role in the namespace {}.", target.namespace);
             return Err(Error::forbidden(message));
         }
         match click.button {
             Button::Approve => self.vote(&caller, click, "approve", "approved").await,
             Button::Reject => self.vote(&caller, click, "reject", "rejected").await,
-            Button::Acknowledge => {
-                let snapshot = self.app.catalog.snapshot_of(caller.grants.scope(Role::Viewer));
-                let issue = snapshot.get::<Issue>(&target.namespace, &target.name);
-                let issue = issue.filter(|issue| uid(*issue) == target.uid);
-                let issue = issue.ok_or_else(|| Error::not_found(UNKNOWN))?;
-                match self.acknowledge(&caller, issue, click.at).await? {
-                    Some(reason) => Err(Error::not_possible(reason)),
-                    None => Ok(format!("{} has acknowledged the incident.", caller.principal.name)),
-                }
-            }
+            Button::Acknowledge => Err(Error::not_found(UNKNOWN)),
         }
     }
 

@@ -75,6 +75,16 @@ impl ApiRequest {
         // After a conflict, the object may belong to other namespaces.
         let check = self.write_check::<K>();
         let rule = move |object: &K, now| check(object).and_then(|()| rule(object, now));
+        self.update_authorized(object, action, rule).await
+    }
+
+    /// Like [`Self::update_object`], for a `rule` that checks the caller's rights itself.
+    pub(super) async fn update_authorized<K: Writable, P: Into<Option<PlannedWrite>>>(
+        &self,
+        object: Arc<K>,
+        action: AuditAction,
+        rule: impl Fn(&K, Timestamp) -> Result<P, Error> + Send + Sync + 'static,
+    ) -> Result<Arc<K>, Error> {
         let updated = self.app.writer.update(object, self.author(), action, rule).await;
         let updated = updated.map_err(|error| write_failed::<K, _>(error, action, identity))?;
         Ok(self.snapshot().redacted(&*updated).map_or(updated, Arc::new))

@@ -4,6 +4,7 @@ mod advice;
 mod briefing;
 mod buttons;
 mod details;
+mod progress;
 mod state;
 
 pub(crate) use self::{
@@ -62,6 +63,9 @@ pub(crate) fn fix_card(
     let mut links = buttons::editor_links(incident, fixes, current).filter(|_| accepts_proposal(fixes));
     if current.is_none() && advice.is_none() && links.is_none() && reported.is_none() {
         return None;
+    }
+    if let Some(summary) = current.and_then(progress::for_colleague) {
+        return Some(card(current, summary));
     }
     let folded_links = links.take_if(|_| current.is_some() && !needs_advice);
     // A later fix must not hide the undo that starts the workload again.

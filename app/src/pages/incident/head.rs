@@ -1,8 +1,8 @@
 //! The header of an incident, which is the same on all its tabs.
 
-use super::{IncidentDetails, tabs, tabs::Tab, workload};
+use super::{IncidentDetails, colleague, tabs, tabs::Tab, workload};
 use crate::{
-    base::access::has_role,
+    base::access::{has_role, is_colleague},
     components::{
         details::{
             badge::{Severity, State, StateLabel},
@@ -50,7 +50,7 @@ pub(super) fn head(details: &IncidentDetails) -> AnyView {
                 {incident.chaos_induced.then(|| view! { <span class="tag">{tr("chaos experiment")}</span> })}
             </div>
             {people(details)}
-            <div class="main-acts">{incident_actions(incident, further_links(details))} {main_action(details)}</div>
+            <div class="main-acts">{incident_actions(incident, details.notifications.team.as_ref(), further_links(details))} {main_action(details)}</div>
         </div>
         {tabs::links(details)}
     }
@@ -59,7 +59,8 @@ pub(super) fn head(details: &IncidentDetails) -> AnyView {
 /// Leads to the next step, and never takes it. It is filled unless the tab has a button for that.
 fn main_action(details: &IncidentDetails) -> Option<AnyView> {
     let (incident, is_overview) = (&details.incident, details.tab == Tab::Overview);
-    let waiting = details.members.waiting.max(fix::waiting(&details.fixes).iter().len());
+    let has_own_fix = fix::waiting(&details.fixes).is_some() && !is_colleague(&incident.namespace);
+    let waiting = details.members.waiting.max(usize::from(has_own_fix));
     if waiting > 0 {
         let label = if waiting == 1 {
             tr("Review fix").into()
@@ -69,6 +70,9 @@ fn main_action(details: &IncidentDetails) -> Option<AnyView> {
         let class = if is_overview { "btn review" } else { "btn go" };
         // `external`, because the router would scroll before the fix is loaded.
         return Some(view! { <a class=class href=details.href(Tab::Overview) + "#fix" rel="external">{label}</a> });
+    }
+    if let Some(link) = colleague::own_logs(details) {
+        return Some(link);
     }
     let (target, label) = match details.post_mortems.first() {
         _ if incident.cause.is_empty() => return None,
@@ -117,6 +121,7 @@ fn people(details: &IncidentDetails) -> AnyView {
             None => tr_format!("{} outages", outages),
         }),
         (details.members.owners > 1).then(|| plural(details.members.owners as u64, "team", "teams")),
+        colleague::acknowledgement(details),
         (incident.is_share()).then(|| tr_format!("Shared incident: you see only {}", incident.namespace)),
     ];
     let owner = incident.owner.as_ref().filter(|_| details.members.owners < 2);
@@ -129,8 +134,21 @@ fn people(details: &IncidentDetails) -> AnyView {
             {non_empty(&on_call).map(|names| entry(tr("On call"), names))}
             {incident.tracker_issue.as_ref().map(|_| tracker::incident_link(incident, "go"))}
             {tool_links(&details.diagnosis.links)}
+            {ringing(details)}
         </div>
     }
+}
+
+/// Names the alerts that the acknowledgements have not stopped.
+fn ringing(details: &IncidentDetails) -> Vec<AnyView> {
+    let mut lines = Vec::new();
+    for answer in &details.why.answers {
+        if answer.question == WhyQuestion::Ringing {
+            let text = tr_format!("Still ringing: {}.", answer.subject_list()) + " " + answer.text.as_str();
+            lines.push(view! { <p class="warn ringing">{text}</p> });
+        }
+    }
+    lines
 }
 
 /// The answers also know the webhooks that lead to a pager, which the record alone does not.

@@ -2,6 +2,7 @@
 //! inferred.
 
 use super::{
+    colleague,
     graph::{fix_times, of_incident},
     sentence::duration,
 };
@@ -30,7 +31,7 @@ use opsdeck_api::{
     fix::Fix,
     graph::IncidentSeries,
     incident::{ALERT_CAUSE, IncidentItem, SLO_CAUSE},
-    member::common_image,
+    member::{IncidentMember, IncidentMembers, common_image},
     postmortem::{IncidentPicture, PostMortemItem},
 };
 
@@ -53,16 +54,32 @@ pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, endin
     let change = diagnosis.changes.first().filter(|it| it.blame.is_some());
     let effects = [(PathRole::Affected, diagnosis.affected_count), (PathRole::Route, 0)].map(|(role, total)| {
         let steps = steps(&diagnosis.path, role);
-        let mut boxes = Vec::from_iter(steps.iter().take(MAX_NAMED).map(|it| effect(it, incident, diagnosis)));
+        // The title names the namespace once, if all affected objects are in the same other one.
+        let home = steps.first().map_or("", |it| it.resource.namespace.as_str());
+        let is_all = total <= steps.len() && steps.iter().all(|it| it.resource.namespace == home);
+        let is_named =
+            role == PathRole::Affected && is_all && (incident.is_share() || crosses_teams(incident, diagnosis));
+        let home = if is_named { home } else { &incident.resource.namespace };
+        let mut boxes = Vec::from_iter(
+            steps
+                .iter()
+                .take(MAX_NAMED)
+                .map(|it| effect(it, home, incident, diagnosis)),
+        );
         let more = total.max(steps.len()) - boxes.len();
         boxes.extend((more > 0).then(|| view! { <p class="stop is-affected">{tr_format!("{} more", more)}</p> }));
+        if let (PathRole::Affected, Some(count)) = (role, diagnosis.affected_elsewhere) {
+            let text = plural(count as u64, "workload of another team", "workloads of other teams");
+            boxes.push(view! { <p class="stop is-affected">{text}</p> });
+        }
         let title = match role {
             PathRole::Route => tr("Routes"),
+            _ if is_named => &tr_format!("Affected, in {}", home),
             _ if are_callers(&steps) => tr("Affected callers"),
             _ => tr("Affected objects"),
         };
         // A shared incident has a table of its workloads.
-        (!boxes.is_empty() && incident.shared.is_none()).then(|| column(title, boxes))
+        (!boxes.is_empty() && (incident.shared.is_none() || is_outside(diagnosis))).then(|| column(title, boxes))
     });
     Some(view! {
         <ol class="path" class:over=incident.status.ended_at.is_some() aria-label=tr("Path")>
@@ -72,13 +89,31 @@ pub(super) fn path(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, endin
     })
 }
 
+/// Returns whether the user may see only the effects of the problem.
+pub(super) fn is_outside(diagnosis: &IncidentDiagnosis) -> bool {
+    !diagnosis.path.is_empty() && steps(&diagnosis.path, PathRole::Cause).is_empty()
+}
+
+/// Returns whether the path names each workload of a share, and a table would add nothing.
+pub(super) fn names_all(diagnosis: &IncidentDiagnosis, members: &IncidentMembers) -> bool {
+    let is_plain = |member: &IncidentMember| member.fix.is_none() && member.recovered_at.is_none();
+    is_outside(diagnosis) && members.items.len() <= MAX_NAMED && members.items.iter().all(is_plain)
+}
+
+/// Returns whether a cause in one namespace affects objects in another.
+fn crosses_teams(incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> bool {
+    let (own, affected) = (&incident.resource.namespace, steps(&diagnosis.path, PathRole::Affected));
+    let is_foreign = |step: &&PathStep| !step.resource.namespace.is_empty() && step.resource.namespace != *own;
+    !own.is_empty() && affected.iter().any(is_foreign)
+}
+
 /// Renders boxes of equal height, with an arrow to each from the column before.
-fn column(title: &'static str, boxes: Vec<AnyView>) -> AnyView {
+fn column(title: &str, boxes: Vec<AnyView>) -> AnyView {
     let count = boxes.len();
     let arrows = (0..count).map(|index| format!("M0 {count}C1 {count} 1 {0} 2 {0}", 2 * index + 1));
     view! {
         <li>
-            <h2>{title}</h2>
+            <h2>{title.to_owned()}</h2>
             <div class="stops">
                 <svg viewBox=format!("0 0 2 {}", 2 * count) preserveAspectRatio="none" aria-hidden="true">
                     <path d=String::from_iter(arrows) />
@@ -94,7 +129,7 @@ fn change_column(change: &IncidentChange, incident: &IncidentItem) -> AnyView {
     let by = change.manager.as_ref().map(|manager| tr_format!(", by {}", manager));
     let subject = match incident.shared.as_ref().filter(|_| incident.resource.is_group()) {
         Some(shared) => view! { <b class="name">{plural(shared.count as u64, "workload", "workloads")}</b> },
-        None => name(&change.resource, incident),
+        None => name(&change.resource, &incident.resource.namespace),
     };
     let image = |value: &Option<String>| common_image([(change.field.as_str(), value.as_deref())]);
     let images = image(&change.from)
@@ -149,14 +184,13 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, has_erro
     };
     let replicas = diagnosis.replicas.filter(|_| incident.status.ended_at.is_none());
     let replicas = replicas.map(|it| it.ready.to_string() + &tr_format!("/{} ready", it.desired));
-    let is_hidden = !diagnosis.path.is_empty() && steps(&diagnosis.path, PathRole::Cause).is_empty();
     let is_suspect = matches!(diagnosis.certainty, Some(Certainty::Likely | Certainty::Unknown));
-    let subject = if is_hidden {
-        view! { <b class="name">{tr("Cause outside your namespaces")}</b> }
+    let subject = if is_outside(diagnosis) {
+        view! { <b class="name">{tr("Outside your namespaces")}</b> }
     } else if incident.resource.is_group() {
         view! { <b class="name">{group_name(incident, diagnosis)}</b> }
     } else {
-        name(&incident.resource, incident)
+        name(&incident.resource, &incident.resource.namespace)
     };
     let time = |text: &str| parse_time(text).map(short_time_view);
     let age = match &incident.status.ended_at {
@@ -168,7 +202,7 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, has_erro
     fact.take_if(|_| has_error);
     let failed = (has_error && incident.status.ended_at.is_some()).then(|| failed_requests(incident, diagnosis));
     let stop = view! {
-        <section class="stop is-cause" class:inferred=is_suspect aria-label=title>
+        <section class="stop is-cause" class:inferred=is_suspect class:outside=is_outside(diagnosis) aria-label=title>
             {subject}
             <span class="dim">{Vec::from_iter(certainty.into_iter().chain(replicas)).join(" · ")} {age}</span>
             <p class="pre">{text} {measured_at(incident, diagnosis)}</p>
@@ -177,6 +211,9 @@ fn cause_column(incident: &IncidentItem, diagnosis: &IncidentDiagnosis, has_erro
             {diagnosis.link.as_ref().and_then(|url| external_link(url, tr("Open the runbook")))}
         </section>
     };
+    if crosses_teams(incident, diagnosis) && !is_outside(diagnosis) {
+        return column(&tr_format!("{}, in {}", title, incident.resource.namespace), vec![stop]);
+    }
     column(title, vec![stop])
 }
 
@@ -215,7 +252,7 @@ pub(super) fn measured_at(incident: &IncidentItem, diagnosis: &IncidentDiagnosis
         .then(|| view! { " " <span class="dim">"(" {tr("as of ")} {short_time_view(checked_at)} ")"</span> })
 }
 
-fn effect(step: &PathStep, incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
+fn effect(step: &PathStep, home: &str, incident: &IncidentItem, diagnosis: &IncidentDiagnosis) -> AnyView {
     let is_inferred = step.role == PathRole::Route || step.relation == Some(Relation::FailsWith);
     // The arrows join columns, so a box names the object through which the problem reaches it.
     let needed = |step: &PathStep| (diagnosis.path.iter()).find(|it| Some(&it.resource) == step.depends_on.as_ref());
@@ -232,14 +269,17 @@ fn effect(step: &PathStep, incident: &IncidentItem, diagnosis: &IncidentDiagnosi
     ];
     view! {
         <div class="stop is-affected" class:inferred=is_inferred>
-            {name(&step.resource, incident)} {is_inferred.then(|| view! { <span class="vh">{tr("inferred")}</span> })}
+            {name(&step.resource, home)}
+            {colleague::is_own(&step.resource, incident).then(|| view! { <span class="tag">{tr("Yours")}</span> })}
+            {is_inferred.then(|| view! { <span class="vh">{tr("inferred")}</span> })}
             <span class="dim">{Vec::from_iter(notes.into_iter().flatten()).join(", ")}</span>
         </div>
     }
 }
 
-fn name(object: &ResourceRef, incident: &IncidentItem) -> AnyView {
-    let name = if object.namespace.is_empty() || object.namespace == incident.resource.namespace {
+/// Leaves out the namespace `home`.
+fn name(object: &ResourceRef, home: &str) -> AnyView {
+    let name = if object.namespace.is_empty() || object.namespace == home {
         resource_name(object).to_owned()
     } else {
         format!("{}/{}", object.namespace, resource_name(object))

@@ -86,6 +86,17 @@ impl HistoryJudge {
         });
     }
 
+    /// Only the share of an affected team may name its person.
+    pub(super) fn add_team_action(&mut self, issue: &Issue, does: Does, at: Timestamp) {
+        self.steps.push(Played {
+            at,
+            does,
+            object: object_of(issue),
+            incident: Some("share".into()),
+            is_applied: false,
+        });
+    }
+
     /// A vote belongs to the open incident of its workload, or else to the group with that member.
     pub(super) fn add_vote(&mut self, snapshot: &Snapshot, object: &str, does: Does, at: Timestamp) {
         let open = snapshot.objects::<Issue>().filter(|issue| is_open(issue));

@@ -16,7 +16,7 @@ use super::{
     behavior::Behavior,
     cluster::Pods,
     pager::{Actor, Alert, Pagers},
-    people::{Deed, Does, SNOOZE_TIME},
+    people::{Deed, Does, Reach, SNOOZE_TIME},
 };
 use opsdeck_api::access::Scope;
 use serde_json::Value;
@@ -137,6 +137,14 @@ impl Judge {
         if !matches!(deed.does, Does::Acknowledge | Does::Reject | Does::Comment) {
             self.add_reason(faults.clone(), None);
         }
+        match deed.does {
+            Does::Acknowledge => self.add_team_answer(&deed, &faults),
+            Does::Unacknowledge => self.withdraw_team_answers(&deed, now),
+            _ => {}
+        }
+        if deed.reach == Reach::Team {
+            return;
+        }
         self.acknowledged.retain(|(_, other)| *other != object);
         match deed.does {
             Does::Acknowledge if deed.rights == Scope::Cluster => self.acknowledged.push((now, object)),
@@ -179,6 +187,7 @@ impl Judge {
                 does,
                 object: alert.key.clone(),
                 rights: Scope::Cluster,
+                reach: Reach::Operated,
                 is_critical: alert.is_critical(),
             },
             faults,
@@ -401,24 +410,65 @@ impl Judge {
     /// An acknowledgement that is on its way to the pager still arrives.
     fn withdraw(&mut self, object: &str, deeds: &[Does], now: i64) {
         for answer in &mut self.answers {
-            if answer.deed.object == object && deeds.contains(&answer.deed.does) {
+            if answer.deed.object == object && answer.deed.reach != Reach::Team && deeds.contains(&answer.deed.does) {
                 answer.until = answer.until.min(now + ACKNOWLEDGEMENT);
             }
         }
     }
 
-    /// Returns the answers to the fault of a workload, by people who have the rights for it.
-    fn answers_for<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Answer> {
+    /// An operator of an affected namespace answers for its own pager. The owner of the incident
+    /// cannot withdraw that, so it is an answer of its own.
+    fn add_team_answer(&mut self, deed: &Deed, faults: &Faults) {
+        self.answers.push(Answer {
+            deed: Deed {
+                object: deed.object.clone(),
+                rights: deed.rights.clone(),
+                reach: Reach::Team,
+                ..*deed
+            },
+            faults: faults.clone(),
+            pager: None,
+            closed_for: None,
+            until: i64::MAX,
+        });
+    }
+
+    fn withdraw_team_answers(&mut self, deed: &Deed, now: i64) {
+        for answer in &mut self.answers {
+            let is_own = deed.rights == Scope::Cluster || deed.rights == answer.deed.rights;
+            if is_own && answer.deed.reach == Reach::Team && answer.deed.object == deed.object {
+                answer.until = answer.until.min(now + ACKNOWLEDGEMENT);
+            }
+        }
+    }
+
+    /// Returns all answers to the fault of a workload, whatever their rights are.
+    fn answers_about<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Answer> {
         let (faults, namespace) = (self.workloads.faults(name), namespace(name));
         self.answers.iter().filter(move |answer| {
-            answer.deed.rights.contains(namespace)
-                && answer.closed_for.as_ref().is_none_or(|all| all.contains(namespace))
-                && !answer.faults.is_disjoint(&faults)
+            answer.closed_for.as_ref().is_none_or(|all| all.contains(namespace)) && !answer.faults.is_disjoint(&faults)
         })
     }
 
+    /// Returns the answers that count for the incident of a workload, and for the shared pagers.
+    fn answers_for<'a>(&'a self, name: &'a str) -> impl Iterator<Item = &'a Answer> {
+        self.answers_about(name)
+            .filter(move |Answer { deed, .. }| match deed.reach {
+                Reach::Team => false,
+                Reach::Commented if self.workloads.faults(name).contains(&deed.object) => true,
+                Reach::Operated | Reach::Commented => deed.rights.contains(namespace(name)),
+            })
+    }
+
     fn answers_at<'a>(&'a self, name: &'a str, pager: &'a str) -> impl Iterator<Item = &'a Deed> {
-        let answers = self.answers_for(name);
+        let is_of_team = self.policies.team_of(pager).is_some();
+        let has_rights = move |answer: &&Answer| answer.deed.rights.contains(namespace(name));
+        // Once its owner has closed the incident, a shared pager can have a notice too.
+        let has_notice = is_of_team || self.answers.iter().any(|it| it.closed_for.is_some());
+        let is_of_victim = move |it: &&Answer| it.deed.reach == Reach::Team && it.deed.object != name && has_notice;
+        let of_teams = self.answers_about(name).filter(is_of_victim).filter(has_rights);
+        let others = self.answers_for(name).filter(move |it| !is_of_team || has_rights(it));
+        let answers = others.chain(of_teams);
         let answers = answers.filter(move |answer| answer.pager.as_ref().is_none_or(|only| only == pager));
         answers.map(|answer| &answer.deed)
     }

@@ -10,7 +10,7 @@ use super::{
     objects::text,
     outcome::{Outcome, STEP},
     pager::Actor,
-    people::{Deed, Does, object_of},
+    people::{self, Deed, Does, Reach, object_of},
     server::{self, OWN_NAMESPACE},
     services::Services,
     timeline::{Action, QuotaState, Step, Timeline, show},
@@ -348,9 +348,15 @@ impl Player {
                     let deeds = server::acknowledge(&self.harness, target).await?;
                     deeds.into_iter().for_each(|deed| self.judge.add_deed(deed, second));
                 }
-                Action::Person { does, rights } if !is_setup => {
-                    let rights = rights.clone().map_or(Scope::Cluster, |it| Scope::Namespaces(vec![it]));
-                    match self.act(target, *does, rights, now).await {
+                Action::Person {
+                    does,
+                    rights,
+                    commenter,
+                } if !is_setup => {
+                    match self
+                        .act(target, *does, &people::grants(rights.clone(), *commenter), now)
+                        .await
+                    {
                         Some(deed) if *does == Does::Comment => {
                             self.fix_judge.add_note(&deed.object, &self.harness.catalog.snapshot())
                         }
@@ -425,6 +431,7 @@ impl Player {
                         does: Does::Approve,
                         object: target.clone(),
                         rights: Scope::Cluster,
+                        reach: Reach::Operated,
                         is_critical: false,
                     };
                     self.judge.add_deed(deed, second);

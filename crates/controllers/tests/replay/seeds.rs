@@ -165,6 +165,7 @@ impl Story {
                 (0..story.random.usize(1..3)).for_each(|_| add(&mut story));
             }
         }
+        (0..story.random.usize(..4)).for_each(|_| story.add_team_acknowledgement());
         story.parts
     }
 
@@ -353,6 +354,28 @@ impl Story {
             _ => self.person(object, "acknowledge"),
         };
         self.parts.push(vec![(second, step)]);
+    }
+
+    /// Adds an owner, an affected team or a stranger, who may be a commenter everywhere. `mail` has
+    /// no workloads.
+    fn add_team_acknowledgement(&mut self) {
+        let (second, mut object) = self.during_fault();
+        let is_shared = |(object, _): &&(&str, Range<i64>)| ["data/postgres", HOST].contains(object);
+        if let Some((cause, _)) = self.faults.iter().find(is_shared)
+            && self.random.u8(..4) > 0
+        {
+            object = *cause;
+        }
+        let (rights, commenter) = (
+            self.pick(&["shop", "bank", "bank", "data", "data", "mail"]),
+            self.random.bool(),
+        );
+        let step = |does| json!({"person": object, "does": does, "rights": rights, "commenter": commenter});
+        let mut part = vec![(second, step("acknowledge"))];
+        if self.random.u8(..4) == 0 {
+            part.push((second + 30, step("unacknowledge")));
+        }
+        self.parts.push(part);
     }
 
     fn add_deed(&mut self) {

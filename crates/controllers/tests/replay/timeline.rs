@@ -123,6 +123,9 @@ pub(super) enum Action {
         does: Does,
         /// The namespace in which the person is an operator. None for an admin.
         rights: Option<String>,
+        /// The person is also a commenter in the whole cluster.
+        #[serde(default)]
+        commenter: bool,
     },
     InPager {
         does: Does,

@@ -27,6 +27,8 @@ opsdeck_api::words! {
         RunbookDeleted = "runbook_deleted",
         ApprovalVoted = "approval_voted",
         IssueUnacknowledged = "issue_unacknowledged",
+        IssueTeamAcknowledged = "issue_team_acknowledged",
+        IssueTeamUnacknowledged = "issue_team_unacknowledged",
         IssueUnsnoozed = "issue_unsnoozed",
         InstanceReprobed = "instance_reprobed",
         InstanceApplied = "instance_applied",
@@ -98,15 +100,20 @@ impl AuditAction {
             .find(|action| action.event_type() == event.spec.event_type)
     }
 
+    /// Returns whether the author belongs to another team than the readers of the incident.
+    pub(crate) fn is_of_affected_team(self) -> bool {
+        matches!(self, Self::IssueTeamAcknowledged | Self::IssueTeamUnacknowledged)
+    }
+
     /// Completes the upstream error message "failed to …".
     pub fn infinitive(self) -> &'static str {
         match self {
-            Self::IssueAcknowledged => "acknowledge",
+            Self::IssueAcknowledged | Self::IssueTeamAcknowledged => "acknowledge",
             Self::IssueSnoozed => "snooze",
             Self::IssueResolved => "resolve",
             Self::RunbookDeleted => "delete runbook",
             Self::ApprovalVoted => "record decision",
-            Self::IssueUnacknowledged => "unacknowledge",
+            Self::IssueUnacknowledged | Self::IssueTeamUnacknowledged => "unacknowledge",
             Self::IssueUnsnoozed => "unsnooze",
             Self::InstanceReprobed => "reprobe",
             Self::InstanceApplied => "apply the objects",

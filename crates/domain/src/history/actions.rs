@@ -69,6 +69,8 @@ fn add_audited(draft: &mut Draft, at: Timestamp, event: &AuditEvent) {
         return;
     };
     let actor = match spec.actor.kind.as_str() {
+        // The post-mortem copies the history, and its readers may not know the affected teams.
+        _ if AuditAction::of(event).is_some_and(AuditAction::is_of_affected_team) => EventActor::person(""),
         "user" => EventActor::person(voter(&spec.actor.name)),
         _ if spec.actor.controller == MANAGER => EventActor::OPSDECK,
         _ => EventActor::external(""),
@@ -88,6 +90,8 @@ fn happening(action: AuditAction, details: &StringMap, is_about_issue: bool) -> 
         A::IssueDeclared => (Happening::Declared, ""),
         A::IssueAcknowledged => (Happening::Acknowledged, ""),
         A::IssueUnacknowledged => (Happening::Unacknowledged, ""),
+        A::IssueTeamAcknowledged => (Happening::TeamAcknowledged, ""),
+        A::IssueTeamUnacknowledged => (Happening::TeamUnacknowledged, ""),
         A::IssueSnoozed => (Happening::Snoozed { until: detail("until") }, ""),
         A::IssueUnsnoozed => (Happening::Unsnoozed, ""),
         A::IssueAssigned => match detail("assignee") {

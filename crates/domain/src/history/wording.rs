@@ -48,6 +48,8 @@ fn happening(kind: &Happening) -> Phrase {
         Happening::SlaBreached => phrase!("SLA breached"),
         Happening::Acknowledged => phrase!("Acknowledged"),
         Happening::Unacknowledged => phrase!("Unacknowledged"),
+        Happening::TeamAcknowledged => phrase!("An affected team acknowledged its own alerts"),
+        Happening::TeamUnacknowledged => phrase!("An affected team unacknowledged its own alerts"),
         Happening::Snoozed { until } => match moment::parse(until) {
             Some(until) => phrase!("Snoozed until {}", until.strftime("%F %H:%M UTC")),
             None => phrase!("Snoozed"),

@@ -19,3 +19,4 @@ pub mod responses;
 pub(crate) mod share_name;
 pub mod state;
 pub mod status;
+pub mod team_responses;

@@ -95,6 +95,18 @@ impl<'a> Incident<'a> {
         }
     }
 
+    /// Adds the incidents of the same outage, from all that `issues` returns.
+    #[must_use]
+    pub fn with_others<I: Iterator<Item = &'a Issue>>(self, issues: impl Fn() -> I) -> Self {
+        let merged = responses::merged_into(self.issue, issues());
+        Self {
+            joined: responses::joined(self.issue, &merged),
+            merged,
+            root: responses::root_of(self.issue, issues()),
+            ..self
+        }
+    }
+
     pub fn own_key(&self, record: &DeliveryRecord) -> AlertKey {
         AlertKey::of_incident(IncidentName {
             namespace: self.issue.namespace().to_owned(),

@@ -1,5 +1,6 @@
 //! Shows who was told about an incident, or why nobody was.
 
+pub mod acknowledgement;
 pub mod why;
 
 use crate::{

@@ -7,7 +7,7 @@ use crate::rest::{
     params::Params,
     request::ApiRequest,
     route::Attempt,
-    routes::{approvals::vote, incidents::triage_issue},
+    routes::{acknowledgements, approvals::vote, incidents::triage_issue},
     translation::translate,
 };
 use axum::{Extension, response::Response};
@@ -60,19 +60,44 @@ pub(crate) async fn update_incidents(
     };
     request.confirmation.require(|| questions::long_snooze(&action))?;
     let (request, attempt, start) = (&request, &attempt, Instant::now());
+    let responder = &request.responder();
     let results = stream::iter(targets).map(|(namespace, name, issue)| {
         let action = action.clone();
         async move {
             let result = match issue {
                 Ok(_) if start.elapsed() > START_TIMEOUT => Err(Error::unavailable(TOO_LATE)),
-                Ok(issue) => triage_issue(request, issue, action).await.map(drop),
+                Ok(issue) if matches!(action, Triage::Acknowledge | Triage::Unacknowledge) => {
+                    acknowledgements::change(request, issue, action, responder).await
+                }
+                Ok(issue) => triage_issue(request, issue, action).await,
                 Err(error) => Err(error),
             };
-            bulk_item(request, attempt, namespace, name, result)
+            let updated = result.as_ref().ok().cloned();
+            (bulk_item(request, attempt, namespace, name, result.map(drop)), updated)
         }
     });
-    let items = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
-    respond(request, attempt, items)
+    let mut results: Vec<_> = results.buffered(MAX_CONCURRENT_WRITES).collect().await;
+    if action == Triage::Acknowledge {
+        add_warnings(request, &mut results).await;
+    }
+    respond(request, attempt, results.into_iter().map(|(item, _)| item).collect())
+}
+
+/// Tells what keeps ringing. It runs after all writes, because incidents can share an alert.
+async fn add_warnings(request: &ApiRequest, results: &mut [(BulkItem, Option<Arc<Issue>>)]) {
+    let (mut items, mut issues) = (Vec::new(), Vec::new());
+    for (item, issue) in results {
+        if let Some(issue) = issue.as_deref() {
+            items.push(item);
+            issues.push(issue);
+        }
+    }
+    let warnings = request
+        .read_alerts(&issues, &request.responder(), |reader| reader.warning())
+        .await;
+    for (item, warning) in items.into_iter().zip(warnings) {
+        item.message = warning.flatten().map(|text| translate(&text, request.language()));
+    }
 }
 
 /// Approve several requests

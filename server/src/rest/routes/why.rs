@@ -68,8 +68,12 @@ pub(crate) async fn get_workload_why(Path(name): Path<String>, request: ApiReque
 }
 
 async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> {
+    let ringing = request
+        .read_alerts(&[&*issue], &request.responder(), |reader| reader.why())
+        .await;
+    let ringing: Vec<_> = ringing.into_iter().flatten().flatten().collect();
     if is_share(issue.name()) {
-        return shares::why(&issue);
+        return shares::why(&issue).into_iter().chain(ringing).collect();
     }
     // A tenant can write an Issue about any object.
     let uses_diagnosis = request.snapshot().believes(&issue) && !current_status(request).stale;
@@ -80,6 +84,7 @@ async fn of_incident(request: &ApiRequest, issue: Arc<Issue>) -> Vec<WhyAnswer> 
     };
     answers.extend(request.fixes().why_no_fix(&issue, observed.as_deref()).await);
     answers.extend(request.paging_answers(issue).await);
+    answers.extend(ringing);
     answers
 }
 

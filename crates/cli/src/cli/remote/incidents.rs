@@ -7,7 +7,7 @@ use super::{
 };
 use crate::cli::{
     diagnose::finding::format_age,
-    terminal::{BOLD, GREEN, Text, severity_style},
+    terminal::{BOLD, GREEN, Text, YELLOW, severity_style},
 };
 use axum::BoxError;
 use clap::Args;
@@ -16,6 +16,7 @@ use opsdeck_api::incident::WaitsFor;
 use opsdeck_api::{
     List, Query, ResourceRef, Role,
     access::Scope,
+    acknowledgement::AcknowledgedIncident,
     approval::{ApprovalItem, IssueName},
     incident::{IncidentEnding, IncidentItem, unresolved},
 };
@@ -163,6 +164,18 @@ pub(super) async fn act(args: &IncidentArgs, verb: &str, body: &Value, result: &
     args.common.print(&incident, |text| {
         write_incident(text, &incident);
         text.styled(GREEN, result);
+    })
+}
+
+pub(super) async fn acknowledge(args: &IncidentArgs) -> Result<(), BoxError> {
+    let (client, _) = Client::connect(&args.common.server).await?;
+    let IncidentItem { name, namespace, .. } = args.find(&client).await?;
+    let target = in_namespace(&format!("/incidents/{name}/acknowledge"), &namespace);
+    let response: AcknowledgedIncident = client.post(&target, &serde_json::json!({})).await?;
+    let is_ringing = response.result.alerts.iter().any(|alert| alert.ringing);
+    args.common.print(&response, |text| {
+        write_incident(text, &response.incident);
+        text.styled(if is_ringing { YELLOW } else { GREEN }, &response.result.message);
     })
 }
 

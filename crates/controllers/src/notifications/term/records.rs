@@ -14,6 +14,7 @@ use opsdeck_domain::{
         impact::{affects_other_tenants, with_found_severity},
         responses,
         status::is_open,
+        team_responses,
     },
     notifications::{
         events::Incident,
@@ -71,13 +72,7 @@ pub(super) fn incident<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timest
 
 /// Also looks for the incidents of the same outage.
 fn incident_with_others<'a>(issue: &'a Issue, snapshot: &'a Snapshot, now: Timestamp) -> Incident<'a> {
-    let merged = responses::merged_into(issue, snapshot.believed_issues());
-    Incident {
-        joined: responses::joined(issue, &merged),
-        merged,
-        root: responses::root_of(issue, snapshot.believed_issues()),
-        ..incident(issue, snapshot, now)
-    }
+    incident(issue, snapshot, now).with_others(|| snapshot.believed_issues())
 }
 
 impl Term<'_> {
@@ -123,6 +118,14 @@ impl Term<'_> {
         let is_deleted = current.is_none_or(|row| row.object.metadata.uid != former.metadata.uid);
         if is_deleted && self.routes.iter().any(|route| route.throttle.is_some()) {
             self.uncounted.push(unstored.overlay(former));
+        }
+        // A team's acknowledgement counts for its merged incidents, and is no event of the root.
+        if let Some(row) = current
+            && team_responses::differ(former, &row.object)
+        {
+            for merged in responses::merged_into(&row.object, snapshot.believed_issues()) {
+                self.queue.add(key_of(merged));
+            }
         }
         match current {
             None => {

@@ -49,6 +49,13 @@ impl Policies {
             .any(|(own, spec)| [OWN_NAMESPACE, namespace].contains(&own) && items(&spec["rules"]).iter().any(is_match))
     }
 
+    /// Returns the namespace of a team's own pager. None for a pager of the whole cluster.
+    pub(super) fn team_of(&self, pager: &str) -> Option<&str> {
+        let has_pager = |spec: &Value| items(&spec["channels"]).iter().any(|it| it["name"] == pager);
+        let (namespace, _) = self.all("NotificationPolicy").find(|(_, spec)| has_pager(spec))?;
+        (namespace != OWN_NAMESPACE).then_some(namespace)
+    }
+
     /// Returns the levels for all critical incidents. Empty if policies compete, because the judge
     /// does not know their precedence.
     pub(super) fn binding_levels(&self) -> Vec<Level> {

@@ -12,7 +12,7 @@ pub use self::{
     responses::{diagnosis_status, fix, fix_settings},
 };
 use crate::{
-    access::visibility::Visibility,
+    access::{audit::AuditAction, visibility::Visibility},
     incidents::{
         evidence::report::mentions,
         record::ending::{self, Ending},
@@ -87,8 +87,14 @@ pub fn approval(request: &ApprovalRequest) -> Option<ApprovalRequest> {
     })
 }
 
-/// Masks the resolutions and results that an audit event quotes.
+/// Masks the resolutions and results that an audit event quotes, and the people of affected teams.
 pub fn audit_event(event: &AuditEvent) -> Option<AuditEvent> {
+    if AuditAction::of(event).is_some_and(AuditAction::is_of_affected_team) {
+        let mut copy = event.clone();
+        copy.spec.actor.name = MASK.into();
+        copy.spec.details.clear();
+        return Some(copy);
+    }
     if event.spec.actor.kind == "user" {
         return None;
     }

@@ -9,10 +9,17 @@ use super::{
     impact::{self, Impact},
     origin,
     status::{closed_at, is_open, opened_at, outage},
+    team_responses::{self, TeamAcknowledgements},
 };
-use crate::storage::planned_write::PlannedWrite;
+use crate::{
+    access::visibility::Visibility,
+    storage::{planned_write::PlannedWrite, stored::WriteError},
+};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::access::Scope;
+use opsdeck_api::{
+    Role,
+    access::{Grants, Scope},
+};
 use opsdeck_resources::{Issue, Severity, Typed as _, Verb, moment};
 use serde::{Deserialize, Serialize};
 
@@ -29,6 +36,24 @@ pub enum Response {
     Snooze,
 }
 
+/// The rights of somebody who responds to an incident.
+#[derive(Clone, Debug)]
+pub struct Responder {
+    operated: Scope,
+    commented: Scope,
+    /// The affected namespaces whose own alerts an acknowledgement stops.
+    teams: Scope,
+}
+
+/// The reason why somebody may acknowledge an incident.
+#[derive(Clone, Copy, Debug, Eq, PartialEq)]
+pub enum Standing {
+    /// An operator where the cause is.
+    Owner,
+    /// An operator of an affected namespace, and not of the cause.
+    Affected,
+}
+
 /// The values of the present acknowledgement and snooze.
 #[serde_with::apply(Option => #[serde(skip_serializing_if = "Option::is_none")])]
 #[derive(Clone, Debug, Default, Deserialize, PartialEq, Serialize)]
@@ -36,6 +61,8 @@ pub enum Response {
 pub(crate) struct ResponseRecord {
     acknowledgement: Option<Values>,
     snooze: Option<Values>,
+    #[serde(skip_serializing_if = "TeamAcknowledgements::is_empty")]
+    pub(super) teams: TeamAcknowledgements,
 }
 
 #[derive(Clone, Debug, Deserialize, PartialEq, Serialize)]
@@ -46,6 +73,9 @@ struct Values {
     opened_at: Timestamp,
     severity: Severity,
     rights: Rights,
+    /// The namespaces in which the person may comment. None if those are the same as `rights`.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    commented: Option<Rights>,
     /// Others can reopen an incident without changing its `opened_at`.
     #[serde(default)]
     was_closed: bool,
@@ -68,6 +98,70 @@ pub struct Concern<'a> {
     pub severity: &'a Severity,
     /// The failing namespaces that the channel or the policy selects.
     pub namespaces: Vec<String>,
+    /// The owner of the cause needs only the commenter role in the other namespaces.
+    pub is_cluster_wide: bool,
+}
+
+// === impl Responder ===
+
+impl Responder {
+    pub fn new(grants: &Grants) -> Self {
+        Self {
+            commented: grants.scope(Role::Commenter),
+            ..Self::from(&grants.scope(Role::Operator))
+        }
+    }
+
+    /// Returns the rights of somebody who answers in a pager with this scope. All teams share a
+    /// cluster-wide pager, so an answer there must not stop the pager of a team.
+    pub fn in_pager(scope: &Scope) -> Self {
+        Self {
+            teams: Scope::Namespaces(Vec::new()),
+            ..Self::from(scope)
+        }
+    }
+
+    /// Returns None if the person may not acknowledge the incident.
+    pub fn standing(&self, issue: &Issue) -> Option<Standing> {
+        let home = origin::displaced_from(issue).unwrap_or(issue.namespace());
+        let cause = Visibility::namespace(home).and(Visibility::of_resource(&issue.spec.resource));
+        if cause.is_in(&self.operated) {
+            return Some(Standing::Owner);
+        }
+        (!self.affected_namespaces(issue).is_empty()).then_some(Standing::Affected)
+    }
+
+    /// Returns the affected namespaces whose own alerts the person can stop.
+    pub fn affected_namespaces(&self, issue: &Issue) -> Vec<String> {
+        team_responses::namespaces(issue, &self.teams)
+    }
+
+    /// Returns the write that stores the acknowledgement of an affected team, or else removes it.
+    pub(crate) fn write_for_team(&self, issue: &Issue, act: Option<(&str, Timestamp)>) -> Result<Verb, WriteError> {
+        let mut impact = Impact::of(issue);
+        self.update_teams(&mut impact, act.map(|(by, at)| (Some(by), at)));
+        let text = impact::RECORD.write(issue, &impact)?;
+        Ok(Edit::new().record(&impact::RECORD, Some(text)).patch())
+    }
+
+    fn update_teams(&self, impact: &mut Impact, act: Option<(Option<&str>, Timestamp)>) {
+        match (&impact.spread, act) {
+            (Some(spread), Some((by, at))) => impact.responses.teams.add(spread, &self.teams, by, at),
+            (Some(spread), None) => impact.responses.teams.remove(spread, &self.teams),
+            (None, _) => {}
+        }
+    }
+}
+
+/// Converts the namespaces of an operator who has no other role.
+impl From<&Scope> for Responder {
+    fn from(operated: &Scope) -> Self {
+        Self {
+            operated: operated.clone(),
+            commented: operated.clone(),
+            teams: operated.clone(),
+        }
+    }
 }
 
 // === impl Response ===
@@ -82,17 +176,20 @@ impl Response {
         mut write: PlannedWrite,
         time: Option<Timestamp>,
         issue: &Issue,
-        scope: &Scope,
+        responder: &Responder,
     ) -> PlannedWrite {
-        let mut impact = Impact::of(issue);
-        let earlier = match self {
-            // A team must not narrow the acknowledgement of an admin by repeating it.
-            Self::Acknowledgement => self.current(issue),
-            Self::Snooze => None,
-        };
-        let rights = Rights::of(scope, earlier.map(|values| values.rights));
-        let values = time.map(|time| Values::new(issue, &moment::format(time), rights));
-        if std::mem::replace(impact.responses.get_mut(self), values) == *impact.responses.get_mut(self) {
+        let former = Impact::of(issue);
+        let mut impact = former.clone();
+        let mut values = time.map(|time| {
+            let rights = Rights::of(&responder.operated, None);
+            Values::new(issue, &moment::format(time), rights)
+        });
+        if self == Self::Acknowledgement {
+            values = values.map(|values| values.widened(responder, self.current(issue)));
+            responder.update_teams(&mut impact, time.map(|at| (None, at)));
+        }
+        *impact.responses.get_mut(self) = values;
+        if impact == former {
             return write;
         }
         // Without its values, the response has the rights of kubectl.
@@ -184,8 +281,35 @@ impl Values {
             opened_at: opened_at(issue),
             severity: impact::paged_severity(issue),
             rights,
+            commented: None,
             was_closed: !is_open(issue),
         }
+    }
+
+    /// Adds the rights of the earlier acknowledgement, so that a team cannot narrow that of an
+    /// admin by repeating it.
+    fn widened(mut self, responder: &Responder, earlier: Option<Self>) -> Self {
+        let (rights, commented) = earlier.map_or((None, None), |it| (Some(it.rights), it.commented));
+        self.rights = Rights::of(&responder.operated, rights);
+        if commented.is_some() || responder.commented != responder.operated {
+            self.commented = Some(Rights::of(&responder.commented, commented));
+        }
+        self
+    }
+
+    /// `issue` has the response. It is the incident of the concern, or one that has joined it.
+    fn covers(&self, concern: &Concern<'_>, issue: &Issue) -> bool {
+        if self.rights.include(&concern.namespaces, issue) {
+            return true;
+        }
+        let Some(commented) = &self.commented else {
+            return false;
+        };
+        let operates = |namespace: &String| self.rights.include(std::slice::from_ref(namespace), issue);
+        // The victim whose incident has joined can comment too, but must not stop the owner's page.
+        concern.is_cluster_wide
+            && operates(&concern.issue.spec.resource.namespace)
+            && (concern.namespaces.iter()).all(|namespace| commented.contains(namespace) || operates(namespace))
     }
 
     fn is_current(&self, issue: &Issue) -> bool {
@@ -211,6 +335,13 @@ impl Rights {
             bytes <= MAX_RIGHTS_BYTES
         });
         Self::Namespaces(fitting.collect())
+    }
+
+    fn contains(&self, namespace: &str) -> bool {
+        match self {
+            Self::Cluster => true,
+            Self::Namespaces(patterns) => Scope::Namespaces(patterns.clone()).contains(namespace),
+        }
     }
 
     fn include(&self, namespaces: &[String], issue: &Issue) -> bool {
@@ -243,6 +374,15 @@ impl<'a> Concern<'a> {
             joined,
             severity: &issue.spec.severity,
             namespaces,
+            is_cluster_wide: false,
+        }
+    }
+
+    /// Like [`Self::whole`], for a channel or a policy that belongs to no team.
+    pub fn cluster_wide(issue: &'a Issue, joined: &'a [&'a Issue]) -> Self {
+        Self {
+            is_cluster_wide: true,
+            ..Self::whole(issue, joined)
         }
     }
 
@@ -276,7 +416,7 @@ impl<'a> Concern<'a> {
         issues.retain(|it| failed_at(it) <= opened_at(self.issue));
         let issues = [self.issue].into_iter().chain(issues);
         issues.filter(move |issue| {
-            let counts = |it: Values| it.severity <= *self.severity && it.rights.include(&self.namespaces, issue);
+            let counts = |it: Values| it.severity <= *self.severity && it.covers(self, issue);
             response.current(issue).is_some_and(counts)
         })
     }
@@ -296,7 +436,7 @@ pub fn snooze_end(issue: &Issue, now: Timestamp) -> Option<Timestamp> {
 
 /// Returns whether the acknowledgement of an incident counts for all namespaces that it affects.
 pub fn is_fully_acknowledged(issue: &Issue) -> bool {
-    is_acknowledged(issue) && Concern::whole(issue, &[]).is_acknowledged()
+    is_acknowledged(issue) && Concern::cluster_wide(issue, &[]).is_acknowledged()
 }
 
 /// Returns the end of a snooze that counts for all namespaces that the incident affects.

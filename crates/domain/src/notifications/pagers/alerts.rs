@@ -136,7 +136,7 @@ impl Alerts<'_> {
         // Whoever has acknowledged before a call has not seen that call.
         let is_unanswered = |call: &Call| stored.is_none_or(|alert| !alert.answers_call(call.at));
         let is_called = call.as_ref().is_some_and(is_unanswered);
-        let is_acknowledged = !is_called && acknowledged_at > self.pager.acknowledged_before_further;
+        let is_acknowledged = !is_called && self.situation.answers_further(&self.pager);
         let need = self.situation.need_if(is_acknowledged, now);
         let facts = Facts {
             need: if is_replaced { Need::End } else { need.clone() },

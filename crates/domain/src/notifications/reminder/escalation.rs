@@ -143,7 +143,7 @@ pub(crate) fn advance(
 ) -> Outcome {
     let now = inputs.now;
     let selects = |namespace: &str| policy.is_none_or(|policy| inputs.policies.covers(policy, namespace));
-    let concern = Concern::whole(issue, inputs.joined).limited_to(selects);
+    let concern = Concern::cluster_wide(issue, inputs.joined).limited_to(selects);
     let snoozed_until = concern.snoozed_until(now).max(inputs.silenced_until);
     let stop = match policy {
         None => EscalationState::Ended,

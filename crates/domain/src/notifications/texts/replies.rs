@@ -6,7 +6,10 @@ use crate::{
     approvals::evaluate::Evaluation,
     fixes::{FixState, Plan, approval::plan_of, remarks::QuoteRights, view},
     formats::text::clean,
-    incidents::record::{responses, status},
+    incidents::record::{
+        responses::{self, Responder, Standing},
+        status, team_responses,
+    },
     notifications::{
         events::Incident,
         record::{DeliveryRecord, Entry},
@@ -179,11 +182,19 @@ pub fn progress(votes: &Evaluation, is_frozen: bool, now: Timestamp) -> String {
 /// it can be older than a reopening, or than its own removal. `events` belong to the incident.
 pub fn why_not_acknowledged(
     issue: &Issue,
+    responder: &Responder,
     events: &[&AuditEvent],
     at: Timestamp,
     now: Timestamp,
 ) -> Option<&'static str> {
-    let resets = [AuditAction::IssueUnacknowledged, AuditAction::IssueReopened].map(AuditAction::event_type);
+    let (removal, is_needed) = match responder.standing(issue) {
+        Some(Standing::Affected) => (AuditAction::IssueTeamUnacknowledged, false),
+        _ => (AuditAction::IssueUnacknowledged, needs_acknowledgement(issue)),
+    };
+    let teams = responder.affected_namespaces(issue);
+    let is_needed_by_team = !teams.is_empty()
+        && (team_responses::of_all(issue, &teams).is_none() || DeliveryRecord::of(issue).has_further_alert());
+    let resets = [removal, AuditAction::IssueReopened].map(AuditAction::event_type);
     let resets = events
         .iter()
         .filter(|event| resets.contains(&event.spec.event_type.as_str()));
@@ -191,7 +202,7 @@ pub fn why_not_acknowledged(
     let began_at = issue.created().max(status::outage(issue).relapsed_at());
     if !status::is_open(issue) {
         Some("The incident is closed.")
-    } else if !needs_acknowledgement(issue) {
+    } else if !is_needed && !is_needed_by_team {
         Some("The incident is acknowledged already.")
     } else if Some(at) < began_at || Some(whole_second(at)) <= reset_at || now.duration_since(at).abs() > MAX_REPLY_AGE
     {

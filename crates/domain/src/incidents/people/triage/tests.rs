@@ -183,7 +183,10 @@ fn reopen_restores_state_before_resolution() {
 
 #[test]
 fn undo_without_effect_is_rejected() {
-    let undone = |issue: &Issue, what: Triage| what.decide(issue, "ben", &Scope::Cluster, noon()).map(|_| ());
+    let undone = |issue: &Issue, what: Triage| {
+        what.decide(issue, "ben", &opsdeck_api::access::Scope::Cluster, noon())
+            .map(|_| ())
+    };
     let seen = Err(TriageError::NothingToUndo("acknowledged"));
     let quiet = Err(TriageError::NothingToUndo("snoozed"));
     assert_eq!(undone(&incident(), Triage::Unacknowledge), seen);

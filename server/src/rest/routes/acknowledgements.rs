@@ -1,0 +1,140 @@
+//! Acknowledgements, which the teams that an incident affects can give too.
+
+use crate::rest::{Error, request::ApiRequest, scope::missing_role};
+use axum::{Extension, extract::Path, response::Response};
+use opsdeck_api::{
+    Reason, Role, Single, acknowledgement::AcknowledgedIncident, incident::IncidentItem, member::is_share,
+};
+use opsdeck_domain::{
+    incidents::{people::triage::Triage, record::responses::Responder},
+    notifications::{pagers::ringing::PagerStates, view::acknowledgement::Reader},
+};
+use opsdeck_resources::{Issue, Typed as _};
+use opsdeck_store::catalog::Snapshot;
+use std::sync::Arc;
+
+/// Acknowledge an incident
+///
+/// An operator where the cause is stops the alerts of that team, and those of cluster-wide channels
+/// if they may comment in each affected namespace. An operator of an affected namespace stops only
+/// the alerts of their own team. `result` names each alert that keeps ringing, and who can stop it.
+#[utoipa::path(
+    post,
+    path = "/incidents/{name}/acknowledge",
+    responses((status = 200, body = Single<AcknowledgedIncident>)),
+)]
+pub(crate) async fn acknowledge_incident(
+    Path(name): Path<String>,
+    in_reply: Option<Extension<Responder>>,
+    request: ApiRequest,
+) -> Result<Response, Error> {
+    let responder = in_reply.map_or_else(|| request.responder(), |Extension(responder)| responder);
+    let shown = change_one(&request, &name, Triage::Acknowledge, &responder).await?;
+    let results = request
+        .read_alerts(&[&*shown], &responder, |reader| reader.result())
+        .await;
+    let result = results.into_iter().flatten().next().unwrap_or_default();
+    // The item is JSON already, and keeps the order of its members.
+    let item = request.item(&*shown);
+    let members = item.strip_suffix(b"}").unwrap_or(&item);
+    let item = [members, br#","result":"#, &request.to_json(&result), b"}"].concat();
+    Ok(request.write_response_with(&*shown, &item))
+}
+
+/// Remove the acknowledgement of an incident
+///
+/// An operator of an affected namespace removes only that of their own team.
+#[utoipa::path(post, path = "/incidents/{name}/unacknowledge", responses((status = 200, body = Single<IncidentItem>)))]
+pub(crate) async fn unacknowledge_incident(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
+    let shown = change_one(&request, &name, Triage::Unacknowledge, &request.responder()).await?;
+    Ok(request.write_response(&*shown))
+}
+
+async fn change_one(
+    request: &ApiRequest,
+    name: &str,
+    action: Triage,
+    responder: &Responder,
+) -> Result<Arc<Issue>, Error> {
+    request.require_synced::<Issue>()?;
+    let shown = request.find::<Issue>(&request.snapshot(), name)?.stored().clone();
+    change(request, shown, action, responder).await
+}
+
+/// Adds or removes an acknowledgement. `shown` is an incident or a share that the caller may see.
+/// Returns its new state.
+pub(super) async fn change(
+    request: &ApiRequest,
+    shown: Arc<Issue>,
+    action: Triage,
+    responder: &Responder,
+) -> Result<Arc<Issue>, Error> {
+    let root = whole(&request.unrestricted_catalog().snapshot(), &shown).cloned();
+    let Some((standing, root)) = root.and_then(|root| Some((responder.standing(&root)?, root))) else {
+        request.require_role_in(shown.namespace())?;
+        request.require_role_for(&*shown)?;
+        return Err(missing_role(Role::Operator, shown.namespace()));
+    };
+    let (action, by) = (action.with_standing(standing), request.caller.principal.name.clone());
+    let (audit_action, responder) = (action.audit_action(), responder.clone());
+    let rule = move |issue: &Issue, now| {
+        // After a conflict, the incident may affect other namespaces.
+        if responder.standing(issue) != Some(standing) {
+            return Err(Error::conflict(None));
+        }
+        Ok(action.decide(issue, &by, responder.clone(), now)?)
+    };
+    if !is_share(shown.name()) {
+        return request.update_authorized(root, audit_action, rule).await;
+    }
+    // An error of the write can name the incident, and the people who have changed it.
+    request
+        .update_authorized(root, audit_action, rule)
+        .await
+        .map_err(|error| match error.reason() {
+            Reason::NothingToUndo => error,
+            _ => {
+                error.log("acknowledgement");
+                Error::unavailable("the change was not confirmed; try again")
+            }
+        })?;
+    let snapshot = request.snapshot();
+    let share = snapshot.table::<Issue>().get(shown.namespace(), shown.name());
+    Ok(share.map_or(shown, |row| row.stored().clone()))
+}
+
+/// Returns the stored incident for an incident or one of its shares.
+fn whole<'a>(all: &'a Snapshot, shown: &Issue) -> Option<&'a Arc<Issue>> {
+    let (namespace, name) = all
+        .root_of_share(shown.name())
+        .unwrap_or((shown.namespace(), shown.name()));
+    Some(all.table::<Issue>().get(namespace, name)?.stored())
+}
+
+impl ApiRequest {
+    pub(super) fn responder(&self) -> Responder {
+        Responder::new(&self.caller.grants)
+    }
+
+    /// Describes the alerts of each incident or share. None stands for one that is deleted.
+    pub(super) async fn read_alerts<T>(
+        &self,
+        shown: &[&Issue],
+        responder: &Responder,
+        read: impl Fn(&Reader<'_, '_>) -> T,
+    ) -> Vec<Option<T>> {
+        let (all, scope) = (self.unrestricted_catalog().snapshot(), self.scope());
+        let routes = self.app.notifications.routes(&all, self.now).await;
+        let issues = || all.believed_issues().collect();
+        let pagers = PagerStates::new(issues, &routes, all.silences(), all.own_namespace(), self.now);
+        let read_one = |shown: &&Issue| {
+            Some(read(&Reader {
+                root: whole(&all, shown)?,
+                scope: &scope,
+                responder,
+                pagers: &pagers,
+            }))
+        };
+        shown.iter().map(read_one).collect()
+    }
+}
