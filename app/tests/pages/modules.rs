@@ -15,7 +15,7 @@ fn layers_import_only_lower_ones() {
         // The root exports some names of higher layers for the server.
         let is_lower = |name: &String| {
             layers[..=position].contains(&name.as_str())
-                || ["tr", "tr_format", "view"].contains(&name.as_str())
+                || ["tr", "tr_format", "tr_of", "view"].contains(&name.as_str())
                 || [
                     "Language",
                     "PageContext",
