@@ -12,7 +12,7 @@ use crate::{
             panel::titled_panel,
         },
         form::{ObjectRef, unsent_drafts},
-        text::link::{href, object_path, use_object_name},
+        text::link::{href, object_path, use_object_name, use_query_of},
     },
     pages::{
         kinds::{KindView, ObjectView, effect::use_effects, use_kind},
@@ -26,7 +26,7 @@ use opsdeck_api::kinds::KindInfo;
 
 #[component]
 pub(crate) fn ObjectPage() -> impl IntoView {
-    let kind = use_kind();
+    let kind = use_kind(use_query_of(use_object_name()));
     move || match kind.get() {
         Some(kind) => with_cleanup(|| object_page(kind)),
         None => view! { <NotFound /> },
