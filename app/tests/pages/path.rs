@@ -108,7 +108,7 @@ async fn hidden_cause_is_announced() {
     let mut report = report();
     report["path"].as_array_mut().unwrap().remove(0);
     let page = render(report, incident().status, "/incidents/shop/web").await;
-    page.assert_contains("Cause outside your namespaces");
+    page.assert_contains("Outside your namespaces");
 }
 
 #[tokio::test]

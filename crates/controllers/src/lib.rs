@@ -179,7 +179,10 @@ impl Setup {
             }),
             Name::Approvals => Box::new(approvals::Approvals::new(self)),
             Name::Remediation => Box::new(self.remediation.take()?),
-            Name::PostMortems => Box::new(postmortems::PostMortems::new(self.directory.clone(), self.readers.clone())),
+            Name::PostMortems => Box::new(postmortems::PostMortems::new(
+                self.directory.clone(),
+                self.readers.clone(),
+            )),
             Name::Notifications => Box::new(notifications::Notifications {
                 directory: self.directory.clone(),
                 git_secrets: git_secrets.to_vec(),

@@ -45,6 +45,8 @@ use std::{
 const MAX_WRITES: usize = 3;
 /// A tenant can write any end into an incident, but only the API server dates a post-mortem.
 const MAX_DELAY: SignedDuration = SignedDuration::from_hours(1);
+/// A share has no note that its post-mortem is written, so a new key would add one for each old share.
+const MAX_SHARE_DELAY: SignedDuration = SignedDuration::from_hours(24);
 /// The fix of a joined incident is stored under another name, so its end queues no root.
 const FIX_POLL_INTERVAL: SignedDuration = SignedDuration::from_secs(10);
 
@@ -134,6 +136,11 @@ impl Reconciler for PostMortems {
         let (mut next, mut failure) = (None, None);
         // The outage of a team can end before that of its cause.
         for issue in [root.clone()].into_iter().chain(self.shares(context, &snapshot, root)) {
+            let since = if is_share(issue.name()) {
+                since.max(later(now, -MAX_SHARE_DELAY))
+            } else {
+                since
+            };
             if !is_due(&issue, since) {
                 continue;
             }

@@ -137,6 +137,12 @@ so a missing Secret fails one channel, and not the start of the pods.
 
 {{- define "opsdeck.checkTeams" -}}
 {{- range $name, $team := include "opsdeck.teams" . | fromJson }}
+{{- if not (regexMatch "^[a-z0-9]([a-z0-9-]{0,55}[a-z0-9])?$" $name) }}
+{{- fail (printf "teams.%s has an invalid name: use up to 57 lowercase letters, digits and inner dashes." $name) }}
+{{- end }}
+{{- if and .repository (not (regexMatch "^https?://[^@/]+/[^@/]+/[^@]+$" .repository)) }}
+{{- fail (printf "teams.%s.repository is no URL of a repository: write it like https://github.com/acme/checkout, without a login." $name) }}
+{{- end }}
 {{- if and .groups (not ($.Values.oidc).issuer) }}
 {{- fail (printf "teams.%s.groups needs single sign-on: set oidc.issuer, or remove the groups." $name) }}
 {{- end }}

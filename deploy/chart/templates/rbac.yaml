@@ -99,9 +99,9 @@ subjects:
 {{- $fixed := include "opsdeck.remediationNamespaces" . | fromJsonArray | default .Values.watchNamespaces }}
 {{- if ne (include "opsdeck.remediation" .) "none" }}
 {{- $_ := set $scopes "remediation-workloads" $fixed }}
-{{- with .Values.permissions.argoSyncNamespaces }}
-{{- $_ := set $scopes "argo-sync" (uniq .) }}
 {{- end }}
+{{- if and .Values.permissions.argoSyncNamespaces (ne (.Values.permissions.remediation | default "none") "none") }}
+{{- $_ := set $scopes "argo-sync" (uniq .Values.permissions.argoSyncNamespaces) }}
 {{- end }}
 {{- if eq (include "opsdeck.remediation" .) "configmaps" }}
 {{- $_ := set $scopes "remediation-configmaps" $fixed }}

@@ -223,7 +223,8 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Ack(args) => incidents::acknowledge(args).await?,
         RemoteCommand::Comment { incident, text, status } => {
             let body = json!({"text": text, "statusNote": status});
-            incidents::act(incident, "comment", &body, "Note added.").await?;
+            let done = if *status { "Status note added." } else { "Note added." };
+            incidents::act(incident, "comment", &body, done).await?;
         }
         RemoteCommand::Silence(args) => silences::silence(args).await?,
         RemoteCommand::Dismiss(args) => silences::dismiss(args).await?,

@@ -1,7 +1,7 @@
 //! The shared incident of the preview: its members, their fixes, and the share of one team.
 
-mod lists;
 mod acknowledgements;
+mod lists;
 mod states;
 
 use crate::preview::{VIEWER_KEY, binary};

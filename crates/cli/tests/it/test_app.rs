@@ -155,7 +155,7 @@ impl TestApp {
             takeover: None,
             tracker: None,
             source_code: None,
-        readers: None,
+            readers: None,
             clock: Clock::system(),
         };
         let metrics = Metrics::default();

@@ -142,6 +142,7 @@ pub fn advance(
     if is_unseen && !is_open(issue) && record.deliveries.is_empty() && !record.seen.is_silenced {
         *record = DeliveryRecord::default();
     }
+    note_scopes(record, issue, all_routes);
     record.trim(issue);
     pagers.holders.set(issue, record);
     let next_change = |entry: &Entry| match entry.state {
@@ -154,6 +155,18 @@ pub fn advance(
         .flatten();
     let next_at = record.deliveries.iter().filter_map(next_change).chain(timers).min();
     Advanced { next_at, unsent }
+}
+
+/// Stores whose channels were told, because a share must count only the pages for its own team.
+fn note_scopes(record: &mut DeliveryRecord, issue: &Issue, routes: &[Route]) {
+    for route in routes.iter().filter(|route| route.policy.is_none()) {
+        if let Some(namespaces) = &route.namespaces
+            && record.deliveries.iter().any(|entry| entry.channel == route.id)
+            && Impact::of(issue).spread.is_some()
+        {
+            record.scopes.insert(route.id.clone(), namespaces.clone());
+        }
+    }
 }
 
 /// Returns false if [`advance`] has nothing to do for an incident whose plans are unchanged.

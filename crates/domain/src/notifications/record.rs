@@ -72,6 +72,10 @@ pub struct DeliveryRecord {
     /// The escalations of the affected teams, by a hash of their namespace.
     #[serde(skip_serializing_if = "BTreeMap::is_empty")]
     pub notice_levels: BTreeMap<String, NoticeLevel>,
+    /// By channel of the server's file, the namespaces to which it is limited. The id of a policy's
+    /// channel names its namespace. Only an incident that affects other namespaces has these.
+    #[serde(skip_serializing_if = "BTreeMap::is_empty")]
+    pub scopes: BTreeMap<String, Vec<String>>,
     #[serde(flatten)]
     pub(crate) former: FormerAlerts,
 }

@@ -32,6 +32,7 @@ use crate::{
 use jiff::Timestamp;
 use opsdeck_api::{
     Phrase, ResourceRef,
+    access::Scope,
     dependency::{PathRole, PathStep, Relation},
     diagnosis::{Certainty, EvidenceOrigin, IncidentChange, IncidentDiagnosis, IncidentEvidence},
     history::OUTSIDER,
@@ -288,9 +289,13 @@ fn path(members: &[IncidentMember]) -> Vec<PathStep> {
 /// Returns the record with the pages of the namespace's own channels, and of those for everybody.
 fn pages(root: &Issue, namespace: &str, own_namespace: &str) -> Option<String> {
     let mut share = DeliveryRecord::default();
-    for entry in DeliveryRecord::of(root).deliveries.into_known() {
+    let DeliveryRecord { deliveries, scopes, .. } = DeliveryRecord::of(root);
+    for entry in deliveries.into_known() {
         let home = entry.channel.split_once('/').map_or(own_namespace, |(home, _)| home);
-        let is_for_team = home == namespace || (home == own_namespace && !entry.is_notice);
+        let is_for_team = match scopes.get(&entry.channel) {
+            Some(patterns) => Scope::Namespaces(patterns.clone()).contains(namespace),
+            None => home == namespace || (home == own_namespace && !entry.is_notice),
+        };
         let page = Entry {
             id: String::new(),
             channel: if home == namespace {
@@ -333,4 +338,33 @@ fn string_map<'a>(entries: impl IntoIterator<Item = (&'a str, Option<&'a str>)>)
         .into_iter()
         .filter_map(|(key, value)| Some((key.to_owned(), value?.to_owned())));
     known.collect()
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+    use opsdeck_testkit::fixtures::incident;
+    use serde_json::json;
+
+    #[test]
+    fn share_has_only_pages_for_its_team() {
+        let page = |channel: &str, is_notice: bool| {
+            json!({
+                "id": channel, "event": "opened", "at": "2026-09-23T12:00:00Z", "channel": channel,
+                "type": "pagerduty", "state": "sent", "isNotice": is_notice,
+            })
+        };
+        let record = json!({
+            "deliveries": [page("search-pager", false), page("payments-pager", true)],
+            "scopes": {"search-pager": ["search"], "payments-pager": ["shop-*"]},
+        });
+        let root = incident().annotated(keys::DELIVERIES, &record.to_string());
+        let count = |namespace| {
+            pages(&root, namespace, "opsdeck")
+                .unwrap()
+                .matches("\"channel\"")
+                .count()
+        };
+        assert_eq!([count("shop-eu"), count("bank")], [1, 0]);
+    }
 }

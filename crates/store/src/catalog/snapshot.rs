@@ -3,7 +3,7 @@
 use super::{Context, Indexed, Table, Tables, address};
 use bytes::Bytes;
 use jiff::Timestamp;
-use opsdeck_api::access::Scope;
+use opsdeck_api::{access::Scope, member::is_share};
 use opsdeck_domain::{
     access::{tenancy, visibility::Visibility},
     incidents::evidence::report::insight_name,
@@ -188,7 +188,13 @@ impl Snapshot {
         if *self.scope() == Scope::Cluster {
             return object.project(&self.context(now)).item;
         }
-        let (tables, redacted) = (self.tables.with_scope(Scope::Cluster), object.redacted());
+        // The tables of the whole cluster lack the report of a share.
+        let tables = if is_share(object.name()) {
+            self.tables.with_all_rows()
+        } else {
+            self.tables.with_scope(Scope::Cluster)
+        };
+        let redacted = object.redacted();
         let context = Context::new(&tables, now).redacted();
         redacted.as_ref().unwrap_or(object).project(&context).item
     }

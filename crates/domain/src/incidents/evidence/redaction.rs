@@ -93,6 +93,8 @@ pub fn audit_event(event: &AuditEvent) -> Option<AuditEvent> {
         let mut copy = event.clone();
         copy.spec.actor.name = MASK.into();
         copy.spec.details.clear();
+        // They identify a person of single sign-on.
+        copy.metadata.annotations = None;
         return Some(copy);
     }
     if event.spec.actor.kind == "user" {

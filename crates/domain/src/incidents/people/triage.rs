@@ -275,11 +275,14 @@ pub fn comment(
 /// Makes room for the last comment. Notes go last, so that a talkative commenter cannot remove what
 /// approvers must read. The audit log keeps all comments.
 fn drop_comment(comments: &mut Vec<Comment>) -> bool {
-    let Some((_, earlier @ [_, ..])) = comments.split_last() else {
+    let Some((last, earlier @ [_, ..])) = comments.split_last() else {
         return false;
     };
     let oldest = |kind| earlier.iter().position(|comment| comment.kind == kind);
     let position = oldest(CommentKind::Commenter).or_else(|| oldest(CommentKind::Status));
+    if position.is_none() && last.kind == CommentKind::Commenter {
+        return false;
+    }
     comments.remove(position.unwrap_or_default());
     true
 }

@@ -10,7 +10,7 @@ use std::collections::{BTreeMap, BTreeSet};
 /// The members of `spread` that name namespaces, workloads and owners.
 const NAMES: [&str; 2] = ["namespaces", "owners"];
 /// The maps of the deliveries that are about affected teams, or the alerts of other incidents.
-const FOREIGN_MAPS: [&str; 4] = ["notices", "noticeLevels", "pagers", "groups"];
+const FOREIGN_MAPS: [&str; 5] = ["notices", "noticeLevels", "pagers", "groups", "scopes"];
 /// The maps of the deliveries in which any channel can be a key.
 const CHANNEL_MAPS: [&str; 2] = ["references", "summaries"];
 const SEALED: &str = "sealed";

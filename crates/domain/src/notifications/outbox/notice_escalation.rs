@@ -30,7 +30,9 @@ use crate::{
 };
 use jiff::Timestamp;
 use opsdeck_api::{access::Scope, notification::EventKind};
-use opsdeck_resources::{EscalationPolicy, ResourceRef, Severity, Typed as _, escalation_policy::EscalationLevel};
+use opsdeck_resources::{
+    EscalationPolicy, Issue, ResourceRef, Severity, Typed as _, escalation_policy::EscalationLevel,
+};
 use std::{
     collections::{BTreeMap, BTreeSet},
     sync::Arc,
@@ -73,8 +75,19 @@ pub(super) fn advance(
     };
     let (mut next_times, mut told, mut calls) = (Vec::new(), BTreeSet::new(), BTreeMap::<_, Call>::new());
     for namespace in spread.namespaces.keys().filter(|_| !policies.is_empty()) {
-        let concern = Concern::whole(issue, &incident.joined).limited_to(|it| it == namespace);
-        if concern.is_acknowledged() || team_responses::acknowledgement(issue, namespace).is_some() {
+        // An answer in the shared pager acknowledges the root, but must not end a team's escalation.
+        let mut own = (incident.joined.iter()).filter(|it| it.spec.resource.namespace == *namespace);
+        let is_acknowledged = |joined: &&Issue| {
+            let concern = Concern {
+                issue: joined,
+                joined: &[],
+                severity: &spread.severity,
+                namespaces: vec![namespace.clone()],
+                is_cluster_wide: false,
+            };
+            concern.is_acknowledged()
+        };
+        if own.any(is_acknowledged) || team_responses::acknowledgement(issue, namespace).is_some() {
             continue;
         }
         let objects = unsilenced_objects(&spread, namespace, incident, &mut next_times, now);

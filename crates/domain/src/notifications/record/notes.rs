@@ -5,7 +5,10 @@
 
 use crate::incidents::record::{annotations, correction};
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::{incident::Comment, notification::EventKind};
+use opsdeck_api::{
+    incident::{Comment, CommentKind},
+    notification::EventKind,
+};
 use opsdeck_resources::{Issue, moment};
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -14,6 +17,8 @@ use sha2::{Digest as _, Sha256};
 const MAX_AGE: SignedDuration = SignedDuration::from_hours(1);
 /// The limit for one incident within [`MAX_AGE`].
 const MAX_MESSAGES: usize = 20;
+/// Leaves room for the notes and corrections of the operators.
+const MAX_MESSAGES_FOR_COMMENTERS: usize = 10;
 /// Of the notes that arrive together, only the last ones are sent.
 const MAX_NEW_NOTES: usize = 5;
 
@@ -31,6 +36,7 @@ pub(crate) struct Note {
     /// Identifies the content. A correction has one key for its cause, and one for its severity.
     pub keys: Vec<String>,
     pub at: Timestamp,
+    is_of_commenter: bool,
 }
 
 impl SeenNotes {
@@ -52,9 +58,18 @@ impl SeenNotes {
         notes.retain(|note| self.is_new(note));
         self.keys = keys;
         self.sent_at.retain(|at| now.duration_since(*at) < MAX_AGE);
-        notes.truncate(MAX_MESSAGES.saturating_sub(self.sent_at.len()));
-        self.sent_at
-            .extend(notes.iter().map(|_| crate::storage::object::whole_second(now)));
+        notes.retain(|note| {
+            let limit = if note.is_of_commenter {
+                MAX_MESSAGES_FOR_COMMENTERS
+            } else {
+                MAX_MESSAGES
+            };
+            let has_room = self.sent_at.len() < limit;
+            if has_room {
+                self.sent_at.push(crate::storage::object::whole_second(now));
+            }
+            has_room
+        });
         notes
     }
 
@@ -85,18 +100,31 @@ pub(crate) fn correction_line(issue: &Issue) -> Option<String> {
 }
 
 fn recent(issue: &Issue, now: Timestamp) -> Vec<Note> {
-    let note = |kind, keys, at: &str| {
+    let note = |kind, keys, at: &str, is_of_commenter| {
         let at = moment::parse(at).filter(|at| now.duration_since(*at).abs() < MAX_AGE)?;
         let at = at.min(now);
-        Some(Note { kind, keys, at })
+        Some(Note {
+            kind,
+            keys,
+            at,
+            is_of_commenter,
+        })
     };
     let comments = annotations::comments(issue);
-    let last = &comments[comments.len().saturating_sub(MAX_NEW_NOTES)..];
-    let comments = (last.iter()).filter_map(|it| note(EventKind::Commented, vec![key_of(it)], &it.at));
+    let is_of_commenter = |comment: &Comment| comment.kind == CommentKind::Commenter;
+    let is_among_last = |(position, comment): &(usize, &Comment)| {
+        let later = comments[position + 1..].iter();
+        later
+            .filter(|it| is_of_commenter(it) == is_of_commenter(comment))
+            .nth(MAX_NEW_NOTES - 1)
+            .is_none()
+    };
+    let last = comments.iter().enumerate().filter(is_among_last);
+    let comments = last.filter_map(|(_, it)| note(EventKind::Commented, vec![key_of(it)], &it.at, is_of_commenter(it)));
     let correction = correction::of(issue).and_then(|correction| {
         let parts = [("cause", &correction.cause), ("severity", &correction.severity)];
         let keys = (parts.into_iter()).filter_map(|(name, value)| Some(hash(&[name, value.as_deref()?])));
-        note(EventKind::Corrected, keys.collect(), &correction.at)
+        note(EventKind::Corrected, keys.collect(), &correction.at, false)
     });
     comments.chain(correction).collect()
 }

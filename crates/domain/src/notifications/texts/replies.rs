@@ -93,8 +93,15 @@ impl Buttons {
     }
 }
 
+/// The chats of affected teams have no buttons, so their people need this one after the owner's click.
 fn needs_acknowledgement(issue: &Issue) -> bool {
-    !responses::is_fully_acknowledged(issue) || DeliveryRecord::of(issue).has_further_alert()
+    let (record, affected) = (
+        DeliveryRecord::of(issue),
+        team_responses::namespaces(issue, &Scope::Cluster),
+    );
+    let awaits_team =
+        !record.notices.is_empty() && !affected.is_empty() && team_responses::of_all(issue, &affected).is_none();
+    !responses::is_fully_acknowledged(issue) || record.has_further_alert() || awaits_team
 }
 
 impl ButtonTarget {

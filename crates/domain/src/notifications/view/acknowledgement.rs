@@ -153,6 +153,10 @@ impl Reader<'_, '_> {
             (Ringing::ForOtherIncident, _) => {
                 phrase!("It is a summary, which stops when its other incidents are acknowledged too.")
             }
+            // Rights do not tell apart the teams that share the namespace of the cause.
+            (_, AlertAudience::Affected(waiting)) if waiting.contains(cause) => {
+                phrase!("Acknowledge it in the pager.")
+            }
             (_, AlertAudience::Affected(waiting)) => {
                 let known = Vec::from_iter(waiting.iter().filter(|it| self.scope.contains(it)).cloned());
                 if known.is_empty() {
