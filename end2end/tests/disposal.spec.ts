@@ -27,14 +27,14 @@ function installControls() {
   const timers = new Map<unknown, () => void>();
   const waiting: (() => Promise<unknown>)[] = [];
   let [pending, isHolding] = [0, false];
-  let stream: EventSource | undefined;
-  const controls: Controls = {
+  const streams: EventSource[] = [];
+  const own: Controls = {
     hold: () => void (isHolding = true),
     trickle: async () => {
       for (const send of waiting.splice(0)) {
         await send();
         await new Promise((resolve) => setTimeout(resolve));
-        controls.use();
+        own.use();
       }
     },
     release: () => {
@@ -42,9 +42,9 @@ function installControls() {
       for (const send of waiting.splice(0)) send();
     },
     pending: () => pending,
-    changeAll: () => stream?.dispatchEvent(new MessageEvent("reset", { data: "{}" })),
+    changeAll: () => streams.at(-1)?.dispatchEvent(new MessageEvent("reset", { data: "{}" })),
     use: () => {
-      for (const run of [...timers.values()]) run();
+      for (const run of Array.from(timers.values())) run();
       for (const field of document.querySelectorAll<HTMLInputElement>("main :is(input:not([type=hidden]), textarea)")) {
         if (field.type === "checkbox" && field.form?.method === "post") field.click();
         else field.dispatchEvent(new Event("input", { bubbles: true }));
@@ -52,7 +52,8 @@ function installControls() {
       for (const form of document.querySelectorAll("main form[method=post]")) form.dispatchEvent(new SubmitEvent("submit", { bubbles: true }));
     },
     vary: () => {
-      const isOwn = (link: HTMLAnchorElement) => link.pathname === location.pathname && link.search !== location.search;
+      const { pathname, search } = location;
+      const isOwn = (link: HTMLAnchorElement) => link.pathname === pathname && link.search !== search;
       const find = (part: string) => [...document.querySelectorAll<HTMLAnchorElement>(`${part} a:not([rel=external])`)].find(isOwn);
       (find("main thead") ?? find("main"))?.click();
     },
@@ -63,7 +64,7 @@ function installControls() {
     },
   };
   Object.assign(window, {
-    controls,
+    controls: own,
     fetch: (input: RequestInfo, options?: RequestInit) => {
       const request = new Request(input, options);
       if (request.method !== "GET" && !request.url.includes("/session")) return Promise.resolve(new Response("{}", { status: 503 }));
@@ -90,7 +91,7 @@ function installControls() {
     EventSource: class extends EventSource {
       constructor(url: string) {
         super(url);
-        stream = this;
+        streams.push(this);
       }
     },
   });
@@ -109,7 +110,7 @@ async function walk(page: Page, addresses: string[]) {
       await page.evaluate(() => controls.trickle());
       await page.evaluate(() => controls.vary());
       await page.evaluate(() => controls.use());
-      await page.evaluate((address) => controls.follow(address), next);
+      await page.evaluate((href) => controls.follow(href), next);
       await page.evaluate(() => controls.use());
       await page.evaluate(() => controls.release());
       await expect(page).toHaveURL((url) => url.pathname === next.split("?")[0]);
@@ -127,7 +128,7 @@ test("every page can be left during an update", { tag: "@slow" }, async ({ page,
   // Only the server renders an editor.
   const all = (await pages(api)).filter(({ name }) => name !== "workload-restart");
   await open(page, "/");
-  await walk(page, all.map(({ address }) => address));
+  await walk(page, all.map((it) => it.address));
 });
 
 test.describe("of diagnosed incidents", () => {

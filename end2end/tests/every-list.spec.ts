@@ -79,8 +79,8 @@ test("translated columns sort by their translation", async ({ page }) => {
 test("Portuguese tabs agree, and headers fit", async ({ page }) => {
   await page.goto("/incidents?lang=pt-BR&stage=FixReady");
   await expect(page.locator(".list-head .tabs a")).toHaveText([/^Não resolvidos/, "Resolvidos", "Todos"]);
-  const cut = (all: Element[]) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.textContent);
-  expect(await page.locator("thead th").evaluateAll(cut)).toEqual([]);
+  const cut = await page.locator("thead th").evaluateAll((all) => all.filter((it) => it.scrollWidth > it.clientWidth).map((it) => it.textContent));
+  expect(cut).toEqual([]);
 });
 
 test("a filter takes the names of its chip", async ({ page }) => {

@@ -29,8 +29,8 @@ metadata:
 {{- $groups := .Values.admission.exemptGroups | default list | toJson }}
 {{- $isTrusted := printf "request.userInfo.username in %s || request.userInfo.?groups.orValue([]).exists(name, name in %s)" $users $groups }}
 {{- /* The annotations that people set. All others with the prefix are records. */}}
-{{- $settings := list "client-namespaces" "dashboard-url" "forge" "ignore" "metrics-namespaces" "network-policy" "pod-disruption-budget"
-  "require-sign-in" "service-monitor" "service-monitor-labels" }}
+{{- $settings := list "client-namespaces" "dashboard-url" "forge" "ignore" "metrics-namespaces" "network-policy" "owners"
+  "pod-disruption-budget" "require-sign-in" "service-monitor" "service-monitor-labels" "weekly-review" }}
 {{ include "opsdeck.admissionPolicy" (dict "root" . "name" "records") }}
 spec:
   failurePolicy: Fail

@@ -167,7 +167,11 @@ impl Case {
     }
 
     /// Applies an action that changes only annotations, as the API does.
-    fn decide(&mut self, action: &Triage, rights: &Scope) -> &mut Self {
+    fn decide(
+        &mut self,
+        action: &Triage,
+        rights: impl Into<opsdeck_domain::incidents::record::responses::Responder>,
+    ) -> &mut Self {
         let Verb::Patch(patch) = action.decide(&self.issue, "ana", rights, self.now).unwrap().verb else {
             panic!("{action:?} is no patch");
         };

@@ -14,6 +14,7 @@ mod forgery;
 mod inputs;
 mod investigations;
 mod lab;
+mod many_members;
 mod notifications;
 mod owners;
 mod pages;

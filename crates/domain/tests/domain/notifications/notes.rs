@@ -5,8 +5,12 @@ use super::{
     messages::{last_facts, last_message},
     minutes,
 };
-use opsdeck_api::{incident::Comment, notification::EventKind::*};
-use opsdeck_domain::incidents::record::annotations;
+use opsdeck_api::{
+    access::Scope,
+    incident::{Comment, CommentKind},
+    notification::EventKind::*,
+};
+use opsdeck_domain::incidents::{people::triage::Triage, record::annotations};
 use opsdeck_domain::{notifications::outbox::can_have_news, storage::stored::keys};
 use opsdeck_resources::{
     ChannelType::{Email, Pagerduty, Slack, Webhook},
@@ -74,6 +78,19 @@ fn note_after_the_end_is_sent() {
     case.at(90).comment("It was the licence");
     assert!(can_have_news(&case.issue, case.now) && !can_have_news(&case.issue, minutes(151)));
     assert_eq!(case.send(), [Commented]);
+}
+
+#[test]
+fn commenters_leave_room_for_operators() {
+    let mut case = Case::new(&[Slack]);
+    case.send();
+    let mut sent = 0;
+    for number in 0..30 {
+        let comment = Triage::Comment(number.to_string(), CommentKind::Commenter);
+        sent += case.at(1).decide(&comment, &Scope::Cluster).send().len();
+    }
+    assert_eq!(sent, 10);
+    assert_eq!(case.comment("Do not roll back").send(), [Commented]);
 }
 
 #[test]

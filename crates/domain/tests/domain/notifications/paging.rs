@@ -1,7 +1,9 @@
 //! Old problems, and alerts that stand for several incidents.
 
 use super::*;
-use opsdeck_domain::{notifications::record::alert::AlertState, storage::stored::keys::IMPACT};
+use opsdeck_domain::{
+    incidents::record::responses::Responder, notifications::record::alert::AlertState, storage::stored::keys::IMPACT,
+};
 use opsdeck_resources::{
     ChannelType::{Pagerduty, Slack},
     Severity,
@@ -132,10 +134,11 @@ fn policy_of_affected_team_escalates_notice() {
         {"name": "team", "timeoutMinutes": 10, "targets": []},
         {"name": "lead", "targets": [], "notifyChannels": [Pagerduty.to_string()]},
     ]);
-    let (owner, admin) = (Scope::Namespaces(vec!["shop".into()]), Scope::Cluster);
+    let [owner, admin] = [Scope::Namespaces(vec!["shop".into()]), Scope::Cluster].map(|scope| Responder::from(&scope));
     for (namespace, acknowledger, is_escalated) in [
         ("bank", None, true),
         ("bank", Some(owner), true),
+        ("bank", Some(Responder::in_pager(&Scope::Cluster)), true),
         ("bank", Some(admin), false),
         ("blog", None, false),
     ] {
@@ -155,7 +158,7 @@ fn policy_of_affected_team_escalates_notice() {
         assert_eq!(send(&mut case), [vec![Opened], vec![]]);
         assert!(send(case.at(9)).concat().is_empty());
         if let Some(rights) = &acknowledger {
-            case.decide(&Triage::Acknowledge, rights);
+            case.decide(&Triage::Acknowledge, rights.clone());
         }
         let if_escalated = |event| if is_escalated { vec![event] } else { vec![] };
         let in_chat = Vec::from_iter(acknowledger.is_some().then_some(EventKind::Acknowledged));

@@ -148,7 +148,7 @@ async fn policies_protect_records_and_audit_events() {
     for arguments in [
         create(&annotated_issue("opsdeck.io/require-sign-in")),
         format!("-n unwatched {}", create(&annotated_issue("opsdeck.io/fix"))),
-        "annotate issue cart note=a opsdeck.io/ignore=true".into(),
+        "annotate issue cart note=a opsdeck.io/ignore=true opsdeck.io/owners=a opsdeck.io/weekly-review=a".into(),
         patch_status(json!({"state": "Resolved"})),
         patch_event(json!({"metadata": {"finalizers": ["orphan"]}})),
         "delete issue cart".into(),
