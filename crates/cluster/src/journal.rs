@@ -10,6 +10,7 @@ mod shards;
 mod state;
 #[cfg(test)]
 mod tests;
+mod versions;
 
 pub use self::{
     record::Entry,

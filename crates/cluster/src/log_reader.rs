@@ -173,7 +173,7 @@ fn message(status: StatusCode, body: &[u8]) -> Phrase {
 }
 
 /// Returns the number of lines as the kubelet counts them.
-fn pieces(log: &str) -> usize {
+pub(crate) fn pieces(log: &str) -> usize {
     log.lines().map(|line| line.len() / PIECE_BYTES + 1).sum()
 }
 

@@ -30,6 +30,7 @@ mod node_logs;
 mod object;
 mod prefixes;
 mod reader;
+mod recoveries;
 mod repair;
 mod signals;
 mod split;

@@ -213,6 +213,7 @@
     - "status code 403"
   unless: ["java.nio.file", ": forbidden: ", "violates podsecurity", "exceeded quota"]
   kind: general
+  adviser: account
   advice: >-
     The caller lacks a permission. Check which user or role it runs as, and grant that identity the
     action named in the error.

@@ -15,6 +15,39 @@
   misses:
     - "inotify_add_watch: no space left on device"
 
+# ENOSPC and EDQUOT of Linux, by their numbers. The error 28 of curl is a timeout.
+- id: disk-full-by-number
+  any:
+    - "error 28"
+    - "error number 28"
+    - "errno 28"
+    - "errno: 28"
+    - "errno=28"
+    - "errcode: 28"
+    - "errno 122"
+    - "errno: 122"
+    - "errno=122"
+  with: ["file", "write", "writing", "storage", "disk"]
+  unless: ["curl", "timed out", "timeout", "inotify", "fsnotify", "watch*", "shared memory"]
+  cause: DiskFull
+  reason: A disk is full.
+  adviser: disk
+  pt-BR:
+    reason: Um disco está cheio.
+  matches:
+    - "[ERROR] InnoDB: preallocating 18874368 bytes for file ./shop/orders.ibd failed with error 28"
+    - "[ERROR] InnoDB: Operating system error number 28 in a file operation."
+    - "ERROR Got error 28 from storage engine"
+    - "ERROR Error writing file '/tmp/MYfd=12' (Errcode: 28)"
+    - "ERROR cannot write the segment, errno=28"
+    - "ERROR cannot write the segment, errno=122"
+    - "ERROR cannot flush to disk: errno 28"
+    - "ERROR cannot flush to disk: errno 122"
+    - "ERROR cannot extend the file (errno: 28)"
+    - "ERROR cannot extend the file (errno: 122)"
+  misses:
+    - "ERROR cannot fetch the file: cURL error 28"
+
 - id: heap-full
   any: ["java.lang.outofmemoryerror", "heap out of memory"]
   with: ["heap"]

@@ -13,6 +13,7 @@
   cause: CertificateExpired
   reason: A certificate has expired.
   advice: Renew the certificate.
+  adviser: certificate
   pt-BR:
     reason: Um certificado expirou.
     advice: Renove o certificado.

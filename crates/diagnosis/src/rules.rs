@@ -97,6 +97,7 @@ pub(crate) fn check(index: &Index<'_>) -> Checked {
     nodes::blame_network_plugin(index, &mut symptoms);
     nodes::join_common_faults(index, &mut symptoms);
     nodes::blame_kube_proxy(index, &mut symptoms);
+    runtime::explain_memory_pressure(index, &mut symptoms);
     let stopped = rollouts::check_stopped(index, &index.workloads, &symptoms);
     symptoms.extend(stopped);
     signals::add(index, &mut symptoms);

@@ -7,6 +7,7 @@ pub(crate) mod callee;
 pub(crate) mod certainty;
 mod history;
 mod inert;
+mod innocence;
 mod intent;
 mod limits;
 mod nearby;
@@ -24,6 +25,7 @@ mod search;
 mod smallest;
 pub(crate) mod stale;
 mod suspect;
+mod versions;
 
 use std::collections::BTreeSet;
 

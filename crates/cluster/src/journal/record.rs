@@ -270,6 +270,10 @@ impl Record {
         parse(&self.manifest)
     }
 
+    pub(super) fn manifest_text(&self) -> Arc<str> {
+        self.manifest.clone()
+    }
+
     /// Marks the changes that have brought back a failed value which the object has at present.
     pub(super) fn mark_failed_values(&mut self) {
         if !self.failures.has_values() {

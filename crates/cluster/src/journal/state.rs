@@ -5,6 +5,7 @@ use super::{
     gaps::{self, Gap},
     record::{Entry, Record, note_bytes},
     segments::Unsaved,
+    versions::Switch,
 };
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_diagnosis::{Change, Drift, Note, ObjectVersion, ResourceRef, Standings, shares::remove_excess};
@@ -38,6 +39,8 @@ pub(super) struct State {
     pub(super) lists: BTreeSet<ResourceRef>,
     pub(super) ignored: BTreeSet<ResourceRef>,
     pub(super) unsaved: Unsaved,
+    /// The switches to a ConfigMap that no watch has delivered yet.
+    pub(super) switches: Vec<Switch>,
     /// True once the stored records have been added.
     is_restored: bool,
     /// True until the diagnosis has got the failed revisions and deploys of the stored records.
@@ -90,7 +93,9 @@ impl State {
         let bytes_before = bytes(self);
         if let Some(record) = self.records.get_mut(object) {
             let is_replaced = !record.is_deleted && record.uid != version.metadata.uid;
+            let earlier = record.manifest_text();
             if record.update(version, now) {
+                self.note_switches(&earlier, version, now);
                 self.note_change(object, is_replaced);
             }
         } else {
@@ -104,6 +109,7 @@ impl State {
             self.records.insert(object.clone(), record);
             self.note_change(object, false);
         }
+        self.compare_versions(now);
         self.bytes_since_cleanup += bytes(self).saturating_sub(bytes_before);
         self.clean_up_if_due(now);
     }

@@ -1,6 +1,6 @@
 //! The findings in tables, events and logs whose objects a recording lacks.
 
-use super::{command::Command, describe::events::duration, findings::Findings, kinds::Kind};
+use super::{command::Command, describe::events::duration, findings::Findings, kinds::Kind, recoveries::Recoveries};
 use opsdeck_diagnosis::{BareEvent, Finding, LogRules, ResourceRef, RowState, Table, diagnose_events, diagnose_log};
 use std::collections::BTreeSet;
 
@@ -20,11 +20,13 @@ pub struct Excerpt {
     pub has_lost_objects: bool,
     /// The findings until [`Self::finish`].
     pub(super) collected: Findings,
+    pub(super) recoveries: Recoveries,
 }
 
 impl Excerpt {
     pub(super) fn finish(mut self) -> Self {
         self.findings = std::mem::take(&mut self.collected).into_vec();
+        self.findings.retain(|finding| !self.recoveries.has_ended(finding));
         self
     }
 
@@ -64,7 +66,10 @@ impl Excerpt {
         row.mask(|text| opsdeck_masking::text(text).into_owned());
         self.namespaces.insert(row.resource.namespace.clone());
         let is_known = self.collected.has(&row.resource);
-        match row.state(row.cell("AGE").and_then(duration)) {
+        let age = row.cell("AGE").and_then(duration);
+        let state = row.state(age);
+        self.recoveries.note(&row, age, &state);
+        match state {
             RowState::Failing(finding) if !is_known => self.collected.push(*finding),
             RowState::Starting => self.starting.extend([row.resource]),
             RowState::Failing(_) | RowState::Fine => {}

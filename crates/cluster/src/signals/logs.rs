@@ -177,7 +177,7 @@ impl LogSampler {
         let (workload, container) = (query.read.workload, query.read.container);
         self.refused.remove(&container.namespace);
         let text = String::from_utf8_lossy(log);
-        let is_full = text.lines().count() >= query.max_lines;
+        let is_full = crate::log_reader::pieces(&text) >= query.max_lines;
         // All lines of a busy log can be newer than the start of the round.
         let end = text.lines().rev().find_map(time_of).unwrap_or(now);
         let requested = query.since..end.clamp(now, now + super::ROUND_TIMEOUT * 2);
@@ -207,7 +207,7 @@ impl LogSampler {
         self.refused.remove(&container.namespace);
         let is_cut = log.len() >= MAX_BYTES;
         let text = String::from_utf8_lossy(log);
-        let is_full = is_cut || text.lines().count() >= query.max_lines;
+        let is_full = is_cut || crate::log_reader::pieces(&text) >= query.max_lines;
         if let Some(progress) = self.containers.get_mut(container) {
             progress.is_busy = is_full;
             progress.max_lines = Some(fitting_lines(&text));

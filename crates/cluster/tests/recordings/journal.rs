@@ -383,3 +383,25 @@ fn generated_config_map_has_only_new_comments() {
     journal.record_manifests(None, Some(&next), "kubectl", at(5));
     assert_eq!(notes(&journal), [("Bleibt so".into(), Some(at(5)))]);
 }
+
+#[test]
+fn generated_config_map_has_its_difference() {
+    let version = |name: &str, mode: &str| {
+        let (mut map, mut workload) = (config_map(mode), deployment("web:1", 1));
+        map["metadata"]["name"] = name.into();
+        workload["spec"]["template"]["spec"]["containers"][0]["envFrom"][0]["configMapRef"]["name"] = name.into();
+        [map, workload]
+    };
+    for order in [[0, 1], [1, 0]] {
+        let (journal, next) = (Journal::default(), version("web-9k4m", "strict"));
+        version("web-7t2g", "lax")
+            .iter()
+            .for_each(|object| write(&journal, object, 0));
+        for position in order {
+            journal.record_manifests(None, Some(&next[position]), "kubectl", at(5));
+        }
+        let edits = journal.entries(|it| it.field.starts_with("data"));
+        let texts: Vec<_> = edits.iter().map(|it| it.texts()).collect();
+        assert_eq!(texts, [[Some("lax".to_owned()), Some("strict".to_owned())]]);
+    }
+}

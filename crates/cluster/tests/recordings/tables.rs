@@ -108,3 +108,21 @@ fn row_without_state_is_no_log() {
     let found = excerpt(try_read("$ kubectl get ns -A | grep shop\nshop   Active   40d\n"));
     assert_eq!((found.tables, found.logs), (1, 0));
 }
+
+#[test]
+fn later_table_ends_a_failure() {
+    let after = |row: &str| {
+        let table = "$ kubectl get pods\nNAME  READY  STATUS   RESTARTS  AGE\n";
+        summaries(&format!("{table}cart  0/1    Running  0         14m\n{table}{row}")).len()
+    };
+    assert_eq!(after("cart  1/1    Running  0         18m"), 0);
+    assert_eq!(after("cart  1/1    Running  0         9m"), 1);
+    assert_eq!(after("cart  1/1    Running  1         18m"), 1);
+}
+
+#[test]
+fn states_in_unknown_form_are_quoted() {
+    let text = "$ kubectl get pods -o jsonpath=...\nweb Running\ncart Pending CreateContainerError\nmail Pending ImagePullBackOff";
+    let findings = excerpt(try_read(text)).findings;
+    assert_eq!(findings[0].evidence[0].text.lines().count(), 2, "{findings:?}");
+}

@@ -13,7 +13,7 @@ use crate::{
     facts::{
         Cluster, Index, Workload, helm,
         managers::managers,
-        metadata::{created, label, namespace},
+        metadata::{SYNC_ANNOTATIONS, annotation, created, label, namespace},
         migrations::RELEASE_LABEL,
         revisions,
         runs::Run,
@@ -37,7 +37,7 @@ pub enum DeploySource {
         release: String,
         revision: u32,
     },
-    /// A sync of Argo CD or Flux, with the name of its application if a label has it.
+    /// A sync of Argo CD or Flux, with the name of its application if the object has it.
     Sync(Option<String>),
     /// The name of a field manager, unless that is no longer known.
     Manager(Option<String>),
@@ -59,7 +59,17 @@ pub struct Deploy {
 struct Member {
     write: Write,
     manager: Option<String>,
+    /// The reason that its author has stated, such as a change-cause.
+    reason: Option<String>,
     verdict: Option<VerdictState>,
+}
+
+/// The marks by which a write tells whether it belongs to the deploy before it.
+#[derive(Default)]
+struct Marks {
+    reason: Option<String>,
+    /// The sync wave of Argo CD.
+    wave: i32,
 }
 
 /// The deploys of some namespaces, oldest first.
@@ -89,7 +99,7 @@ impl Deploy {
         before.max(after).max(SignedDuration::ZERO)
     }
 
-    fn continues_with(&self, source: &DeploySource, write: &Write) -> bool {
+    fn continues_with(&self, source: &DeploySource, write: &Write, [own, next]: [&Marks; 2]) -> bool {
         let is_same_source = match (&self.source, source) {
             (DeploySource::Helm { .. }, _) => false,
             (DeploySource::Sync(own), DeploySource::Sync(other))
@@ -100,9 +110,20 @@ impl Deploy {
         };
         // A second rollout of one workload is the next deploy, however soon it comes.
         let is_repeated = |earlier: &Write| earlier.kind == WriteKind::Rollout && write.replaces(earlier);
+        let is_sync = matches!(source, DeploySource::Sync(Some(_))) && self.source == *source;
+        let has_other_reason = own.reason.is_some() && next.reason.is_some() && own.reason != next.reason;
+        let max_pause = if is_sync && next.wave > own.wave {
+            // A wave waits until the one before it is healthy.
+            RELEASE_TIME
+        } else if has_other_reason {
+            // One apply can also give each workload a reason of its own.
+            TIME_TOLERANCE
+        } else {
+            SAME_STEP
+        };
         is_same_source
             && self.namespace == write.object.namespace
-            && write.time.duration_since(self.end()) <= SAME_STEP
+            && write.time.duration_since(self.end()) <= max_pause
             && !self.writes.iter().any(is_repeated)
     }
 }
@@ -124,9 +145,11 @@ fn members<'c>(changes: impl IntoIterator<Item = &'c Change>) -> Vec<Member> {
         for write in writes(changes.iter().copied()) {
             let own = || changes.iter().filter(|it| write.includes(it));
             let (manager, verdict) = (own().find_map(|it| it.manager.clone()), own().find_map(|it| it.verdict));
+            let reason = own().find_map(|it| it.reason.clone());
             members.push(Member {
                 write,
                 manager,
+                reason,
                 verdict,
             });
         }
@@ -161,14 +184,20 @@ fn group(cluster: &Cluster, mut members: Vec<Member>) -> Vec<Deploy> {
 fn group_namespace(cluster: &Cluster, revisions: &[helm::Revision<'_>], members: Vec<Member>) -> Vec<Deploy> {
     let mut deploys: Vec<Deploy> = revisions.iter().filter_map(of_revision).collect();
     deploys.sort_by_key(|it| it.start);
+    let mut marks: Vec<Marks> = deploys.iter().map(|_| Marks::default()).collect();
     for Member {
         write,
         manager,
+        reason,
         verdict,
     } in members
     {
         let metadata = cluster.find_metadata(&write.object);
-        let application = APPLICATION_LABELS.iter().find_map(|key| label(metadata?, key));
+        let [tracking_id, wave] = SYNC_ANNOTATIONS.map(|key| annotation(metadata?, key));
+        let tracked = tracking_id.and_then(|id| id.split(':').next());
+        let application = tracked.or_else(|| APPLICATION_LABELS.iter().find_map(|key| label(metadata?, key)));
+        let wave = wave.and_then(|number| number.parse().ok()).unwrap_or(0);
+        let next = Marks { reason, wave };
         let is_by_helm = manager.as_deref().is_none_or(helm::is_manager);
         let source = match manager {
             Some(name) if SYNC_MANAGERS.iter().any(|it| name.starts_with(it)) => {
@@ -181,8 +210,12 @@ fn group_namespace(cluster: &Cluster, revisions: &[helm::Revision<'_>], members:
         } else {
             None
         };
-        let known = upgrade.or_else(|| deploys.iter().rposition(|it| it.continues_with(&source, &write)));
+        let known = upgrade.or_else(|| {
+            let mut all = deploys.iter().zip(&marks);
+            all.rposition(|(deploy, own)| deploy.continues_with(&source, &write, [own, &next]))
+        });
         let position = known.unwrap_or_else(|| {
+            marks.push(Marks::default());
             deploys.push(Deploy {
                 namespace: write.object.namespace.clone(),
                 source: source.clone(),
@@ -192,6 +225,8 @@ fn group_namespace(cluster: &Cluster, revisions: &[helm::Revision<'_>], members:
             });
             deploys.len() - 1
         });
+        let reason = next.reason.or(marks[position].reason.take());
+        marks[position] = Marks { reason, wave };
         let deploy = &mut deploys[position];
         let is_unnamed = matches!(deploy.source, DeploySource::Manager(None) | DeploySource::Sync(None));
         if is_unnamed && source != DeploySource::Manager(None) {
@@ -302,7 +337,11 @@ impl Deploys {
 fn rollouts(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Member> {
     let kind = &workload.resource.kind;
     let managers = workload.metadata.map(|it| managers(kind, it)).unwrap_or_default();
-    let member = |revision: revisions::Revision<'_>| {
+    let all = revisions::of(index, workload);
+    let member = |(position, revision): (usize, &revisions::Revision<'_>)| {
+        // The annotation stays until somebody replaces it, and a rollback restores an old one.
+        let earlier = all.get(position + 1).and_then(|it| it.reason);
+        let reason = revision.reason.filter(|it| !revision.is_reused && earlier != Some(*it));
         let time = revision.rolled_out()?;
         let is_near = |written: Timestamp| written.duration_since(time).abs() <= TIME_TOLERANCE;
         let manager = managers.iter().find(|it| it.time.is_some_and(is_near));
@@ -313,8 +352,9 @@ fn rollouts(index: &Index<'_>, workload: &Workload<'_>) -> Vec<Member> {
                 kind: WriteKind::Rollout,
             },
             manager: manager.map(|it| it.name.into()),
+            reason: reason.map(Into::into),
             verdict: revision.was_at_fault.then_some(VerdictState::Failed),
         })
     };
-    revisions::of(index, workload).into_iter().filter_map(member).collect()
+    all.iter().enumerate().filter_map(member).collect()
 }

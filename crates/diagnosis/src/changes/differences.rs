@@ -56,10 +56,25 @@ impl<'a> Differences<'a> {
         }
         for (resource, changes) in &journal {
             if differences.of(resource).is_empty() {
-                differences.add(last_update(changes), None);
+                // A generated ConfigMap is never edited. The template returns to the earlier one.
+                let mut update = last_update(changes);
+                update.retain(|change| !is_of_new_version(changes, change));
+                differences.add(update, None);
             }
         }
         Self { journal, ..differences }
+    }
+
+    /// Returns the journal's changes of an object, newest first.
+    pub(crate) fn journal(&self, resource: &ResourceRef) -> &[&'a Change] {
+        self.journal.get(resource).map_or(&[], Vec::as_slice)
+    }
+
+    /// Returns the differences of a generated ConfigMap from the one that it has replaced.
+    pub(crate) fn of_new_version(&self, resource: &ResourceRef) -> Vec<&'a Change> {
+        let journal = self.journal(resource);
+        let differences = journal.iter().filter(|change| is_of_new_version(journal, change));
+        differences.copied().collect()
     }
 
     /// Returns the journal's changes of the same field, newest first.
@@ -92,6 +107,15 @@ impl<'a> Differences<'a> {
         let same = later.take_while(|object| object.kind == kind && object.namespace == namespace);
         same.filter(|object| object.group.is_empty()).collect()
     }
+}
+
+/// Returns whether a change of data has come with the first creation of its ConfigMap. `journal`
+/// has all changes of that object, newest first.
+fn is_of_new_version(journal: &[&Change], change: &Change) -> bool {
+    let creation = journal.last().filter(|first| first.field == CREATED);
+    change.resource.kind == "ConfigMap"
+        && !change.is_of_whole_object()
+        && creation.is_some_and(|it| it.time == change.time)
 }
 
 /// Returns the changes of the last update of an object, from all its changes, newest first.

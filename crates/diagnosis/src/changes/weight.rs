@@ -8,7 +8,7 @@ use crate::model::time::TIME_TOLERANCE;
 /// A change that has worked for this long is not the reason for a problem.
 pub(crate) const PROVEN_AFTER: SignedDuration = SignedDuration::from_mins(15);
 /// After so much time with successful requests, its time alone no longer speaks against a change.
-const SERVED_LONG_ENOUGH: SignedDuration = SignedDuration::from_mins(2);
+pub(crate) const SERVED_LONG_ENOUGH: SignedDuration = SignedDuration::from_mins(2);
 /// The oldest change that is reported, if its effect can be late or the start is unknown.
 pub(crate) const MAX_CHANGE_AGE: SignedDuration = SignedDuration::from_hours(24);
 /// The longest usual time from a change to its problem.
@@ -55,6 +55,10 @@ pub struct Facts {
     /// It shows only later, as a lower limit does under load.
     pub acts_late: bool,
     pub is_by_opsdeck: bool,
+    /// Its verdict was healthy before the problem began.
+    pub has_passed_trial: bool,
+    /// It has ended an earlier outage, which its undo would bring back.
+    pub is_repair: bool,
 }
 
 /// The result of [`weigh`]. The greater one is the likelier cause.
@@ -80,6 +84,8 @@ impl Facts {
             splits_pods: false,
             acts_late: false,
             is_by_opsdeck: false,
+            has_passed_trial: false,
+            is_repair: false,
         }
     }
 }
@@ -95,8 +101,9 @@ pub fn weigh(facts: &Facts) -> Option<Weight> {
     let longest = if facts.acts_late { MAX_DELAY } else { PROVEN_AFTER };
     let is_timely = (facts.healthy_time).is_none_or(|time| (-TIME_TOLERANCE..=longest).contains(&time));
     let has_evidence = facts.splits_pods || facts.fit > Fit::Possible;
-    let has_worked = !has_evidence && !facts.acts_late && facts.served_time >= SERVED_LONG_ENOUGH;
-    if facts.is_by_opsdeck || has_worked || !(is_timely || facts.splits_pods) {
+    let has_served = facts.has_passed_trial || (!facts.acts_late && facts.served_time >= SERVED_LONG_ENOUGH);
+    let is_innocent_repair = facts.is_repair && !facts.splits_pods && facts.fit < Fit::Direct;
+    if facts.is_by_opsdeck || is_innocent_repair || (has_served && !has_evidence) || !(is_timely || facts.splits_pods) {
         return None;
     }
     let nearness = match facts.healthy_time {

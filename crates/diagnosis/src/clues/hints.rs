@@ -1,6 +1,6 @@
 //! The open errors of the workloads that lose no requests.
 
-use std::{cmp::Reverse, collections::BTreeSet};
+use std::{cell::LazyCell, cmp::Reverse, collections::BTreeSet};
 
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::phrase;
@@ -9,10 +9,18 @@ use super::{counted, logs::shorten};
 use crate::{
     facts::{
         Cluster, Workload,
-        pod::{containers, is_ready},
+        metadata::name,
+        pod::{containers, is_ready, node_name},
         workload::workloads,
     },
-    logs::{built_in::remedy, grouping::signature, judge::is_incidental, summary::Summary},
+    logs::{
+        built_in::{connection_fault, remedy},
+        grouping::signature,
+        judge::is_incidental,
+        pattern::ConnectionFault,
+        servers::is_host_character,
+        summary::Summary,
+    },
     model::{
         Evidence, ResourceRef,
         clue::{Clue, Fact, Novelty, Weight},
@@ -61,6 +69,7 @@ pub(crate) fn find(
         let others = others.filter(|it| !it.is_batch() && !counted.contains(&it.resource));
         found.extend(others.map(|it| (it.resource.clone(), without_times(cluster, &it))));
     }
+    drop_traces_of_probes(cluster, &mut found);
     let key = |namespace: &str, line: &str| (namespace.to_owned(), signature(line.lines().next().unwrap_or_default()));
     let mut known: BTreeSet<_> = shown.iter().map(|(namespace, line)| key(namespace, line)).collect();
     let mut errors = Vec::new();
@@ -83,6 +92,30 @@ pub(crate) fn find(
         error: fact.into(),
     });
     hints.collect()
+}
+
+/// Removes the errors that TCP probes leave. The kubelet connects from the address of its node,
+/// and hangs up without a word.
+fn drop_traces_of_probes(cluster: &Cluster, found: &mut [(ResourceRef, Vec<Fact>)]) {
+    let all = LazyCell::new(|| workloads(cluster));
+    let is_of_probe = |resource: &ResourceRef, line: &str| {
+        let workload = all.iter().find(|it| it.resource == *resource)?;
+        let mut probes = workload
+            .containers()
+            .flat_map(|it| [&it.liveness_probe, &it.readiness_probe]);
+        probes.find(|probe| probe.as_ref().is_some_and(|it| it.tcp_socket.is_some()))?;
+        let names: BTreeSet<_> = workload.pods.iter().filter_map(|pod| node_name(pod)).collect();
+        let nodes = cluster.nodes.iter().filter(|node| names.contains(name(&node.metadata)));
+        let addresses = nodes.filter_map(|node| node.status.as_ref()?.addresses.as_ref());
+        let words: Vec<_> = line.split(|c| !is_host_character(c)).collect();
+        Some(addresses.flatten().any(|it| words.contains(&it.address.as_str())))
+    };
+    for (workload, facts) in found {
+        facts.retain(|fact| {
+            let line = fact.evidence.text.as_str();
+            connection_fault(line) != Some(ConnectionFault::Lost) || is_of_probe(workload, line) != Some(true)
+        });
+    }
 }
 
 /// Returns the lasting errors, oldest first.

@@ -1,12 +1,14 @@
 //! Explains the reasons and exit codes of ended containers in any text.
 
 use crate::{
+    facts::pod::PERMANENT_ERRORS,
     logs::{lines::Line, vocabulary::TEXTS},
     model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom},
 };
 
 /// The end of a container in earlier lines is not the subject of a text.
 const LAST_LINES: usize = 40;
+const MAX_QUOTED_LINES: usize = 5;
 /// Exit codes with their meaning and advice. Above 128, they are 128 plus the number of a signal.
 #[rustfmt::skip]
 const EXIT_CODES: &[(&str, &str, &str)] = &[
@@ -49,7 +51,7 @@ pub(super) fn mentioned_end(resource: &ResourceRef, lines: &[String]) -> Option<
             of_exit_code(resource, line, words[2])
         })
     });
-    by_code.or_else(|| {
+    by_code.or_else(|| failed_starts(resource, lines)).or_else(|| {
         let line = state_lines(lines).find(|line| words(line).contains(&"CrashLoopBackOff"))?;
         let advice = "Paste the whole output of kubectl describe pod, and the log of the last run.";
         Some(symptom(
@@ -60,6 +62,26 @@ pub(super) fn mentioned_end(resource: &ResourceRef, lines: &[String]) -> Option<
             advice,
         ))
     })
+}
+
+/// Quotes the lines with the state of a container that cannot start, from a list in any form.
+fn failed_starts(resource: &ResourceRef, lines: &[String]) -> Option<Symptom> {
+    let has_state = |line: &&String| words(line).iter().any(|word| PERMANENT_ERRORS.contains(word));
+    let failing = state_lines(lines).filter(has_state).take(MAX_QUOTED_LINES);
+    let mut quoted: Vec<_> = failing.map(|line| line.trim()).collect();
+    if quoted.is_empty() {
+        return None;
+    }
+    quoted.reverse();
+    let detail = "The form of the text is unknown, but it has the states of containers that cannot start.";
+    let advice = "Paste the whole output of kubectl describe pod for each of them.";
+    Some(symptom(
+        Cause::ContainerStartFailed,
+        resource,
+        &quoted.join("\n"),
+        detail,
+        advice,
+    ))
 }
 
 fn last_lines(lines: &[String]) -> impl Iterator<Item = &String> {

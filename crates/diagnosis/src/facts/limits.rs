@@ -26,12 +26,21 @@ pub(crate) fn of_containers(workload: &Workload<'_>, pod: &Pod, resource: &str) 
     limits.collect()
 }
 
-/// Returns the memory limit of each running pod. None without one, or if a container has no limit.
+/// Returns the memory limit of each running pod. None without one, or if a pod has no limit.
 pub(crate) fn memory_of_pods(workload: &Workload<'_>) -> Option<Vec<f64>> {
     let pods = workload.pods.iter().filter(|pod| phase(pod) == "Running");
-    let sums = pods.map(|pod| of_containers(workload, pod, "memory").into_iter().sum::<Option<f64>>());
+    let sums = pods.map(|pod| {
+        let sum = of_containers(workload, pod, "memory").into_iter().sum::<Option<f64>>();
+        sum.into_iter().chain(shared_memory(pod)).reduce(f64::min)
+    });
     sums.collect::<Option<Vec<_>>>()
         .filter(|all| all.iter().any(|limit| *limit > 0.0))
+}
+
+/// Returns the memory limit that all containers of a pod share.
+fn shared_memory(pod: &Pod) -> Option<f64> {
+    let limits = pod.spec.as_ref()?.resources.as_ref()?.limits.as_ref()?;
+    Some(quantity::bytes(&limits.get("memory")?.0)? as f64).filter(|limit| *limit > 0.0)
 }
 
 /// Returns the sum for the running pods, like the signal of their use.

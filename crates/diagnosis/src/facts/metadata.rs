@@ -26,6 +26,8 @@ pub(crate) const INGRESS_CLASS_ANNOTATION: &str = "kubernetes.io/ingress.class";
 pub(crate) const TUNNEL_ANNOTATION: &str = "ambient.istio.io/redirection";
 /// Annotations with the phases in which Helm and Argo CD create a hook.
 pub(crate) const HOOK_ANNOTATIONS: [&str; 2] = ["helm.sh/hook", "argocd.argoproj.io/hook"];
+/// The application and the wave of an object of Argo CD. Since version 3, it sets no label.
+pub(crate) const SYNC_ANNOTATIONS: [&str; 2] = ["argocd.argoproj.io/tracking-id", "argocd.argoproj.io/sync-wave"];
 
 /// Kind, namespace and name.
 pub(crate) type ObjectKey<'a> = (&'a str, &'a str, &'a str);

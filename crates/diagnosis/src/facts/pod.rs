@@ -65,6 +65,20 @@ impl<'a> ContainerView<'a> {
             .find_map(|state| state.terminated.as_deref())
     }
 
+    /// Returns whether the rule `RestartAllContainers` of a container has ended the last run.
+    pub(crate) fn is_restarted_with_pod(&self) -> bool {
+        self.terminated().and_then(|ended| ended.reason.as_deref()) == Some("RestartingAllContainers")
+    }
+
+    /// Returns the time of the latest end. After a restart of the whole pod, it has none, but the
+    /// present run has begun at once.
+    pub(crate) fn last_end(&self) -> Option<Timestamp> {
+        match finished_at(self.terminated()?) {
+            None if self.is_restarted_with_pod() => self.started_at(),
+            time => time,
+        }
+    }
+
     pub(crate) fn is_running(&self) -> bool {
         self.status.state.as_ref().is_some_and(|state| state.running.is_some())
     }

@@ -10,8 +10,8 @@ use super::{
     metadata::created,
     node,
     pod::{
-        ContainerView, containers, failure_reason, finished_at, has_restarted, is_finished, is_ready, node_name,
-        not_ready_since, run_time,
+        ContainerView, containers, failure_reason, has_restarted, is_finished, is_ready, node_name, not_ready_since,
+        run_time,
     },
     workload::Workload,
 };
@@ -20,6 +20,8 @@ use crate::model::{Cause, Severity, Symptom};
 const RECENT_RESTART: SignedDuration = SignedDuration::from_mins(10);
 /// A container is in a slow loop if it was restarted this often, after runs of at most this length.
 const MIN_SLOW_LOOP_RESTARTS: i32 = 10;
+/// A lack of memory returns, so fewer restarts are enough if the last one was for that reason.
+const MIN_OUT_OF_MEMORY_RESTARTS: i32 = 3;
 pub(crate) const MAX_SLOW_LOOP_RUN: SignedDuration = SignedDuration::from_hours(2);
 
 /// A pod with a problem, its workload, and the other objects of the cluster.
@@ -94,15 +96,20 @@ fn runs_on_failed_node(index: &Index<'_>, pod: &Pod) -> bool {
 /// Returns whether a container has ended in the last ten minutes and was started again. In a slow
 /// loop, the time is twice the length of the last run.
 pub(crate) fn restarted_recently(index: &Index<'_>, container: &ContainerView<'_>) -> bool {
-    let finished = container.terminated().and_then(finished_at);
+    let finished = container.last_end();
     let window = slow_loop_run(index, container).map_or(RECENT_RESTART, |run| RECENT_RESTART.max(run * 2));
     container.status.restart_count > 0 && finished.is_some_and(|finished| index.age(finished) <= window)
 }
 
 /// Returns the length of the last run of a container that has failed all through the life of its
 /// pod, as one with a memory leak does.
-fn slow_loop_run(index: &Index<'_>, container: &ContainerView<'_>) -> Option<SignedDuration> {
-    let restarts = Some(container.status.restart_count).filter(|count| *count >= MIN_SLOW_LOOP_RESTARTS)?;
+pub(crate) fn slow_loop_run(index: &Index<'_>, container: &ContainerView<'_>) -> Option<SignedDuration> {
+    let least = if container.is_out_of_memory() {
+        MIN_OUT_OF_MEMORY_RESTARTS
+    } else {
+        MIN_SLOW_LOOP_RESTARTS
+    };
+    let restarts = Some(container.status.restart_count).filter(|count| *count >= least)?;
     let ended = container.terminated().filter(|ended| ended.exit_code != 0)?;
     let run = run_time(ended)?;
     let mean = index.age(container.pod.metadata.creation_timestamp.as_ref()?.0) / restarts;

@@ -18,7 +18,7 @@ use super::{
     lean::{Event, Pod, PodStatus, ReplicaSet},
     metadata::{
         CHANGE_CAUSE_ANNOTATION, HOOK_ANNOTATIONS, IGNORE_ANNOTATION, INGRESS_CLASS_ANNOTATION, REPOSITORY_ANNOTATION,
-        REVISION_ANNOTATION, TUNNEL_ANNOTATION, controller, label, owner,
+        REVISION_ANNOTATION, SYNC_ANNOTATIONS, TUNNEL_ANNOTATION, controller, label, owner,
     },
     pod::{RESIZE_CONDITIONS, has_restarted, host_ports, is_ready, runs_to_completion},
     revisions::{HISTORY_ANNOTATIONS, ROLLOUT_REVISION_ANNOTATION, TEMPLATE_ANNOTATION, compact_template},
@@ -67,12 +67,13 @@ pub(crate) fn trim_metadata(metadata: &mut ObjectMeta) {
             INGRESS_CLASS_ANNOTATION,
             TUNNEL_ANNOTATION,
         ];
-        let lists: [&[&str]; 5] = [
+        let lists: [&[&str]; 6] = [
             &used,
             &HISTORY_ANNOTATIONS,
             &HOOK_ANNOTATIONS,
             &IDENTITY_ANNOTATIONS,
             &OWNER_ANNOTATIONS,
+            &SYNC_ANNOTATIONS,
         ];
         annotations.retain(|key, _| lists.iter().any(|list| list.contains(&key.as_str())));
         if annotations.is_empty() {

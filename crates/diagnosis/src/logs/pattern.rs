@@ -159,9 +159,11 @@ pub(crate) enum Tool {
 #[derive(Clone, Copy, Debug, Deserialize)]
 #[serde(rename_all = "camelCase")]
 pub(crate) enum Adviser {
+    Account,
     Architecture,
     AwsIdentity,
     AzureIdentity,
+    Certificate,
     Database,
     Disk,
     GoogleIdentity,

@@ -13,7 +13,7 @@ use crate::{
         node,
         past::{
             MIN_SERVING_TIME, Past, Resumption, Served,
-            faults::{Faults, MAX_GAP, Sighting},
+            faults::{Faults, Sighting},
         },
         pod::{ready_since, revision, start_duration},
     },
@@ -186,7 +186,7 @@ fn faults(
                 .insert(revision.clone(), now);
         }
     }
-    next.problems.retain(|_, it| now.duration_since(it.last) <= MAX_GAP);
+    next.end_unseen(now);
     next.revisions.retain(|workload, revisions| {
         let has_problem = diagnosis
             .findings

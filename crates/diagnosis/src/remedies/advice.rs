@@ -232,7 +232,7 @@ impl<'s, 'a> Advisor<'s, 'a> {
     fn own_advice(&self) -> Phrase {
         let own = self.symptom.fix.clone().unwrap_or_default().text;
         match self.suspicion {
-            Some(Suspicion::Config(advice)) => join([advice.clone(), own]),
+            Some(Suspicion::Config { advice, .. }) => join([advice.clone(), own]),
             _ => own,
         }
     }

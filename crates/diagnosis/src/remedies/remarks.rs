@@ -20,6 +20,7 @@ use self::routine::Routine;
 use super::surroundings::{Intervention, Surroundings};
 use crate::{
     facts::{Cluster, Index},
+    graph::named_hosts,
     logs::{messages::Messages, prohibitions::forbidden_by},
     model::{Change, remark::Remark},
 };
@@ -40,7 +41,17 @@ pub(crate) struct Occasion<'a> {
 /// last.
 pub(crate) fn find(cluster: &Cluster, fix: &Intervention, occasion: &Occasion<'_>, now: Timestamp) -> Vec<Remark> {
     // Many fixes can wait at once, and an index of a large cluster is slow.
-    let part = cluster.objects_in(&fix.objects.iter().map(|it| it.namespace.as_str()).collect());
+    let namespaces = fix.objects.iter().map(|it| it.namespace.as_str()).collect();
+    let mut part = cluster.objects_in(&namespaces);
+    // Only the ConfigMaps of failing workloads are read, so the calls of a changed caller that logs
+    // no error are known from the journal alone.
+    for change in &cluster.observed_changes {
+        let object = &change.resource;
+        if object.kind == "ConfigMap" && namespaces.contains(object.namespace.as_str()) {
+            let hosts = named_hosts(change.texts()[1].unwrap_or_default());
+            part.config_hosts.entry(object.clone()).or_default().extend(hosts);
+        }
+    }
     let index = Index::new(&part, now);
     let around = Surroundings::new(cluster, &index, fix, &occasion.suspects, occasion.start);
     let routine = Routine::new(&around);

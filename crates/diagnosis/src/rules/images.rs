@@ -107,8 +107,13 @@ fn has_image_error(container: &ContainerView<'_>) -> bool {
 }
 
 fn image_of<'a>(container: &ContainerView<'a>) -> &'a str {
+    // The failed pull of an image volume becomes the state of the container that mounts it.
+    let volumes = container.pod.spec.iter().flat_map(|spec| spec.volumes.iter().flatten());
+    let mut mounted = volumes.filter_map(|volume| volume.image.as_ref()?.reference.as_deref());
+    let failed = between(container.waiting_message(), "image \"", "\"");
     let requested = container.spec.and_then(|spec| spec.image.as_deref());
-    requested.unwrap_or(&container.status.image)
+    let of_volume = mounted.find(|image| Some(*image) == failed);
+    of_volume.or(requested).unwrap_or(&container.status.image)
 }
 
 /// Returns whether a message says more than `Back-off pulling image "nginx"`.

@@ -188,7 +188,12 @@ pub(crate) fn fix_for_error(pod: &PodContext<'_, '_>, container: &ContainerView<
         fix_for_line(pod, container, &log.quote(known))
     });
     let fix = fix.unwrap_or_else(|| Fix::default().command(command(container)));
-    with_places(pod, container, error.unwrap_or_default(), fix)
+    let has_advice = !fix.text.is_empty();
+    let mut fix = with_places(pod, container, error.unwrap_or_default(), fix);
+    if !has_advice && !fix.text.is_empty() {
+        fix.text = phrase!("{} Check that against the error, and correct it.", fix.text);
+    }
+    fix
 }
 
 /// Returns the fix for a known error in the output of a command that ran in a container.

@@ -10,7 +10,7 @@ use crate::{
         Index, PodContext, Workload,
         lean::Pod,
         metadata::name,
-        pod::{ContainerView, containers, is_finished, is_ready, node_name},
+        pod::{ContainerView, containers, is_finished, is_ready, node_name, ready_since, run_time},
         pod_context::needs_check,
     },
     model::{ContainerRef, Severity, Symptom},
@@ -41,19 +41,23 @@ pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
         let symptom = pods
             .iter()
             .find_map(|&pod| check_pod(&PodContext { index, workload, pod }))?;
-        Some(name_nodes(workload, &pods, symptom))
+        Some(name_nodes(index, workload, &pods, symptom))
     });
     symptoms.collect()
 }
 
 /// Adds the nodes on which a workload fails, if the same template works on others.
-fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut symptom: Symptom) -> Symptom {
+fn name_nodes(index: &Index<'_>, workload: &Workload<'_>, unhealthy: &[&Pod], mut symptom: Symptom) -> Symptom {
+    let is_per_node = WorkloadKind::runs_per_node(&workload.resource.kind);
     let is_twin_elsewhere = |failing: &Pod, other: &Pod| {
-        is_ready(other) && other.metadata.labels == failing.metadata.labels && node_name(other) != node_name(failing)
+        (is_per_node || other.metadata.labels == failing.metadata.labels)
+            && node_name(other) != node_name(failing)
+            && outlasts(index, other, failing)
     };
     let works_elsewhere = |failing: &&Pod| workload.pods.iter().any(|other| is_twin_elsewhere(failing, other));
-    let is_of_nodes =
-        WorkloadKind::runs_per_node(&workload.resource.kind) || unhealthy.first().is_some_and(works_elsewhere);
+    // The healthy pods of a DaemonSet can be missing in a recording.
+    let is_of_nodes = unhealthy.first().is_some_and(works_elsewhere)
+        || (is_per_node && workload.pods.iter().all(|pod| !is_ready(pod)));
     if !is_of_nodes || workload.ready == 0 || symptom.resource != workload.resource {
         return symptom;
     }
@@ -62,13 +66,22 @@ fn name_nodes(workload: &Workload<'_>, unhealthy: &[&Pod], mut symptom: Symptom)
     let named = symptom.detail.values();
     if nodes.iter().any(|node| !named.iter().any(|value| value.contains(node))) {
         // A single replica has to run somewhere, so its node is no more suspect than its data.
-        symptom.detail = if unready.count() == 1 && !WorkloadKind::runs_per_node(&workload.resource.kind) {
+        symptom.detail = if unready.count() == 1 && !is_per_node {
             phrase!("{} The failing pod runs on {}.", symptom.detail, list(nodes))
         } else {
             phrase!("{} It fails only on {}.", symptom.detail, list(nodes))
         };
     }
     symptom
+}
+
+/// Returns whether a pod has been ready for longer than the last run of a failing one. Pods that
+/// fail in turn are also ready between their failures.
+fn outlasts(index: &Index<'_>, pod: &Pod, failing: &Pod) -> bool {
+    let ended = containers(failing).filter(|it| !it.has_completed());
+    let cycle = ended.filter_map(|it| run_time(it.terminated()?)).max();
+    let times = ready_since(pod).zip(cycle);
+    is_ready(pod) && !needs_check(index, pod) && times.is_none_or(|(since, cycle)| index.age(since) > cycle)
 }
 
 fn check_pod(pod: &PodContext<'_, '_>) -> Option<Symptom> {

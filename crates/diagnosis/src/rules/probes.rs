@@ -3,6 +3,7 @@
 mod edits;
 mod failure;
 mod mistakes;
+mod overload;
 pub(crate) mod spec;
 
 use jiff::{SignedDuration, Timestamp};
@@ -84,7 +85,7 @@ pub(crate) fn check_restarts(pod: &PodContext<'_, '_>, container: &ContainerView
         container: *container,
         kind,
         event,
-        mistake,
+        mistake: overload::judge(pod, container, kind, Run::Ended, mistake),
         run: Run::Ended,
     };
     Some(failure.symptom(&pod.workload.replicas()))
@@ -282,12 +283,13 @@ fn present_failure<'p, 'i, 'a>(
         let has_worked = started
             .zip(first)
             .is_some_and(|(started, first)| first.duration_since(started) > limit);
+        let mistake = mistakes::find(pod, &container, kind, event_message(event), has_worked);
         Some(Failure {
             pod,
             container,
             kind,
             event: Some(event),
-            mistake: mistakes::find(pod, &container, kind, event_message(event), has_worked),
+            mistake: overload::judge(pod, &container, kind, Run::Current, mistake),
             run: Run::Current,
         })
     });

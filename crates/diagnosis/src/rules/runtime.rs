@@ -9,7 +9,7 @@ use k8s_openapi::api::core::v1::{Container, ContainerStateTerminated};
 use opsdeck_api::{Phrase, phrase};
 
 pub(crate) use self::{
-    evictions::{check_eviction, check_repeated_evictions},
+    evictions::{check_eviction, check_repeated_evictions, explain_memory_pressure},
     memory::{enlarge_heap, raise_memory_limit},
     replacements::check_replacements,
 };
@@ -23,8 +23,9 @@ use crate::{
         PodContext, SourceState,
         crash_loop::first_failure,
         event::event_evidence,
+        metadata::created,
         pod::{ContainerView, containers, finished_at, is_ready, ready_since, run_time},
-        pod_context::{MAX_SLOW_LOOP_RUN, restarted_recently},
+        pod_context::{MAX_SLOW_LOOP_RUN, restarted_recently, slow_loop_run},
     },
     logs::{built_in, lines::is_usage},
     model::{Cause, Evidence, Fix, ResourceRef, Symptom, text::has_word, text::join, time::after},
@@ -38,19 +39,31 @@ const RECOVERY_TIME: SignedDuration = SignedDuration::from_secs(30);
 const LONG_RECOVERY_TIME: SignedDuration = SignedDuration::from_mins(3);
 /// The kubelet waits at most five minutes before it starts a container again.
 pub(crate) const MAX_BACK_OFF: SignedDuration = SignedDuration::from_mins(6);
+/// After a run of this length, the kubelet starts a container again without a back-off.
+const STABLE_RUN: SignedDuration = SignedDuration::from_mins(10);
 /// The reason of a container whose postStart hook has failed, until its back-off begins.
 const HOOK_ERROR: &str = "PostStartHookError";
 
 pub(crate) fn check(pod: &PodContext<'_, '_>) -> Option<Symptom> {
     let container = pod.containers().find(|container| is_failing(pod, container))?;
-    let ended = container.terminated();
     let mut symptom = if container.is_out_of_memory() {
         memory::out_of_memory(pod, &container)
     } else {
         crash(pod, &container)
     };
     if is_ready(pod.pod) {
-        symptom.since = ended.and_then(finished_at);
+        symptom.since = container.last_end();
+    }
+    // The start is that of the last failure, which in a slow loop is one of many.
+    if slow_loop_run(pod.index, &container).is_some_and(|run| run >= STABLE_RUN)
+        && let Some(time) = created(&pod.pod.metadata)
+    {
+        let history = phrase!(
+            "That is one of {} restarts since the creation of the pod at {} UTC.",
+            container.status.restart_count,
+            time.strftime("%Y-%m-%d %H:%M")
+        );
+        symptom.detail = join([symptom.detail.trim_end(), history]);
     }
     let pods = pod.workload.pods.iter();
     let replicas = pods.clone().flat_map(|pod| containers(pod));
@@ -86,6 +99,9 @@ fn is_failing(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
     let Some(ended) = container.terminated().filter(is_known) else {
         return false;
     };
+    if ends_on_purpose(pod, container, ended) {
+        return false;
+    }
     let restarts = container.status.restart_count;
     if !container.is_running() {
         let has_failed = ended.exit_code != 0 || (restarts > 0 && must_keep_running(pod, container));
@@ -107,10 +123,20 @@ fn is_failing(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> bool {
         return true;
     }
     // Some applications end on purpose from time to time, for example to load new settings.
-    let is_short = run_time(ended).is_some_and(|time| time < SignedDuration::from_mins(10));
+    let is_short = run_time(ended).is_some_and(|time| time < STABLE_RUN);
     let is_loop = restarts >= MANY_RESTARTS || (restarts > 1 && is_short);
     let is_down = !container.status.ready && ended.exit_code != 0;
     (is_loop || is_down) && !has_recovered(pod, container, ended)
+}
+
+/// Returns whether a container has ended itself without an error after a long run, as a worker
+/// with a time limit does.
+fn ends_on_purpose(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, ended: &ContainerStateTerminated) -> bool {
+    ended.exit_code == 0
+        && run_time(ended).is_some_and(|time| time >= STABLE_RUN)
+        && !container.is_out_of_memory()
+        && probes::check_restarts(pod, container).is_none()
+        && !runs::log(pod.index, container, Run::Ended).summary.has_error()
 }
 
 /// Returns whether the kubelet starts a container again after it ended without an error.
@@ -204,6 +230,12 @@ fn explain_exit(
                 edit("Correct or remove the postStart hook, or repair what it waits for."),
             )
         }
+        _ if container.is_restarted_with_pod() => (
+            general,
+            "A container with the rule RestartAllContainers has ended, so the kubelet has restarted the whole pod."
+                .into(),
+            Fix::new("Read the previous log of the container that has this rule.").describe(&ResourceRef::of(pod.pod)),
+        ),
         (None, Some(132)) => (
             general,
             "That is SIGILL: the program uses an instruction that the CPU lacks, often AVX.".into(),

@@ -43,7 +43,7 @@ pub(super) struct Comparison<'a> {
     pub verdict: Verdict,
     /// The failing pod of the current revision.
     pub failing_pod: Option<&'a Pod>,
-    /// True if the current revision only restarted the pods.
+    /// True if the current revision only restarted the pods, and they have not run well since.
     pub is_restart: bool,
 }
 
@@ -137,7 +137,10 @@ impl<'a> History<'_, 'a> {
             if working.is_none() && rollout.time.is_some_and(|time| time < self.onset.minus(MAX_DELAY)) {
                 break;
             }
-            is_restart.get_or_insert(!step.is_empty() && step.iter().all(Change::is_restart));
+            let has_run = rollout
+                .time
+                .is_some_and(|time| time < self.onset.minus(MAX_ROLLOUT_TIME));
+            is_restart.get_or_insert(!has_run && !step.is_empty() && step.iter().all(Change::is_restart));
             steps.extend(step);
             let mut changes = with_origins(self.timeline.diff(&older, &template), &steps);
             stamps.mark(&mut changes);
@@ -195,19 +198,17 @@ impl<'a> History<'_, 'a> {
             })
             .max()
             .unwrap_or(Fit::Unrelated);
+        let fit = after_healthy_time(
+            self.symptom,
+            best,
+            changes,
+            if splits_pods { None } else { healthy_time },
+        );
         Facts {
-            fit: after_healthy_time(
-                self.symptom,
-                best,
-                changes,
-                if splits_pods { None } else { healthy_time },
-            ),
-            distance: Distance::Own,
-            healthy_time,
-            served_time: SignedDuration::ZERO,
             splits_pods,
             acts_late: best == Fit::Direct && self.symptom.cause.info().lacks == Lack::Limit,
             is_by_opsdeck: !is_back && !splits_pods && changes.iter().all(Change::is_by_opsdeck),
+            ..Facts::new(fit, Distance::Own, healthy_time)
         }
     }
 

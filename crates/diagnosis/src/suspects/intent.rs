@@ -41,6 +41,11 @@ impl<'a> Search<'_, 'a> {
             suspect.changes.sort_by_key(|change| !change.protects);
             return;
         }
+        // The return to an earlier generated ConfigMap takes back all of its keys.
+        if others.iter().any(|it| it.is_of_template()) && protections.iter().any(|it| it.resource.kind == "ConfigMap") {
+            suspect.remedies.clear();
+            return;
+        }
         others.retain(|change| protections.iter().all(|it| it.field != change.field));
         // The same release can also have a fault.
         others.retain(|change| change.is_of_template() && relevance(self.symptom, change) > Fit::Possible);

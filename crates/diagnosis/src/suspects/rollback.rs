@@ -24,8 +24,8 @@ pub(crate) enum Suspicion {
         revision: Option<i64>,
         subject: Phrase,
     },
-    /// The configuration that the pods read, with the advice on it.
-    Config(Phrase),
+    /// The configuration that the pods read, with the objects that are known to have changed.
+    Config { changed: Vec<ResourceRef>, advice: Phrase },
     /// The template is correct again, but a pod keeps the earlier one.
     OutdatedPod(Remedy),
 }
@@ -60,7 +60,10 @@ impl Suspicion {
                 revision: comparison.revision,
                 subject: change.subject(),
             }),
-            None => config_advice(config, comparison.is_some_and(|it| it.is_restart)).map(Self::Config),
+            None => Some(Self::Config {
+                changed: config.changes.iter().map(|it| it.resource.clone()).collect(),
+                advice: config_advice(config, comparison.is_some_and(|it| it.is_restart))?,
+            }),
         }
     }
 }

@@ -82,10 +82,19 @@ impl<'a> Search<'_, 'a> {
         let mut config = UsedConfig::default();
         if depends_on_config(self.symptom) {
             config = UsedConfig::of(self.index, workload, self.symptom.cause);
+            for change in config.changes.iter_mut().filter(|it| it.resource.kind == "ConfigMap") {
+                // A field manager has one time for all its writes, also for those of a label.
+                if let Some(last) = self.differences.journal(&change.resource).first()
+                    && last.time < change.time
+                {
+                    (change.time, change.manager) = (last.time, last.manager.clone());
+                }
+            }
             config.changes.retain(|change| {
-                change
+                let is_timely = change
                     .time
-                    .is_some_and(|time| self.onset.follows_config(workload, time))
+                    .is_some_and(|time| self.onset.follows_config(workload, time));
+                is_timely && !self.is_repair(change)
             });
             config.changes.sort_by_key(|change| Reverse(change.time));
         }

@@ -18,7 +18,11 @@ use super::{
 use crate::{
     changes::{Distance, Facts, Fit, differences::Differences, objects::ObjectChanges, topics::Topic, weigh},
     facts::{Index, Workload, revisions},
-    model::{Change, ResourceRef, Symptom, change::DATA, time::after},
+    model::{
+        Change, ResourceRef, Symptom,
+        change::DATA,
+        time::{TIME_TOLERANCE, after},
+    },
     rules::is_store,
 };
 
@@ -54,6 +58,11 @@ impl<'s, 'a> Search<'s, 'a> {
             leftovers,
             suspects,
         } = self.collect();
+        let proven = suspects
+            .iter()
+            .filter(|it| it.has_proven_itself())
+            .flat_map(|it| &it.changes);
+        let proven: Vec<_> = proven.map(|change| change.resource.clone()).collect();
         let (blamed, outweighed) = rank(suspects);
         listed.extend(outweighed.into_iter().map(|change| (Fit::Unrelated, change)));
         if blamed.is_empty() && self.symptom.cause.info().changes.is_general {
@@ -63,7 +72,10 @@ impl<'s, 'a> Search<'s, 'a> {
         let protection = changes().find(|change| change.protects);
         let is_cleared = match &suspicion {
             Some(Suspicion::Template { workload, .. }) => !changes().any(|it| it.resource == *workload),
-            Some(Suspicion::Config(_) | Suspicion::OutdatedPod(_)) | None => false,
+            Some(Suspicion::Config { changed, .. }) => {
+                !changed.is_empty() && changed.iter().all(|object| proven.contains(object))
+            }
+            Some(Suspicion::OutdatedPod(_)) | None => false,
         };
         let is_ruled_out = is_cleared || protection.is_some() || self.symptom.rules_out_rollback();
         Suspects {
@@ -132,6 +144,8 @@ impl<'s, 'a> Search<'s, 'a> {
 
         self.blame_failed_value(suspects);
         for suspect in suspects.iter_mut() {
+            self.note_merits(suspect);
+            self.add_edited_keys(suspect);
             suspect.facts.served_time = self.served_time(&suspect.facts);
         }
         if suspects.iter().all(|it| weigh(&it.facts).is_none()) {
@@ -237,13 +251,23 @@ impl<'s, 'a> Search<'s, 'a> {
     /// Removes from a change what is not sure, and what the readers of a finding must not see.
     fn for_readers(&self, mut change: Change) -> Change {
         change.reason = self.reason(&change);
+        // A revision that is used again has only the time of the last write of its field manager.
+        let last = self.differences.writes(&change).next();
+        if let Some(write) = last
+            && write.to.is_some()
+            && write.to == change.to
+            && write
+                .time
+                .is_some_and(|time| Some(after(time, TIME_TOLERANCE)) < change.time)
+        {
+            change.time = write.time;
+        }
         // The difference to the healthy state also has somebody's repair.
         let is_later = change.is_of_template() && change.time.is_some_and(|time| self.onset.is_before(time));
         if is_later && self.symptom.cause.is_measured() {
             change.blame = None;
         }
         // The last author has not made the whole change, if the field was written twice.
-        let last = self.differences.writes(&change).next();
         if last.is_some_and(|it| it.to == change.to && it.from != change.from) {
             (change.manager, change.reason) = (None, None);
         }

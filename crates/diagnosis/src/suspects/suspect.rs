@@ -5,7 +5,7 @@ use std::cmp::Reverse;
 use opsdeck_api::Phrase;
 
 use crate::{
-    changes::{Blame, Distance, Facts, Weight, weigh},
+    changes::{Blame, Distance, Facts, Weight, weigh, weight::SERVED_LONG_ENOUGH},
     model::{Change, Remedy},
 };
 
@@ -51,6 +51,12 @@ impl Suspect {
 
     pub(crate) fn is_own(&self) -> bool {
         self.facts.distance == Distance::Own
+    }
+
+    /// Returns whether the time in which its changes have served clears the suspect.
+    pub(super) fn has_proven_itself(&self) -> bool {
+        let has_served = self.facts.has_passed_trial || self.facts.served_time >= SERVED_LONG_ENOUGH;
+        has_served && weigh(&self.facts).is_none()
     }
 
     pub(super) fn protection(&self) -> Option<&Change> {

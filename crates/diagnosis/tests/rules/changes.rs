@@ -11,6 +11,7 @@ mod remarks;
 mod restraint;
 mod revisions;
 mod undone;
+mod versions;
 mod weights;
 mod workload;
 

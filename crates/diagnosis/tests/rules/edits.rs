@@ -289,15 +289,17 @@ fn foreign_resolver_is_replaced() {
 
 #[test]
 fn missing_right_is_only_printed() {
-    let log = [
-        r#"jobs is forbidden: User "system:serviceaccount:shop:default" cannot list resource "jobs" in API group "batch" in the namespace "shop""#,
-    ];
-    let yaml = checkout("{name: app}", &crashing("exitCode: 1"));
-    assert_edits(&yaml, &log, &[]);
-    assert_says(
-        &logs::findings(&yaml, &log)[0],
-        &["create role default-list-jobs -n shop --verb=list --resource=jobs.batch"],
-    );
+    let advice = |account: &str| {
+        let line = format!(
+            r#"jobs is forbidden: User "system:serviceaccount:shop:{account}" cannot list resource "jobs" in API group "batch" in the namespace "shop""#
+        );
+        let spec = format!("nodeName: one, serviceAccountName: {account}");
+        let yaml = checkout("{name: app}", &crashing("exitCode: 1")).replace("nodeName: one", &spec);
+        assert_edits(&yaml, &[&line], &[]);
+        logs::findings(&yaml, &[&line]).remove(0).fix.unwrap().text
+    };
+    assert!(advice("web").contains("create role web-list-jobs -n shop --verb=list --resource=jobs.batch"));
+    assert!(advice("default").starts_with("Give the workload a service account of its own"));
 }
 
 #[test]

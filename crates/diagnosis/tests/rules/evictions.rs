@@ -180,3 +180,23 @@ lastTimestamp: '2026-01-01T11:58:00Z'
     assert_healthy(&created(3));
     assert_healthy(&(created(8) + &events("SuccessfulDelete", 7)));
 }
+
+#[test]
+fn full_node_names_pod_without_request() {
+    let node = "---\n{kind: Node, metadata: {name: one}, status: {allocatable: {memory: 16Gi}, conditions: [\
+                {type: Ready, status: 'True'}, {type: MemoryPressure, status: 'True'}]}}";
+    let with = |amount: &str| {
+        let message =
+            format!("{LOW_MEMORY}Container app was using {amount}, request is 0, has larger consumption of memory.");
+        assert_cause(
+            &(serving() + &evicted("11:58:00", &message) + node),
+            "one",
+            Cause::NodeMemoryPressure,
+        )
+    };
+    assert_says(
+        &with("13631488Ki"),
+        &["used 13312Mi", "Give Deployment shop/checkout a memory request"],
+    );
+    assert_says(&with("40Mi"), &["Move pods"]);
+}

@@ -324,3 +324,21 @@ fn image_on_another_node_was_withdrawn() {
         &["removed from the registry", "keep the pod checkout-7d4b-b5k9q"],
     );
 }
+
+#[test]
+fn failed_image_volume_is_named() {
+    let message = "Back-off pulling image \"models.example/weights:v77\": ErrImagePull: not found";
+    let status = waiting("ImagePullBackOff", message);
+    let volume = "nodeName: one, volumes: [{name: weights, image: {reference: 'models.example/weights:v77'}}]";
+    let yaml = checkout("{name: app, image: 'ranker:3'}", &status).replace("nodeName: one", volume);
+    let finding = assert_cause(
+        &yaml.replace("phase: Running", "phase: Pending"),
+        "checkout",
+        Cause::ImageNotFound,
+    );
+    assert!(
+        finding.detail.contains("weights") && !finding.detail.contains("ranker"),
+        "{}",
+        finding.detail
+    );
+}

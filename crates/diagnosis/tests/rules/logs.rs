@@ -625,3 +625,27 @@ fn failed_outside_name_leads_to_upstream() {
         assert_says(&crash("{name: app}", "", &line), &[advice]);
     }
 }
+
+#[test]
+fn refused_default_account_gets_no_rights() {
+    let accounts = "---\n{kind: ServiceAccount, metadata: {name: default, namespace: shop}}\n---\n\
+        {kind: ServiceAccount, metadata: {name: mailer, namespace: shop, annotations: {iam.gke.io/gcp-service-account: a}}}";
+    let yaml = checkout("{name: app}", &crashing("exitCode: 1")) + accounts;
+    let finding = findings(&yaml, &["ERROR publish: rpc error: code = PermissionDenied"]).remove(0);
+    assert_says(&finding, &["set serviceAccountName: mailer"]);
+}
+
+#[test]
+fn outside_certificate_is_that_of_its_owner() {
+    let yaml = checkout("{name: app}", &crashing("exitCode: 1"));
+    for (error, advice) in [
+        (
+            "x509: certificate has expired or is not yet valid",
+            "that of pay.example.com",
+        ),
+        ("remote error: tls: expired certificate", "Renew the certificate."),
+    ] {
+        let line = format!("FATAL Post \"https://pay.example.com/charge\": {error}");
+        assert_says(&findings(&yaml, &[&line])[0], &[advice]);
+    }
+}

@@ -436,3 +436,74 @@ fn cri_o_lacks_probe_command() {
     let text = "Readiness probe errored: command error: executable file `curl` not found in $PATH: No such file";
     assert_not_ready(container, text, Cause::ProbeFailed, "does not contain the command");
 }
+
+/// Builds a pod that its liveness probe stops again and again, after timeouts.
+fn timing_out() -> String {
+    let container = "{name: app, livenessProbe: {timeoutSeconds: 1, httpGet: {port: 8080, path: /live}}}";
+    let text = "Liveness probe failed: Get \"http://10.0.0.1:8080/live\": context deadline exceeded";
+    let events = event("Unhealthy", "11:58:30", text) + &event("Killing", "11:58:30", LIVENESS_KILL);
+    checkout(container, &crashing("exitCode: 137")) + &events
+}
+
+#[test]
+fn probe_of_overloaded_container_is_symptom() {
+    assert_cause(&timing_out(), "checkout", Cause::LivenessProbeTiming);
+
+    let old = timing_out().replace("creationTimestamp: '2026-01-01", "creationTimestamp: '2025-12-20");
+    assert_eq!(assert_cause(&old, "checkout", Cause::CPUOverload).remedies, []);
+
+    let autoscaler = "---\n{kind: HorizontalPodAutoscaler, metadata: {name: checkout, namespace: shop}, spec: \
+                      {maxReplicas: 2, scaleTargetRef: {apiVersion: apps/v1, kind: Deployment, name: checkout}}}";
+    let scaled = timing_out().replace("spec: {replicas: 1", "spec: {replicas: 2") + autoscaler;
+    assert_says(
+        &assert_cause(&scaled, "checkout", Cause::CPUOverload),
+        &["maximum of 2"],
+    );
+
+    let finding = logs::findings(&timing_out(), &["WARN the worker pool is exhausted"]).remove(0);
+    assert_eq!(finding.title(), "health check times out");
+    assert_says(&finding, &["the limit that the log names"]);
+}
+
+#[test]
+fn timeout_after_lower_limit_blames_limit() {
+    let set = |number: u8, created: &str, container: &str| {
+        format!(
+            "---\n{{kind: ReplicaSet, spec: {{selector: {{}}, template: {{spec: {{containers: [{container}]}}}}}}, \
+             metadata: {{name: checkout-{}, namespace: shop, creationTimestamp: '2026-01-01T{created}:00Z', \
+             annotations: {{deployment.kubernetes.io/revision: '{number}'}}, \
+             ownerReferences: [{{apiVersion: apps/v1, kind: Deployment, name: checkout, uid: a, controller: true}}]}}}}\n",
+            if number == 1 { "59c8" } else { "7d4b" }
+        )
+    };
+    let container = |cpu: &str, timeout: u8| {
+        format!(
+            "{{name: app, resources: {{limits: {{cpu: {cpu}}}}}, livenessProbe: {{timeoutSeconds: {timeout}, httpGet: {{port: 8080, path: /live}}}}}}"
+        )
+    };
+    let stopped = timing_out().replace(
+        "{name: app, liveness",
+        "{name: app, resources: {limits: {cpu: 50m}}, liveness",
+    );
+    let after = |earlier: String| stopped.clone() + &set(1, "08:00", &earlier) + &set(2, "11:00", &container("50m", 1));
+    assert_cause(&after(container("500m", 1)), "checkout", Cause::CPUOverload);
+    assert_cause(&after(container("500m", 5)), "checkout", Cause::LivenessProbeTiming);
+}
+
+#[test]
+fn replica_between_two_kills_clears_no_node() {
+    let with = |status: &str| {
+        let other = checkout("{name: app}", status)
+            .replace("x2x7p", "b4k2m")
+            .replace("nodeName: one", "nodeName: two");
+        let (_, pod) = other.split_once("---").unwrap();
+        let yaml = timing_out()
+            .replace("readyReplicas: 0", "readyReplicas: 1")
+            .replace("spec: {replicas: 1", "spec: {replicas: 2");
+        crate::findings(&format!("{yaml}---{pod}"))[0]
+            .detail
+            .contains("runs on one")
+    };
+    assert!(with(&running("11:00:00", true)));
+    assert!(!with(&restarted("2026-01-01T11:59:05Z")));
+}

@@ -311,3 +311,36 @@ fn slow_loop_is_reported_between_restarts() {
     assert_healthy(&yaml(2, "10:55:00"));
     assert_healthy(&yaml(40, "10:55:00").replace("2025-12-31", "2025-06-01"));
 }
+
+/// Builds a ready pod from 08:00, whose last run has lasted from 11:00 to 11:45.
+fn after_long_run(restarts: i32, end: &str) -> String {
+    let end = format!("{end}, startedAt: '2026-01-01T11:00:00Z', finishedAt: '2026-01-01T11:45:00Z'");
+    let status = restarted(true, restarts, &end).replace("11:59:30", "11:45:01");
+    checkout("{name: app}", &status).replace("creationTimestamp: '2026-01-01T11", "creationTimestamp: '2026-01-01T08")
+}
+
+#[test]
+fn repeated_memory_kills_tell_their_history() {
+    let kills = |count| after_long_run(count, "exitCode: 137, reason: OOMKilled");
+    let finding = assert_cause(&kills(4), "checkout", Cause::OutOfMemory);
+    assert_says(
+        &finding,
+        &["4 restarts since the creation of the pod at 2026-01-01 08:00"],
+    );
+    assert_healthy(&kills(2));
+}
+
+#[test]
+fn worker_with_time_limit_is_healthy() {
+    let just_ended = |end| after_long_run(95, end).replace("11:45:", "11:55:");
+    assert_healthy(&just_ended("exitCode: 0"));
+    assert_cause(&just_ended("exitCode: 1"), "checkout", Cause::ApplicationCrash);
+}
+
+#[test]
+fn restarts_of_whole_pod_are_reported() {
+    let status = restarted(true, 40, "exitCode: 137, reason: RestartingAllContainers");
+    let finding = assert_cause(&checkout("{name: app}", &status), "checkout", Cause::ApplicationCrash);
+    assert_says(&finding, &["RestartAllContainers"]);
+    assert_eq!(finding.remedies, []);
+}

@@ -4,6 +4,7 @@ mod dns;
 mod episodes;
 mod hints;
 mod history;
+mod innocent;
 mod neighbors;
 mod reasons;
 mod restarts;

@@ -214,7 +214,7 @@ impl Trial {
         let Comparison {
             failure,
             mut followed,
-            unconnected,
+            mut unconnected,
             doubt,
             mut remarks,
         } = signals::compare(case, ready_at);
@@ -223,14 +223,17 @@ impl Trial {
         }
         let new_error = errors::worst(case, ready_at);
         if let Some(error) = new_error.as_ref().filter(|it| it.is_lasting) {
-            if !error.follows_callee {
+            if error.follows_callee {
+                followed.get_or_insert_with(|| error.text.clone());
+            } else if error.is_late {
+                unconnected.get_or_insert_with(|| error.text.clone());
+            } else {
                 let judgement = Judgement {
                     problem: Some((error.workload.clone(), error.title.into())),
                     ..Judgement::new(VerdictState::Failed, &error.text)
                 };
                 return judgement.about(case.first(Bearing::Caused));
             }
-            followed.get_or_insert_with(|| error.text.clone());
         }
         let workloads = &case.reach.workloads;
         let delivery = workloads.iter().any(|it| it.awaits_files);
@@ -264,8 +267,8 @@ impl Trial {
             Some(error) if now < after(until, SIGNAL_TIME) => {
                 return Judgement::new(VerdictState::Watching, error.text);
             }
-            Some(error) => remarks.push(format!("{} That is too rare for a failure.", error.text)),
-            None => {}
+            Some(error) if !error.is_lasting => remarks.push(format!("{} That is too rare for a failure.", error.text)),
+            _ => {}
         }
         let crashed = workloads.iter().filter(|it| !it.crashes.is_empty());
         remarks.extend(crashed.map(|it| format!("{}: a container was restarted, and has run since.", it.resource)));

@@ -8,11 +8,15 @@ use crate::model::{Cause, ResourceRef, Severity};
 
 /// A problem is not found for a moment while its pods are replaced.
 pub(crate) const MAX_GAP: SignedDuration = SignedDuration::from_secs(20);
+/// An older repair is no suspect anyway.
+const OUTAGE_RETENTION: SignedDuration = SignedDuration::from_hours(1);
 
 #[derive(Clone, Debug, Default)]
 pub(crate) struct Faults {
     /// A worse problem of the same object can have a cause of its own.
     pub problems: BTreeMap<(ResourceRef, Cause, Severity), Sighting>,
+    /// The recent periods after which an object had no problem left.
+    pub ended: BTreeMap<ResourceRef, Vec<Sighting>>,
     /// The last time at which each revision was blamed, by workload and name.
     pub revisions: BTreeMap<ResourceRef, BTreeMap<String, Timestamp>>,
 }
@@ -29,6 +33,25 @@ impl Faults {
         let key = |severity| (resource.clone(), cause, severity);
         let sightings = self.problems.range(key(severity)..=key(Severity::Critical));
         sightings.map(|(_, it)| it.first).min()
+    }
+
+    /// Ends the problems that no diagnosis has found for a while.
+    pub(crate) fn end_unseen(&mut self, now: Timestamp) {
+        let is_over = |it: &Sighting| now.duration_since(it.last) > MAX_GAP;
+        let over: Vec<_> = self.problems.extract_if(.., |_, it| is_over(it)).collect();
+        for ((resource, ..), sighting) in over {
+            if self.sightings(&resource).next().is_none() {
+                self.ended.entry(resource).or_default().push(sighting);
+            }
+        }
+        self.ended.retain(|_, outages| {
+            outages.retain(|it| now.duration_since(it.last) <= OUTAGE_RETENTION);
+            !outages.is_empty()
+        });
+    }
+
+    pub(crate) fn ended_outages(&self, resource: &ResourceRef) -> &[Sighting] {
+        self.ended.get(resource).map_or(&[], Vec::as_slice)
     }
 
     /// Returns whether a diagnosis since `time` has found a critical problem of an object.

@@ -88,7 +88,7 @@ pub(crate) fn dns_zones(context: &Context<'_, '_>, failure: &Failure<'_>) -> Vec
     let possible = zones
         .iter()
         .map(String::as_str)
-        .filter(|zone| own.as_ref().is_none_or(|name| name.ends_with(zone)));
+        .filter(|zone| own.as_ref().is_none_or(|name| is_in_zone(name, zone)));
     let factors = possible.map(|zone| {
         let is_witness = own.as_deref().and_then(domain) == Some(zone);
         let factor = same_error(if is_witness {
@@ -113,7 +113,12 @@ fn suspected_zones(context: &Context<'_, '_>) -> BTreeSet<String> {
     let zones = failures
         .iter()
         .filter_map(|it| domain(&missing_name(it)?).map(String::from));
-    zones.filter(|it| !it.contains("svc")).collect()
+    zones.filter(|it| it.split('.').all(|label| label != "svc")).collect()
+}
+
+fn is_in_zone(name: &str, zone: &str) -> bool {
+    name.strip_suffix(zone)
+        .is_some_and(|start| start.is_empty() || start.ends_with('.'))
 }
 
 fn missing_name(failure: &Failure<'_>) -> Option<String> {

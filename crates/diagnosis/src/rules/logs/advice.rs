@@ -16,6 +16,7 @@ use crate::{
         metadata::label,
         pod::{ContainerView, is_ready, node_name},
     },
+    graph::errors::{is_host, target},
     logs::{
         built_in,
         pattern::{Adviser, Pattern, Tool},
@@ -64,9 +65,11 @@ pub(super) fn advise(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, pa
     let of_identity = |cloud| (reason(), with_fact(identity::explain(pod, container, cloud)));
     let (reason, fix) = match pattern.adviser {
         None => (reason(), written_or(None)),
+        Some(Adviser::Account) => (reason(), with_fact(identity::unused_account(pod, container))),
         Some(Adviser::Architecture) => wrong_architecture(pod),
         Some(Adviser::AwsIdentity) => of_identity(Cloud::Aws),
         Some(Adviser::AzureIdentity) => of_identity(Cloud::Azure),
+        Some(Adviser::Certificate) => (reason(), written_or(certificate_owner(pod, line))),
         Some(Adviser::Database) => {
             let specific = network::connection(pod, container, line);
             let specific = specific.or_else(|| network::ready_database(pod, container, line));
@@ -121,6 +124,18 @@ fn fitted(reason: &str, specific: Option<Advice>, general: Fix) -> Advice {
         Some((fact, fix)) => (phrase!("{reason:tr} {fact}"), fix),
         None => (reason.into(), general),
     }
+}
+
+/// Returns the advice for the expired certificate of a server outside of the cluster.
+fn certificate_owner(pod: &PodContext<'_, '_>, line: &str) -> Option<Phrase> {
+    // With an alert of TLS, the server rejects the certificate of its client.
+    if contains_any(&line.to_lowercase(), &["remote error", "alert"]) {
+        return None;
+    }
+    let host = target(pod.index, pod.workload, line).filter(is_host)?.name;
+    Some(phrase!(
+        "The certificate is that of {host}, outside of the cluster. Ask its owner to renew it."
+    ))
 }
 
 fn failed_lookup(pod: &PodContext<'_, '_>, line: &str) -> Advice {

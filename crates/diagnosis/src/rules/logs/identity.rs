@@ -15,6 +15,9 @@ use crate::{
     rules::explanation::edit_workload,
 };
 
+/// The account of each pod that names none.
+pub(super) const DEFAULT_ACCOUNT: &str = "default";
+
 /// Names the first link that is absent between a container and its identity in a cloud.
 pub(super) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, cloud: Cloud) -> Option<Advice> {
     let variables = template(pod, container).and_then(|spec| spec.env.as_deref());
@@ -58,6 +61,20 @@ pub(super) fn explain(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, c
     Some((fact, Fix::new(text).command(command(container))))
 }
 
+/// Explains a refusal of a pod that runs as `default`, while an account with an identity seems to
+/// be meant for it.
+pub(super) fn unused_account(pod: &PodContext<'_, '_>, container: &ContainerView<'_>) -> Option<Advice> {
+    let account = account(pod).filter(|it| name(&it.metadata) == DEFAULT_ACCOUNT)?;
+    let mut clouds = [Cloud::Aws, Cloud::Azure, Cloud::Google].into_iter();
+    let cloud = clouds.find(|cloud| intended_account(pod, *cloud).is_some())?;
+    let mut variables = template(pod, container)?.env.iter().flatten();
+    let has_own = variables.any(|it| cloud.credential_variables().contains(&it.name.as_str()));
+    if has_own || annotation(&account.metadata, cloud.annotation()).is_some() {
+        return None;
+    }
+    Some(bind(pod, &ResourceRef::of(account), cloud))
+}
+
 /// Explains a missing token of the API server, if the service account turns it off.
 pub(super) fn withheld_token(pod: &PodContext<'_, '_>) -> Option<Advice> {
     let account = account(pod)?;
@@ -77,6 +94,10 @@ fn bind(pod: &PodContext<'_, '_>, own: &ResourceRef, cloud: Cloud) -> Advice {
     let key = cloud.annotation();
     let fact = phrase!("The pod runs as {own}, which lacks the annotation {key}.");
     let Some(other) = intended_account(pod, cloud) else {
+        if own.name == DEFAULT_ACCOUNT {
+            let text = "Create a service account with this annotation, and set serviceAccountName. The rights of default reach every pod that names no account.";
+            return (fact, edit_workload(pod, text));
+        }
         let text = "Add it with the identity to use, then replace the pods. If the binding is made in the cloud instead, check it there.";
         return (fact, Fix::new(text).edit(own));
     };
@@ -141,5 +162,5 @@ fn spec<'a>(pod: &PodContext<'_, 'a>) -> Option<&'a PodSpec> {
 }
 
 fn account_name(spec: &PodSpec) -> &str {
-    spec.service_account_name.as_deref().unwrap_or("default")
+    spec.service_account_name.as_deref().unwrap_or(DEFAULT_ACCOUNT)
 }

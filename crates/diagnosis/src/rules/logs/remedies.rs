@@ -46,6 +46,9 @@ pub(crate) fn fix_for_line(pod: &PodContext<'_, '_>, container: &ContainerView<'
         has_no_reason.then(|| network::connection(pod, container, error))?
     };
     let Some((fact, fix)) = advice.or_else(of_address).or_else(of_variable) else {
+        if let Some(pattern) = general.filter(|pattern| pattern.adviser.is_some()) {
+            return Some(fix(pattern));
+        }
         return Some(Fix::new(built_in::remedy(error)?).command(command(container)));
     };
     let text = phrase!("{fact} {}", fix.text);

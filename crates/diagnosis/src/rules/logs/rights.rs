@@ -2,7 +2,7 @@
 
 use opsdeck_api::{Phrase, phrase};
 
-use super::network::Advice;
+use super::{identity::DEFAULT_ACCOUNT, network::Advice};
 use crate::{
     facts::PodContext,
     model::{Fix, Verb},
@@ -25,13 +25,14 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
         .spec
         .as_ref()
         .and_then(|spec| spec.service_account_name.as_deref());
-    let is_own = namespace == pod.workload.resource.namespace && account == own.unwrap_or("default");
+    let is_own = namespace == pod.workload.resource.namespace && account == own.unwrap_or(DEFAULT_ACCOUNT);
     let commands = commands(
         (namespace, account),
         [verb, resource, group.unwrap_or_default()],
         target,
     );
     let (offer, creations) = match commands {
+        _ if account == DEFAULT_ACCOUNT => (Phrase::default(), Vec::new()),
         Some(creations) if is_own => {
             let commands = creations.join(" && ");
             (phrase!(" If it should have this right: {commands}"), creations)
@@ -50,6 +51,12 @@ pub(super) fn grant_access(pod: &PodContext<'_, '_>, line: &str) -> Advice {
         "Allow {verb} on {resource} in {role}, and bind it to the service account {namespace}/{account}. \
          If a binding exists, its subject must have exactly this name and namespace.{offer}"
     ));
+    if account == DEFAULT_ACCOUNT {
+        fix.text = phrase!(
+            "Give the workload a service account of its own, allow {verb} on {resource} in {role}, and bind it to that \
+             account. The rights of default reach every pod that names no account."
+        );
+    }
     fix.quoted_creations = creations;
     (
         phrase!("Its service account {account} may not {verb} {resource}."),

@@ -7,6 +7,7 @@ use serde_json::{Value, json};
 use super::{
     UNCERTAIN,
     mistakes::Mistake,
+    overload::logs_shortage,
     spec::{self, ProbeKind, budget, failure_threshold, path, port_text, protocol, timeout_seconds},
 };
 use crate::{
@@ -63,7 +64,7 @@ impl Failure<'_, '_, '_> {
             .pod
             .symptom(self.cause(), phrase!("{} {impact}", self.problem(probe)));
         // Without a limit, nothing but the timeout points to the CPU.
-        if matches!(self.mistake, Mistake::Overload) && self.container.limit("cpu").is_none() {
+        if matches!(self.mistake, Mistake::Overload) && (self.container.limit("cpu").is_none() || self.lacks_other()) {
             symptom = symptom.titled("health check times out");
         }
         symptom
@@ -73,6 +74,11 @@ impl Failure<'_, '_, '_> {
                 self.fix(probe, has_error)
                     .remedies(self.edits(probe).unwrap_or_default()),
             )
+    }
+
+    /// Returns whether the log tells of another shortage than that of CPU time.
+    fn lacks_other(&self) -> bool {
+        logs_shortage(self.pod, &self.container, self.run)
     }
 
     fn probe(&self) -> Option<&Probe> {
@@ -225,6 +231,11 @@ impl Failure<'_, '_, '_> {
                     json!(raised),
                 )
             }
+            Mistake::Overload if self.lacks_other() => {
+                let text = "Raise the limit that the log names, or add replicas. With a longer timeout, requests \
+                            still wait.";
+                Fix::new(text).command(logs::command(&self.container))
+            }
             Mistake::Overload => self.add_cpu(),
             Mistake::TooEarly if !has_error => self.allow_slow_start(probe),
             Mistake::Unrecorded if !has_error => {
@@ -306,7 +317,7 @@ impl Failure<'_, '_, '_> {
         let limit = self.container.limit("cpu");
         let Some((limit, millicores)) = limit.zip(limit.and_then(quantity::millicores)) else {
             let text = "Compare the CPU use of the pods with their request. Raise it, or add replicas. If the CPU \
-                        suffices, raise timeoutSeconds of the probe.";
+                        suffices, look in the log for what the requests wait for, such as a free worker.";
             return Fix::new(text).command(Verb::Top.with(&[
                 "pods",
                 "-n",

@@ -16,7 +16,7 @@ use crate::{
         metadata::namespaced_name,
         pod::{containers, failure_reason, finished_at, is_finished, node_name, not_ready_since, revision},
     },
-    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb},
+    model::{Cause, Evidence, Fix, ResourceRef, Severity, Symptom, Verb, quantity, text::join},
     rules::patch,
 };
 
@@ -29,6 +29,8 @@ const SLOW_COUNT_TIME: SignedDuration = SignedDuration::from_hours(24);
 const MIN_SLOW_SHORTAGES: usize = 3;
 /// A node that evicts several pods within this time had one shortage.
 const SHORTAGE_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// A container that uses less of the memory of its node has not caused the shortage.
+const MIN_NODE_PERCENT: i64 = 20;
 
 /// The reason for an eviction, from the messages in `pkg/kubelet/eviction/helpers.go`.
 #[derive(Clone, Copy, Debug)]
@@ -183,6 +185,66 @@ fn relieve(shortage: &str) -> &'static str {
         "pids" | "PIDPressure" => "Find the pod that starts too many processes on the node.",
         "MemoryPressure" => "Move pods away from the node, or set memory requests that match their real use.",
         _ => "Free disk space on the node, or enlarge its disk. Images, logs and emptyDir volumes use it.",
+    }
+}
+
+/// Returns the container of an eviction for memory that had no request, and its use in bytes.
+fn use_without_request(message: &str) -> Option<(&str, i64)> {
+    let parts = message.split(". Container ").skip(1);
+    let uses = parts.filter_map(|part| {
+        let (container, rest) = part.split_once(" was using ")?;
+        let (amount, request) = rest.split_once(", ")?;
+        let has_none = request.starts_with("request is 0,") || request.contains("request of 0");
+        has_none.then_some((container, quantity::bytes(amount)?))
+    });
+    uses.max_by_key(|(_, bytes)| *bytes)
+}
+
+/// Names the workload that has filled a node without a memory request. The scheduler reserves
+/// nothing for its replacement either, so that can fill the next node.
+pub(crate) fn explain_memory_pressure(index: &Index<'_>, symptoms: &mut [Symptom]) {
+    let mut nodes = symptoms
+        .iter_mut()
+        .filter(|it| it.cause == Cause::NodeMemoryPressure)
+        .peekable();
+    if nodes.peek().is_none() {
+        return;
+    }
+    let mut evicted = Vec::new();
+    for (workload, evictions) in recent_evictions(index) {
+        let recent = evictions.into_iter().filter(|it| {
+            matches!(it.reason, Reason::Shortage { resource: "memory" })
+                && it.time().is_some_and(|time| index.age(time) <= REPORT_TIME)
+        });
+        evicted.extend(recent.map(|eviction| (workload, eviction)));
+    }
+    for symptom in nodes {
+        let node = symptom.resource.name.as_str();
+        let on_node = evicted
+            .iter()
+            .filter(|(_, it)| it.pod.and_then(node_name) == Some(node));
+        let uses = on_node.filter_map(|(workload, it)| Some((*workload, it, use_without_request(&it.evidence.text)?)));
+        let Some((workload, eviction, (container, bytes))) = uses.max_by_key(|(.., (_, bytes))| *bytes) else {
+            continue;
+        };
+        // The kubelet evicts pods without a request first, however little they use.
+        let size = index
+            .node(node)
+            .and_then(|it| it.status.as_ref()?.allocatable.as_ref()?.get("memory"));
+        if size
+            .and_then(|it| quantity::bytes(&it.0))
+            .is_some_and(|size| bytes < size / 100 * MIN_NODE_PERCENT)
+        {
+            continue;
+        }
+        let fact = phrase!(
+            "It has evicted {workload}, whose container {container} used {}Mi and has no memory request.",
+            bytes >> 20
+        );
+        symptom.detail = join([symptom.detail.trim_end(), fact]);
+        symptom.evidence.push(eviction.evidence.clone());
+        let text = phrase!("Give {workload} a memory request and a limit, or its new pod can fill another node.");
+        symptom.fix = Some(Fix::new(text).edit(workload));
     }
 }
 

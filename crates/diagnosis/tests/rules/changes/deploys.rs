@@ -418,3 +418,29 @@ fn upgrade_that_refuses_data_is_undone() {
     assert_eq!(rollbacks(&first_finding(&cluster)), [vec![1], vec![]]);
     assert_eq!(remarks_on_rollback(&cluster, 1)[0].quote, line);
 }
+
+#[test]
+fn caller_with_unread_config_map_is_named() {
+    let caller = json!(deployment().pod(DAY, State::Ready).objects()).to_string();
+    let caller = caller.replace("web", "front").replace("settings", "routes");
+    let mut objects: Vec<Value> = serde_json::from_str(&caller).unwrap();
+    let spec = json!({"selector": {"app": "web"}, "ports": [{"port": 80}]});
+    objects.push(json!({"kind": "Service", "metadata": {"namespace": "shop", "name": "web"}, "spec": spec}));
+    let routes = |url: &str| {
+        let metadata = json!({"namespace": "shop", "name": "routes"});
+        json!({"apiVersion": "v1", "kind": "ConfigMap", "metadata": metadata, "data": {"URL": url}})
+    };
+    let mut cluster = play(&[deploy(6)], &objects);
+    cluster.observed_changes =
+        opsdeck_diagnosis::manifest_changes(&routes("http://web"), Some(&routes("http://web/v2")));
+    for change in &mut cluster.observed_changes {
+        (change.time, change.manager) = (Some(at(6)), Some("helm".into()));
+    }
+    let remarks = remarks_on_rollback(&cluster, 1);
+    assert!(
+        remarks
+            .iter()
+            .any(|it| it.source.contains("also changed Deployment shop/front")),
+        "{remarks:?}"
+    );
+}

@@ -77,3 +77,17 @@ fn log_without_times_gives_a_hint() {
     assert_eq!(followed_by(1), ["mail"]);
     assert_eq!(followed_by(50), [""; 0]);
 }
+
+#[test]
+fn hang_up_of_probe_is_no_hint() {
+    let from = |peer: &str| {
+        let mut objects = app("mail", "").objects();
+        objects[0]["spec"]["template"]["spec"]["containers"][0]["readinessProbe"] = json!({"tcpSocket": {"port": 80}});
+        let addresses = json!([{"type": "InternalIP", "address": "10.0.1.13"}]);
+        objects.push(json!({"kind": "Node", "metadata": {"name": "one"}, "status": {"addresses": addresses}}));
+        let objects: Vec<_> = objects.iter().map(Value::to_string).collect();
+        let line = format!("ERROR Connection reset by peer (peer: {peer}:35880)\n{OK}");
+        hinted(&Shop(crate::cluster(&objects.join("\n---\n"))).log("mail", 300, |_| line.clone()))
+    };
+    assert_eq!((from("10.0.1.13").len(), from("10.0.1.130").len()), (0, 1));
+}

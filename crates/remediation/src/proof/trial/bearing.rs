@@ -1,6 +1,6 @@
 //! Tells what each finding has to do with a write, and when it is sure enough to fail it.
 
-use super::Problems;
+use super::{DELIVERY_TIME, Problems};
 use crate::proof::{
     Diagnosed, after,
     level::{METRIC_WINDOW, WARM_UP_TIME},
@@ -25,7 +25,10 @@ const CANARY_TIME: SignedDuration = SignedDuration::from_mins(2);
 pub(super) const START_TIME: SignedDuration = SignedDuration::from_mins(5);
 /// A probe can get an error such as 404 from a program that is still starting.
 const PROBE_ERROR_TIME: SignedDuration = SignedDuration::from_mins(2);
-/// After this time without a problem, only the suspects of a finding can blame a write.
+/// After a rollout and this time without a problem, only the suspects of a finding can blame a
+/// write. The diagnosis clears a change after the same time, so the two agree.
+const SERVED_TIME: SignedDuration = SignedDuration::from_mins(2);
+/// The same limit for a write whose rollout is not known to have ended.
 const PROVEN_TIME: SignedDuration = SignedDuration::from_mins(15);
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -130,6 +133,17 @@ impl<'a> Case<'a> {
         // The interval in which it happens has its first errors.
         let first = changes.filter(|time| *time >= ready_at).min()?;
         Some(after(first, -WARM_UP_TIME))
+    }
+
+    /// Returns the time after which a new failure needs the diagnosis to be that of the write.
+    pub(super) fn proven_at(&self) -> Timestamp {
+        let Some(mut start) = self.ready_at else {
+            return after(self.write.time, PROVEN_TIME);
+        };
+        if self.reach.workloads.iter().any(|it| it.awaits_files) {
+            start = start.max(after(self.write.time, DELIVERY_TIME));
+        }
+        after(start, SERVED_TIME)
     }
 
     /// Returns whether a callee was changed before an error began.
@@ -256,7 +270,7 @@ impl<'a> Case<'a> {
         if !has_evidence && !is_victim && self.reach.changed_callers.contains(&finding.resource) {
             return Bearing::Unrelated;
         }
-        let is_late = finding.since > Some(after(self.ready_at.unwrap_or(write.time), PROVEN_TIME));
+        let is_late = finding.since > Some(self.proven_at());
         if is_blamed || (!is_late && !is_foreign && self.explains(finding, suspect)) {
             Bearing::Caused
         } else if is_own || is_victim {

@@ -30,6 +30,8 @@ pub(super) struct Error {
     /// It has begun with a later change of something that the workloads call, or the Service that
     /// it names still waits for its new pods.
     pub follows_callee: bool,
+    /// The workloads had run well with the write before it began.
+    pub is_late: bool,
 }
 
 /// Returns the new error that speaks most against the write.
@@ -59,10 +61,11 @@ pub(super) fn worst(case: &Case<'_>, ready_at: Timestamp) -> Option<Error> {
             title,
             text,
             follows_callee: awaits_server || case.follows_callee(busy.first().map(|point| point.time)),
+            is_late: busy.first().is_some_and(|point| point.time > case.proven_at()),
             is_lasting: busy.len() >= MIN_INTERVALS[1] && span(&busy) >= MIN_ERROR_TIME,
         })
     });
-    weighed.max_by_key(|error| (error.is_lasting, !error.follows_callee))
+    weighed.max_by_key(|error| (error.is_lasting, !error.follows_callee, !error.is_late))
 }
 
 /// Returns the pods of the other Service that an error names, if one of them is new. Its clients

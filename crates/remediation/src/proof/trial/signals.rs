@@ -20,7 +20,8 @@ pub(super) struct Comparison {
     pub failure: Option<(ResourceRef, String)>,
     /// A lasting rise that has begun with a later change of something that the workloads call.
     pub followed: Option<String>,
-    /// A lasting rise that another problem, or the own change of a caller, can explain.
+    /// A lasting rise that has begun late, or that another problem or the own change of a caller
+    /// can explain.
     pub unconnected: Option<String>,
     /// A rise of failed requests that can still be chance.
     pub doubt: Option<String>,
@@ -66,13 +67,16 @@ pub(super) fn compare(case: &Case<'_>, ready_at: Timestamp) -> Comparison {
             && let Some(reading) = successes.read(ready_at, diagnosed)
         {
             let facts = reading.describe().to_string();
+            let ratios = diagnosed.cluster.series(workload, Signal::SuccessRatio);
             let follows_callee = case.callee_change().is_some_and(|time| {
-                let ratios = diagnosed.cluster.series(workload, Signal::SuccessRatio);
                 let meanwhile = ratios.within(after(ready_at, WARM_UP_TIME)..time).mean();
                 !meanwhile.is_some_and(|ratio| reading.exceeds_earlier(ratio))
             });
+            let at_first = ratios.within(after(ready_at, WARM_UP_TIME)..case.proven_at()).mean();
+            let has_served =
+                diagnosed.time > case.proven_at() && at_first.is_some_and(|ratio| !reading.exceeds_earlier(ratio));
             match reading.flaw(false) {
-                Some(Flaw::Worse | Flaw::Failing) if has_other_reason => {
+                Some(Flaw::Worse | Flaw::Failing) if has_other_reason || (has_served && !follows_callee) => {
                     comparison.unconnected.get_or_insert(facts);
                 }
                 _ if has_other_reason => {}
