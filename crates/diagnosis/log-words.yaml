@@ -200,6 +200,11 @@ terms:
 texts:
   # --- Compared with a line in lower case ---
 
+  # A proxy cannot load its configuration. The text that tells most comes first.
+  rejectedConfiguration:
+    [unknown keyword, unknown directive, "[emerg]", "] : parsing [", error reloading, reloading failed,
+     reload failed, failed to reload]
+
   # In front of a name that cannot be resolved. The first match counts.
   beforeUnresolved:
     ["lookup ", "getaddrinfo for ", "enotfound ", "eai_again ", "unknownhostexception: ",

@@ -17,7 +17,7 @@ use jiff::Timestamp;
 use kube::{Client, client::Body};
 use opsdeck_diagnosis::{
     Cluster, Diagnosis, LogTarget, MetricsSource, ResourceRef, Retention, Signals, add_workload_states,
-    config_maps_of_maintenance, leaving_logs, logs_to_sample, nodes_to_sample,
+    config_maps_of_maintenance, leaving_logs, link_calls, logs_to_sample, nodes_to_sample,
 };
 use opsdeck_macros::OpaqueDebug;
 use serde::de::DeserializeOwned;
@@ -207,12 +207,7 @@ impl Sampler {
         self.next_round = Some(Instant::now() + Duration::from_secs(seconds.into()));
         let mut targets = match rate {
             0 => Vec::new(),
-            _ => logs_to_sample(
-                cluster,
-                &self.recent_problems.keys().cloned().collect(),
-                self.logs.counts.suspects(&cluster.log_rules).cloned().collect(),
-                now,
-            ),
+            _ => self.targets(cluster, now),
         };
         self.start_metrics(cluster, &targets, now);
         self.logs.rules = cluster.log_rules.clone();
@@ -253,12 +248,21 @@ impl Sampler {
         if reads_all {
             self.logs.read(client, cluster, cut, deadline, now).await;
         }
+        link_calls(&mut self.logs.counts, cluster, now);
         targets.retain(|target| target.is_urgent() || self.logs.counts.has_errors(&target.workload));
         let mut maps: Vec<_> = targets.into_iter().flat_map(|target| target.config_maps).collect();
         if rate > 0 {
             maps.extend(config_maps_of_maintenance(cluster));
         }
         self.config_hosts.read(client, cluster, &maps, limit / 3).await;
+    }
+
+    fn targets(&self, cluster: &Cluster, now: Timestamp) -> Vec<LogTarget> {
+        let (counts, problems) = (&self.logs.counts, self.recent_problems.keys());
+        // Only the log of its proxy may show that a workload has recovered.
+        let proxies = problems.clone().flat_map(|it| counts.proxies_of(it));
+        let suspects = counts.suspects(&cluster.log_rules).chain(proxies).cloned().collect();
+        logs_to_sample(cluster, &problems.cloned().collect(), suspects, now)
     }
 
     /// Returns the longest wait of a log. During the first pass, the budget tells its length.

@@ -12,6 +12,7 @@ pub(crate) mod mentions;
 pub(crate) mod named_hosts;
 pub(crate) mod peers;
 mod proxies;
+pub(crate) mod upstreams;
 
 use std::{borrow::Cow, collections::BTreeSet};
 

@@ -33,6 +33,7 @@ pub(crate) mod summary;
 pub(crate) mod team;
 mod times;
 pub(crate) mod traces;
+pub(crate) mod upstreams;
 pub(crate) mod vocabulary;
 pub(crate) mod wording;
 pub(crate) mod words;

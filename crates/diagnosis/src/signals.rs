@@ -14,7 +14,7 @@ use serde::{Deserialize, Serialize};
 
 pub(crate) use self::{
     episodes::{Episode, Episodes, Trials},
-    log_counts::{ContainerCounts, INTERVAL, Message, Pattern},
+    log_counts::{ContainerCounts, INTERVAL, Link, Message, Pattern},
 };
 pub use self::{
     log_counts::{LogCounts, TimedLog},

@@ -97,6 +97,11 @@ impl Cluster {
             .sum()
     }
 
+    /// Returns the share of the requests to a workload that have failed since a time.
+    pub(crate) fn failed_share(&self, workload: &ResourceRef, since: Timestamp) -> Option<f64> {
+        Some(1.0 - self.series(workload, Signal::SuccessRatio).within(since..).mean()?)
+    }
+
     /// Returns a measured series, unless it has ended and the logs continue it.
     pub fn metric(&self, resource: &ResourceRef, signal: Signal) -> Option<&Series> {
         let measured = self.signals.get(resource, signal)?;

@@ -40,6 +40,15 @@ pub(crate) fn is_failed_request(line: &str) -> bool {
     Request::of(line).has_failed()
 }
 
+/// Returns whether the error of a client quotes a status with which a server fails.
+pub(crate) fn names_failed_status(line: &str) -> bool {
+    let words = line
+        .split(is_separator)
+        .map(|word| word.trim_matches(['`', ':', '.', '\\']));
+    let words: Vec<&str> = words.filter(|word| !word.is_empty()).collect();
+    (0..words.len()).any(|at| matches!(words[at], "500" | "502" | "503" | "504") && !has_unit(&words[at + 1..]))
+}
+
 /// Returns the method, the path and the status of a line with a failed request.
 pub(super) fn failed_request(line: &str) -> Option<FailedRequest> {
     let request = Request::of(line);
@@ -107,6 +116,11 @@ impl Request {
 
     pub(crate) fn has_failed(self) -> bool {
         self.status.is_some_and(|status| status >= CLIENT_CLOSED)
+    }
+
+    /// Returns whether a proxy has got no response from its server.
+    pub(crate) fn is_gateway_error(self) -> bool {
+        matches!(self.status, Some(502..=504))
     }
 
     pub(crate) fn is_rejected(self) -> bool {
@@ -248,7 +262,7 @@ pub(crate) fn scale_of(unit: &str) -> Option<f64> {
 }
 
 /// Reads the total of the five timers of HAProxy, such as `10/0/30/69/109`.
-fn haproxy_seconds(word: &str) -> Option<f64> {
+pub(super) fn haproxy_seconds(word: &str) -> Option<f64> {
     let total = word
         .splitn(5, '/')
         .nth(4)

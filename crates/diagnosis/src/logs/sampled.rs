@@ -1,8 +1,8 @@
 //! Judges the records in the logs of ready pods.
 
 use super::{
-    built_in::cause, grouping::signature, judge, lines::Level, quotes, records::Record, stacks::is_frame,
-    team::WorkloadRules,
+    built_in::cause, grouping::signature, judge, lines::Level, quotes, records::Record, servers::is_host_character,
+    stacks::is_frame, team::WorkloadRules,
 };
 use crate::model::{Basis, Cause, clue::Weight};
 
@@ -49,8 +49,24 @@ pub(crate) fn example(record: &Record<'_>) -> String {
     details.fold(heading(record), |text, line| text + "\n" + line.readable())
 }
 
+/// Returns the key of an error. A caller logs the failures of all its callees in the same words, so
+/// the callee is a part of the key.
 pub(crate) fn signature_of(record: &Record<'_>) -> u64 {
-    signature(&heading(record))
+    let heading = heading(record);
+    let letters = called_service(&heading).unwrap_or_default().bytes();
+    let letters = letters.filter(u8::is_ascii_alphabetic);
+    letters.fold(signature(&heading), |key, letter| {
+        key.rotate_left(5) ^ u64::from(letter)
+    })
+}
+
+/// Returns the host of the first URL of a line, if it looks like the name of a Service.
+fn called_service(line: &str) -> Option<&str> {
+    // nginx ends its errors with the headers of the client.
+    let (_, url) = line.split(", host: ").next()?.split_once("://")?;
+    let (host, rest) = url.split_at(url.find(|c| !is_host_character(c)).unwrap_or(url.len()));
+    let dots = host.matches('.').count();
+    (dots == 0 || (dots == 1 && rest.starts_with(':')) || host.contains(".svc")).then_some(host)
 }
 
 /// Returns whether two quotes are of one error: they differ only in numbers and identifiers, or

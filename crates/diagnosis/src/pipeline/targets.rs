@@ -13,6 +13,7 @@ use crate::{
         pod::{containers, is_active, is_ready, revision},
         workload::workloads,
     },
+    graph::upstreams::link_calls,
     logs::{lines::split_time, records::with_times},
     model::{ContainerRef, ResourceRef},
     signals::{MAX_LOG_HISTORY, SIGNAL_WINDOW},
@@ -212,6 +213,7 @@ impl Cluster {
                 }
             }
         }
+        link_calls(&mut counts, self, now);
         self.log_counts = counts;
     }
 }

@@ -4,6 +4,8 @@ use k8s_openapi::api::{autoscaling::v2::HorizontalPodAutoscaler, policy::v1::Pod
 use opsdeck_api::{Phrase, phrase};
 
 use crate::{
+    changes::topics::Topic,
+    clues::logs::is_failed_call,
     facts::{
         Index,
         metadata::{controller, namespace},
@@ -11,13 +13,24 @@ use crate::{
         pod::node_name,
         selector,
     },
-    model::{Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom},
+    graph::Relation,
+    logs::built_in,
+    model::{
+        Cause, Evidence, Fix, Remedy, ResourceRef, Severity, Symptom, Verb,
+        time::{SAME_START, after},
+    },
     rules::patch,
 };
 
 /// Starts of the reasons with which an autoscaler that works does not scale: its target has no
 /// replicas, or it waits after a change.
 const NORMAL_REASONS: &[&str] = &["ScalingDisabled", "Backoff"];
+/// The APIs of adapters, as the errors of an autoscaler name them, and their groups.
+const METRICS_APIS: [(&str, &str); 2] = [
+    ("custom metrics API", "custom.metrics.k8s.io"),
+    ("external metrics API", "external.metrics.k8s.io"),
+];
+const MIN_ADAPTER_ERRORS: usize = 3;
 
 pub(crate) fn check(index: &Index<'_>) -> Vec<Symptom> {
     let autoscalers = index.cluster.autoscalers.iter();
@@ -82,7 +95,39 @@ fn check_autoscaler(index: &Index<'_>, autoscaler: &HorizontalPodAutoscaler) -> 
         .since(condition.last_transition_time.as_ref().map(|time| time.0))
         .evidence([Evidence::status(ResourceRef::of(autoscaler), message)])
         .fix(fix);
-    Some(symptom.consequence_of(consequence_of))
+    let mut symptom = symptom.consequence_of(consequence_of);
+    // The adapter of an operator also logs the mistakes in a single team's settings.
+    if cause == Cause::AutoscalerMetricsUnavailable && controller(&autoscaler.metadata).is_none() {
+        blame_adapter(index, message, &mut symptom);
+    }
+    Some(symptom)
+}
+
+/// Moves the lack of metrics to the server of their API, if that cannot read its own source.
+fn blame_adapter(index: &Index<'_>, message: &str, symptom: &mut Symptom) {
+    let Some((_, group)) = METRICS_APIS.iter().find(|(name, _)| message.contains(name)) else {
+        return;
+    };
+    let apis = ["v1beta1", "v1beta2"].map(|version| index.dynamic_named(&format!("{version}.{group}")));
+    let apis = apis.into_iter().flatten().filter(|it| it.kind == "APIService");
+    let services = apis.flat_map(|api| index.needs(&api.resource(), Relation::RoutesTo));
+    let mut adapters = services.flat_map(|edge| index.with_backends(&edge.to));
+    let earliest = symptom.since.map(|since| after(since, -SAME_START));
+    let failing = adapters.find_map(|adapter| {
+        let error = index.cluster.log_counts.open_errors(&adapter).find(|it| {
+            let is_of_source = is_failed_call(it.line()) || Topic::of_line(it.line()) == Some(Topic::Login);
+            is_of_source && Some(it.latest.start) >= earliest && it.goes_on(index.now, MIN_ADAPTER_ERRORS)
+        })?;
+        Some((adapter, error))
+    });
+    let Some((adapter, error)) = failing else { return };
+    let quote = Evidence::log(adapter.clone(), error.line()).at(Some(error.latest.start));
+    let advice = built_in::remedy(error.line())
+        .unwrap_or("Check the address and the credentials with which the adapter reads its source.");
+    symptom.detail = "This metrics adapter cannot read its source, so autoscalers get no metrics.".into();
+    symptom.evidence = vec![quote];
+    symptom.fix = Some(Fix::new(advice).command(Verb::Logs.of(&adapter)));
+    symptom.move_to(adapter);
 }
 
 /// Adds the autoscalers that can give an overloaded workload no further replica. Their conditions

@@ -11,7 +11,7 @@ use super::{effects::names_error, reasons::advice};
 use crate::{
     clues::objects::{Detail, detail_of},
     facts::{Index, Workload, dynamic::Health, selection::DNS_NAMESPACE},
-    graph::claims::has_say,
+    graph::claims::{has_say, serves_ingress},
     model::{Cause, Fix, ResourceRef, Severity, Symptom},
 };
 
@@ -52,20 +52,11 @@ pub(super) fn add(index: &Index<'_>, symptoms: &mut Vec<Symptom>) {
     }
 }
 
-/// Returns whether the log of a workload is more than the word of another team. Only the
-/// controller of an Ingress can write its own address into the status.
+/// Returns whether the log of a workload is more than the word of another team.
 fn is_trusted(index: &Index<'_>, controller: &Workload<'_>, subject: &ResourceRef) -> bool {
-    if has_say(&controller.resource, subject) || controller.resource.namespace == DNS_NAMESPACE {
-        return true;
-    }
-    let ingress = index.cluster.ingresses.find(subject);
-    let published = ingress.and_then(|it| it.status.as_ref()?.load_balancer.as_ref()?.ingress.as_deref());
-    let services = controller.services.iter();
-    let balancers = services.filter_map(|it| it.status.as_ref()?.load_balancer.as_ref()?.ingress.as_deref());
-    balancers.flatten().any(|own| {
-        let mut addresses = published.unwrap_or_default().iter();
-        addresses.any(|it| (&it.ip, &it.hostname) == (&own.ip, &own.hostname))
-    })
+    has_say(&controller.resource, subject)
+        || controller.resource.namespace == DNS_NAMESPACE
+        || serves_ingress(index, controller, subject)
 }
 
 /// Returns whether a finding about a workload may show that an object of another namespace exists.

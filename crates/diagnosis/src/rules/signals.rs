@@ -1,13 +1,18 @@
 //! Workloads whose pods are ready, while their requests fail or are slow.
 //!
-//! `deviations` compares the signals of each workload with the time before, `origins` follows the
-//! calls to the workload where the deviations begin, and `report` writes the symptom.
+//! `deviations` compares the signals of each workload with the time before, and `calls` finds the
+//! calls that fail. `origins` follows them to the workload where the deviations begin, and `report`
+//! writes the symptom.
 
 mod callees;
+mod calls;
 mod deviations;
 mod errors;
+mod fault;
+mod increases;
 mod origins;
 mod rare;
+mod reasons;
 mod report;
 mod shift;
 mod totals;
@@ -19,11 +24,12 @@ use std::collections::BTreeSet;
 
 use opsdeck_api::phrase;
 
-pub(super) use self::traffic::{blame_load, has_more_requests};
 use self::{
-    deviations::{Level, RETRANSMITS},
+    deviations::RETRANSMITS,
+    fault::Fault,
     origins::{Origin, Trace},
 };
+pub(super) use self::{increases::has_more_requests, traffic::blame_load};
 use super::{is_store, settle};
 use crate::{
     facts::{Index, Workload, past::faults::MAX_GAP, pod::node_name},
@@ -109,7 +115,7 @@ fn joins_known_problem(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, symptoms:
 fn is_left_over(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>) -> bool {
     let (index, own) = (trace.index, &origin.workload.resource);
     let past = &index.cluster.past;
-    let deviations = trace.deviations(own).filter(|it| it.levels().count() == 1);
+    let deviations = trace.deviations(own).filter(|it| it.faults().count() == 1);
     let Some(error) = deviations.and_then(|it| it.error.as_ref()) else {
         return false;
     };
@@ -132,8 +138,8 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
         !origin.is_explained && origin.workload.pods.iter().any(|pod| node_name(pod) == Some(node))
     };
     let retransmits = index.cluster.signals.iter().filter_map(|(node, signal, series)| {
-        let level = (signal == Signal::TcpRetransmits).then(|| Level::of(signal, series, RETRANSMITS, index.now))??;
-        (level.has_risen() && origins.iter().any(|origin| is_on(origin, &node.name))).then_some((node, level))
+        let fault = (signal == Signal::TcpRetransmits).then(|| Fault::of(signal, series, RETRANSMITS, index.now))??;
+        (fault.has_risen() && origins.iter().any(|origin| is_on(origin, &node.name))).then_some((node, fault))
     });
     let lossy = retransmits.max_by(|a, b| a.1.amount().total_cmp(&b.1.amount()));
     let shared = || {
@@ -164,10 +170,10 @@ fn unreliable_node(trace: &Trace<'_, '_>, origins: &mut Vec<Origin<'_, '_>>) -> 
     let mut symptom = Symptom::new(Cause::NodeNetworkDegraded, resource.clone(), severity, detail)
         .since(on_node.iter().map(|origin| origin.start).min())
         .confidence(if lossy.is_some() { 0.8 } else { 0.6 })
-        .evidence(lossy.map(|(_, level)| level.evidence(&resource)))
+        .evidence(lossy.map(|(_, fault)| fault.evidence(&resource)))
         .fix(fix.describe(&resource));
     symptom.is_overdue = true;
-    symptom.signals.extend(lossy.map(|(_, level)| (resource, level.signal)));
+    symptom.signals.extend(lossy.map(|(_, fault)| (resource, fault.signal)));
     for origin in &on_node {
         let workloads = origin.victims.iter().chain([&origin.workload.resource]);
         symptom.affected.extend(workloads.cloned());

@@ -1,22 +1,35 @@
 //! Counts of the errors and requests in the logs of ready pods.
 
+mod calls;
 mod container;
 mod interval;
 mod messages;
 mod occurrences;
 mod pattern;
+mod requests;
 mod routes;
 mod timed;
 pub(crate) mod wordings;
 
-use std::{cmp::Reverse, collections::BTreeMap, ops::Range, sync::Arc};
+use std::{
+    cmp::Reverse,
+    collections::{BTreeMap, BTreeSet},
+    ops::Range,
+    sync::Arc,
+};
 
 use jiff::Timestamp;
 use opsdeck_masking::without_last_word;
 use serde::{Deserialize, Serialize};
 
 pub use self::timed::TimedLog;
-pub(crate) use self::{container::ContainerCounts, interval::INTERVAL, messages::Message, pattern::Pattern};
+pub(crate) use self::{
+    calls::{Call, Link},
+    container::ContainerCounts,
+    interval::INTERVAL,
+    messages::Message,
+    pattern::Pattern,
+};
 use self::{
     interval::{Interval, time_of},
     occurrences::Occurrences,
@@ -40,7 +53,11 @@ const MAX_OCCURRENCE_BYTES: usize = 8 << 20;
 /// The counts of all workloads whose logs were read. A copy shares the counts.
 #[derive(Clone, Debug, Default, PartialEq, Deserialize, Serialize)]
 #[serde(from = "Listed", into = "Listed")]
-pub struct LogCounts(BTreeMap<ResourceRef, Arc<Containers>>);
+pub struct LogCounts {
+    workloads: BTreeMap<ResourceRef, Arc<Containers>>,
+    /// The proxies whose calls count as the requests of each workload.
+    proxies: Arc<BTreeMap<ResourceRef, BTreeSet<ResourceRef>>>,
+}
 
 /// The counts by the name of the container. Pods come and go, so that a revision can be compared
 /// with the one before it. A map has room for eleven values, so they are boxed.
@@ -81,7 +98,7 @@ impl LogCounts {
         if start >= covered.end {
             return;
         }
-        let containers = Arc::make_mut(self.0.entry(workload.clone()).or_default());
+        let containers = Arc::make_mut(self.workloads.entry(workload.clone()).or_default());
         let counts = containers.entry(container.container.clone()).or_default();
         counts.add(&container.pod, start..covered.end, log, log_rules.on(workload), mask);
     }
@@ -103,7 +120,7 @@ impl LogCounts {
     /// Notes that a log was read from the start of its container. `uncounted` has those first lines
     /// that [`Self::add`] has not got. None of their text is kept.
     pub fn add_start(&mut self, workload: &ResourceRef, container: &ContainerRef, started: Timestamp, uncounted: &str) {
-        if let Some(containers) = self.0.get_mut(workload)
+        if let Some(containers) = self.workloads.get_mut(workload)
             && let Some(counts) = Arc::make_mut(containers).get_mut(&container.container)
         {
             counts.wordings.add_start(started, uncounted);
@@ -113,8 +130,8 @@ impl LogCounts {
     /// Takes over the messages of a read of a further pod, but not its requests. Such a pod is read
     /// only during a problem, so it would seem to change the traffic.
     pub fn add_clues(&mut self, further: Self) {
-        for (workload, containers) in further.0 {
-            let Some(own) = self.0.get_mut(&workload).map(Arc::make_mut) else {
+        for (workload, containers) in further.workloads {
+            let Some(own) = self.workloads.get_mut(&workload).map(Arc::make_mut) else {
                 continue;
             };
             for (name, added) in Arc::unwrap_or_clone(containers) {
@@ -126,7 +143,7 @@ impl LogCounts {
     }
 
     pub fn read_until(&self, workload: &ResourceRef, container: &ContainerRef) -> Option<Timestamp> {
-        let counts = self.0.get(workload)?.get(&container.container)?;
+        let counts = self.workloads.get(workload)?.get(&container.container)?;
         counts.read_until.get(&container.pod).copied()
     }
 
@@ -148,7 +165,7 @@ impl LogCounts {
 
     /// Returns the lines that tell of a migration.
     pub(crate) fn migrations(&self) -> impl Iterator<Item = (ContainerRef, &str)> {
-        self.0.iter().flat_map(|(workload, containers)| {
+        self.workloads.iter().flat_map(|(workload, containers)| {
             containers.iter().flat_map(move |(name, counts)| {
                 let lines = counts.migrations.iter();
                 lines.map(move |(pod, line)| (ContainerRef::new(&workload.namespace, pod, name), line.as_str()))
@@ -158,12 +175,12 @@ impl LogCounts {
 
     /// Returns the workloads whose logs were read.
     pub fn workloads(&self) -> impl Iterator<Item = &ResourceRef> {
-        self.0.keys()
+        self.workloads.keys()
     }
 
     /// Returns the workloads with an error that contains a text.
     pub(crate) fn naming(&self, text: &str) -> impl Iterator<Item = &ResourceRef> {
-        self.0.iter().filter_map(move |(workload, containers)| {
+        self.workloads.iter().filter_map(move |(workload, containers)| {
             let mut errors = containers.values().flat_map(|it| it.patterns.values());
             errors.any(|it| it.example.contains(text)).then_some(workload)
         })
@@ -173,14 +190,14 @@ impl LogCounts {
     pub(crate) fn with_errors_in(&self, namespace: &str) -> Vec<&ResourceRef> {
         let mut found = Vec::new();
         // The workloads are sorted by kind and then by namespace.
-        let mut next_kind = self.0.keys().next();
+        let mut next_kind = self.workloads.keys().next();
         while let Some(ResourceRef { kind, .. }) = next_kind {
-            let all = self.0.range(ResourceRef::new(kind, namespace, "")..);
+            let all = self.workloads.range(ResourceRef::new(kind, namespace, "")..);
             let own = all.take_while(|(workload, _)| workload.kind == *kind && workload.namespace == namespace);
             let failing = own.filter(|(_, containers)| containers.values().any(|it| !it.patterns.is_empty()));
             found.extend(failing.map(|(workload, _)| workload));
             let after_kind = ResourceRef::new(&format!("{kind} "), "", "");
-            next_kind = self.0.range(after_kind..).next().map(|(workload, _)| workload);
+            next_kind = self.workloads.range(after_kind..).next().map(|(workload, _)| workload);
         }
         found
     }
@@ -194,7 +211,7 @@ impl LogCounts {
     /// Returns the workloads whose errors may become a problem. Most healthy programs log an
     /// occasional error, so following each one would mean following the whole cluster.
     pub fn suspects<'a>(&'a self, rules: &'a LogRules) -> impl Iterator<Item = &'a ResourceRef> {
-        self.0.iter().filter_map(|(workload, containers)| {
+        self.workloads.iter().filter_map(|(workload, containers)| {
             let is_suspect = containers.values().any(|counts| {
                 let errors: u32 = counts.recent_errors().sum();
                 // One line is enough for the rule of a team.
@@ -228,12 +245,19 @@ impl LogCounts {
     }
 
     pub fn retain(&mut self, keep: impl Fn(&ResourceRef) -> bool) {
-        self.0.retain(|workload, _| keep(workload));
+        self.workloads.retain(|workload, _| keep(workload));
+        let with_calls = |containers: &&mut Arc<Containers>| containers.values().any(|it| !it.calls.is_empty());
+        for containers in self.workloads.values_mut().filter(with_calls) {
+            for counts in Arc::make_mut(containers).values_mut() {
+                counts.calls.retain(&keep);
+            }
+        }
+        self.list_proxies();
     }
 
     /// Rewrites the examples.
     pub fn mask(&mut self, mask: impl Fn(&ResourceRef, &str) -> String) {
-        for (workload, containers) in &mut self.0 {
+        for (workload, containers) in &mut self.workloads {
             for counts in Arc::make_mut(containers).values_mut() {
                 counts.mask(|text| mask(workload, text));
             }
@@ -242,15 +266,20 @@ impl LogCounts {
 
     /// Removes the counts that are no longer needed.
     pub fn prune(&mut self, retention: &Retention) {
-        let delay = if self.0.len() > MANY_WORKLOADS { PRUNE_DELAY } else { 0 };
+        let delay = if self.workloads.len() > MANY_WORKLOADS {
+            PRUNE_DELAY
+        } else {
+            0
+        };
         let due = retention.now.as_second() - signals::SIGNAL_WINDOW.as_secs() - delay;
-        self.0.retain(|workload, containers| {
+        self.workloads.retain(|workload, containers| {
             let keeps = retention.of(workload);
             let is_current =
                 |counts: &ContainerCounts| counts.intervals.range(..=due).all(|(start, _)| keeps(time_of(*start)));
             if !containers.values().map(Box::as_ref).all(is_current) {
                 Arc::make_mut(containers).retain(|_, counts| {
                     counts.prune(&keeps);
+                    counts.calls.prune(retention);
                     !counts.intervals.is_empty()
                 });
             }
@@ -263,7 +292,7 @@ impl LogCounts {
     /// most text go first.
     fn limit_occurrences(&mut self, max_bytes: usize) {
         let all = || {
-            self.0.iter().flat_map(|(workload, containers)| {
+            self.workloads.iter().flat_map(|(workload, containers)| {
                 (containers.iter()).map(move |(name, counts)| (workload, name, &counts.occurrences))
             })
         };
@@ -279,51 +308,41 @@ impl LogCounts {
             .map(|(workload, name, _)| (workload.clone(), name.clone()))
             .collect();
         for (workload, name) in excess {
-            if let Some(counts) = (self.0.get_mut(&workload)).and_then(|it| Arc::make_mut(it).get_mut(&name)) {
+            if let Some(counts) = (self.workloads.get_mut(&workload)).and_then(|it| Arc::make_mut(it).get_mut(&name)) {
                 counts.occurrences = Occurrences::default();
             }
         }
     }
 
     pub(crate) fn containers(&self, workload: &ResourceRef) -> impl Iterator<Item = (&String, &ContainerCounts)> {
-        let containers = self.0.get(workload).into_iter().flat_map(|containers| &**containers);
+        let containers = self
+            .workloads
+            .get(workload)
+            .into_iter()
+            .flat_map(|containers| &**containers);
         containers.map(|(name, counts)| (name, &**counts))
     }
 
     /// Returns the errors of a workload that no healthy time has followed.
     pub(crate) fn open_errors<'a>(&'a self, workload: &ResourceRef) -> impl Iterator<Item = Message<'a>> + use<'a> {
-        let containers = self.0.get(workload).into_iter().flat_map(|it| it.values());
+        let containers = self.workloads.get(workload).into_iter().flat_map(|it| it.values());
         containers.flat_map(|counts| counts.open_errors())
     }
 
     pub(crate) fn of_container(&self, workload: &ResourceRef, name: &str) -> Option<&ContainerCounts> {
-        self.0.get(workload)?.get(name).map(Box::as_ref)
+        self.workloads.get(workload)?.get(name).map(Box::as_ref)
     }
 
     pub(crate) fn series(&self, workload: &ResourceRef, signal: Signal) -> Series {
         let containers = || self.containers(workload).map(|(_, counts)| counts);
-        // A proxy in the pod logs the same requests again, so only one container counts.
-        let of_busiest = |count: fn(&Interval) -> u32, value: &dyn Fn(&Interval) -> Option<f64>| {
-            let total = |counts: &&ContainerCounts| counts.intervals.values().map(|i| u64::from(count(i))).sum::<u64>();
-            let busiest = containers().max_by_key(total).filter(|counts| total(counts) > 0);
-            busiest.map_or_else(Series::default, |counts| {
-                let stall = counts.unanswered_since().unwrap_or(i64::MAX);
-                counts.series(|start, interval| {
-                    value(&if start < stall {
-                        *interval
-                    } else {
-                        interval.unanswered()
-                    })
-                })
-            })
-        };
-        let latency = |position: usize| of_busiest(|i| i.timed, &|i| (i.timed > 0).then(|| i.latency[position].into()));
+        let of_requests = |value: &dyn Fn(&Interval) -> Option<f64>| self.of_requests(workload, signal, value);
+        let latency = |position: usize| of_requests(&|i| (i.timed > 0).then(|| i.latency[position].into()));
         match signal {
-            Signal::Requests => of_busiest(|i| i.requests, &|i| Some(f64::from(i.requests) / INTERVAL as f64)),
-            Signal::SuccessRatio => of_busiest(|i| i.requests, &|i| {
-                (i.requests > 0).then(|| 1.0 - f64::from(i.failed) / f64::from(i.requests))
-            }),
-            Signal::RejectedRatio => of_busiest(|i| i.requests, &|i| (i.requests > 0).then(|| i.rejected_ratio())),
+            Signal::Requests => of_requests(&|i| Some(f64::from(i.requests) / INTERVAL as f64)),
+            Signal::SuccessRatio => {
+                of_requests(&|i| (i.requests > 0).then(|| 1.0 - f64::from(i.failed) / f64::from(i.requests)))
+            }
+            Signal::RejectedRatio => of_requests(&|i| (i.requests > 0).then(|| i.rejected_ratio())),
             Signal::LatencyP50 => latency(0),
             Signal::LatencyP90 => latency(1),
             Signal::LogErrors => {
@@ -351,13 +370,18 @@ fn shorten_example(line: &str) -> String {
 
 impl From<Listed> for LogCounts {
     fn from(listed: Listed) -> Self {
-        Self(listed.into_iter().map(|(key, counts)| (key, counts.into())).collect())
+        let mut counts = Self {
+            workloads: listed.into_iter().map(|(key, counts)| (key, counts.into())).collect(),
+            proxies: Arc::default(),
+        };
+        counts.list_proxies();
+        counts
     }
 }
 
 impl From<LogCounts> for Listed {
     fn from(counts: LogCounts) -> Self {
-        let all = counts.0.into_iter();
+        let all = counts.workloads.into_iter();
         all.map(|(key, counts)| (key, Arc::unwrap_or_clone(counts))).collect()
     }
 }

@@ -23,7 +23,7 @@ use crate::{
         change::DATA,
         time::{TIME_TOLERANCE, after},
     },
-    rules::is_store,
+    rules::{is_store, routers::is_router},
 };
 
 const MAX_CHANGES: usize = 5;
@@ -172,10 +172,10 @@ impl<'s, 'a> Search<'s, 'a> {
         if self.topic == Some(Topic::Capacity) || !is_of_ready_pods(index, symptom) {
             return SignedDuration::ZERO;
         }
-        let near = self
-            .affected()
-            .iter()
-            .filter(|it| it.namespace == symptom.resource.namespace);
+        // The successes of an ingress controller can be those of other backends.
+        let near = self.affected().iter().filter(|it| {
+            it.namespace == symptom.resource.namespace || index.workload(it).is_some_and(|it| !is_router(it))
+        });
         let served = |it| index.cluster.served_time(it, after(start, -healthy_time)..start);
         near.chain([&symptom.resource]).map(served).max().unwrap_or_default()
     }

@@ -81,3 +81,12 @@ fn stages_import_only_earlier_ones() {
         "move the item to an earlier stage: {violations:#?}"
     );
 }
+
+/// A rule that reads a series by itself can find another start than the others.
+#[test]
+fn rules_for_causes_read_no_series() {
+    for name in ["callees", "calls", "origins", "reasons", "report", "traffic", "waves"] {
+        let code = fs::read_to_string(format!("{SOURCES}/rules/signals/{name}.rs")).unwrap();
+        assert!(!code.contains(".series("), "{name}.rs must use a `Fault`");
+    }
+}

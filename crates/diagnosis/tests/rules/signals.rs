@@ -1,5 +1,6 @@
 //! Tests of failing and slow requests while all pods are ready.
 
+mod calls;
 mod dns;
 mod episodes;
 mod hints;

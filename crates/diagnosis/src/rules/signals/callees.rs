@@ -4,15 +4,18 @@ use std::{collections::BTreeMap, ptr};
 
 use jiff::Timestamp;
 
-use super::{origins::Trace, traffic::has_more_requests};
+use super::{
+    increases::{has_fewer_requests, has_more_requests},
+    origins::Trace,
+};
 use crate::{
-    facts::{Workload, entrances::ENDPOINT_DELAY, pod::containers, service::offered_ports},
+    facts::{Workload, entrances::ENDPOINT_DELAY, metadata::namespace, pod::containers, service::offered_ports},
     graph::{
         hosts::{self, Host},
         named_hosts,
     },
     logs::{built_in, pattern::ConnectionFault, servers},
-    model::{Cause, ResourceRef, Signal, time::after},
+    model::{Cause, ResourceRef, time::after},
     rules::{
         dns, logs,
         services::{blocking_policy, named_service},
@@ -34,18 +37,16 @@ impl<'i, 'a> Trace<'i, 'a> {
             return None;
         }
         // If it serves as before, the fault is in the caller or on the way.
-        let requests = self.index.cluster.series(&upstream.resource, Signal::Requests);
-        let [before, now] =
-            [requests.within(..start), requests.within(start..)].map(|it| it.quantile(0.5).unwrap_or(0.0));
+        let has_stalled = has_fewer_requests(self.index, &upstream.resource, start);
         // A saturated server answers as many requests as it can, but too late.
         let is_saturated = has_more_requests(self.index, &caller.resource, start)
             || (self.index.cluster.past).has_reported(&upstream.resource, Cause::TrafficOverload);
-        (now <= before * 0.75 || is_saturated).then_some(upstream)
+        (has_stalled || is_saturated).then_some(upstream)
     }
 
     /// Returns whether the only replica of a server was being moved from the first to the last
     /// error of a caller. Such errors tell nothing about the new pod.
-    fn was_moving(&self, server: &Workload<'a>, first: Timestamp, last: Timestamp) -> bool {
+    pub(super) fn was_moving(&self, server: &Workload<'a>, first: Timestamp, last: Timestamp) -> bool {
         self.index.losses(&server.resource.namespace).iter().any(|loss| {
             let period = loss.period;
             // The errors of a move that took too long stay with the incident of the server.
@@ -59,20 +60,28 @@ impl<'i, 'a> Trace<'i, 'a> {
 
     /// Returns the workload in the caller's namespace whose Service or pod a line names.
     fn addressed(&self, caller: &Workload<'a>, line: &str) -> Option<&'i Workload<'a>> {
+        let named = self.named_in(caller, line);
+        named.filter(|it| it.resource.namespace == caller.resource.namespace)
+    }
+
+    /// Returns the workload whose Service or pod a line names, unless a policy blocks the way.
+    pub(super) fn named_in(&self, caller: &Workload<'a>, line: &str) -> Option<&'i Workload<'a>> {
         let index = self.index;
         // A client chooses the path of its request.
         let words = line
             .split(' ')
             .filter(|word| !word.trim_start_matches('"').starts_with('/'));
         let line = Vec::from_iter(words).join(" ");
-        let mut neighbors = index
-            .workloads_in(&caller.resource.namespace)
-            .filter(|it| it.resource != caller.resource);
+        let others = |namespace: &str| {
+            index
+                .workloads_in(namespace)
+                .filter(|it| it.resource != caller.resource)
+        };
         let (service, port) = match hosts::look_up(index, caller, &line).map(|it| (it.host, it.port)) {
             Some((Host::Service(service), port)) => (service, port),
             // An address without a port can be that of the client.
             Some((Host::Pod(pod), Some(_))) => {
-                return neighbors.find(|it| it.pods.iter().any(|own| ptr::eq(*own, pod)));
+                return others(namespace(&pod.metadata)).find(|it| it.pods.iter().any(|own| ptr::eq(*own, pod)));
             }
             None if servers::servers(&line).is_empty() => {
                 let named = named_service(index, caller, &line);
@@ -84,7 +93,8 @@ impl<'i, 'a> Trace<'i, 'a> {
             _ => return None,
         };
         let is_offered = port.is_none_or(|port| offered_ports(service).any(|it| it.port == i32::from(port)));
-        let backend = neighbors.find(|it| it.services.iter().any(|own| ptr::eq(*own, service)));
+        let backend =
+            others(namespace(&service.metadata)).find(|it| it.services.iter().any(|own| ptr::eq(*own, service)));
         backend.filter(|_| is_offered && blocking_policy(index, caller, service, port).is_none())
     }
 
@@ -92,14 +102,14 @@ impl<'i, 'a> Trace<'i, 'a> {
     /// known cause have rules of their own.
     pub(super) fn refusing_database(&self, client: &Workload<'a>) -> Option<&'i Workload<'a>> {
         let own = self.deviations(&client.resource).filter(|own| own.cpu.is_none())?;
-        let error = own.error.as_ref().filter(|error| error.level.has_risen())?;
+        let error = own.error.as_ref().filter(|error| error.fault.has_risen())?;
         let line = &error.pattern.example;
         let mut databases = self.called_by(client);
         databases.retain(|callee| logs::is_error_of_database(line, callee));
         if databases.len() > 1 || built_in::cause(line).is_some() {
             return None;
         }
-        let (first, last) = (error.level.start, error.pattern.last_time());
+        let (first, last) = (error.fault.start, error.pattern.last_time());
         databases.pop().filter(|it| !self.was_moving(it, first, last))
     }
 
@@ -116,10 +126,10 @@ impl<'i, 'a> Trace<'i, 'a> {
         reached.into_values().collect()
     }
 
-    /// Returns the workloads that a workload calls, by its configuration and by its error.
+    /// Returns the workloads that a workload calls, by its configuration and by its log.
     ///
-    /// Other namespaces count only for the DNS. A tenant could else blame any workload, by writing
-    /// its address into a variable.
+    /// One of another namespace must show a fault itself, unless it is the DNS. A tenant could else
+    /// blame any workload, by writing its address into a variable.
     pub(super) fn called_by(&self, workload: &Workload<'a>) -> Vec<&'i Workload<'a>> {
         let index = self.index;
         let mut called = index.callees(workload);
@@ -156,8 +166,17 @@ impl<'i, 'a> Trace<'i, 'a> {
         let databases =
             neighbors.filter(|other| error.is_some() && !logs::is_database(workload) && logs::is_database(other));
         called.extend(databases.map(|database| database.resource.clone()));
+        // A proxy is as slow as its backends.
+        let own = self.deviations(&workload.resource);
+        if own.is_some_and(|own| own.latency.is_some() && own.failures.is_none()) {
+            let containers = index.cluster.log_counts.containers(&workload.resource);
+            let backends = containers.flat_map(|(_, counts)| counts.calls.iter().map(|it| &it.callee));
+            let slow = backends.filter(|it| self.deviations(it).is_some_and(|own| own.latency.is_some()));
+            called.extend(slow.cloned());
+        }
         let has_own_deviations = |other: &ResourceRef| self.deviations(other).is_some_and(|s| s.severity().is_some());
         called.retain(|other| other.namespace == workload.resource.namespace || has_own_deviations(other));
+        called.extend(self.failed_calls(workload).iter().map(|it| it.callee.resource.clone()));
         if line.and_then(built_in::cause) == Some(Cause::DNSResolutionFailed) {
             let server = dns::service_of(index, workload);
             called.extend(server.into_iter().flat_map(|it| index.with_workloads(it)));

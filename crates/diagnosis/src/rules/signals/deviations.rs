@@ -1,11 +1,11 @@
 //! The signals of one workload that differ from the time before.
 
 use jiff::{SignedDuration, Timestamp};
-use opsdeck_api::phrase;
 
 use super::{
     errors::{LoggedError, logged_error},
-    shift::{Rise, Shift},
+    fault::{Baseline, Fault},
+    shift::Rise,
     totals,
     usage::{Surge, cpu_shortage},
 };
@@ -15,8 +15,8 @@ use crate::{
         metadata::{created, label},
     },
     logs::built_in,
-    model::{Evidence, ResourceRef, Severity, Signal},
-    signals::{Episodes, INTERVAL, Point, Series},
+    model::{Severity, Signal},
+    signals::{INTERVAL, Point, Series},
 };
 
 /// Metrics are averages over half a minute or more, so they need more points than logs.
@@ -33,7 +33,6 @@ const NOTICED_DELAY: f64 = 0.2;
 const SEVERE_DELAY: f64 = 1.0;
 /// A busy node slows Opsdeck by less, which keeps nobody from using it.
 const OWN_NOTICED_DELAY: f64 = 5.0;
-const MIN_DELAY_TIME: SignedDuration = SignedDuration::from_secs(40);
 /// This share of failed requests is never the normal state.
 const MOST_REQUESTS: f64 = 0.5;
 /// Without the time before, only this share of rejected requests is unusual.
@@ -66,31 +65,19 @@ pub(super) const fn rise(factor: f64, amount: f64, seconds: [i64; 2], is_rate: b
     }
 }
 
-/// The present level of a signal, with its rise if the time before is known.
-#[derive(Clone, Copy, Debug)]
-pub(super) struct Level {
-    pub signal: Signal,
-    pub now: f64,
-    pub shift: Option<Shift>,
-    /// The start of the rise, or else of the episode or the series.
-    pub start: Timestamp,
-    /// The time of the last point.
-    pub end: Timestamp,
-}
-
 #[derive(Debug, Default)]
 pub(super) struct Deviations<'a> {
     /// The share of failed requests.
-    pub failures: Option<Level>,
+    pub failures: Option<Fault>,
     /// The share of requests with a status 4xx. Clients can cause them, so they need a change.
-    pub rejections: Option<Level>,
+    pub rejections: Option<Fault>,
     /// The 90th or 95th percentile, or the mean of metrics without buckets.
-    pub latency: Option<Level>,
-    pub median: Option<Level>,
+    pub latency: Option<Fault>,
+    pub median: Option<Fault>,
     /// The present latency if it has not risen. A new pod or a log of slow queries has no other.
-    pub steady_latency: Option<Level>,
+    pub steady_latency: Option<Fault>,
     pub error: Option<LoggedError<'a>>,
-    pub cpu: Option<Level>,
+    pub cpu: Option<Fault>,
     /// The use of CPU has risen steeply, but is below the limit.
     pub has_spare_cpu: bool,
     /// The latency rests on too few requests or points to be a problem by itself.
@@ -99,70 +86,12 @@ pub(super) struct Deviations<'a> {
     pub has_requests: bool,
 }
 
-impl Level {
-    /// Returns the level if it has risen, or has been high all through its episode.
-    pub(super) fn of(signal: Signal, series: &Series, rise: Rise, now: Timestamp) -> Option<Self> {
-        // Most series are low, and need no search for episodes.
-        rise.present_level(series, now).filter(|level| *level >= rise.amount)?;
-        Self::after(signal, series, &rise.episodes(series), rise, now)
-    }
-
-    /// Like [`Self::of`], for a series whose episodes rest on more than its values.
-    pub(super) fn after(
-        signal: Signal,
-        series: &Series,
-        episodes: &Episodes,
-        rise: Rise,
-        now: Timestamp,
-    ) -> Option<Self> {
-        let present = rise.present_level(series, now).filter(|level| *level >= rise.amount)?;
-        let shift = rise.find(series, episodes, now);
-        let returned = episodes.ended_faults().next().and(episodes.open);
-        let start = returned.map_or(series.first()?.time, |open| open.start);
-        Some(Self {
-            signal,
-            now: shift.map_or(present, |shift| shift.now),
-            start: shift.map_or(start, |shift| shift.start),
-            end: series.last()?.time,
-            shift,
-        })
-    }
-
-    pub(super) fn has_risen(&self) -> bool {
-        self.shift.is_some()
-    }
-
-    /// A busy node delays requests a little for a shorter time.
-    fn has_lasted(&self) -> bool {
-        self.end.duration_since(self.start) >= MIN_DELAY_TIME
-    }
-
-    /// Returns the rise as a factor. A few milliseconds are added, so that they decide nothing.
-    fn factor(&self) -> f64 {
-        self.shift.map_or(1.0, |s| (s.now + 0.005) / (s.before + 0.005))
-    }
-
-    pub(super) fn amount(&self) -> f64 {
-        self.shift.map_or(0.0, |shift| shift.now - shift.before)
-    }
-
-    /// Returns for example "p90 latency: 5 s, before 12 ms".
-    pub(super) fn evidence(&self, object: &ResourceRef) -> Evidence {
-        let format = |value: f64| match self.signal {
-            Signal::SuccessRatio => self.signal.unit().format(1.0 - value),
-            signal => signal.unit().format(value),
-        };
-        let before = self.shift.map(|shift| phrase!(", before {}", format(shift.before)));
-        let (title, now) = (self.signal.title(), format(self.now));
-        let text = phrase!("{title:tr}: {now}{}", before.unwrap_or_default());
-        Evidence::signal(object.clone(), text).at(self.shift.map(|shift| shift.start))
-    }
-}
-
 impl<'a> Deviations<'a> {
     pub(super) fn of(index: &Index<'a>, workload: &Workload<'_>) -> Self {
         let (cluster, resource) = (index.cluster, &workload.resource);
-        if !cluster.signals.has_metrics(resource) && cluster.log_counts.containers(resource).next().is_none() {
+        let logs = &cluster.log_counts;
+        let is_logged = logs.containers(resource).next().is_some() || logs.proxies_of(resource).next().is_some();
+        if !cluster.signals.has_metrics(resource) && !is_logged {
             return Self::default();
         }
         let rise_of = |signal: Signal, rise: Rise| {
@@ -173,8 +102,8 @@ impl<'a> Deviations<'a> {
         let requests = cluster.series(resource, Signal::Requests);
         let share_of_requests = |signal, series: &Series, rise| {
             let episodes = totals::episodes(series, &requests);
-            let level = Level::after(signal, series, &episodes, rise_of(signal, rise), index.now);
-            (level, episodes)
+            let fault = Fault::after(signal, series, &episodes, rise_of(signal, rise), index.now);
+            (fault, episodes)
         };
         // Some exporters report a latency of 0 for a time without requests.
         let latency = |signal| {
@@ -189,27 +118,27 @@ impl<'a> Deviations<'a> {
         let failed = map(&cluster.series(resource, Signal::SuccessRatio), |v| Some(1.0 - v));
         let (failing, episodes) = share_of_requests(Signal::SuccessRatio, &failed, FAILURES);
         let by_totals = totals::failures(index, resource, (&failed, &episodes), failing.is_some());
-        let began = failing.filter(Level::has_risen).or(by_totals).map(|it| it.start);
+        let began = failing.filter(Fault::has_risen).or(by_totals).map(|it| it.start);
         let error = logged_error(index, workload, began);
         let is_from_logs = cluster.metric(resource, Signal::SuccessRatio).is_none();
-        let is_failure = |level: &Level| {
-            let rate = requests.within(level.start..).mean();
-            let is_real = |shift| !is_from_logs || is_beyond_chance(shift, &requests);
-            let is_unusual = level.shift.is_some_and(is_real)
-                || (level.now >= MOST_REQUESTS && (is_from_logs || index.age(level.start) >= MIN_OUTAGE_OF_METRICS))
+        let is_failure = |fault: &Fault| {
+            let rate = requests.within(fault.start..).mean();
+            let is_real = |baseline| !is_from_logs || is_beyond_chance(fault, baseline, &requests);
+            let is_unusual = fault.baseline.is_some_and(is_real)
+                || (fault.now >= MOST_REQUESTS && (is_from_logs || index.age(fault.start) >= MIN_OUTAGE_OF_METRICS))
                 || error.as_ref().is_some_and(|error| error.is_of_one_pod);
-            is_unusual && rate.is_none_or(|rate| rate * 30.0 * level.now >= MIN_FAILED_REQUESTS)
+            is_unusual && rate.is_none_or(|rate| rate * 30.0 * fault.now >= MIN_FAILED_REQUESTS)
         };
-        let is_rejection = |level: &Level| {
-            let rate = requests.within(level.start..).mean();
+        let is_rejection = |fault: &Fault| {
+            let rate = requests.within(fault.start..).mean();
             let has_reason = error
                 .as_ref()
                 .is_some_and(|it| built_in::specific_remedy(it.line()).is_some());
             // Otherwise the series begins where the logs were first read.
             let mut starts = workload.pods.iter().filter_map(|pod| created(&pod.metadata));
-            let begins_with_pod = starts.any(|time| level.start.duration_since(time) <= START_TIME);
-            let is_new = (level.now >= NEARLY_ALL_REQUESTS || has_reason) && begins_with_pod;
-            (level.has_risen() || is_new) && rate.is_none_or(|rate| rate * level.now >= MIN_REJECTION_RATE)
+            let begins_with_pod = starts.any(|time| fault.start.duration_since(time) <= START_TIME);
+            let is_new = (fault.now >= NEARLY_ALL_REQUESTS || has_reason) && begins_with_pod;
+            (fault.has_risen() || is_new) && rate.is_none_or(|rate| rate * fault.now >= MIN_REJECTION_RATE)
         };
         // People try keys and roles right after an upgrade of Opsdeck, which refuses some.
         let is_opsdeck =
@@ -217,26 +146,26 @@ impl<'a> Deviations<'a> {
         let rejected = cluster.series(resource, Signal::RejectedRatio);
         // A delay has not ended while only its median is back.
         let delays = LATENCY.episodes(&latency(high));
-        let level = |signal| Level::after(signal, &latency(signal), &delays, rise_of(signal, LATENCY), index.now);
-        let (high_latency, median) = (level(high), level(Signal::LatencyP50).filter(Level::has_risen));
+        let fault = |signal| Fault::after(signal, &latency(signal), &delays, rise_of(signal, LATENCY), index.now);
+        let (high_latency, median) = (fault(high), fault(Signal::LatencyP50).filter(Fault::has_risen));
         let (rejections, _) = share_of_requests(Signal::RejectedRatio, &rejected, REJECTIONS);
-        let delay = high_latency.filter(Level::has_risen).or(median);
+        let delay = high_latency.filter(Fault::has_risen).or(median);
         let delay = delay.filter(|it| !is_opsdeck || it.amount() >= OWN_NOTICED_DELAY);
-        let is_sound = |level: Level| {
-            let is_metric = cluster.metric(resource, level.signal).is_some();
-            let rate = request_rate(&requests, level.start);
-            let seconds = level.end.duration_since(level.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
-            let least = match level.signal {
+        let is_sound = |fault: Fault| {
+            let is_metric = cluster.metric(resource, fault.signal).is_some();
+            let rate = request_rate(&requests, fault.start);
+            let seconds = fault.end.duration_since(fault.start).as_secs_f64() + if is_metric { 60.0 } else { 0.0 };
+            let least = match fault.signal {
                 Signal::LatencyP50 => 0.0,
                 // A single slow request raises the mean of a few.
-                Signal::LatencyMean if level.amount() < SEVERE_DELAY => MANY_REQUESTS,
-                _ if level.factor() < CLEAR_FACTOR => MANY_REQUESTS,
+                Signal::LatencyMean if fault.amount() < SEVERE_DELAY => MANY_REQUESTS,
+                _ if fault.factor() < CLEAR_FACTOR => MANY_REQUESTS,
                 _ => FEW_REQUESTS,
             };
             rate.is_none_or(|rate| rate >= least && rate * seconds >= MIN_TIMED_REQUESTS)
-                && (!is_metric || has_enough_points(level, &latency(level.signal)))
+                && (!is_metric || has_enough_points(fault, &latency(fault.signal)))
         };
-        let new_error = error.as_ref().map(|error| error.level).filter(Level::has_risen);
+        let new_error = error.as_ref().map(|error| error.fault).filter(Fault::has_risen);
         // A request that ends in an exception often gets no line in the access log.
         let have_ended = new_error.is_some_and(|error| have_ended(&requests, error.start));
         let mut deviations = Self {
@@ -246,7 +175,7 @@ impl<'a> Deviations<'a> {
             latency: delay,
             has_weak_latency: !delay.into_iter().chain(median).any(is_sound),
             median,
-            steady_latency: high_latency.filter(|level| !level.has_risen()),
+            steady_latency: high_latency.filter(|fault| !fault.has_risen()),
             error,
             cpu: cpu_shortage(index, workload),
             has_spare_cpu: false,
@@ -258,37 +187,37 @@ impl<'a> Deviations<'a> {
         deviations
     }
 
-    fn add_surge(&mut self, surge: Surge, slowdown: Option<Level>, requests: &Series) {
+    fn add_surge(&mut self, surge: Surge, slowdown: Option<Fault>, requests: &Series) {
         // Exceptions and retries cost CPU, too.
         let has_errors = self.failures.is_some() || self.error.as_ref().is_some_and(|error| error.is_new);
         if !surge.reaches_limit && (slowdown.is_none() || has_errors) {
             return;
         }
         self.has_spare_cpu = self.cpu.is_none() && !surge.reaches_limit;
-        self.cpu = self.cpu.filter(Level::has_risen).or(Some(surge.level));
+        self.cpu = self.cpu.filter(Fault::has_risen).or(Some(surge.fault));
         if self.has_weak_latency {
             (self.latency, self.has_weak_latency) = (slowdown, false);
         }
         // A few requests do not show that a lack of CPU is harmless.
-        self.has_requests &= request_rate(requests, surge.level.start).is_none_or(|rate| rate >= FEW_REQUESTS);
+        self.has_requests &= request_rate(requests, surge.fault.start).is_none_or(|rate| rate >= FEW_REQUESTS);
     }
 
     /// Returns the effect on users, if the requests of this workload show one.
     pub(super) fn severity(&self) -> Option<Severity> {
-        let of_failures = self.failures.map(|level| match level.now {
+        let of_failures = self.failures.map(|fault| match fault.now {
             0.9.. => Severity::Critical,
             _ => Severity::High,
         });
-        let of_latency = self.latency.and_then(|level| match level.amount() {
+        let of_latency = self.latency.and_then(|fault| match fault.amount() {
             SEVERE_DELAY.. => Some(Severity::High),
-            amount => (amount >= NOTICED_DELAY && level.has_lasted()).then_some(Severity::Medium),
+            amount => (amount >= NOTICED_DELAY && fault.has_lasted()).then_some(Severity::Medium),
         });
         of_failures.max(of_latency.filter(|_| !self.has_weak_latency))
     }
 
-    /// Returns the levels, the one that matters most to users first.
-    pub(super) fn levels(&self) -> impl Iterator<Item = Level> {
-        let error = self.error.as_ref().map(|error| error.level);
+    /// Returns the faults, the one that matters most to users first.
+    pub(super) fn faults(&self) -> impl Iterator<Item = Fault> {
+        let error = self.error.as_ref().map(|error| error.fault);
         [self.failures, self.latency, self.rejections, self.cpu, error]
             .into_iter()
             .flatten()
@@ -296,37 +225,37 @@ impl<'a> Deviations<'a> {
 
     /// Returns the first rise, or else the time from which the deviations are known.
     pub(super) fn start(&self) -> Option<Timestamp> {
-        let rises = || self.levels().filter(Level::has_risen).map(|level| level.start);
+        let rises = || self.faults().filter(Fault::has_risen).map(|fault| fault.start);
         // An earlier rise of a lesser signal did no harm, and would hide the change in between.
         let worst = rises().next();
         let related = rises().filter(|start| worst.is_some_and(|worst| worst.duration_since(*start) <= MAX_LEAD));
-        related.min().or_else(|| self.levels().map(|level| level.start).max())
+        related.min().or_else(|| self.faults().map(|fault| fault.start).max())
     }
 
     /// Compares workloads whose calls are unknown. Where a delay begins, nearly all requests have
     /// it, and it is large against their usual duration. Callers have it in some requests only.
     pub(super) fn strength(&self) -> f64 {
-        let [high, median] = [self.latency, self.median].map(|level| level.map_or(1.0, |level| level.factor()));
-        let failures = self.failures.map_or(0.0, |level| level.now);
+        let [high, median] = [self.latency, self.median].map(|fault| fault.map_or(1.0, |fault| fault.factor()));
+        let failures = self.failures.map_or(0.0, |fault| fault.now);
         high * median * median * (1.0 + 10.0 * failures)
     }
 }
 
 /// Returns whether a share of failed requests has risen by three standard errors. In a log with few
 /// requests, a short time without failures is common.
-fn is_beyond_chance(shift: Shift, requests: &Series) -> bool {
+fn is_beyond_chance(fault: &Fault, baseline: Baseline, requests: &Series) -> bool {
     let count = |part: Series| part.iter().map(|point| point.value * INTERVAL as f64).sum::<f64>();
     let (before, after) = (
-        count(requests.within(..shift.start)),
-        count(requests.within(shift.start..)),
+        count(requests.within(..fault.start)),
+        count(requests.within(fault.start..)),
     );
-    let pooled = (shift.before * before + shift.now * after) / (before + after);
-    shift.now - shift.before >= 3.0 * (pooled * (1.0 - pooled) * (1.0 / before + 1.0 / after)).sqrt()
+    let pooled = (baseline.value * before + fault.now * after) / (before + after);
+    fault.now - baseline.value >= 3.0 * (pooled * (1.0 - pooled) * (1.0 / before + 1.0 / after)).sqrt()
 }
 
 /// Returns whether as many requests pass as before the rejections began. The rejected ones are then
 /// additional, such as those of a scanner.
-fn successes_continue(rejections: &Level, requests: &Series, rejected: &Series) -> bool {
+fn successes_continue(rejections: &Fault, requests: &Series, rejected: &Series) -> bool {
     let passed = |point: &Point| {
         let share = rejected
             .iter()
@@ -358,9 +287,9 @@ fn request_rate(requests: &Series, start: Timestamp) -> Option<f64> {
 }
 
 /// Returns whether three points show the earlier level, and the last three are all above it.
-fn has_enough_points(level: Level, series: &Series) -> bool {
-    let is_raised = |point: &Point| level.shift.is_some_and(|shift| point.value >= 2.0 * shift.before);
-    series.within(..level.start).len() >= 3 && series.iter().rev().take(3).all(is_raised)
+fn has_enough_points(fault: Fault, series: &Series) -> bool {
+    let is_raised = |point: &Point| fault.baseline.is_some_and(|usual| point.value >= 2.0 * usual.value);
+    series.within(..fault.start).len() >= 3 && series.iter().rev().take(3).all(is_raised)
 }
 
 /// Returns whether a steady flow of responses has ended at a time.

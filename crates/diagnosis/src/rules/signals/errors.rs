@@ -3,7 +3,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    deviations::{Level, OF_LOGS, START_TIME, rise},
+    deviations::{OF_LOGS, START_TIME, rise},
+    fault::Fault,
     rare,
     shift::Rise,
     totals,
@@ -35,7 +36,7 @@ pub(super) struct LoggedError<'a> {
     pub episode: Episode,
     /// Its ended faults, oldest first.
     pub earlier: Vec<Episode>,
-    pub level: Level,
+    pub fault: Fault,
     /// The error is new, and did not begin with the traffic.
     pub is_new: bool,
     /// The error goes on, and the program logs little other work.
@@ -62,11 +63,10 @@ impl<'a> LoggedError<'a> {
 
     /// Returns whether the error was there before a deviation, and so does not explain it.
     pub(super) fn is_older_than(&self, start: Timestamp) -> bool {
-        let lead = start.duration_since(self.level.shift.map_or(self.episode.start, |it| it.start));
-        lead > if self.level.has_risen() {
-            MAX_CAUSE_LEAD
+        if self.fault.has_risen() {
+            start.duration_since(self.fault.start) > MAX_CAUSE_LEAD
         } else {
-            MAX_LEAD
+            start.duration_since(self.episode.start) > MAX_LEAD
         }
     }
 }
@@ -88,10 +88,10 @@ pub(super) fn logged_error<'a>(
         let (is_known, weight) = (is_fatal_to_requests(error.line()), error_weight(error.line()));
         (
             is_timely,
-            error.level.has_risen(),
+            error.fault.has_risen(),
             is_known,
             weight,
-            error.level.now as u64,
+            error.fault.now as u64,
         )
     })
 }
@@ -113,44 +113,44 @@ fn measure<'a>(
     };
     let from = pattern.pods.iter().map(unknown_before).min().flatten();
     let errors = counts.errors(pattern).within(from.unwrap_or_default()..);
-    let quiet = |level| LoggedError {
+    let quiet = |fault| LoggedError {
         container,
         pattern,
         episode: error.latest,
         earlier: error.episodes.ended_faults().copied().collect(),
-        level,
+        fault,
         is_new: false,
         is_dominant: false,
         is_of_one_pod: false,
         other_lines: OtherLines::None,
     };
-    let Some(level) = Level::after(Signal::LogErrors, &errors, &error.episodes, ERRORS, now) else {
-        let level = totals::errors(error, &errors, now)?;
-        let is_new = rare::has_replaced_work(counts, error, level);
-        return (is_new || do_requests_fail).then(|| LoggedError { is_new, ..quiet(level) });
+    let Some(fault) = Fault::after(Signal::LogErrors, &errors, &error.episodes, ERRORS, now) else {
+        let fault = totals::errors(error, &errors, now)?;
+        let is_new = rare::has_replaced_work(counts, error, fault);
+        return (is_new || do_requests_fail).then(|| LoggedError { is_new, ..quiet(fault) });
     };
     let is_current = |time: &&Timestamp| now.duration_since(**time).as_secs() <= 60;
     let is_of_one_pod = pattern.pods.len() == 1 && counts.read_until.values().filter(is_current).count() > 1;
     let other_lines = if is_of_one_pod {
         OtherLines::Continue
     } else {
-        other_lines(counts, level.start)
+        other_lines(counts, fault.start)
     };
     let is_periodic = matches!(other_lines, OtherLines::Continue) && is_like_earlier_waves(&error.episodes);
     // The last interval is rarely complete, so three of them can be one burst.
-    let busy = errors.within(level.start..).iter().filter(|p| p.value > 0.0).count();
-    let is_new = level.shift.is_some_and(|shift| {
+    let busy = errors.within(fault.start..).iter().filter(|p| p.value > 0.0).count();
+    let is_new = fault.baseline.is_some_and(|baseline| {
         let activity = counts.activity();
-        let (earlier, later) = (activity.within(..shift.start), activity.within(shift.start..));
+        let (earlier, later) = (activity.within(..fault.start), activity.within(fault.start..));
         let is_new_traffic = earlier.mean() < Some(0.1) && later.mean() > Some(1.0);
-        shift.lead >= MIN_QUIET_TIME && busy as i64 * INTERVAL >= MIN_ERROR_SECONDS && !is_new_traffic
+        baseline.length >= MIN_QUIET_TIME && busy as i64 * INTERVAL >= MIN_ERROR_SECONDS && !is_new_traffic
     });
     Some(LoggedError {
         is_new: is_new && !is_periodic,
-        is_dominant: totals::is_dominant(error.line(), &errors.within(level.start..), counts),
+        is_dominant: totals::is_dominant(error.line(), &errors.within(fault.start..), counts),
         is_of_one_pod,
         other_lines,
-        ..quiet(level)
+        ..quiet(fault)
     })
 }
 

@@ -5,8 +5,10 @@ use std::collections::{BTreeMap, BTreeSet};
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    deviations::{Deviations, Level},
+    calls::FailedCalls,
+    deviations::Deviations,
     errors::{LoggedError, OtherLines},
+    fault::Fault,
 };
 use crate::{
     changes::{Distance, Facts, Fit, Weight, recent::RecentChanges, topics::Topic, weigh},
@@ -61,12 +63,15 @@ pub(super) struct Trace<'i, 'a> {
     pub index: &'i Index<'a>,
     /// Boxed, because collecting a map holds its values three times.
     pub deviations: BTreeMap<&'i ResourceRef, (&'i Workload<'a>, Box<Deviations<'a>>)>,
+    /// The calls that are failing now, by their caller.
+    pub calls: BTreeMap<&'i ResourceRef, Vec<FailedCalls<'i, 'a>>>,
 }
 
 impl<'i, 'a> Trace<'i, 'a> {
     pub(super) fn new(index: &'i Index<'a>) -> Self {
         let cluster = index.cluster;
-        let known = cluster.log_counts.workloads().chain(cluster.signals.resources());
+        let known = cluster.log_counts.workloads().chain(cluster.log_counts.proxied());
+        let known = known.chain(cluster.signals.resources());
         let known: BTreeSet<_> = known.filter(|it| cluster.covers(&it.namespace)).collect();
         let workloads = known.into_iter().filter_map(|resource| index.workload(resource));
         let serving = workloads.filter(|workload| !workload.is_batch() && workload.ready > 0);
@@ -76,10 +81,13 @@ impl<'i, 'a> Trace<'i, 'a> {
                 (workload, Box::new(Deviations::of(index, workload))),
             )
         });
-        Self {
+        let mut trace = Self {
             index,
             deviations: deviations.collect(),
-        }
+            calls: BTreeMap::new(),
+        };
+        trace.add_calls();
+        trace
     }
 
     pub(super) fn deviations(&self, resource: &ResourceRef) -> Option<&Deviations<'a>> {
@@ -97,8 +105,12 @@ impl<'i, 'a> Trace<'i, 'a> {
         let problems: Vec<_> = starts.iter().map(|(w, _, start)| (&w.resource, *start)).collect();
         let changes = RecentChanges::new(self.index, &problems);
         let found = starts.into_iter().filter_map(|(workload, deviations, start)| {
-            let severity = self.severity(workload, deviations, &changes)?;
-            Some(self.follow(workload, start, severity, &changes))
+            let severity = self.severity(workload, deviations, &changes);
+            let severity = severity.max(self.severity_for_callers(workload))?;
+            let mut origin = self.follow(workload, start, severity, &changes);
+            origin.victims.extend(self.failing_clients(workload));
+            origin.victims.remove(&origin.workload.resource);
+            Some(origin)
         });
         let mut found: Vec<_> = found.collect();
         // A changed caller comes first, because it also explains the errors of what it calls.
@@ -127,19 +139,19 @@ impl<'i, 'a> Trace<'i, 'a> {
         if let Some(severity) = own.severity() {
             return Some(severity);
         }
-        let follows_change = |level: Level| {
-            let callees = self.reached_from(workload).into_iter().filter(|_| level.has_risen());
-            (callees.chain([workload])).any(|suspect| change_before(changes, suspect, level.start).is_some())
+        let follows_change = |fault: Fault| {
+            let callees = self.reached_from(workload).into_iter().filter(|_| fault.has_risen());
+            (callees.chain([workload])).any(|suspect| change_before(changes, suspect, fault.start).is_some())
         };
         // A proxy can log its reason once, and then reject everything.
-        let follows_error = |level: Level| {
+        let follows_error = |fault: Fault| {
             let mut errors = self.index.cluster.log_counts.open_errors(&workload.resource);
-            level.has_risen()
-                && errors.any(|it| level.start.duration_since(it.latest.start).abs() <= MAX_ERROR_DISTANCE)
+            fault.has_risen()
+                && errors.any(|it| fault.start.duration_since(it.latest.start).abs() <= MAX_ERROR_DISTANCE)
         };
         if own
             .rejections
-            .is_some_and(|level| follows_change(level) || follows_error(level))
+            .is_some_and(|fault| follows_change(fault) || follows_error(fault))
         {
             return Some(Severity::High);
         }
@@ -148,7 +160,7 @@ impl<'i, 'a> Trace<'i, 'a> {
         let is_error = own.error.as_ref().is_some_and(|error| {
             let is_fatal = is_fatal_to_requests(&error.pattern.example) && !logs::is_database(workload);
             // An error that is as old as the pod is new if the pod is.
-            let is_of_change = || change_before(changes, workload, error.level.start).is_some();
+            let is_of_change = || change_before(changes, workload, error.fault.start).is_some();
             let works = || {
                 matches!(error.other_lines, OtherLines::Continue)
                     && self.serves_callers(workload)
@@ -170,7 +182,7 @@ impl<'i, 'a> Trace<'i, 'a> {
                 && !works()
                 && !is_refused_login(workload, error)
                 && !self.is_left_to_clients(workload, error))
-                || (is_fatal && (error.level.has_risen() || is_of_change()))
+                || (is_fatal && (error.fault.has_risen() || is_of_change()))
         });
         let is_throttled = own.cpu.is_some_and(|cpu| {
             let has_lower_limit = || (changes.before(workload, cpu.start).0.iter()).any(Change::is_of_cpu_limit);
@@ -292,7 +304,8 @@ impl<'i, 'a> Trace<'i, 'a> {
                 });
                 strongest.map(|(callee, _)| callee)
             };
-            let next = sharing(self.called_by(last)).or_else(|| {
+            let named = self.failed_calls(last).iter().map(|it| it.callee).collect();
+            let next = sharing(named).or_else(|| sharing(self.called_by(last))).or_else(|| {
                 let best = path.iter().filter_map(|workload| weight(workload)).max();
                 let is_open = |callee: &&Workload<'a>| best <= weight_of_deviations() && is_unvisited(callee);
                 // A data store often logs nothing about the requests that it refuses.
@@ -301,13 +314,14 @@ impl<'i, 'a> Trace<'i, 'a> {
                 let changed = others.filter(|callee| weight(callee) > best);
                 let changed =
                     changed.max_by_key(|it| (weight(it), change_before(changes, it, start).map(|change| change.time)));
-                (self.silent_upstream(last, start).filter(is_open))
-                    .or(changed)
-                    .or_else(|| {
-                        sharing(reached)
-                            .or_else(|| self.refusing_database(last))
-                            .filter(is_open)
-                    })
+                let named = self
+                    .silent_upstream(last, start)
+                    .or_else(|| self.failing_callee(last, start));
+                named.filter(is_open).or(changed).or_else(|| {
+                    sharing(reached)
+                        .or_else(|| self.refusing_database(last))
+                        .filter(is_open)
+                })
             });
             let Some(next) = next else { return path };
             path.push(next);
@@ -338,8 +352,10 @@ impl<'i, 'a> Trace<'i, 'a> {
         let is_failing = caller.is_some_and(|caller| self.shared_deviations(caller, path[last], start).is_some());
         let upstream = caller.and_then(|caller| self.silent_upstream(caller, start));
         let is_named = upstream.is_some_and(|upstream| upstream.resource == path[last].resource);
+        let answering = caller.and_then(|caller| self.failing_callee(caller, start));
+        let has_answered = answering.is_some_and(|callee| callee.resource == path[last].resource);
         let weights = path.iter().enumerate().filter_map(|(position, workload)| {
-            let fit = if position == last && (is_failing || is_named) {
+            let fit = if position == last && (is_failing || is_named || has_answered) {
                 Fit::Topical
             } else {
                 Fit::Possible
@@ -368,12 +384,22 @@ impl<'i, 'a> Trace<'i, 'a> {
         let (start, severity) = match own.and_then(|own| own.start().zip(own.severity())) {
             _ if workload.resource.namespace == victim.resource.namespace => (start, severity),
             Some(own) => own,
+            None if self.has_confirmed_calls(path[position.saturating_sub(1)], workload) => {
+                let own_start = own.and_then(Deviations::start);
+                (own_start.unwrap_or(start), severity.min(Severity::High))
+            }
             None => (start, severity.min(Severity::High)),
         };
         let has_only_errors = |callee: &&&Workload<'a>| {
             (self.deviations(&callee.resource)).is_some_and(|own| own.latency.is_none() && own.cpu.is_none())
         };
-        let refusing = path[position + 1..].iter().filter(has_only_errors);
+        // A team must not draw the failure of another one into its incident by a change of its own.
+        let may_explain = |callee: &&&Workload<'a>| {
+            let mut calls = self.failed_calls(workload).iter();
+            callee.resource.namespace == workload.resource.namespace
+                || calls.any(|it| it.is_believed && it.callee.resource == callee.resource)
+        };
+        let refusing = path[position + 1..].iter().filter(has_only_errors).filter(may_explain);
         Origin {
             workload,
             victims: path[..position].iter().map(|caller| caller.resource.clone()).collect(),
@@ -419,20 +445,21 @@ impl<'i, 'a> Trace<'i, 'a> {
         let least = (delay * MIN_DELAY_SHARE).max(if outer.failures.is_some() { 1.0 } else { 0.0 });
         let is_slow = (inner.latency).is_some_and(|l| is_timely(l.start) && l.amount() >= least);
         let is_slow = is_slow
-            || (inner.steady_latency).is_some_and(|level| {
-                let is_new = level.start.duration_since(start).abs() <= TIME_TOLERANCE * 2;
-                is_new && delay > 0.0 && level.now >= delay / 2.0
+            || (inner.steady_latency).is_some_and(|fault| {
+                let is_new = fault.start.duration_since(start).abs() <= TIME_TOLERANCE * 2;
+                is_new && delay > 0.0 && fault.now >= delay / 2.0
             });
         let is_failing = inner
             .failures
-            .is_some_and(|level| is_timely(level.start) || !level.has_risen());
+            .is_some_and(|fault| is_timely(fault.start) || !fault.has_risen());
         let is_throttled = inner.cpu.is_some_and(|cpu| is_timely(cpu.start) || !cpu.has_risen());
         let has_error = inner.error.as_ref().is_some_and(|error| {
             // Without a rise, the error began with the pod, which must then be the newer one.
-            let is_new = error.level.has_risen() || start.duration_since(error.level.start) <= TIME_TOLERANCE * 2;
-            is_timely(error.level.start) && is_new && !is_refused_login(callee, error)
+            let is_new = error.fault.has_risen() || start.duration_since(error.fault.start) <= TIME_TOLERANCE * 2;
+            is_timely(error.fault.start) && is_new && !is_refused_login(callee, error)
         });
-        (is_slow || is_failing || is_throttled || has_error).then_some(inner)
+        (is_slow || is_failing || is_throttled || has_error || self.has_confirmed_calls(caller, callee))
+            .then_some(inner)
     }
 
     /// Joins the origins of a namespace that began together, because not all calls are known. One
@@ -495,7 +522,7 @@ fn names_outside_service(index: &Index<'_>, workload: &Workload<'_>, line: &str)
 }
 
 /// A database or a broker that refuses a login works as it should.
-fn is_refused_login(workload: &Workload<'_>, error: &LoggedError<'_>) -> bool {
+pub(super) fn is_refused_login(workload: &Workload<'_>, error: &LoggedError<'_>) -> bool {
     let line = &error.pattern.example;
     (built_in::cause(line) == Some(Cause::DatabaseAuthenticationFailed) || Topic::of_line(line) == Some(Topic::Login))
         && is_store(workload)

@@ -4,7 +4,7 @@
 
 use jiff::{SignedDuration, Timestamp};
 
-use super::deviations::Level;
+use super::fault::Fault;
 use crate::{
     logs::judge::is_incidental,
     signals::{ContainerCounts, Message, Series},
@@ -21,11 +21,11 @@ const MIN_BUSY_INTERVALS: usize = 4;
 const MAX_GAP: SignedDuration = SignedDuration::from_secs(90);
 
 /// Returns whether the other lines have ended when an error began, which goes on.
-pub(super) fn has_replaced_work(counts: &ContainerCounts, error: &Message<'_>, level: Level) -> bool {
-    level.end.duration_since(level.start) >= MIN_DURATION
-        && error.goes_on(level.end, MIN_ERRORS)
-        && level.now >= MIN_ERRORS_PER_MINUTE
-        && has_ended(&counts.activity(), level.start)
+pub(super) fn has_replaced_work(counts: &ContainerCounts, error: &Message<'_>, fault: Fault) -> bool {
+    fault.end.duration_since(fault.start) >= MIN_DURATION
+        && error.goes_on(fault.end, MIN_ERRORS)
+        && fault.now >= MIN_ERRORS_PER_MINUTE
+        && has_ended(&counts.activity(), fault.start)
         && !is_incidental(error.line())
 }
 

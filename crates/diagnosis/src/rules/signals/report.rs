@@ -1,19 +1,22 @@
 //! Writes the symptom for the workload at which deviations begin.
 
-use jiff::{SignedDuration, Timestamp};
+use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};
 
 use super::{
-    deviations::{Deviations, Level, START_TIME},
+    calls::has_started_before,
+    deviations::Deviations,
     errors::LoggedError,
+    fault::Fault,
     origins::{Origin, SAME_START, Trace},
+    reasons,
     usage::memory_shortage,
     waves,
 };
 use crate::{
     facts::{
         PodContext, Workload,
-        metadata::{created, name},
+        metadata::name,
         pod::{ContainerView, containers, is_ready},
     },
     model::{Cause, Change, Evidence, Fix, ResourceRef, Signal, Symptom, Unit, Verb, text::join},
@@ -21,8 +24,6 @@ use crate::{
 };
 
 const MAX_SIGNALS: usize = 4;
-/// A few successes at the start of the data can be chance.
-const EDGE_TIME: SignedDuration = SignedDuration::from_mins(1);
 
 pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) -> Symptom {
     let resource = &origin.workload.resource;
@@ -35,9 +36,8 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         let fix = logs::fix_for_line(pod, container, line)?;
         Some(logs::with_places(pod, container, line, fix))
     });
-    let is_failing = all
-        .iter()
-        .any(|(_, deviations)| deviations.failures.or(deviations.rejections).is_some());
+    let fails_calls = trace.severity_for_callers(origin.workload).is_some();
+    let is_failing = fails_calls || all.iter().any(|(_, it)| it.failures.or(it.rejections).is_some());
     let delays = all.iter().filter_map(|(_, deviations)| deviations.latency);
     // Callers that stop waiting count as failures, and an error often takes a little longer.
     let is_slow = delays.clone().any(|delay| delay.amount() >= 1.0) || (delays.count() > 0 && !is_failing);
@@ -81,6 +81,11 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
         );
         let fix = Fix::new("Raise the memory limit, or find out what uses the memory.").edit(resource);
         general(Cause::SlowResponses, reason, fix)
+    } else if is_failing
+        && own_error.is_none()
+        && let Some(reason) = reasons::find(trace.index, origin)
+    {
+        general(Cause::RequestsFail, reason.text, reason.fix).evidence(reason.quote)
     } else if origin.is_unresponsive {
         let reason = "A caller logs that they do not respond.";
         general(
@@ -106,7 +111,12 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
             }
             _ => inspect("Look for the reason in its log."),
         };
-        let symptom = general(Cause::RequestsFail, Phrase::default(), known_fix.unwrap_or(fix));
+        let reason = if fails_calls && all.iter().all(|(_, it)| it.failures.is_none()) {
+            "A caller logs that its requests to them fail.".into()
+        } else {
+            Phrase::default()
+        };
+        let symptom = general(Cause::RequestsFail, reason, known_fix.unwrap_or(fix));
         if is_failing {
             symptom
         } else {
@@ -127,12 +137,8 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
     if reaches_edge(trace, &all) {
         let reported = trace.index.cluster.past.measured_problems(resource).flatten();
         since = reported.fold(since, Timestamp::min);
-        let mut starts = origin.workload.pods.iter().filter_map(|pod| created(&pod.metadata));
-        let has_risen = all.iter().any(|(_, own)| own.levels().any(|it| it.has_risen()));
-        if !has_risen
-            && origin.change.is_none()
-            && !starts.any(|time| origin.start.duration_since(time).abs() <= START_TIME)
-        {
+        let has_risen = all.iter().any(|(_, own)| own.faults().any(|it| it.has_risen()));
+        if !has_risen && origin.change.is_none() && !has_started_before(origin.workload, origin.start) {
             let limit = phrase!("The earliest data that Opsdeck has read shows this already.");
             symptom.detail = join([symptom.detail, limit]);
         }
@@ -143,12 +149,8 @@ pub(super) fn symptom<'i, 'a>(trace: &Trace<'i, 'a>, origin: &Origin<'i, 'a>) ->
 /// Returns whether a problem can be older than its data.
 fn reaches_edge(trace: &Trace<'_, '_>, witnesses: &[(&ResourceRef, &Deviations<'_>)]) -> bool {
     let is_in_data = |(workload, own): &(&ResourceRef, &Deviations<'_>)| {
-        own.levels().any(|level| {
-            let series = trace.index.cluster.series(workload, level.signal);
-            series
-                .first()
-                .is_some_and(|it| level.start.duration_since(it.time) > EDGE_TIME)
-        })
+        own.faults()
+            .any(|fault| fault.begins_within_data(trace.index, workload))
     };
     !witnesses.iter().any(is_in_data)
 }
@@ -175,16 +177,16 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
     };
     drop(errors);
     symptom.evidence.extend(quote);
-    let levels =
-        witnesses(trace, origin).flat_map(|(workload, deviations)| deviations.levels().map(move |l| (workload, l)));
-    let mut levels: Vec<_> = levels.collect();
-    let is_enough = levels.iter().any(|(_, level)| level.signal != Signal::LogErrors);
-    levels.retain(|(_, level)| level.signal != Signal::LogErrors || level.has_risen() || !is_enough);
-    levels.sort_by_key(|(_, level)| level.signal == Signal::LogErrors);
-    levels.truncate(MAX_SIGNALS.saturating_sub(symptom.signals.len()));
-    for (workload, level) in levels {
-        symptom.evidence.push(level.evidence(workload));
-        symptom.signals.push((workload.clone(), level.signal));
+    let faults =
+        witnesses(trace, origin).flat_map(|(workload, deviations)| deviations.faults().map(move |l| (workload, l)));
+    let mut faults: Vec<_> = faults.collect();
+    let is_enough = faults.iter().any(|(_, fault)| fault.signal != Signal::LogErrors);
+    faults.retain(|(_, fault)| fault.signal != Signal::LogErrors || fault.has_risen() || !is_enough);
+    faults.sort_by_key(|(_, fault)| fault.signal == Signal::LogErrors);
+    faults.truncate(MAX_SIGNALS.saturating_sub(symptom.signals.len()));
+    for (workload, fault) in faults {
+        symptom.evidence.push(fault.evidence(workload));
+        symptom.signals.push((workload.clone(), fault.signal));
     }
 }
 
@@ -192,7 +194,7 @@ pub(super) fn add_signals(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>, sympto
 /// frameworks log an exception without a level, and in words that tell no failure.
 fn new_line(trace: &Trace<'_, '_>, origin: &Origin<'_, '_>) -> Option<Evidence> {
     let own = &origin.workload.resource;
-    let failures = trace.deviations(own)?.failures.filter(Level::has_risen)?;
+    let failures = trace.deviations(own)?.failures.filter(Fault::has_risen)?;
     let mut containers = trace.index.cluster.log_counts.containers(own);
     containers.find_map(|(container, counts)| {
         let (first, line) = counts.wordings.repeated_since(failures.start)?;
@@ -227,12 +229,12 @@ fn effect(witnesses: &[(&ResourceRef, &Deviations<'_>)], origin: &ResourceRef) -
         Some(phrase!("{share} of {} are rejected with a status 4xx", to(workload)))
     });
     let delay = witnesses.iter().find_map(|(workload, deviations)| {
-        let shift = deviations.latency?.shift?;
-        let [now, before] = [shift.now, shift.before].map(|seconds| Unit::Seconds.format(seconds));
+        let delay = deviations.latency?;
+        let [now, before] = [delay.now, delay.baseline?.value].map(|seconds| Unit::Seconds.format(seconds));
         Some(phrase!("{} take {now} instead of {before}", to(workload)))
     });
     let error = witnesses.iter().find_map(|(workload, deviations)| {
-        let rate = deviations.error.as_ref()?.level.now;
+        let rate = deviations.error.as_ref()?.fault.now;
         let subject = if *workload == origin {
             "they log".into()
         } else {

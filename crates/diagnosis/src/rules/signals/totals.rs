@@ -4,8 +4,8 @@
 use jiff::{SignedDuration, Timestamp};
 
 use super::{
-    deviations::{Level, MIN_OUTAGE_OF_METRICS},
-    shift::Shift,
+    deviations::MIN_OUTAGE_OF_METRICS,
+    fault::{Baseline, Fault},
 };
 use crate::{
     facts::Index,
@@ -14,9 +14,13 @@ use crate::{
     signals::{ContainerCounts, Episodes, INTERVAL, MAX_SIGNAL_AGE, Message, Point, Series, Trials},
 };
 
-const MIN_FAILED_SHARE: f64 = 0.2;
-/// A reported problem does not end because its share varies.
-const MIN_REPORTED_SHARE: f64 = 0.15;
+/// The least share of failed requests for a new problem, and for a reported one. That does not end
+/// because its share varies.
+const MIN_SHARES: [f64; 2] = [0.2, 0.15];
+/// The shares after a time with hardly a failure. With few requests, only totals show such a rise.
+const SHARES_OF_RISE: [f64; 2] = [0.1, 0.05];
+const MAX_USUAL_SHARE: f64 = 0.02;
+const MIN_FAILED_OF_RISE: f64 = 30.0;
 /// The present share is that of this time, and of at least so many points.
 const RECENT: (SignedDuration, usize) = (SignedDuration::from_mins(2), 24);
 const MIN_ERRORS: usize = 3;
@@ -46,22 +50,24 @@ pub(super) fn episodes(shares: &Series, requests: &Series) -> Episodes {
     }))
 }
 
-/// Returns the level of an open episode in which many requests have failed. `is_high` tells that
+/// Returns the fault of an open episode in which many requests have failed. `is_high` tells that
 /// its last points show that, too.
 pub(super) fn failures(
     index: &Index<'_>,
     workload: &ResourceRef,
     (shares, episodes): (&Series, &Episodes),
     is_high: bool,
-) -> Option<Level> {
+) -> Option<Fault> {
     let open = episodes.open?;
     let is_reported = index.cluster.past.has_measured_problem(workload);
-    let least = if is_reported {
-        MIN_REPORTED_SHARE
-    } else {
-        MIN_FAILED_SHARE
-    };
     let is_metric = index.cluster.metric(workload, Signal::SuccessRatio).is_some();
+    let earlier = shares.within(..open.start);
+    let has_risen = !is_metric
+        && open.bad >= MIN_FAILED_OF_RISE
+        && earlier.len() >= 2 * MIN_POINTS
+        && earlier.mean().is_some_and(|usual| usual <= MAX_USUAL_SHARE);
+    let [new, reported] = if has_risen { SHARES_OF_RISE } else { MIN_SHARES };
+    let least = if is_reported { reported } else { new };
     if is_metric && !is_reported && index.age(open.start) < MIN_OUTAGE_OF_METRICS {
         return None;
     }
@@ -77,17 +83,17 @@ pub(super) fn failures(
         && open.share().min(present) >= least
         && open.bad >= MIN_FAILED_REQUESTS
         && !index.cluster.series(workload, Signal::Requests).is_empty();
-    (is_present && is_large).then_some(Level {
+    (is_present && is_large).then_some(Fault {
         signal: Signal::SuccessRatio,
         now: present,
-        shift: None,
+        baseline: None,
         start: open.start,
         end: open.last,
     })
 }
 
 /// Returns the mean rate of an error that is repeated and not overdue.
-pub(super) fn errors(error: &Message<'_>, rates: &Series, now: Timestamp) -> Option<Level> {
+pub(super) fn errors(error: &Message<'_>, rates: &Series, now: Timestamp) -> Option<Fault> {
     let start = rates
         .iter()
         .find(|it| it.value > 0.0 && error.latest.covers(it.time))?
@@ -99,14 +105,12 @@ pub(super) fn errors(error: &Message<'_>, rates: &Series, now: Timestamp) -> Opt
     let rate = rates.within(start..).mean()?;
     // Otherwise the time before it can be one of its pauses.
     let is_first = error.usual_since() == error.latest.start && lead.as_secs_f64() * rate >= 60.0;
-    Some(Level {
+    Some(Fault {
         signal: Signal::LogErrors,
         now: rate,
-        shift: is_first.then_some(Shift {
-            start,
-            lead,
-            before: 0.0,
-            now: rate,
+        baseline: is_first.then_some(Baseline {
+            value: 0.0,
+            length: lead,
         }),
         start,
         end,

@@ -3,8 +3,9 @@
 use jiff::Timestamp;
 
 use super::{
-    deviations::{Level, START_TIME, THROTTLING},
-    shift::{Rise, Shift},
+    deviations::{START_TIME, THROTTLING},
+    fault::{Baseline, Fault},
+    shift::Rise,
 };
 use crate::{
     facts::{
@@ -31,7 +32,7 @@ const SLOWDOWN: (f64, f64) = (1.6, 0.05);
 /// A steep rise of the use of CPU.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Surge {
-    pub level: Level,
+    pub fault: Fault,
     pub reaches_limit: bool,
 }
 
@@ -43,48 +44,42 @@ impl Surge {
         let recent: Series = series.iter().rev().take(3).copied().collect();
         let now = recent.quantile(0.5)?;
         let start = series.iter().rev().take_while(|it| it.value >= now * 0.6).last()?.time;
-        let level = level_since(signal, series, start)?;
-        let before = level.shift?.before;
+        let fault = fault_since(signal, series, start)?;
+        let before = fault.baseline?.value;
         let reaches_limit = limit.is_some_and(|limit| recent.iter().any(|it| it.value >= limit * AT_CPU_LIMIT));
         // Without a limit, many programs still cannot use more than one core.
-        let share = level.now / limit.unwrap_or(f64::from(workload.ready.max(1)));
+        let share = fault.now / limit.unwrap_or(f64::from(workload.ready.max(1)));
         let is_steep = STEEP_RISES
             .iter()
-            .any(|(least, factor)| share >= *least && level.now >= before * factor);
+            .any(|(least, factor)| share >= *least && fault.now >= before * factor);
         if !is_steep || last.time.duration_since(start).as_secs() < MIN_SURGE_SECONDS || is_of_start(workload, start) {
             return None;
         }
         let requests = index.cluster.series(&workload.resource, Signal::Requests);
-        let traffic = level_since(Signal::Requests, &requests, start).and_then(|it| it.shift);
-        let follows_traffic = traffic.is_some_and(|it| 2.0 * it.now * before > it.before * level.now);
-        (reaches_limit || !follows_traffic).then_some(Self { level, reaches_limit })
+        let traffic = fault_since(Signal::Requests, &requests, start).and_then(|it| Some((it.baseline?, it.now)));
+        let follows_traffic = traffic.is_some_and(|(usual, rate)| 2.0 * rate * before > usual.value * fault.now);
+        (reaches_limit || !follows_traffic).then_some(Self { fault, reaches_limit })
     }
 
     /// Returns the latency if it has risen together with the use of CPU.
-    pub(super) fn slowdown(self, signal: Signal, latency: &Series) -> Option<Level> {
-        let level = level_since(signal, latency, self.level.start)?;
+    pub(super) fn slowdown(self, signal: Signal, latency: &Series) -> Option<Fault> {
+        let fault = fault_since(signal, latency, self.fault.start)?;
         let (factor, seconds) = SLOWDOWN;
-        (level.now >= level.shift?.before * factor && level.amount() >= seconds).then_some(level)
+        (fault.now >= fault.baseline?.value * factor && fault.amount() >= seconds).then_some(fault)
     }
 }
 
 /// Compares the medians before and after a time.
-fn level_since(signal: Signal, series: &Series, start: Timestamp) -> Option<Level> {
+fn fault_since(signal: Signal, series: &Series, start: Timestamp) -> Option<Fault> {
     let (before, now) = (
         series.within(..start).quantile(0.45)?,
         series.within(start..).quantile(0.5)?,
     );
-    let lead = start.duration_since(series.first()?.time);
-    let shift = Some(Shift {
-        start,
-        lead,
-        before,
-        now,
-    });
-    Some(Level {
+    let length = start.duration_since(series.first()?.time);
+    Some(Fault {
         signal,
         now,
-        shift,
+        baseline: Some(Baseline { value: before, length }),
         start,
         end: series.last()?.time,
     })
@@ -111,25 +106,30 @@ fn is_of_start(workload: &Workload<'_>, rise: Timestamp) -> bool {
 }
 
 /// Returns the throttling, or else the use of CPU if it is at the limit.
-pub(super) fn cpu_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<Level> {
+pub(super) fn cpu_shortage(index: &Index<'_>, workload: &Workload<'_>) -> Option<Fault> {
     let replicas = f64::from(workload.ready.max(1));
-    let level = |signal: Signal, amount: f64| {
+    let fault = |signal: Signal, amount: f64| {
         let series = index.cluster.signals.get(&workload.resource, signal)?;
         // The kubelet gives a single point.
         let single = series.last().filter(|last| series.len() < 3 && last.value >= amount);
-        let single = single.map(|last| Level {
+        let single = single.map(|last| Fault {
             signal,
             now: last.value,
-            shift: None,
+            baseline: None,
             start: last.time,
             end: last.time,
         });
-        let level = Level::of(signal, series, Rise { amount, ..THROTTLING }, index.now).or(single)?;
-        let shift = level.shift.filter(|_| !is_of_start(workload, level.start));
-        Some(Level { shift, ..level })
+        let fault = Fault::of(signal, series, Rise { amount, ..THROTTLING }, index.now).or(single)?;
+        if is_of_start(workload, fault.start) {
+            return Some(Fault {
+                baseline: None,
+                ..fault
+            });
+        }
+        Some(fault)
     };
     let (signal, limit) = cpu_gauge(index, workload);
-    level(Signal::CpuThrottled, THROTTLING.amount * replicas).or_else(|| level(signal, limit? * AT_CPU_LIMIT))
+    fault(Signal::CpuThrottled, THROTTLING.amount * replicas).or_else(|| fault(signal, limit? * AT_CPU_LIMIT))
 }
 
 /// Returns the used share of the memory limit if nearly all of it is used.

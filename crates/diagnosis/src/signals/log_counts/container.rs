@@ -11,6 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{
     Pattern,
+    calls::{Calls, Totals},
     interval::{INTERVAL, Interval, interval_of, time_of},
     occurrences::{FirstLine, Occurrences, Sampled},
     routes::Routes,
@@ -71,6 +72,8 @@ pub(crate) struct ContainerCounts {
     pub wordings: Wordings,
     #[serde(default, skip_serializing_if = "Routes::is_empty")]
     pub routes: Routes,
+    #[serde(default, skip_serializing_if = "Calls::is_empty")]
+    pub calls: Calls,
     #[serde(default, skip_serializing_if = "Occurrences::is_empty")]
     pub(super) occurrences: Occurrences,
 }
@@ -121,10 +124,7 @@ impl ContainerCounts {
                 let is_work = !request.is_probe && (request.status.is_some() || is_first);
                 interval.lines += u32::from(!is_error && is_work);
                 interval.arrivals += u32::from(request.is_arrival);
-                interval.requests += u32::from(request.status.is_some());
-                interval.failed += u32::from(request.has_failed());
-                interval.rejected += u32::from(request.is_rejected());
-                interval.not_found += u32::from(request.status == Some(404));
+                interval.count(request);
                 durations.entry(interval_of(time)).or_default().extend(request.seconds);
                 self.routes.add(request, pod, time, || mask(text));
                 if is_error || request.has_failed() {
@@ -155,6 +155,7 @@ impl ContainerCounts {
                 }
             }
         }
+        self.calls.add(&lines);
         self.occurrences.add(pod, log, &firsts, &mask);
         self.wordings.add(pod, &messages, mask);
         for (start, durations) in durations {
@@ -275,6 +276,21 @@ impl ContainerCounts {
     /// Returns the start of the earliest interval that was read.
     pub(crate) fn start(&self) -> Option<Timestamp> {
         self.intervals.keys().next().copied().map(time_of)
+    }
+
+    /// Returns the start of the last interval that was read.
+    pub(crate) fn end(&self) -> Option<Timestamp> {
+        self.intervals.keys().next_back().copied().map(time_of)
+    }
+
+    /// Returns the start of the last `count` intervals with failed requests.
+    pub(crate) fn last_failures_since(&self, count: usize) -> Option<Timestamp> {
+        let failing = self.intervals.iter().rev().filter(|(_, it)| it.failed > 0);
+        failing.take(count).last().map(|(start, _)| time_of(*start))
+    }
+
+    pub(crate) fn totals_since(&self, time: Timestamp) -> Totals {
+        Totals::of(&self.intervals, time)
     }
 
     /// Returns the earliest time that was read in the logs with a pattern. The read of a busy

@@ -3,7 +3,7 @@
 use jiff::Timestamp;
 use serde::{Deserialize, Serialize};
 
-use crate::signals::series::quantile;
+use crate::{logs::requests::Request, signals::series::quantile};
 
 /// The length of an interval in seconds.
 pub(crate) const INTERVAL: i64 = 5;
@@ -26,6 +26,37 @@ pub(super) struct Interval {
 }
 
 impl Interval {
+    pub(super) fn count(&mut self, request: Request) {
+        self.requests += u32::from(request.status.is_some());
+        self.failed += u32::from(request.has_failed());
+        self.rejected += u32::from(request.is_rejected());
+        self.not_found += u32::from(request.status == Some(404));
+    }
+
+    /// Adds the requests of another log.
+    pub(super) fn merge(&mut self, other: Self) {
+        let (old, new) = (self.timed as f32, other.timed as f32);
+        for (value, added) in self.latency.iter_mut().zip(other.latency) {
+            *value = (*value * old + added * new) / (old + new).max(1.0);
+        }
+        self.arrivals = self.arrivals.saturating_add(other.arrivals);
+        self.requests = self.requests.saturating_add(other.requests);
+        self.failed = self.failed.saturating_add(other.failed);
+        self.rejected = self.rejected.saturating_add(other.rejected);
+        self.not_found = self.not_found.saturating_add(other.not_found);
+        self.timed = self.timed.saturating_add(other.timed);
+    }
+
+    /// Adds the requests that only the callers have logged. A server writes no line for a request
+    /// that it refuses, or during which it dies.
+    pub(super) fn complete(&mut self, calls: Self) {
+        if self.requests == 0 || calls.failed > self.failed {
+            let unlogged = calls.failed.saturating_sub(self.failed);
+            self.requests = calls.requests.max(self.requests.saturating_add(unlogged));
+            self.failed += unlogged;
+        }
+    }
+
     pub(super) fn unanswered(self) -> Self {
         Self {
             requests: self.arrivals,
