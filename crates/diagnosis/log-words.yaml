@@ -200,6 +200,8 @@ terms:
 texts:
   # --- Compared with a line in lower case ---
 
+  # A parent reports that its child was killed.
+  kills: ["signal 9", sigkill]
   # A proxy cannot load its configuration. The text that tells most comes first.
   rejectedConfiguration:
     [unknown keyword, unknown directive, "[emerg]", "] : parsing [", error reloading, reloading failed,

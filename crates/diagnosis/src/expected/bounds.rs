@@ -111,13 +111,19 @@ fn is_routine(index: &Index<'_>, loss: &Loss) -> bool {
 /// that. Only the loss of a route can give it more than two minutes. The outage of a backend gives
 /// it none, because the router can fail the requests of other teams, too.
 pub(super) fn lost_backend(index: &Index<'_>, symptom: &Symptom) -> Option<Expectation> {
-    if !passes_on_errors(index, symptom) {
+    let (own, start) = (&symptom.resource, symptom.start()?);
+    let is_router = passes_on_errors(index, symptom);
+    let mut calls = index.cluster.log_counts.calls_to(own);
+    // The same errors count for the backend, if the log of the router names it.
+    let is_backend = symptom.cause == Cause::RequestsFail
+        && calls.any(|(_, call)| call.totals_since(start).are_unanswered())
+        && !has_own_error(symptom);
+    if !is_router && !is_backend {
         return None;
     }
-    let (router, start) = (index.workload(&symptom.resource)?, symptom.start()?);
-    let routine = index
-        .all_losses()
-        .filter(|it| includes(it, start) && is_routine(index, it));
+    let router = index.workload(own)?;
+    let losses = index.all_losses().filter(|it| is_router || it.workloads.contains(own));
+    let routine = losses.filter(|it| includes(it, start) && is_routine(index, it));
     let ends = routine.map(|loss| {
         let end = match loss.period.until {
             Some(ready) => next_try(router, loss.period.since, ready),

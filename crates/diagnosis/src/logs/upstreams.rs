@@ -62,7 +62,9 @@ fn traefik(line: &str) -> Option<&str> {
     let (rest, url) = rest.rsplit_once("\" \"")?;
     let (rest, _router) = rest.rsplit_once(" \"")?;
     let is_number = |text: &str| text.parse::<u64>().is_ok();
-    (is_number(duration) && is_number(rest.rsplit(' ').next()?) && url.contains("://")).then_some(url)
+    // Without the count of requests, the two quoted fields can be the client's headers.
+    let (_, count) = rest.rsplit_once("\" ")?;
+    (is_number(duration) && is_number(count) && url.contains("://")).then_some(url)
 }
 
 /// Reads `"%UPSTREAM_HOST%"`, with which the default format ends.

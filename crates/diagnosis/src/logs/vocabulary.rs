@@ -123,6 +123,7 @@ pub(crate) struct TextLists {
     pub probe_paths: Texts,
     pub grpc_failures: Texts,
     pub outgoing: Texts,
+    pub kills: Texts,
     pub rejected_configuration: Texts,
     pub chain_starts: Texts,
     pub frame_starts: Texts,

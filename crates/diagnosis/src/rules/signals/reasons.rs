@@ -1,7 +1,7 @@
 //! Reasons for failed requests about which a workload logs no new error.
 
 use jiff::SignedDuration;
-use opsdeck_api::Phrase;
+use opsdeck_api::{Phrase, phrase};
 
 use super::{
     calls::has_started_before,
@@ -12,8 +12,10 @@ use crate::{
     logs::vocabulary::TEXTS,
     model::{Evidence, Fix, Verb, time::after},
     rules::routers::is_router,
+    signals::MAX_SIGNAL_AGE,
 };
 
+const MIN_KILLS: u32 = 3;
 /// A program that refuses requests for longer is not merely starting.
 const MAX_START_TIME: SignedDuration = SignedDuration::from_mins(10);
 
@@ -24,7 +26,32 @@ pub(super) struct Reason {
 }
 
 pub(super) fn find(index: &Index<'_>, origin: &Origin<'_, '_>) -> Option<Reason> {
-    rejected_configuration(index, origin).or_else(|| missing_probe(index, origin))
+    killed_processes(index, origin)
+        .or_else(|| rejected_configuration(index, origin))
+        .or_else(|| missing_probe(index, origin))
+}
+
+/// At its memory limit, the kernel can kill a child process and leave the container running.
+fn killed_processes(index: &Index<'_>, origin: &Origin<'_, '_>) -> Option<Reason> {
+    let workload = origin.workload;
+    workload.containers().find_map(|container| {
+        let name = &container.name;
+        let limit = &container.resources.as_ref()?.limits.as_ref()?.get("memory")?.0;
+        let counts = index.cluster.log_counts.of_container(&workload.resource, name)?;
+        let (_, kill) = counts.messages().find(|(_, it)| {
+            it.pattern.total_since(origin.start) >= MIN_KILLS
+                && index.age(it.latest.last) <= MAX_SIGNAL_AGE
+                && TEXTS.kills.occur_in(&it.line().to_lowercase())
+        })?;
+        let quote = Evidence::log(workload.resource.clone(), kill.line()).in_container(name);
+        Some(Reason {
+            text: phrase!(
+                "Processes in the container {name} are being killed, probably at its memory limit of {limit}."
+            ),
+            quote: Some(quote.at(Some(kill.latest.start))),
+            fix: Fix::new("Raise the memory limit, or find out what uses the memory.").edit(&workload.resource),
+        })
+    })
 }
 
 /// A proxy that cannot reload its configuration keeps the addresses of pods that are gone.

@@ -215,6 +215,56 @@ fn new_pods_without_probe_are_explained() {
 }
 
 #[test]
+fn killed_children_point_to_memory_limit() {
+    let kill = "WARNING: child 19 exited on signal 9 (SIGKILL)";
+    let shop = shop_with("traefik", false).breaks("orders", "", kill);
+    let finding = with_proxy(shop, "traefik", FORMATS[0], 3).only("orders", Cause::RequestsFail);
+    assert_eq!(finding.evidence[0].text, kill);
+    crate::assert_says(&finding, &["memory limit of 100M"]);
+}
+
+#[test]
+fn rejected_configuration_of_proxy_is_quoted() {
+    let error = "[ALERT] (214) : parsing [/etc/haproxy/haproxy.cfg:148] : unknown keyword 'http-respons'";
+    let shop = Shop::new(|app| app.name = if app.name == "mail" { "haproxy" } else { app.name });
+    let shop = shop.log("haproxy", 300, |second| match second {
+        ..=FAULT => UNROUTED.into(),
+        100 => error.into(),
+        _ => OK.into(),
+    });
+    assert_eq!(shop.only("haproxy", Cause::RequestsFail).evidence[0].text, error);
+}
+
+#[test]
+fn refused_adapter_explains_missing_metrics() {
+    let objects = "
+kind: HorizontalPodAutoscaler
+metadata: {name: web, namespace: portal}
+spec: {maxReplicas: 5, scaleTargetRef: {kind: Deployment, name: web}}
+status:
+  conditions:
+  - type: ScalingActive
+    status: 'False'
+    reason: FailedGetPodsMetric
+    message: unable to fetch metrics from custom metrics API
+    lastTransitionTime: '2026-01-01T11:50:00Z'
+---
+apiVersion: apiregistration.k8s.io/v1
+kind: APIService
+metadata: {name: v1beta1.custom.metrics.k8s.io}
+spec: {service: {name: mail, namespace: shop}}
+status: {conditions: [{type: Available, status: 'True'}]}";
+    let adapter = app("mail", "").objects();
+    let all = Vec::from_iter(adapter.iter().map(Value::to_string).chain([objects.to_owned()]));
+    let shop = || Shop(crate::cluster(&all.join("\n---\n")));
+    let error = "ERROR unable to fetch metrics: unknown response code 401";
+    let failing = shop().log("mail", 300, |second| if second % 15 == 0 { error } else { "" }.into());
+    let finding = failing.only("mail", Cause::AutoscalerMetricsUnavailable);
+    assert_eq!(finding.evidence[0].text, error);
+    shop().only("web", Cause::AutoscalerMetricsUnavailable);
+}
+
+#[test]
 fn ended_error_of_other_callee_is_separate() {
     let shop = with_caller(shop_with("shop", false), "shop", |second| match second {
         200..250 => format!("{}\n{FAILED}", FAILED_CALL.replace("orders", "mail")),
