@@ -1,9 +1,11 @@
 //! Tests of failing and slow requests while all pods are ready.
 
+mod calls;
 mod dns;
 mod episodes;
 mod hints;
 mod history;
+mod innocent;
 mod neighbors;
 mod reasons;
 mod restarts;
