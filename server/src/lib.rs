@@ -5,6 +5,7 @@
 
 mod alert_audit;
 pub mod auth;
+pub mod code_fix_port;
 pub mod file_watch;
 pub mod http;
 pub mod mcp;

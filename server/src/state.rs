@@ -58,6 +58,8 @@ pub struct App {
     pub tracker: Option<Arc<opsdeck_controllers::tracker::Tracker>>,
     /// None without a cluster that has the tokens.
     pub source_code: Option<Arc<opsdeck_controllers::source_code::SourceCode>>,
+    /// None if no coding agent is set up.
+    pub code_fixes: Option<Arc<opsdeck_controllers::code_fixes::Runner>>,
     pub notifications: Arc<Directory>,
     pub retention: retention::Settings,
     pub access: AccessControl,
@@ -208,6 +210,7 @@ impl App {
             explainer: None,
             tracker: None,
             source_code: None,
+            code_fixes: None,
             notifications: Arc::default(),
             retention: retention::Settings::default(),
             events: EventRelay::default(),

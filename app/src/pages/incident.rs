@@ -54,7 +54,7 @@ use opsdeck_api::{
     fix::IncidentFixes,
     incident::{INCIDENTS, IncidentItem, StatePeriod},
     insight::InsightItem,
-    investigation::{IncidentInvestigations, RUN_PROVIDER},
+    investigation::IncidentInvestigations,
     member::IncidentMembers,
     notification::IncidentNotifications,
     on_call::OnCall,
@@ -167,7 +167,7 @@ fn page(logs: Option<AnyView>) -> AnyView {
             insights.get().await.map(|list| list.items),
             &mut errors,
         );
-        insights.retain(|insight| insight.provider != RUN_PROVIDER);
+        insights.retain(|insight| !opsdeck_api::insight::stores_run(&insight.provider));
         let diagnosis: IncidentDiagnosis = loaded(tr("the diagnosis"), report.get().await, &mut errors);
         let (code_path, mut loaded_code) = (untrack(route("/code")), None);
         if diagnosis.has_code && tab.get_untracked() == Tab::Overview {

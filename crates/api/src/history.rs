@@ -96,6 +96,11 @@ pub enum Happening {
         step: FixStep,
         fix: EventFix,
     },
+    /// A step in the run of a coding agent. `run` is its number.
+    CodeFix {
+        step: CodeFixStep,
+        run: usize,
+    },
     /// `opsdeck fix` has reported a change, which the server cannot verify.
     FixReported,
     /// A fix has stopped the workload, and a person must act.
@@ -156,6 +161,19 @@ pub enum FixStep {
     Refused,
     Expired,
     Withdrawn,
+}
+
+#[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]
+#[serde(rename_all = "camelCase")]
+pub enum CodeFixStep {
+    Started,
+    Stopped,
+    Ready,
+    NoChange,
+    Refused,
+    Failed,
+    Approved,
+    Discarded,
 }
 
 #[derive(Clone, Copy, Debug, Deserialize, Eq, PartialEq, Serialize, ToSchema)]

@@ -168,3 +168,8 @@ mod tests {
         assert_eq!(evidence, [event, log]);
     }
 }
+
+/// Returns whether the insights of a provider only store a run, and have no analysis.
+pub fn stores_run(provider: &str) -> bool {
+    [crate::investigation::RUN_PROVIDER, crate::code_fix::CODE_FIX_PROVIDER].contains(&provider)
+}

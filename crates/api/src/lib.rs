@@ -20,6 +20,7 @@ pub mod change;
 pub mod clue;
 pub mod cluster;
 pub mod code;
+pub mod code_fix;
 pub mod controller;
 pub mod dependency;
 pub mod diagnosis;

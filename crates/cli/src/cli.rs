@@ -2,6 +2,8 @@
 
 pub mod aiops;
 pub mod changes;
+pub mod code_fix_pod;
+pub mod code_fixes;
 pub mod completions;
 pub mod config_check;
 pub mod config_convert;
@@ -43,6 +45,7 @@ pub mod verify;
 
 use self::{
     changes::ChangesArgs,
+    code_fix_pod::CodeFixPodArgs,
     completions::CompletionsArgs,
     config_check::ConfigCommand,
     diagnose::DiagnoseArgs,
@@ -123,6 +126,9 @@ pub enum Command {
     /// Put load on this machine until a given time. The stress pods of drills run this command.
     #[command(hide = true)]
     Stress(StressArgs),
+    /// Get the repository for a coding agent, or upload its edits. Its pod runs this command.
+    #[command(hide = true)]
+    CodeFixPod(CodeFixPodArgs),
 }
 
 // === impl Cli ===

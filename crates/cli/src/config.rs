@@ -95,6 +95,8 @@ pub struct Config {
     pub source: SourceConfig,
     pub controllers: BTreeSet<Name>,
     pub fixes: FixConfig,
+    /// None if no coding agent is set up.
+    pub code_fixes: Option<crate::cli::code_fixes::CodeFixConfig>,
     pub notifications: NotificationConfig,
     pub alertmanager: Option<Alertmanager>,
     pub prometheus: Option<Prometheus>,
@@ -248,6 +250,7 @@ impl Config {
             aiops_instance: None,
             source,
             fixes: FixConfig::default(),
+            code_fixes: None,
             notifications: NotificationConfig::default(),
             alertmanager: None,
             prometheus: None,
@@ -324,6 +327,9 @@ impl TryFrom<ServeArgs> for Config {
         };
         let instances = args.instances.settings(&source)?;
         let aiops_instance = args.aiops.instance(has_cluster, !instances.namespaces.is_empty())?;
+        let mut fixes = fix_config(args.remediation, has_cluster)?;
+        let explanations = args.explanations.config()?;
+        let code_fixes = (args.code_fixes).config(&mut fixes, explanations.as_ref(), has_cluster)?;
         let default_listen = SocketAddr::from((Ipv6Addr::UNSPECIFIED, args.port.unwrap_or(DEFAULT_PORT)));
         Ok(Self {
             drills: args.drills.settings(&source)?,
@@ -347,14 +353,15 @@ impl TryFrom<ServeArgs> for Config {
             links: parse_links(args.links.as_deref())?,
             installation,
             source,
-            fixes: fix_config(args.remediation, has_cluster)?,
+            fixes,
+            code_fixes,
             notifications: args.notifications.try_into()?,
             alertmanager: args.prometheus.alertmanager()?,
             prometheus,
             prometheus_signals,
             rules,
             single_run_incidents: args.single_run_incidents,
-            explanations: args.explanations.config()?,
+            explanations,
             instances,
             aiops_instance,
             retention: retention::Settings {

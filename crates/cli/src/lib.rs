@@ -69,6 +69,7 @@ pub fn main() -> ExitCode {
         Command::Rbac(args) => manifests::print_rbac(&args),
         Command::Healthcheck(args) => healthcheck::run(&args),
         Command::Stress(args) => stress::run(&args),
+        Command::CodeFixPod(args) => cli::code_fix_pod::run(&args),
         Command::Completions(args) => completions::run(&args),
     };
     // Writes the queued lines before the error message.

@@ -1,6 +1,7 @@
 //! Runs the server: opens the source, starts the listeners and shuts down on a signal.
 
 mod aiops;
+mod code_fixes;
 mod controllers;
 mod explanations;
 mod fixes;
@@ -76,6 +77,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         Some(address) => Some(socket::bind("--metrics-listen", address).await?),
         None => None,
     };
+    let code_fix_socket = code_fixes::bind(&config).await?;
     let fixes = fixes::open(&config, &opened, catalog.snapshot().own_namespace()).await?;
     fixes.store.follow_keys(LoadedKeys::new(config.access.keys.clone()));
     let location = opened.location(&config, silences::FILE, &config.fixes.secret).await?;
@@ -101,6 +103,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         fleet,
         tracker,
         source_code,
+        code_fixes,
         api,
     } = controllers::start(
         &config,
@@ -129,6 +132,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         executor: fixes.executor,
         tracker,
         source_code,
+        code_fixes,
         explainer,
         retention: config.retention,
         notifications,
@@ -211,6 +215,9 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
         };
         let routes = rest::metrics_routes(app.clone(), config.metrics_access.key);
         tokio::spawn(metrics_listener.serve(routes, pending()));
+    }
+    if let (Some(runner), Some(socket)) = (app.code_fixes.clone(), code_fix_socket) {
+        tokio::spawn(opsdeck_server::code_fix_port::serve(app.clone(), runner, socket));
     }
     let shutdown = shutdown_signal(app.shutdown.clone(), config.drain_delay)?;
     let address = listener.socket.local_addr()?;

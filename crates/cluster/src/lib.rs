@@ -12,6 +12,7 @@ pub mod executor;
 pub mod files;
 mod identity;
 pub mod instances;
+pub mod jobs;
 pub mod journal;
 pub mod lease;
 pub mod log_reader;

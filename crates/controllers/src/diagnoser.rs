@@ -48,6 +48,8 @@ pub struct Diagnoser {
     /// The terminal shows expected states, and a server opens no incidents for them.
     shows_expected: bool,
     reports_single_runs: bool,
+    /// The namespace of the Jobs of coding agents, whose runs show their own failures.
+    work_namespace: Option<String>,
     owner_label: Option<String>,
     /// The first end of an expected state.
     expected_until: Option<Instant>,
@@ -99,6 +101,7 @@ impl Diagnoser {
             past: Arc::default(),
             shows_expected: pace == Pace::Terminal,
             reports_single_runs: false,
+            work_namespace: None,
             owner_label: None,
             expected_until: None,
             took: Duration::ZERO,
@@ -140,6 +143,12 @@ impl Diagnoser {
 
     pub fn reporting_single_runs(mut self, is_on: bool) -> Self {
         self.reports_single_runs = is_on;
+        self
+    }
+
+    #[must_use]
+    pub fn with_work_namespace(mut self, namespace: Option<String>) -> Self {
+        self.work_namespace = namespace;
         self
     }
 
@@ -207,6 +216,9 @@ impl Diagnoser {
         self.credentials
             .add_for_fixes(&diagnosis, &mut cluster, &self.watches)
             .await;
+        if let Some(namespace) = &self.work_namespace {
+            diagnosis.findings.retain(|it| it.resource.namespace != *namespace);
+        }
         let mut expected_until = None;
         if !self.shows_expected {
             expected_until = diagnosis.withhold_expected(self.reports_single_runs);

@@ -2,6 +2,7 @@
 
 pub mod alerts;
 pub mod approvals;
+pub mod code_fixes;
 pub mod decisions;
 pub mod diagnoser;
 pub mod doctor;
@@ -72,6 +73,7 @@ opsdeck_api::words! {
         Takeover = "takeover",
         Tracker = "issue-tracker",
         SourceRepositories = "source-repositories",
+        CodeFixes = "code-fixes",
         Simulator = "simulator",
     }
 }
@@ -118,6 +120,8 @@ pub struct Setup {
     pub tracker: Option<Arc<tracker::Tracker>>,
     /// None for an embedded store, whose SourceRepositories are copies.
     pub source_code: Option<Arc<source_code::SourceCode>>,
+    /// None if no coding agent is set up.
+    pub code_fixes: Option<Arc<code_fixes::Runner>>,
     /// None if nobody is limited to namespaces.
     pub readers: Option<Arc<dyn Readers>>,
     pub clock: Clock,
@@ -150,6 +154,7 @@ impl Name {
             Self::Takeover => Some("Takes Anomalies, hand-made Issues, and what the ChatCLI operator has left"),
             Self::Tracker => Some("Follows the issues that people have opened. Needs --issue-repositories"),
             Self::SourceRepositories => Some("Writes into each SourceRepository whether it can be read"),
+            Self::CodeFixes => Some("Runs coding agents, and opens their pull requests. Needs --code-fixes"),
             Self::Simulator => None,
         }
     }
@@ -208,6 +213,7 @@ impl Setup {
                 self.directory.dashboard_url.clone(),
             )),
             Name::SourceRepositories => Box::new(source_code::SourceRepositories::new(self.source_code.take()?)),
+            Name::CodeFixes => Box::new(code_fixes::CodeFixes(self.code_fixes.take()?)),
             Name::Simulator => Box::new(simulator::Simulator::new(
                 self.embedded.clone()?,
                 self.simulated.take()?,

@@ -54,7 +54,7 @@ pub struct Tracker {
 #[derive(Clone, Debug)]
 pub struct Target {
     pub workload: ResourceRef,
-    pub(crate) repository: Option<String>,
+    pub repository: Option<String>,
 }
 
 /// Parses the JSON of `--issue-repositories`.

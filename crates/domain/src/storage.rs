@@ -4,5 +4,6 @@ pub mod cipher;
 pub mod imported;
 pub mod object;
 pub mod planned_write;
+pub mod runs;
 pub mod stored;
 pub mod wire;

@@ -24,6 +24,17 @@ pub struct Description {
     pub diff: Vec<String>,
     /// The steps of the fix that a commit cannot make, such as the deletion of a stuck pod.
     pub remaining_steps: Vec<String>,
+    /// None unless a coding agent has written the change.
+    pub agent: Option<AgentWork>,
+}
+
+#[derive(Clone, Debug, Default)]
+pub struct AgentWork {
+    pub summary: String,
+    /// The page of the issue, as the Git server has named it.
+    pub issue: String,
+    /// The person who has read the diff.
+    pub approved_by: String,
 }
 
 impl Description {
@@ -34,6 +45,9 @@ impl Description {
 
     pub fn markdown(&self) -> String {
         let origin = format!("Incident: {}\nRequested by: {}", self.incident, self.requested_by);
+        if let Some(agent) = &self.agent {
+            return agent.markdown(&origin);
+        }
         let sections = [
             ("Before you merge", "text", self.warnings.join("\n")),
             ("Reverted commits", "text", self.commits.join("\n")),
@@ -49,6 +63,20 @@ impl Description {
         let ending =
             "After the merge, Opsdeck waits until the cluster has the change, and checks that the problem is gone.\n";
         sections.chain([ending.to_owned()]).collect()
+    }
+}
+
+impl AgentWork {
+    /// Has no word that would close the issue at the merge, because the fix is not deployed then.
+    fn markdown(&self, origin: &str) -> String {
+        let origin = code_block("text", &format!("{origin}\nDiff read by: {}", self.approved_by));
+        format!(
+            "A coding agent wrote this change for {}. Its task quoted logs, which anybody can influence: review \
+             it like code from a stranger.\n\n## The agent's summary (unverified)\n\n{}\n## Origin\n\n{origin}\n\
+             After the merge, Opsdeck waits for a release that contains it, and watches for the error.\n",
+            self.issue,
+            code_block("text", &self.summary)
+        )
     }
 }
 

@@ -29,7 +29,7 @@ use splice::Obstacle;
 use std::collections::{BTreeMap, BTreeSet};
 
 /// Larger files are generated, such as bundles of CRDs.
-pub(crate) const MAX_FILE_BYTES: usize = 512 * 1024;
+pub const MAX_FILE_BYTES: usize = 512 * 1024;
 /// A refusal lists no more places than this.
 const MAX_LISTED_PLACES: usize = 5;
 

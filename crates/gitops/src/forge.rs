@@ -2,6 +2,7 @@
 
 mod api;
 mod app;
+mod archive;
 mod changes;
 mod files;
 mod gitea;
@@ -13,7 +14,9 @@ mod pages;
 mod trees;
 
 pub use app::App;
+pub use archive::MAX_ARCHIVE_BYTES;
 pub(crate) use files::BlobIds;
+pub use files::Original;
 pub(crate) use history::LOG_LENGTH;
 pub use issues::{Issues, NewIssue, RemoteIssue};
 pub(crate) use pages::Page;
@@ -162,7 +165,7 @@ impl Repository {
     }
 
     /// Selects the default branch, unless another one is registered.
-    pub(crate) fn or_default_branch(mut self) -> Self {
+    pub fn or_default_branch(mut self) -> Self {
         if self.registration.branch.is_empty() {
             self.registration.branch.clone_from(&self.default_branch);
         }

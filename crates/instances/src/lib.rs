@@ -28,7 +28,10 @@ pub use desired::{Desired, Settings, desired};
 pub use encryption::key_secret;
 pub use metadata::FINALIZER;
 pub use name::InstanceName;
-pub use objects::{Object, ObjectKind, bindings::binding_names, claim::claim_name, extras::ServiceMonitor};
+pub use objects::{
+    Object, ObjectKind, bindings::binding_names, claim::claim_name, extras::ServiceMonitor,
+    pod::security::container_context,
+};
 pub use references::{Observed, References, SecretKey, references};
 pub use status::{Probe, ProbeOutcome, REPROBE, condition, should_probe, status};
 pub use watching::{WatchGrant, may_watch, watched_namespaces};

@@ -5,9 +5,11 @@ pub(crate) mod originals;
 mod response;
 mod url;
 
-pub use self::url::{InvalidUrl, ModelUrl};
-use self::{
+pub use self::{
     api::Api,
+    url::{InvalidUrl, ModelUrl},
+};
+use self::{
     originals::Originals,
     response::{Message, Stop},
 };
@@ -146,18 +148,25 @@ impl Endpoint {
         if let Some(members) = body.as_object_mut().filter(|_| !dialect.has_optional) {
             members.retain(|name, _| !Dialect::OPTIONAL.contains(&name.as_str()));
         }
-        let mut request = Request::new(Bytes::from(body.to_string()));
+        let mut request = self.post(dialect.api, body.to_string().into(), key)?;
+        if dialect.has_updates {
+            let beta = HeaderValue::from_static(UPDATES_BETA);
+            request.headers_mut().insert("anthropic-beta", beta);
+        }
+        Ok(request)
+    }
+
+    /// Returns a request with the URL and the headers of an API.
+    pub fn post(&self, api: Api, body: Bytes, key: Option<&str>) -> Result<Request<Bytes>, Error> {
+        let mut request = Request::new(body);
         *request.method_mut() = Method::POST;
-        *request.uri_mut() = self.url.of(dialect.api).clone();
+        *request.uri_mut() = self.url.of(api).clone();
         let headers = request.headers_mut();
         headers.insert(header::CONTENT_TYPE, HeaderValue::from_static("application/json"));
         let (mut name, mut scheme) = ("authorization", "Bearer ");
-        if dialect.api == Api::Messages {
+        if api == Api::Messages {
             headers.insert("anthropic-version", HeaderValue::from_static("2023-06-01"));
             (name, scheme) = ("x-api-key", "");
-        }
-        if dialect.has_updates {
-            headers.insert("anthropic-beta", HeaderValue::from_static(UPDATES_BETA));
         }
         if let Some(key) = key {
             let mut value = HeaderValue::try_from(format!("{scheme}{key}")).map_err(|_| Error::InvalidKey)?;

@@ -17,7 +17,7 @@ mod scope;
 pub mod step;
 mod text;
 
-pub use endpoint::{Endpoint, InvalidUrl, Key, ModelUrl};
+pub use endpoint::{Api, Endpoint, InvalidUrl, Key, ModelUrl};
 pub use error::Error;
 pub use facts::{Facts, was_tried};
 pub use question::{DEFAULT_ANSWER_TOKENS, Question};
@@ -90,6 +90,14 @@ impl Model {
             backend: Backend::Instance(Instance(Arc::new(move || Box::pin(resolve())))),
             timeout: TIMEOUT,
             originals: Arc::default(),
+        }
+    }
+
+    /// Returns None for an Instance, which has no HTTP API.
+    pub fn http_api(&self) -> Option<(&Endpoint, &Client)> {
+        match &self.backend {
+            Backend::Endpoint(endpoint, client) => Some((endpoint, client)),
+            Backend::Instance(_) => None,
         }
     }
 

@@ -10,7 +10,7 @@ use crate::{
 };
 use bytes::Bytes;
 use http::{HeaderValue, Request, Response, Uri, header};
-use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited};
+use http_body_util::{BodyExt as _, Full, LengthLimitError, Limited, combinators::BoxBody};
 use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder, MaybeHttpsStream};
 use hyper_util::{
     client::legacy,
@@ -54,6 +54,19 @@ pub struct Limits {
     /// Covers everything from the DNS lookup to the last byte of the response.
     pub timeout: Duration,
     pub max_response_bytes: usize,
+}
+
+/// The body of a response that is still arriving.
+#[derive(OpaqueDebug)]
+pub struct Chunks {
+    body: BoxBody<Bytes, BoxError>,
+    exchange: Exchange,
+}
+
+struct Exchange {
+    host: String,
+    deadline: Instant,
+    limits: Limits,
 }
 
 /// The messages name the host, but never the path, which can be a credential.
@@ -196,34 +209,70 @@ impl Client {
         if let Some(refusal) = self.pauses.refusal(destination, Instant::now()) {
             return Ok(refusal);
         }
-        let response = self.send_now(request, limits).await?;
+        let (head, body) = self.stream(request, limits).await?.into_parts();
+        let response = Response::from_parts(head, body.all().await?);
         self.pauses.note(destination, &pacing, &response, Instant::now());
         Ok(response)
     }
 
-    async fn send_now(&self, mut request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, Error> {
-        let host = request.uri().host().unwrap_or_default().to_owned();
+    /// Returns a response as soon as its head has arrived, and ignores pauses. The limits also apply
+    /// to its body.
+    pub async fn stream(&self, mut request: Request<Bytes>, limits: Limits) -> Result<Response<Chunks>, Error> {
         let user_agent = HeaderValue::from_static(USER_AGENT);
         request.headers_mut().entry(header::USER_AGENT).or_insert(user_agent);
-        match timeout(limits.timeout, self.exchange(request, limits)).await {
-            Ok(response) => response.map_err(|error| match find_cause::<LengthLimitError>(&*error) {
-                Some(_) => Error::TooLarge {
-                    host,
-                    limit: limits.max_response_bytes,
-                },
-                None => Error::from_cause(&host, &*error),
-            }),
-            Err(_) => Err(Error::Timeout {
-                host,
-                timeout: limits.timeout,
-            }),
+        let exchange = Exchange {
+            host: request.uri().host().unwrap_or_default().to_owned(),
+            deadline: Instant::now() + limits.timeout,
+            limits,
+        };
+        let response = exchange.in_time(self.pool.request(request.map(Full::new))).await?;
+        let response = response.map_err(|error| Error::from_cause(&exchange.host, &error))?;
+        Ok(response.map(|body| Chunks {
+            body: Limited::new(body, limits.max_response_bytes).boxed(),
+            exchange,
+        }))
+    }
+}
+
+// === impl Chunks ===
+
+impl Chunks {
+    /// Returns None at the end of the body.
+    pub async fn next(&mut self) -> Result<Option<Bytes>, Error> {
+        while let Some(frame) = self.exchange.in_time(self.body.frame()).await? {
+            let frame = frame.map_err(|error| self.exchange.explain(&*error))?;
+            if let Ok(bytes) = frame.into_data() {
+                return Ok(Some(bytes));
+            }
         }
+        Ok(None)
     }
 
-    async fn exchange(&self, request: Request<Bytes>, limits: Limits) -> Result<Response<Bytes>, BoxError> {
-        let (head, body) = self.pool.request(request.map(Full::new)).await?.into_parts();
-        let body = Limited::new(body, limits.max_response_bytes).collect().await?;
-        Ok(Response::from_parts(head, body.to_bytes()))
+    pub async fn all(self) -> Result<Bytes, Error> {
+        let collected = self.exchange.in_time(self.body.collect()).await?;
+        Ok(collected.map_err(|error| self.exchange.explain(&*error))?.to_bytes())
+    }
+}
+
+// === impl Exchange ===
+
+impl Exchange {
+    async fn in_time<F: Future>(&self, step: F) -> Result<F::Output, Error> {
+        let rest = self.deadline.saturating_duration_since(Instant::now());
+        timeout(rest, step).await.map_err(|_| Error::Timeout {
+            host: self.host.clone(),
+            timeout: self.limits.timeout,
+        })
+    }
+
+    fn explain(&self, error: &(dyn std::error::Error + 'static)) -> Error {
+        match find_cause::<LengthLimitError>(error) {
+            Some(_) => Error::TooLarge {
+                host: self.host.clone(),
+                limit: self.limits.max_response_bytes,
+            },
+            None => Error::from_cause(&self.host, error),
+        }
     }
 }
 

@@ -12,7 +12,7 @@ pub mod pacing;
 pub mod proxy;
 pub mod trust;
 
-pub use client::{Client, Connection, Error, Limits};
+pub use client::{Chunks, Client, Connection, Error, Limits};
 
 /// Returns the innermost cause of an error, which says more than "client error".
 pub fn root_cause(mut error: &dyn std::error::Error) -> String {

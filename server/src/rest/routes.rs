@@ -11,6 +11,7 @@ pub(super) mod bulk;
 pub(super) mod changes;
 pub(super) mod clusters;
 pub(super) mod code;
+mod code_fixes;
 mod controllers;
 pub(super) mod diagnosis;
 pub(super) mod doctor;
@@ -110,6 +111,11 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, || routes!(judgements::declare_incident)),
         (OPERATOR, || routes!(tracker::get_incident_draft)),
         (OPERATOR, || routes!(tracker::open_incident_issue)),
+        (VIEWER, || routes!(code_fixes::list_code_fixes)),
+        (OPERATOR, || routes!(code_fixes::start::start_code_fix)),
+        (OPERATOR, || routes!(code_fixes::stop_code_fix)),
+        (OPERATOR, || routes!(code_fixes::publish_code_fix)),
+        (OPERATOR, || routes!(code_fixes::discard_code_fix)),
         (VIEWER, || routes!(log_rules::get_incident_patterns)),
         (OPERATOR, || routes!(log_rules::name_incident_cause)),
         (VIEWER, || routes!(log_rules::list_log_rules)),
@@ -189,6 +195,7 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, || routes!(postmortems::update_follow_up)),
         (OPERATOR, || routes!(tracker::get_follow_up_draft)),
         (OPERATOR, || routes!(tracker::open_follow_up_issue)),
+        (OPERATOR, || routes!(code_fixes::start::start_follow_up_code_fix)),
         (OPERATOR, || routes!(postmortems::acknowledge_human_action)),
         (VIEWER, || routes!(analytics::get_summary)),
         (VIEWER, || routes!(analytics::get_mttd)),

@@ -144,6 +144,8 @@ pub struct ServeArgs {
     pub notifications: NotificationArgs,
     #[command(flatten, next_help_heading = "Fixes and Git")]
     pub remediation: RemediationArgs,
+    #[command(flatten)]
+    pub code_fixes: super::code_fixes::CodeFixArgs,
     #[command(flatten, next_help_heading = "Models")]
     pub explanations: ExplanationArgs,
     #[command(flatten, next_help_heading = "Masking and allowlists")]

@@ -20,6 +20,7 @@ use opsdeck_cluster::{
 use opsdeck_controllers::{
     Name, Setup,
     alerts::Intake,
+    code_fixes::Runner,
     diagnoser::Diagnoser,
     drills::Drills,
     explanations::{Explainer, Explanations},
@@ -57,6 +58,7 @@ pub(super) struct Started {
     pub fleet: Arc<Fleet>,
     pub tracker: Option<Arc<Tracker>>,
     pub source_code: Option<Arc<SourceCode>>,
+    pub code_fixes: Option<Arc<Runner>>,
     /// Takes the server, whose API the tools of investigations call.
     pub api: Arc<OnceLock<Arc<dyn Api>>>,
 }
@@ -98,6 +100,7 @@ pub(super) async fn start(
         api: api.clone(),
     });
     let hub = hub(config, opened, fleet.clone()).await?;
+    let code_fixes = super::code_fixes::runner(config, opened, fixes)?;
     let mut setup = Setup {
         selected: config.controllers.clone(),
         catalog: catalog.clone(),
@@ -123,6 +126,7 @@ pub(super) async fn start(
         }),
         tracker: None,
         source_code: None,
+        code_fixes: code_fixes.clone(),
         readers: Some(Arc::new(config.access.readers())),
         clock: Clock::system(),
     };
@@ -167,6 +171,7 @@ pub(super) async fn start(
         fleet,
         tracker,
         source_code,
+        code_fixes,
         api,
     })
 }
@@ -215,6 +220,7 @@ async fn detector(
             .with_rules(config.rules.subscribe())
             .reading_helm_descriptions(config.fixes.settings.rights == Rights::All)
             .with_owner_label(config.notifications.owner_label.clone())
+            .with_work_namespace(config.code_fixes.as_ref().map(|it| it.settings.namespace.clone()))
             .reporting_single_runs(config.single_run_incidents),
         beside_operator,
         adopts: opened.embedded.is_none() && config.controllers.contains(&Name::Takeover),

@@ -155,6 +155,7 @@ impl TestApp {
             takeover: None,
             tracker: None,
             source_code: None,
+            code_fixes: None,
             readers: None,
             clock: Clock::system(),
         };

@@ -124,6 +124,7 @@ pub(super) fn start(
         takeover: None,
         tracker: None,
         source_code: None,
+        code_fixes: None,
         readers: None,
         events: None,
     };

@@ -18,6 +18,11 @@ pub(crate) fn run_name(incident: &str, number: usize) -> String {
     format!("{}-run-{number}", shortened(incident))
 }
 
+/// Returns the name of the run of a coding agent with this number, from 1.
+pub fn code_fix_name(incident: &str, number: usize) -> String {
+    format!("{}-code-fix-{number}", shortened(incident))
+}
+
 /// Returns the name of the ApprovalRequest of a plan.
 pub fn request_name(plan: &str) -> String {
     match plan.len() {

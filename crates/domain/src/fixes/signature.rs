@@ -156,6 +156,11 @@ impl Signer {
         Cipher::new(&self.0, "opsdeck investigations", keys::RUN)
     }
 
+    /// Returns the cipher of the records and the tokens of code fixes.
+    pub fn code_fix_cipher(&self) -> Cipher {
+        Cipher::new(&self.0, "opsdeck code fixes", keys::CODE_FIX)
+    }
+
     /// Signs a record for an object whose spec belongs to its author, and so without a generation.
     pub(crate) fn sign_record(&self, object: &impl Typed, json: &str) -> Option<String> {
         Some(hex::encode(self.record_mac(object, json)?.finalize().into_bytes()))

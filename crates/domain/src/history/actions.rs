@@ -16,7 +16,8 @@ use jiff::Timestamp;
 use opsdeck_api::{
     Phrase,
     approval::voter,
-    history::{EventActor, Happening, IncidentEvent, JoinedIncident, ModelStep, PostMortemStep},
+    code_fix::CodeFixState,
+    history::{CodeFixStep, EventActor, Happening, IncidentEvent, JoinedIncident, ModelStep, PostMortemStep},
 };
 use opsdeck_resources::{AuditEvent, Issue, Kind, StringMap, Typed as _, moment, phrases};
 use std::mem::discriminant;
@@ -86,6 +87,10 @@ fn happening(action: AuditAction, details: &StringMap, is_about_issue: bool) -> 
     let detail = |key: &str| details.get(key).cloned().unwrap_or_default();
     let model = |step| (Happening::Model { step }, "");
     let postmortem = |step, words| (Happening::PostMortem { step }, words);
+    let code_fix = |step| {
+        let run = detail("run").parse().unwrap_or_default();
+        (Happening::CodeFix { step, run }, "")
+    };
     Some(match action {
         A::IssueDeclared => (Happening::Declared, ""),
         A::IssueAcknowledged => (Happening::Acknowledged, ""),
@@ -123,6 +128,16 @@ fn happening(action: AuditAction, details: &StringMap, is_about_issue: bool) -> 
         A::FindingVerdictWithdrawn => model(ModelStep::VerdictWithdrawn),
         // A confirmation is also a correction, which has the cause.
         A::FindingConfirmed => return None,
+        A::CodeFixStarted => code_fix(CodeFixStep::Started),
+        A::CodeFixStopped => code_fix(CodeFixStep::Stopped),
+        A::CodeFixFinished => code_fix(match serde_json::from_value(detail("state").into()) {
+            Ok(CodeFixState::Ready) => CodeFixStep::Ready,
+            Ok(CodeFixState::NoChange) => CodeFixStep::NoChange,
+            Ok(CodeFixState::Refused) => CodeFixStep::Refused,
+            _ => CodeFixStep::Failed,
+        }),
+        A::CodeFixApproved => code_fix(CodeFixStep::Approved),
+        A::CodeFixDiscarded => code_fix(CodeFixStep::Discarded),
         A::PostMortemEdited => postmortem(PostMortemStep::Edited, ""),
         A::PostMortemReviewed => postmortem(PostMortemStep::Reviewed, "notes"),
         A::PostMortemClosed => postmortem(PostMortemStep::Closed, "notes"),
@@ -138,6 +153,8 @@ fn happening(action: AuditAction, details: &StringMap, is_about_issue: bool) -> 
         | A::TrackerIssueOpened
         | A::TrackerIssueFailed
         | A::TrackerIssueUpdated
+        | A::PullRequestLinked
+        | A::CodeFixPublished
         | A::PostMortemCreated
         | A::PostMortemUpdated => return None,
         // These actions concern no incident.

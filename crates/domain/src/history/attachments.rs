@@ -7,8 +7,7 @@ use crate::{
 };
 use opsdeck_api::{
     history::{EventActor, Happening, PostMortemStep},
-    insight::RULES_PROVIDER,
-    investigation::RUN_PROVIDER,
+    insight::{RULES_PROVIDER, stores_run},
     tracker::TrackerIssue,
 };
 use opsdeck_resources::{Typed as _, moment};
@@ -21,7 +20,7 @@ pub(super) fn add_analyses(draft: &mut Draft, sources: &Sources<'_>) {
         let (at, model) = match insight.spec.provider.as_str() {
             // The diagnosis updates its insight, so only the creation has a fixed time.
             RULES_PROVIDER if origin::is_diagnosed(sources.issue) => (insight.created(), None),
-            RULES_PROVIDER | RUN_PROVIDER => continue,
+            provider if provider == RULES_PROVIDER || stores_run(provider) => continue,
             _ => {
                 let at = insight.status.as_ref().and_then(|status| status.generated_at);
                 (at, Some(insight.spec.model.clone()))

@@ -2,7 +2,7 @@
 
 use opsdeck_api::{
     Phrase,
-    history::{EventActor, FixStep, Happening, IncidentEvent, ModelStep, OUTSIDER, PostMortemStep},
+    history::{CodeFixStep, EventActor, FixStep, Happening, IncidentEvent, ModelStep, OUTSIDER, PostMortemStep},
     notification::{Delivery, DeliveryState},
     phrase,
 };
@@ -64,6 +64,7 @@ fn happening(kind: &Happening) -> Phrase {
         } => phrase!("Corrected to severity {}", severity),
         Happening::Confirmed => phrase!("Confirmed"),
         Happening::Model { step } => model_step(*step),
+        Happening::CodeFix { step, run } => code_fix_step(*step, *run),
         Happening::FixReported => phrase!("Fix reported, not verified"),
         Happening::Contained => phrase!("Contained"),
         Happening::Recovered => phrase!("Recovered"),
@@ -101,6 +102,19 @@ fn fix_step(step: FixStep, event: &IncidentEvent) -> Phrase {
         FixStep::Refused => phrase!("Fix refused"),
         FixStep::Expired => phrase!("Fix expired"),
         FixStep::Withdrawn => phrase!("Fix withdrawn"),
+    }
+}
+
+fn code_fix_step(step: CodeFixStep, run: usize) -> Phrase {
+    match step {
+        CodeFixStep::Started => phrase!("Code fix {run} started"),
+        CodeFixStep::Stopped => phrase!("Code fix {run} stopped"),
+        CodeFixStep::Ready => phrase!("Code fix {run} ready for review"),
+        CodeFixStep::NoChange => phrase!("Code fix {run} ended without a change"),
+        CodeFixStep::Refused => phrase!("Code fix {run} refused"),
+        CodeFixStep::Failed => phrase!("Code fix {run} failed"),
+        CodeFixStep::Approved => phrase!("Code fix {run} approved"),
+        CodeFixStep::Discarded => phrase!("Code fix {run} discarded"),
     }
 }
 

@@ -72,6 +72,17 @@ pub trait Subject: Typed {
     fn store(&self, follow_up: &str, tracked: Option<&Tracked>) -> Result<PlannedWrite, WriteError>;
 }
 
+/// The pull request that is to fix an issue.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub struct PullRequestLink {
+    pub repository: String,
+    pub number: u64,
+    /// The page for people, as the Git server has named it.
+    pub url: String,
+    /// The person who has linked or approved it.
+    pub by: String,
+}
+
 /// The checked and masked content of a new issue.
 #[derive(Clone, Debug, Eq, PartialEq)]
 pub struct Content {

@@ -64,12 +64,7 @@ impl Grants {
     }
 
     fn add(&mut self, entry: Entry) -> Result<(), String> {
-        let url = RepositoryUrl::parse(&entry.url).filter(|url| url.segments.len() >= 2);
-        let grant = Grant {
-            url: url.ok_or("url must be the web address of one repository, without credentials")?,
-            branch: String::new(),
-            paths: checked_paths(&entry.paths)?,
-        };
+        let grant = Grant::new(&entry.url, "", &entry.paths)?;
         if entry.namespaces.is_empty() || !entry.namespaces.iter().all(|name| is_dns_label(name)) {
             return Err("namespaces must name each namespace, without *".into());
         }
@@ -189,7 +184,22 @@ impl Grants {
 // === impl Grant ===
 
 impl Grant {
-    fn is_at(&self, remote: &str) -> bool {
+    /// Checks the settings of an admin. The error is a clause that names the setting.
+    pub fn new(url: &str, branch: &str, paths: &[String]) -> Result<Self, String> {
+        let url = RepositoryUrl::parse(url).filter(|url| url.segments.len() >= 2);
+        // The branch becomes a part of a URL.
+        if !branch.is_empty() && !is_plain_path(branch) {
+            return Err("branch must be the name of a branch".into());
+        }
+        Ok(Self {
+            url: url.ok_or("url must be the web address of one repository, without credentials")?,
+            branch: branch.to_owned(),
+            paths: checked_paths(paths)?,
+        })
+    }
+
+    /// Returns whether a remote of Git is this repository.
+    pub fn is_at(&self, remote: &str) -> bool {
         self.url.resolve(remote.trim()).is_some_and(|url| url.covers(&self.url))
     }
 }

@@ -3,11 +3,11 @@
 use super::{Kind, Login};
 use crate::{Error, registration::Registration};
 use bytes::Bytes;
-use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, header};
+use http::{HeaderMap, HeaderValue, Method, Request, Response, StatusCode, Uri, header};
 use jiff::Timestamp;
 use opsdeck_api::{Phrase, phrase};
 use opsdeck_outgoing::{
-    Client, Limits,
+    Chunks, Client, Limits,
     pacing::{LONG_NOT_FOUND_PAUSE, Pacing, retry_after},
 };
 use opsdeck_resources::limits::check_json;
@@ -34,7 +34,7 @@ const RESERVED: &AsciiSet = &NON_ALPHANUMERIC.remove(b'-').remove(b'.').remove(b
 pub(super) struct Api {
     pub kind: Kind,
     client: Client,
-    /// All requests go below this URL. No URL from a response is ever called.
+    /// All requests go below this URL. No URL from a response ever gets the token.
     base: String,
     registration: Registration,
     token: SecretString,
@@ -200,6 +200,32 @@ impl Api {
             head,
             json.ok_or_else(|| self.unexpected_response())?,
         ))
+    }
+
+    /// Returns the body of a file. GitHub, and Gitea with an object store, redirect to a signed URL
+    /// on another host, so one redirect is followed, without the token.
+    pub(super) async fn download(&self, path: &str, limits: Limits) -> Result<Chunks, Failure> {
+        let mut request = (self.request(Method::GET, path, Bytes::new())).map_err(|_| self.unexpected_response())?;
+        // GitLab responds with 406 to a request for an archive as JSON.
+        request.headers_mut().remove(header::ACCEPT);
+        let scheme = request.uri().scheme().cloned();
+        let mut response = self.client.stream(request, limits).await?;
+        if response.status().is_redirection() {
+            let location = response.headers().get(header::LOCATION).map(HeaderValue::as_bytes);
+            let next = location.and_then(|url| Request::get(url).body(Bytes::new()).ok());
+            let is_safe = |url: &Uri| url.scheme() == scheme.as_ref() || url.scheme_str() == Some("https");
+            if let Some(next) = next.filter(|next| is_safe(next.uri())) {
+                response = self.client.stream(next, limits).await?;
+            }
+        }
+        let (head, body) = response.into_parts();
+        if !head.status.is_success() {
+            return Err(Failure {
+                status: Some(head.status),
+                error: self.explain(head.status, &head.headers, &Value::Null, false),
+            });
+        }
+        Ok(body)
     }
 
     /// Returns the string at a JSON pointer.

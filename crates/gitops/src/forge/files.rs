@@ -14,7 +14,7 @@ use crate::{
 use base64::prelude::{BASE64_STANDARD, Engine as _};
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use opsdeck_api::phrase;
-use std::collections::BTreeMap;
+use std::{collections::BTreeMap, path::Path};
 
 /// Each file takes one request, and GitHub allows 900 per minute.
 const MAX_FILES: usize = 500;
@@ -25,7 +25,35 @@ const MAX_CONTENT_RESPONSE_BYTES: usize = 2 * edit::MAX_FILE_BYTES;
 /// The ids of blobs by the paths of their files.
 pub(crate) type BlobIds = BTreeMap<String, String>;
 
+/// The content of a path before a change.
+#[derive(Clone, Debug, Eq, PartialEq)]
+pub enum Original {
+    Missing,
+    Text(String),
+    /// A link, a directory, a binary or large file, or a path below a link or a file.
+    Other,
+}
+
 impl Repository {
+    /// Returns the content of a path at a commit.
+    pub async fn original(&self, commit: &str, path: &str) -> Result<Original, Error> {
+        // The APIs list directories only, and those of a new file can be missing too.
+        for directory in Path::new(path).ancestors().skip(1) {
+            let entries = self.entries(commit, &directory.to_string_lossy()).await?;
+            if entries.is_empty() {
+                continue;
+            }
+            let overlaps =
+                |entry: &Entry| Path::new(path).starts_with(&entry.path) || Path::new(&entry.path).starts_with(path);
+            return Ok(match entries.into_iter().find(overlaps) {
+                None => Original::Missing,
+                Some(entry) if entry.path != path || entry.mode == LINK_MODE => Original::Other,
+                Some(entry) => (self.read(entry).await?).map_or(Original::Other, |(_, text)| Original::Text(text)),
+            });
+        }
+        Ok(Original::Missing)
+    }
+
     /// Returns the files at or below `paths`, or all files without any. Leaves out links, which can
     /// lead elsewhere.
     pub(crate) async fn files_below(&self, commit: &str, paths: &[String]) -> Result<BlobIds, Error> {

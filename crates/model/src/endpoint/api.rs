@@ -17,7 +17,7 @@ const PLAIN_MESSAGE: [&str; 3] = ["role", "content", "tool_calls"];
 const PLAIN_CALL: [&str; 3] = ["id", "type", "function"];
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Api {
+pub enum Api {
     Chat,
     /// Of OpenAI.
     Responses,
@@ -26,9 +26,9 @@ pub(super) enum Api {
 }
 
 impl Api {
-    pub(super) const ALL: [Self; 3] = [Self::Chat, Self::Responses, Self::Messages];
+    pub const ALL: [Self; 3] = [Self::Chat, Self::Responses, Self::Messages];
 
-    pub(super) fn path(self) -> &'static str {
+    pub fn path(self) -> &'static str {
         match self {
             Self::Chat => "/chat/completions",
             Self::Responses => "/responses",

@@ -28,6 +28,10 @@ impl ModelUrl {
         &self.uri
     }
 
+    pub fn api(&self) -> Api {
+        self.api
+    }
+
     pub(super) fn of(&self, api: Api) -> &Uri {
         if api == self.api { &self.uri } else { &self.responses }
     }

@@ -38,14 +38,8 @@ const NO_COMMITS: &str = "The commits could not be read. The page of the inciden
 #[utoipa::path(get, path = "/incidents/{name}/issue", responses((status = 200, body = Single<IssueDraft>)))]
 pub(crate) async fn get_incident_draft(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let topic = of_incident(&request, &name)?;
-    let issue = topic.incident.as_ref().unwrap_or(&*topic.object);
-    let cause = correction::of(issue).and_then(|it| it.cause).unwrap_or_default();
-    let wording = Wording {
-        title: &issue.spec.description,
-        task: "",
-        stated_cause: &cause,
-    };
-    respond_with_draft(&request, &topic, wording).await
+    let draft = incident_draft(&request, &topic).await?;
+    respond_with_draft(&request, &topic, draft).await
 }
 
 /// Open an issue about an incident
@@ -76,18 +70,8 @@ pub(crate) async fn open_incident_issue(
 )]
 pub(crate) async fn get_follow_up_draft(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     let topic = of_follow_up(&request, &name)?;
-    let redacted = request.snapshot().redacted(&*topic.object);
-    let postmortem = redacted.as_ref().unwrap_or(&*topic.object);
-    let follow_up = follow_ups::list(postmortem)
-        .into_iter()
-        .find(|it| it.id == topic.follow_up);
-    let task = follow_up.map(|it| it.text).unwrap_or_default();
-    let wording = Wording {
-        title: &task,
-        task: &task,
-        stated_cause: postmortem.status.as_ref().map_or("", |it| it.root_cause.as_str()),
-    };
-    respond_with_draft(&request, &topic, wording).await
+    let draft = follow_up_draft(&request, &topic).await?;
+    respond_with_draft(&request, &topic, draft).await
 }
 
 /// Open an issue about a follow-up
@@ -113,13 +97,13 @@ pub(crate) async fn open_follow_up_issue(
         .map_err(Error::internal)?
 }
 
-fn of_incident(request: &ApiRequest, name: &str) -> Result<Topic<Issue>, Error> {
+pub(super) fn of_incident(request: &ApiRequest, name: &str) -> Result<Topic<Issue>, Error> {
     let issue = request.find_for_write::<Issue>(name)?;
     let (name, resource) = (issue.name().to_owned(), issue.spec.resource.clone());
     Ok(topic(request, issue, String::new(), &name, &resource))
 }
 
-fn of_follow_up(request: &ApiRequest, name: &str) -> Result<Topic<PostMortem>, Error> {
+pub(super) fn of_follow_up(request: &ApiRequest, name: &str) -> Result<Topic<PostMortem>, Error> {
     let postmortem = request.find_for_write::<PostMortem>(name)?;
     let id = request.params.get("followUp").unwrap_or_default().to_owned();
     tracker::find(&*postmortem, &id)?;
@@ -146,12 +130,42 @@ fn topic<K: Subject>(
     )
 }
 
+/// Returns the title and the text.
+pub(super) async fn incident_draft(request: &ApiRequest, topic: &Topic<Issue>) -> Result<(String, String), Error> {
+    let issue = topic.incident.as_ref().unwrap_or(&*topic.object);
+    let cause = correction::of(issue).and_then(|it| it.cause).unwrap_or_default();
+    let wording = Wording {
+        title: &issue.spec.description,
+        task: "",
+        stated_cause: &cause,
+    };
+    write_draft(request, topic, wording).await
+}
+
+/// Returns the title and the text.
+pub(super) async fn follow_up_draft(
+    request: &ApiRequest,
+    topic: &Topic<PostMortem>,
+) -> Result<(String, String), Error> {
+    let redacted = request.snapshot().redacted(&*topic.object);
+    let postmortem = redacted.as_ref().unwrap_or(&*topic.object);
+    let follow_up = follow_ups::list(postmortem)
+        .into_iter()
+        .find(|it| it.id == topic.follow_up);
+    let task = follow_up.map(|it| it.text).unwrap_or_default();
+    let wording = Wording {
+        title: &task,
+        task: &task,
+        stated_cause: postmortem.status.as_ref().map_or("", |it| it.root_cause.as_str()),
+    };
+    write_draft(request, topic, wording).await
+}
+
 async fn respond_with_draft<K: Subject>(
     request: &ApiRequest,
     topic: &Topic<K>,
-    wording: Wording<'_>,
+    (title, text): (String, String),
 ) -> Result<Response, Error> {
-    let (title, text) = write_draft(request, topic, wording).await?;
     let mut result = IssueDraft {
         title,
         text,

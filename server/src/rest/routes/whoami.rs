@@ -11,8 +11,7 @@ use axum::response::Response;
 use opsdeck_api::{
     Single,
     diagnosis::Origin,
-    insight::RULES_PROVIDER,
-    investigation::RUN_PROVIDER,
+    insight::{RULES_PROVIDER, stores_run},
     whoami::{ServerInfo, WhoAmI},
 };
 use opsdeck_resources::{AIInsight, Kind, moment};
@@ -70,7 +69,7 @@ fn kinds_in_use(request: &ApiRequest) -> Vec<String> {
         // The page of an incident shows what the rules have found.
         Kind::AIInsight => {
             let mut newest = snapshot.table::<AIInsight>().iter().take(INSIGHTS_TO_CHECK);
-            newest.any(|row| ![RULES_PROVIDER, RUN_PROVIDER].contains(&&*row.object.spec.provider))
+            newest.any(|row| row.object.spec.provider != RULES_PROVIDER && !stores_run(&row.object.spec.provider))
         }
         kind => snapshot.count(*kind) > 0,
     };

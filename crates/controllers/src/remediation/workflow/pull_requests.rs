@@ -197,6 +197,7 @@ impl Workflow<'_> {
         let line = |line: &DiffLine| format!("{}{}", view::sign(line.change), fix.credentials.mask(&line.text));
         let doubt = plan.record.proposal.revert.as_ref().and_then(|revert| revert.doubt());
         Description {
+            agent: None,
             title: view::masked(&fix.title),
             incident: format!("{namespace}/{name}"),
             requested_by: self.caller.name.clone(),

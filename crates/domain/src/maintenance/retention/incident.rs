@@ -10,6 +10,7 @@ use crate::{
     storage::object::conditional,
 };
 use jiff::Timestamp;
+use opsdeck_api::code_fix::CODE_FIX_PROVIDER;
 use opsdeck_resources::{
     AIInsight, Anomaly, ApprovalRequest, ApprovalState, Change, Issue, Kind, PlanState, PostMortem, RemediationPlan,
     Typed, Verb,
@@ -122,7 +123,10 @@ impl Incident<'_> {
         };
         let plans = self.plans.iter().filter_map(|plan| end_of_plan(plan));
         let requests = self.requests.iter().filter_map(|request| end_of_request(request));
-        plans.chain(requests).chain([own]).max()
+        // A code fix usually starts after the end of its incident.
+        let code_fixes = self.insights.iter().filter(|it| it.spec.provider == CODE_FIX_PROVIDER);
+        let code_fixes = code_fixes.filter_map(|run| run.created());
+        plans.chain(requests).chain(code_fixes).chain([own]).max()
     }
 
     pub(super) fn describe(&self, ended_at: Timestamp) -> Option<ClosedIncident> {

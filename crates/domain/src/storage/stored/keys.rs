@@ -37,6 +37,8 @@ pub const STORY: &str = "opsdeck.io/story";
 pub const FIX: &str = "opsdeck.io/fix";
 /// Annotation of an AIInsight with the encrypted record of an investigation.
 pub const RUN: &str = "opsdeck.io/run";
+/// Annotation of an AIInsight with the encrypted record of the run of a coding agent.
+pub const CODE_FIX: &str = "opsdeck.io/code-fix";
 /// Annotation with the time of the import. Exports and responses leave it out.
 pub const IMPORTED_AT: &str = "opsdeck.io/imported-at";
 /// Annotation with the serial, the signature and the keys of the records, separated by spaces.
@@ -77,6 +79,7 @@ pub(crate) fn is_internal(key: &str) -> bool {
         || is_of_explanations(key)
         || [
             RUN,
+            CODE_FIX,
             CORRECTION,
             DRILLED,
             IMPACT,
