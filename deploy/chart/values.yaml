@@ -69,7 +69,7 @@ oidc:
   # Ports of the provider's pods, or of its proxy. The NetworkPolicy opens these and the port of the issuer.
   ports: [443]
 
-# Teams by name, such as {payments: {namespaces: [shop], slack: {secretName: slack-payments}}}. Each has `namespaces`, and can have `groups`, `seesOtherTeams`, `slack`, `pager`, `repository`, `sourceCode` and `fixes`. See docs/how-to/teams.md.
+# Teams by name, such as {payments: {namespaces: [shop], slack: {secretName: slack-payments}}}. Each has `namespaces`, and can have `groups`, `seesOtherTeams`, `slack`, `pager`, `repository`, `sourceCode`, `fixes` and `agent`. See docs/how-to/teams.md.
 teams: {}
 
 incidents:
@@ -123,6 +123,8 @@ permissions:
   chaos: []
   # Namespaces whose Instances Opsdeck runs [default: none]. It may then read all Secrets and write Deployments there. Needs `console`.
   instances: []
+  # Let Opsdeck run coding agents as Jobs in `codeFixes.namespace`. Needs `console` and `diagnosis`.
+  codeFixes: false
 
 remediation:
   # observe only suggests fixes, approve waits for a person or a policy, and auto applies the proposals of the rules unless they need a person.
@@ -145,6 +147,14 @@ gitops:
   issues: []
   # Repositories whose code models, agents and operators may read. Each entry has `namespaces`, the `url` of one repository, and optionally `paths`. Needs `secrets`.
   sourceCode: []
+  # Time without the fault after which Opsdeck closes the issue of a deployed fix [default: 24h].
+  quietTime: ""
+
+codeFixes:
+  # Namespace of the Jobs. With `permissions.codeFixes`, the chart creates it, and deletes it with the release. It needs copies of `image.pullSecrets`.
+  namespace: opsdeck-work
+  # Coding agents. Each has `namespaces`, the `url` of a repository, `image` and `command`, and can have `branch`, `paths`, `model`, `tokens`, `resources` and `scheduling`. The model reads the whole repository, and operators can push branches. See docs/how-to/code-fixes.md.
+  agents: []
 
 fleet:
   # Secrets with the `kubeconfig` of other clusters, in the namespace of the release. Opsdeck may read only these. Needs clusterName.

@@ -263,6 +263,7 @@ tlsConfig:
 {{- end }}
 {{- include "opsdeck.checkInstances" . }}
 {{- include "opsdeck.checkModel" . }}
+{{- include "opsdeck.checkCodeFixes" . }}
 {{- /* After the drain time, open requests get 10 s. The rest is for their writes. */}}
 {{- $shutdown := add .Values.drainSeconds 17 }}
 {{- if lt (int .Values.terminationGracePeriodSeconds) (int $shutdown) }}

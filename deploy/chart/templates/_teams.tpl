@@ -152,15 +152,19 @@ so a missing Secret fails one channel, and not the start of the pods.
 {{- if and .sourceCode (not .repository) }}
 {{- fail (printf "teams.%s.sourceCode needs a repository: set teams.%s.repository." $name $name) }}
 {{- end }}
+{{- if and .agent (not (or .repository .agent.url)) }}
+{{- fail (printf "teams.%s.agent needs a repository: set teams.%s.repository." $name $name) }}
+{{- end }}
 {{- if and .fixes (not (and $.Values.permissions.console $.Values.permissions.diagnosis)) }}
 {{- fail (printf "teams.%s.fixes needs permissions.console and permissions.diagnosis: enable both." $name) }}
 {{- end }}
 {{- $own := printf "^(%s)$" (join "|" .namespaces | replace "*" ".*") }}
 {{- $named := .namespaces }}
-{{- range $field := list "fixes" "sourceCode" }}
+{{- $_ := set $team "agent.namespaces" (and .agent (.agent.namespaces | default true)) }}
+{{- range $field := list "fixes" "sourceCode" "agent.namespaces" }}
 {{- range include "opsdeck.teamNamespaces" (dict "team" $team "field" $field) | fromJsonArray }}
 {{- if contains "*" . }}
-{{- fail (printf "teams.%s.%s cannot cover the wildcard %s: list the namespaces instead of true, as in `%s: [a, b]`." $name $field . $field) }}
+{{- fail (printf "teams.%s.%s cannot cover the wildcard %s: list the namespaces there, as in [a, b]." $name $field .) }}
 {{- else if not (regexMatch $own .) }}
 {{- fail (printf "teams.%s.%s contains %s, which is not in teams.%s.namespaces." $name $field . $name) }}
 {{- end }}

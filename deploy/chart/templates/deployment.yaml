@@ -116,6 +116,7 @@ spec:
               "OPSDECK_GIT_SECRETS" (join "," ((.Values.gitops).secrets | default list))
               "OPSDECK_ISSUE_REPOSITORIES" (include "opsdeck.issueRepositories" . | trimPrefix "[]")
               "OPSDECK_SOURCE_CODE" (include "opsdeck.sourceCode" . | trimPrefix "[]")
+              "OPSDECK_FIX_QUIET_TIME" ((.Values.gitops).quietTime | default "")
               "OPSDECK_FIXES_SECRET" (printf "%s-fixes" (include "opsdeck.name" .))
               "OPSDECK_NOTIFICATIONS_SECRET" (printf "%s-notifications" (include "opsdeck.name" .))
               "OPSDECK_CHANNEL_SECRETS" (include "opsdeck.channelSecretNames" . | fromJsonArray | join ",")
@@ -163,7 +164,7 @@ spec:
             {{- if (.Values.monitoring.key).secretName }}
             {{- $_ := set $env "OPSDECK_METRICS_KEY_FILE" "/etc/opsdeck/metrics/key" }}
             {{- end }}
-            {{- range list "oidc" "instance" "model" }}
+            {{- range list "oidc" "instance" "model" "codeFix" }}
             {{- $env = merge $env (include (printf "opsdeck.%sVariables" .) $ | fromYaml) }}
             {{- end }}
             {{- range $name, $value := mergeOverwrite $env .Values.env }}
@@ -193,6 +194,9 @@ spec:
           ports:
             - {name: http, containerPort: 8090}
             - {name: metrics, containerPort: 8080}
+            {{- if .Values.permissions.codeFixes }}
+            - {name: code-fixes, containerPort: 8091}
+            {{- end }}
           # Uses the metrics port, so that a pod under heavy load is not restarted.
           startupProbe:
             httpGet: {path: /livez, port: metrics, scheme: {{ $metricsScheme }}}

@@ -21,6 +21,13 @@ spec:
         - podSelector:
             matchLabels: {app.kubernetes.io/instance: {{ quote .Release.Name }}, app.kubernetes.io/component: test}
     {{- end }}
+    {{- if .Values.permissions.codeFixes }}
+    # The pods of coding agents.
+    - ports: [{port: code-fixes, protocol: TCP}]
+      from:
+        - namespaceSelector:
+            matchLabels: {kubernetes.io/metadata.name: {{ include "opsdeck.workNamespace" . | quote }}}
+    {{- end }}
   egress:
     {{- /* The defaults are missing after `helm upgrade --reuse-values` from a chart without notifications. */}}
     {{- $ports := concat .Values.networkPolicy.apiServerPorts (dig "ports" (list 443 25 465 587) (.Values.notifications | default dict)) }}

@@ -88,7 +88,7 @@ subjects:
 {{- $withOwn = append . $.Release.Namespace | uniq }}
 {{- end }}
 {{- $needs := dict "approvals" "console" "configMaps" "diagnosis" "secretMetadata" "diagnosis" "allGroups" "diagnosis" }}
-{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "argoSyncNamespaces" "instances" "chaos" }}
+{{- range $value, $granted := omit .Values.permissions "remediation" "remediationNamespaces" "remediationGroups" "argoSyncNamespaces" "instances" "chaos" "codeFixes" }}
 {{- if and $granted (get $.Values.permissions (get $needs $value | default $value)) }}
 {{- $_ := set $scopes (kebabcase $value) (has $value (list "configMaps" "secretMetadata" "allGroups") | ternary $.Values.watchNamespaces $withOwn) }}
 {{- end }}
@@ -118,6 +118,9 @@ subjects:
 {{- end }}
 {{- with .Values.permissions.chaos }}
 {{- $_ := set $scopes "chaos" (uniq .) }}
+{{- end }}
+{{- if .Values.permissions.codeFixes }}
+{{- $_ := set $scopes "code-fixes" (list (include "opsdeck.workNamespace" .)) }}
 {{- end }}
 {{- $watchers := include "opsdeck.watchers" . | fromJson }}
 {{- with .Values.permissions.instances }}
