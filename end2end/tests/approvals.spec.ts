@@ -24,9 +24,13 @@ test("approval page shows all parameters", async ({ page, api }) => {
 
 test("expiry counts down", async ({ page, api }) => {
   const [approval] = await api.list("approvals?state=Pending");
+  await page.clock.install();
+  await page.clock.resume();
   await open(page, address("approvals", approval!));
   const timer = page.getByRole("timer").first();
   const before = await timer.textContent();
+  // Hours are left, so the timer shows no seconds.
+  await page.clock.fastForward(3_600_000);
   await expect(timer).not.toHaveText(before!);
 });
 

@@ -322,7 +322,11 @@ fn correct_error(pod: &PodContext<'_, '_>, container: &ContainerView<'_>, has_er
         [name] => phrase!("The container uses the ConfigMap {name}."),
         names => phrase!("The container uses the ConfigMaps {}.", names.join(", ")),
     };
-    let text = join([fix.text, used]);
+    let mut advice = fix.text;
+    if advice.is_empty() {
+        advice = phrase!("Look for the cause of the error in the application's settings or code.");
+    }
+    let text = join([advice, used]);
     Fix { text, ..fix }
 }
 

@@ -36,7 +36,10 @@ fn path_is_compared_with_mounts() {
         assert_says(&findings(&yaml, &[line])[0], &[advice]);
     }
     let of_route = findings(&yaml, &["ERROR route /cart not found"]).remove(0);
-    assert_eq!(of_route.fix.unwrap().text, "The container uses the ConfigMap settings.");
+    assert_eq!(
+        of_route.fix.unwrap().text,
+        "Look for the cause of the error in the application's settings or code. The container uses the ConfigMap settings."
+    );
 }
 
 #[test]
@@ -83,7 +86,10 @@ fn names_in_error_lead_to_their_place() {
         &["changed at 11:56 UTC"],
     );
     let unrelated = findings(&yaml, &["panic: grpc vault-70 /database east"]).remove(0);
-    assert_eq!(unrelated.fix.unwrap().text, "The container uses the ConfigMap router.");
+    assert_eq!(
+        unrelated.fix.unwrap().text,
+        "Look for the cause of the error in the application's settings or code. The container uses the ConfigMap router."
+    );
 }
 
 #[test]
