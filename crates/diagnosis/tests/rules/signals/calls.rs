@@ -156,6 +156,33 @@ fn failed_calls_blame_silent_callee() {
 }
 
 #[test]
+fn good_deploy_of_caller_changes_nothing() {
+    let [usual, deployed] = [None, Some(FAULT + 60)].map(|rollout| {
+        let shop = Shop::new(|app| {
+            if app.name == "web" {
+                app.rollout = rollout.unwrap_or(app.rollout);
+            }
+        });
+        outcome(&with_client(shop, "shop", 3))
+    });
+    assert_eq!((usual[0].0.as_str(), &usual), ("orders", &deployed));
+}
+
+#[test]
+fn successes_at_proxy_clear_deployed_backend() {
+    let deployed = Shop::new(|app| {
+        if app.name == "orders" {
+            app.rollout = FAULT + 5;
+        }
+    });
+    let shop = with_caller(deployed, "shop", |second| {
+        let unknown = passed_on(FORMATS[2], "unknown", fails(second, 1));
+        format!("{}\n{unknown}", passed_on(FORMATS[2], "orders", false))
+    });
+    assert_eq!(blamed(&shop), ["web"]);
+}
+
+#[test]
 fn proxy_shows_failures_that_access_log_lacks() {
     let shop = shop_with("traefik", false).breaks("orders", OK, OK);
     assert_eq!(blamed(&with_proxy(shop, "traefik", FORMATS[0], 1)), ["orders"]);
