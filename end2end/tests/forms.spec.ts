@@ -162,12 +162,16 @@ for (const javaScriptEnabled of [true, false])
 test("refused approval stays above the next fix", async ({ page }) => {
   await using preview = await startPreview();
   await expect.poll(() => list(preview.url, "approvals?state=Pending&q=fare-search", KEY.admin)).toHaveLength(1);
+  const [first] = await list(preview.url, "approvals?state=Pending&q=fare-search", KEY.admin);
   const [broken] = await list(preview.url, "incidents?q=fare-search", KEY.admin);
   await openAs(page, preview.url + address("incidents", broken), KEY.admin);
   await hydrated(page);
   await page.route("**/approve?*", async (route) => {
     const body = JSON.stringify({ actions: [{ type: "RestartDeployment", params: {} }] });
     await fetch(`${preview.url}/api/v1/incidents/${broken.name}/fixes?namespace=${broken.namespace}`, { method: "POST", headers: { "X-API-Key": KEY.operator }, body });
+    // The first request takes votes until a controller has withdrawn it.
+    const pending = async () => (await list(preview.url, "approvals?state=Pending&q=fare-search", KEY.admin)).map(({ name }) => name);
+    await expect.poll(pending).not.toContain(first.name);
     await route.continue();
   });
   await button(page, "Approve").click();
