@@ -4,6 +4,7 @@ files:
   bounds: crates/diagnosis/src/expected/bounds.rs
   deviations: crates/diagnosis/src/rules/signals/deviations.rs
   errors: crates/diagnosis/src/rules/signals/errors.rs
+  fault: crates/diagnosis/src/rules/signals/fault.rs
   moves: crates/diagnosis/src/rules/moves.rs
   nodes: crates/diagnosis/src/expected/nodes.rs
   node: crates/diagnosis/src/facts/node.rs
@@ -21,7 +22,7 @@ pages:
       |---|---|---|
       | Share of failed requests | {deviations::FAILURES} | {deviations::FAILURES.1%} of all requests |
       | Share of rejected requests | {deviations::REJECTIONS} | {deviations::REJECTIONS.1%} of all requests |
-      | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it persists for {deviations::MIN_DELAY_TIME} |
+      | Latency | {deviations::LATENCY} | {deviations::SEVERE_DELAY} s, or {deviations::NOTICED_DELAY} s if it persists for {fault::MIN_DELAY_TIME} |
       | Lines of one error | {errors::ERRORS} | {errors::ERRORS.1} a minute |
       | TCP retransmits of a node whose pods are slow or fail | {deviations::RETRANSMITS} | {deviations::RETRANSMITS.1} a second |
 
@@ -36,7 +37,8 @@ pages:
       | Situation | Share of the requests |
       |---|---|
       | At any time; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {deviations::MOST_REQUESTS%} fail |
-      | At least {totals::MIN_FAILED_REQUESTS} requests fail, for half a minute; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {totals::MIN_FAILED_SHARE%} fail |
+      | At least {totals::MIN_FAILED_REQUESTS} requests fail, for half a minute; in metrics, for {deviations::MIN_OUTAGE_OF_METRICS} | {totals::MIN_SHARES.0%} fail |
+      | At least {totals::MIN_FAILED_OF_RISE} requests in a log fail, after at most {totals::MAX_USUAL_SHARE%} before | {totals::SHARES_OF_RISE.0%} fail |
       | One pod logs an error, and another does not | {deviations::FAILURES.1%} fail |
       | In a new pod | {deviations::NEARLY_ALL_REQUESTS%} are rejected |
       | In a new pod whose log names the reason | {deviations::REJECTIONS.1%} are rejected |
