@@ -3,7 +3,7 @@
 use crate::MockApi;
 use opsdeck_api::{
     Single,
-    tracker::{IssueDraft, IssueRepository, TrackerIssue},
+    tracker::{IssueDraft, IssueRepository, TrackedFix, TrackerIssue},
 };
 
 async fn render(draft: IssueDraft) -> String {
@@ -41,6 +41,12 @@ async fn existing_issue_replaces_form() {
     let issue = TrackerIssue {
         number: 12,
         url: "javascript:alert(1)".into(),
+        fix: Some(TrackedFix {
+            number: 13,
+            url: "javascript:alert(2)".into(),
+            message: Some("The deploy has no verdict yet.".into()),
+            ..TrackedFix::default()
+        }),
         ..TrackerIssue::default()
     };
     let html = render(IssueDraft {
@@ -49,5 +55,9 @@ async fn existing_issue_replaces_form() {
     })
     .await;
     assert!(html.contains("Issue #12") && !html.contains("<textarea"), "{html}");
+    assert!(
+        html.contains("Pull request #13") && html.contains("no verdict yet"),
+        "{html}"
+    );
     assert!(!html.contains("href=\"javascript"), "{html}");
 }

@@ -123,6 +123,12 @@ pub enum Happening {
         number: u64,
         url: String,
     },
+    /// The pull request of the issue has reached a stage.
+    PullRequest {
+        stage: crate::tracker::TrackedStage,
+        number: u64,
+        url: String,
+    },
     PostMortem {
         step: PostMortemStep,
     },

@@ -99,6 +99,15 @@ pub enum UnclearReason {
     Unseen,
 }
 
+// === impl ChangeVerdict ===
+
+impl ChangeVerdict {
+    /// Returns whether the change is judged, and does not leave the verdict to the next one.
+    pub fn is_final(&self) -> bool {
+        self.state.is_decided() && self.reason != Some(UnclearReason::Replaced)
+    }
+}
+
 // === impl VerdictState ===
 
 impl VerdictState {

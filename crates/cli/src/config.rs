@@ -117,6 +117,7 @@ pub struct FixConfig {
     pub settings: Settings,
     pub issue_repositories: Vec<opsdeck_domain::postmortem::tracker::Rule>,
     pub source_code: opsdeck_controllers::source_code::Grants,
+    pub quiet_time: jiff::SignedDuration,
     /// Name of the Secret with the signing key and the freezes.
     pub secret: String,
 }
@@ -443,6 +444,7 @@ fn fix_config(args: RemediationArgs, has_cluster: bool) -> Result<FixConfig, Con
     Ok(FixConfig {
         source_code,
         issue_repositories,
+        quiet_time: args.fix_quiet_time,
         settings,
         secret: args.fixes_secret,
     })

@@ -78,7 +78,7 @@ pub fn releases(observed: &Observed, workload: &ResourceRef) -> Vec<Release> {
     vec![of_template(None, &json!(template))]
 }
 
-fn of_template(revision: Option<i64>, template: &Value) -> Release {
+pub(crate) fn of_template(revision: Option<i64>, template: &Value) -> Release {
     let text = |value: &Value| value.as_str().map(str::to_owned);
     release(&PodRelease {
         revision,

@@ -2,14 +2,20 @@
 //! `issue-tracker` follows them.
 
 mod controller;
+mod deploys;
+mod following;
+mod linking;
 pub mod opening;
 pub mod text;
 pub mod topic;
 
 pub(crate) use controller::Follower;
 
-use crate::remediation::access::general_credential;
-use jiff::Timestamp;
+use crate::{
+    remediation::{Latest, access::general_credential},
+    source_code::Grants,
+};
+use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{
     phrase,
     tracker::{IssueRepository, TrackerIssue, TrackerState},
@@ -29,7 +35,7 @@ use opsdeck_outgoing::Client;
 use opsdeck_resources::moment;
 use opsdeck_store::fixes::FixStore;
 use std::{sync::Arc, time::Duration};
-use tokio::time::timeout;
+use tokio::{sync::watch, time::timeout};
 
 pub const NO_REPOSITORIES: &str =
     "No repositories are set up for issues. An admin can add them to the chart value gitops.issues.";
@@ -42,6 +48,11 @@ const OPEN_TIMEOUT: Duration = Duration::from_secs(90);
 #[derive(Debug)]
 pub struct Tracker {
     pub rules: Vec<Rule>,
+    /// Further repositories whose pull requests can be linked.
+    pub source_code: Grants,
+    /// The time for which a fault must stay away before its issue is closed.
+    pub quiet_time: SignedDuration,
+    pub latest: watch::Receiver<Latest>,
     /// Names of the Secrets with the tokens.
     pub secrets: Vec<String>,
     pub cluster: Arc<dyn FixCluster>,
@@ -91,12 +102,13 @@ impl Target {
         } else {
             of_namespace.clone()
         };
-        let repository = cluster.and_then(|it| annotation(it, &workload).or_else(|| annotation(it, &of_namespace)));
+        let named_by = |object| annotation(cluster?, object, REPOSITORY_ANNOTATION);
+        let repository = named_by(&workload).or_else(|| named_by(&of_namespace));
         Self { workload, repository }
     }
 }
 
-fn annotation(cluster: &Cluster, object: &ResourceRef) -> Option<String> {
+fn annotation(cluster: &Cluster, object: &ResourceRef, key: &str) -> Option<String> {
     let mut custom = cluster.dynamic_objects.iter().map(|it| (&it.kind, &it.metadata));
     let metadata = cluster.find_metadata(object).or_else(|| {
         let (_, metadata) = custom.find(|(kind, it)| {
@@ -106,7 +118,7 @@ fn annotation(cluster: &Cluster, object: &ResourceRef) -> Option<String> {
         })?;
         Some(metadata)
     })?;
-    metadata.annotations.as_ref()?.get(REPOSITORY_ANNOTATION).cloned()
+    metadata.annotations.as_ref()?.get(key).cloned()
 }
 
 // === impl Tracker ===
@@ -202,6 +214,7 @@ impl Tracker {
             number: remote.number,
             url: remote.url.clone(),
             opened_at: moment::format(request.requested_at),
+            quiet_seconds: Some(self.quiet_time.as_secs()),
             ignored: labels.chain(assignees).cloned().collect(),
             ..TrackerIssue::default()
         };

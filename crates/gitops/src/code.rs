@@ -52,6 +52,13 @@ enum Lookup {
     Unknown(String),
 }
 
+impl Release {
+    fn hash(&self) -> Option<String> {
+        let is_hash = |text: &&str| HASH_CHARS.contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit());
+        self.commit.as_deref().filter(is_hash).map(str::to_lowercase)
+    }
+}
+
 impl Code {
     pub async fn open(repository: Repository) -> Result<Self, Error> {
         let repository = repository.or_default_branch();
@@ -107,29 +114,42 @@ impl Code {
         }
     }
 
+    /// Returns whether a release contains a commit, on whichever branch the release was built. None
+    /// if the release names no commit of the repository.
+    pub async fn contains(&self, release: &Release, commit: &str) -> Result<Option<bool>, Error> {
+        match self.commit_of(release).await? {
+            Some(released) => self.repository.is_ancestor(commit, &released).await.map(Some),
+            None => Ok(None),
+        }
+    }
+
     async fn look_up(&self, release: &Release) -> Result<Lookup, Error> {
-        let is_hash = |text: &&str| HASH_CHARS.contains(&text.len()) && text.chars().all(|c| c.is_ascii_hexdigit());
-        let Some(hash) = release.commit.as_deref().filter(is_hash).map(str::to_lowercase) else {
-            if let Some(commit) = self.tagged(release.tag.as_deref().unwrap_or_default()).await? {
-                return Ok(Lookup::Found(commit));
-            }
-            return Ok(Lookup::Unknown(format!(
+        // GitHub also serves the commits of all forks.
+        if let Some(commit) = self.commit_of(release).await?
+            && self.repository.is_ancestor(&commit, &self.head).await?
+        {
+            return Ok(Lookup::Found(commit));
+        }
+        Ok(Lookup::Unknown(match release.hash() {
+            None => format!(
                 "Put the commit's hash into the annotation {COMMIT_ANNOTATION} of the pod template, or into the \
                  tag of the image."
-            )));
+            ),
+            Some(hash) => format!(
+                "The pod template names {hash:.12}, which is not on {}. Correct its annotation {COMMIT_ANNOTATION}, \
+                 or set spec.branch of a SourceRepository.",
+                self.branch
+            ),
+        }))
+    }
+
+    async fn commit_of(&self, release: &Release) -> Result<Option<String>, Error> {
+        let Some(hash) = release.hash() else {
+            return self.tagged(release.tag.as_deref().unwrap_or_default()).await;
         };
-        // A branch can be named like a hash, and GitHub also serves the commits of all forks.
-        if let Some(commit) = self.repository.log(&hash, "").await?.into_iter().next()
-            && commit.id.starts_with(&hash)
-            && self.repository.is_ancestor(&commit.id, &self.head).await?
-        {
-            return Ok(Lookup::Found(commit.id));
-        }
-        Ok(Lookup::Unknown(format!(
-            "The pod template names {hash:.12}, which is not on {}. Correct its annotation {COMMIT_ANNOTATION}, or \
-             set spec.branch of a SourceRepository.",
-            self.branch
-        )))
+        let newest = self.repository.log(&hash, "").await?.into_iter().next();
+        // A branch can be named like a hash.
+        Ok(newest.map(|commit| commit.id).filter(|id| id.starts_with(&hash)))
     }
 
     /// Returns the commit of the Git tag `2.8.0` or `v2.8.0`. A shorter tag, such as `2.8` or
@@ -144,8 +164,7 @@ impl Code {
         }
         for name in [format!("v{version}"), version.to_owned()] {
             if let Some(commit) = self.repository.log(&name, "").await?.into_iter().next() {
-                let is_on_branch = self.repository.is_ancestor(&commit.id, &self.head).await?;
-                return Ok(is_on_branch.then_some(commit.id));
+                return Ok(Some(commit.id));
             }
         }
         Ok(None)

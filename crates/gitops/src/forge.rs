@@ -71,6 +71,7 @@ pub struct PullRequest {
     pub state: State,
     /// The commit that the merge has put on the branch. Without meaning in other states.
     pub merge_commit: Option<String>,
+    pub merged_at: Option<jiff::Timestamp>,
 }
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
@@ -295,6 +296,11 @@ impl Repository {
     /// Returns the newest commit of the branch that pull requests go to.
     pub async fn base_commit(&self) -> Result<String, Error> {
         Ok(self.base().await?.commit)
+    }
+
+    /// Returns None if the branch does not exist.
+    pub async fn commit_of_branch(&self, branch: &str) -> Result<Option<String>, Error> {
+        Ok(self.head(branch).await?.map(|head| head.commit))
     }
 
     async fn base(&self) -> Result<Head, Error> {

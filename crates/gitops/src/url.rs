@@ -30,6 +30,18 @@ impl RepositoryUrl {
         })
     }
 
+    /// Returns the repository and the number in the address of a pull request or of one of its
+    /// tabs, such as `https://github.com/acme/web/pull/7/files`.
+    pub fn of_pull_request(page: &str) -> Option<(Self, u64)> {
+        let page = page.trim().split(['?', '#']).next()?;
+        // The last one counts, because an owner or a repository can be named `pull`.
+        let places = ["/-/merge_requests/", "/pull/", "/pulls/"].into_iter();
+        let splits = places.filter_map(|place| page.rsplit_once(place));
+        let (repository, rest) = splits.max_by_key(|(repository, _)| repository.len())?;
+        let number = rest.split('/').next()?.parse().ok()?;
+        Some((Self::parse(repository).filter(|url| url.segments.len() >= 2)?, number))
+    }
+
     /// Returns whether `other` is this repository, or belongs to this owner or server.
     pub(crate) fn covers(&self, other: &Self) -> bool {
         self.origin == other.origin && other.path().starts_with(&self.path())

@@ -212,6 +212,7 @@ fn success_message(verb: &str) -> &'static str {
         "reject" => tr("Your rejection is recorded."),
         "undo" => tr("The undo waits for approval."),
         "issue" => tr("The issue is open."),
+        "link-pull-request" => tr("The pull request is linked."),
         "pull-request" => tr("The pull request is open."),
         // The panel shows the state of the request.
         "explanations" => "",

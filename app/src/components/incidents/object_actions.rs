@@ -41,8 +41,15 @@ pub(crate) fn incident_actions(incident: &IncidentItem, team: Option<&AffectedTe
     };
     // With a diagnosis, the fix is the main action.
     let is_diagnosed = !incident.cause.is_empty();
-    let is_folded = |verb: &str| verb == "correct" || (is_diagnosed && !["acknowledge", "unsnooze"].contains(&verb));
+    let is_folded = |verb: &str| {
+        ["correct", "link-pull-request"].contains(&verb)
+            || (is_diagnosed && !["acknowledge", "unsnooze"].contains(&verb))
+    };
     operations.extend(judgement::operations(incident));
+    operations.push(super::tracker::link_operation(
+        incident.tracker_issue.as_ref(),
+        Vec::new(),
+    ));
     let [mut silence, of_namespace] = [false, true].map(|is_namespace| judgement::silence_link(incident, is_namespace));
     let links = view! { {silence.take_if(|_| is_diagnosed)} {of_namespace} {links} };
     operation_bar(object, permission, operations, &is_folded, [silence, Some(links)])

@@ -75,6 +75,7 @@ fn note(event: &IncidentEvent) -> AnyView {
 fn link(event: &IncidentEvent) -> Option<AnyView> {
     let (href, label) = match (&event.kind, &event.joined) {
         (Happening::IssueOpened { url, .. }, _) => return external_link(url, tr("View issue")),
+        (Happening::PullRequest { url, .. }, _) => return external_link(url, tr("View pull request")),
         (Happening::Joined, Some(joined)) => (
             object_href("/incidents", &joined.namespace, &joined.name),
             tr("View incident"),

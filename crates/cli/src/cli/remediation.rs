@@ -1,6 +1,6 @@
 //! The flags that tell a server which fixes it may apply.
 
-use super::values::{parse_proof_timeout, parse_soak_time};
+use super::values::{parse_proof_timeout, parse_quiet_time, parse_soak_time};
 use crate::config::{ConfigError, parse_namespace};
 use clap::{
     Args,
@@ -50,6 +50,10 @@ pub struct RemediationArgs {
     /// `labels` and `assignees`. Needs --git-secrets [default: none].
     #[arg(long, env = "OPSDECK_ISSUE_REPOSITORIES", value_name = "JSON")]
     pub issue_repositories: Option<String>,
+    /// How long a fault must stay away after the deploy of a linked pull request, before Opsdeck
+    /// closes its issue.
+    #[arg(long, env = "OPSDECK_FIX_QUIET_TIME", value_name = "DURATION", default_value = "24h", value_parser = parse_quiet_time)]
+    pub fix_quiet_time: SignedDuration,
     /// Repositories whose code models, agents and operators may read, as a JSON list of
     /// `namespaces`, `url` and `paths`. Needs --git-secrets [default: none].
     #[arg(long, env = "OPSDECK_SOURCE_CODE", value_name = "JSON")]

@@ -70,6 +70,14 @@ pub(super) fn parse_proof_timeout(text: &str) -> Result<SignedDuration, &'static
     time.ok_or("expected a duration above zero, such as 5m")
 }
 
+pub(super) fn parse_quiet_time(text: &str) -> Result<SignedDuration, &'static str> {
+    let allowed = SignedDuration::from_secs(10)..=opsdeck_domain::postmortem::tracker::decision::MAX_QUIET_TIME;
+    match parse_duration(text)?.try_into() {
+        Ok(time) if allowed.contains(&time) => Ok(time),
+        _ => Err("expected a duration from 10s to 14d"),
+    }
+}
+
 /// Returns the path without a slash at the end.
 pub(super) fn parse_base_path(text: &str) -> Result<String, &'static str> {
     let path = text.trim_end_matches('/');

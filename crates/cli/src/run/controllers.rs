@@ -135,7 +135,7 @@ pub(super) async fn start(
         (None, Some(sample)) => sample.journal.clone(),
         (None, _) => Journal::default(),
     };
-    let tracker = tracker(config, fixes, journal.clone()).await?;
+    let tracker = tracker(config, fixes, journal.clone(), diagnoses.clone()).await?;
     setup.tracker.clone_from(&tracker);
     let source_code = source_code(config).await?;
     if opened.embedded.is_none() {
@@ -271,13 +271,21 @@ fn drills(config: &Config, opened: &Opened, fixes: &Fixes) -> Result<Option<Dril
 }
 
 /// Returns None if no repository is allowed for issues, or if there is no cluster with the tokens.
-async fn tracker(config: &Config, fixes: &Fixes, journal: Journal) -> Result<Option<Arc<Tracker>>, ConfigError> {
+async fn tracker(
+    config: &Config,
+    fixes: &Fixes,
+    journal: Journal,
+    latest: watch::Receiver<Latest>,
+) -> Result<Option<Arc<Tracker>>, ConfigError> {
     let rules = config.fixes.issue_repositories.clone();
     let (SourceConfig::Cluster { access, .. }, false) = (&config.source, rules.is_empty()) else {
         return Ok(None);
     };
     Ok(Some(Arc::new(Tracker {
         rules,
+        source_code: config.fixes.source_code.clone(),
+        quiet_time: config.fixes.quiet_time,
+        latest,
         secrets: config.fixes.settings.git_secrets.clone(),
         cluster: Arc::new(Executor::connect(access).await?),
         journal,

@@ -93,6 +93,16 @@ async fn invalid_request_names_its_field() {
             json!({"title": "a", "text": "a"}),
             json!("followUp"),
         ),
+        (
+            "/incidents/web/link-pull-request",
+            json!({"url": "https://git.test/acme/web/issues/7"}),
+            json!("url"),
+        ),
+        (
+            "/postmortems/web/link-pull-request?namespace=shop",
+            json!({"url": "https://git.test/acme/web/pull/7", "followUp": "0"}),
+            json!("followUp"),
+        ),
     ] {
         let error = app.post(path, OPERATOR, &body.to_string()).await.json();
         assert_eq!(

@@ -1,21 +1,19 @@
-//! Copies the state of each issue into its record, and comments the verdict on the next deploy.
+//! Copies the state of each issue into its record, and follows its pull request. Without one, it
+//! comments the verdict on the next deploy.
 
-use super::{Tracker, set_state, text};
+use super::{Tracker, deploys, following::Following, set_state, text};
 use crate::{
     Name,
     runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler},
 };
 use jiff::Timestamp;
-use opsdeck_api::{
-    WorkloadKind,
-    tracker::{TrackerIssue, TrackerState},
-    verdict::{ChangeVerdict, UnclearReason},
-};
-use opsdeck_diagnosis::Change;
+use opsdeck_api::tracker::{TrackedStage, TrackerState};
+use opsdeck_diagnosis::ResourceRef;
 use opsdeck_domain::{
     access::audit::{AuditAction, Author},
     formats::text::shorten,
     postmortem::tracker::{self, Subject, Tracked},
+    storage::object::conditional,
 };
 use opsdeck_gitops::Error;
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, Typed as _};
@@ -27,6 +25,8 @@ use std::{
 
 const MAX_NOTICE_CHARS: usize = 400;
 const NOT_SIGNED: &str = "Opsdeck does not follow this issue, because its record has no valid signature.";
+const NOT_MARKED: &str =
+    "Opsdeck does not follow the pull request, because the text of the issue has lost its hidden marker.";
 const NOT_WRITTEN: &str = "The state of some issues cannot be stored. The log of the server has the reason.";
 
 /// The controller `issue-tracker`.
@@ -61,8 +61,11 @@ impl Reconciler for Follower {
         let postmortem = snapshot.object::<PostMortem>(address).cloned();
         drop(snapshot);
         match (issue, postmortem) {
-            (Some(issue), _) => self.check_all(context, issue).await,
-            (_, Some(postmortem)) => self.check_all(context, postmortem).await,
+            (Some(issue), _) => self.check_all(context, issue, &address.name).await,
+            (_, Some(postmortem)) => {
+                let incident = postmortem.spec.issue_ref.name.clone();
+                self.check_all(context, postmortem, &incident).await
+            }
             _ => Ok(None),
         }
     }
@@ -76,14 +79,6 @@ fn has_record<K: Subject>(subject: &K) -> bool {
     subject.slots().iter().any(|(_, tracked)| tracked.is_some())
 }
 
-/// A workload needs a new pod template. For another object, such as a Service, each change counts.
-fn is_deploy(change: &Change) -> bool {
-    let kind = change.resource.kind.as_str();
-    let is_of_template = change.field.starts_with("spec.template") || change.field.starts_with("spec.jobTemplate");
-    let is_workload = WorkloadKind::is_top_level(kind) || kind == "Rollout";
-    !is_workload || (is_of_template && !change.is_restart())
-}
-
 impl Follower {
     pub(crate) fn new(tracker: Arc<Tracker>, dashboard_url: Option<String>) -> Self {
         Self {
@@ -93,46 +88,49 @@ impl Follower {
         }
     }
 
-    async fn check_all<K: Subject + Writable>(&self, context: &Context, subject: Arc<K>) -> Next {
-        let (now, mut times) = (context.now(), Vec::new());
+    async fn check_all<K: Subject + Writable>(&self, context: &Context, subject: Arc<K>, incident: &str) -> Next {
+        let (now, address, mut times) = (context.now(), subject.address(), Vec::new());
         lock(&self.checks).retain(|_, at| *at > now);
         for tracked in subject.slots().into_iter().filter_map(|(_, tracked)| tracked) {
-            let (Some(next), Some(stored)) = (tracked.next_check(now), tracked.existing()) else {
+            let Some(next) = tracked.next_check(now) else {
                 continue;
             };
-            let key = (subject.address(), tracked.id.clone());
+            // A new pull request is checked at once.
+            let linked = tracked.fix.as_ref().map_or("", |fix| &fix.link.url);
+            let key = (address.clone(), format!("{} {linked}", tracked.id));
             let planned = lock(&self.checks).get(&key).copied();
             times.push(planned.unwrap_or(next));
             if planned.is_some() {
                 continue;
             }
-            lock(&self.checks).insert(key, next);
-            let mut issue = stored.clone();
-            match self.check(&subject.address(), &tracked, &mut issue).await {
-                Ok(()) => issue.notice = None,
-                Err(Error::Refused(reason)) => {
+            lock(&self.checks).insert(key.clone(), next);
+            let mut updated = tracked.clone();
+            let result = self.check(context, &address, incident, &mut updated).await;
+            match (result, &mut updated.issue) {
+                (Ok(()), Some(issue)) => issue.notice = None,
+                (Err(Error::Refused(reason)), Some(issue)) => {
                     issue.notice = Some(reason.edited(|text| shorten(text, MAX_NOTICE_CHARS)))
                 }
-                Err(Error::Unavailable(reason)) => {
+                (Err(Error::Unavailable(reason)), _) => {
                     tracing::warn!(reason = reason.as_str(), "the issue could not be checked")
                 }
+                (_, None) => {}
             }
-            if issue == *stored {
+            if updated == tracked {
                 continue;
             }
-            let updated = Tracked {
-                issue: Some(issue),
-                ..tracked.clone()
-            };
             let write = tracker::replace(&*subject, &tracked, Some(&updated));
             if let Some(write) = write.map_err(|error| Failure::Other(error.into()))? {
-                let (by, action) = (
-                    Author::Controller(Name::Tracker.as_str()),
-                    AuditAction::TrackerIssueUpdated,
-                );
-                let written = context.writer.apply(subject.clone(), by, action, write, now).await;
+                let by = Author::Controller(Name::Tracker.as_str());
+                // The time of the last check is of no interest in the audit log.
+                let written = if updated.issue == tracked.issue {
+                    context.writer.write(conditional(&*subject, write.verb)).await
+                } else {
+                    let action = AuditAction::TrackerIssueUpdated;
+                    context.writer.apply(subject.clone(), by, action, write, now).await
+                };
                 if written.is_err() {
-                    lock(&self.checks).remove(&(subject.address(), tracked.id.clone()));
+                    lock(&self.checks).remove(&key);
                 }
                 written?;
                 // The write queues the new version of the object for the other follow-ups.
@@ -142,55 +140,64 @@ impl Follower {
         Ok(times.into_iter().min())
     }
 
-    async fn check(&self, subject: &Address, tracked: &Tracked, issue: &mut TrackerIssue) -> Result<(), Error> {
-        if !tracked.is_signed(subject, &self.tracker.signer().await?) {
+    async fn check(
+        &self,
+        context: &Context,
+        subject: &Address,
+        incident: &str,
+        tracked: &mut Tracked,
+    ) -> Result<(), Error> {
+        let (namespace, signer) = (subject.namespace.as_str(), self.tracker.signer().await?);
+        let is_fix_forged = tracked.fix.is_some() && !tracked.has_signed_fix(subject, &signer);
+        if !tracked.is_signed(subject, &signer) || is_fix_forged {
             return Err(Error::Refused(NOT_SIGNED.into()));
         }
-        let namespace = subject.namespace.as_str();
+        let workload = ResourceRef::new(&tracked.workload.0, namespace, &tracked.workload.1);
+        let (marker, fix) = (tracked.marker(namespace), tracked.fix.clone());
+        let Some(issue) = &mut tracked.issue else {
+            return Ok(());
+        };
         let (url, _) = self.tracker.allowed(&issue.repository, namespace)?;
         let issues = self.tracker.connect(&url).await?;
-        let (remote, marker) = (issues.get(issue.number).await?, tracked.marker(namespace));
+        let remote = issues.get(issue.number).await?;
         set_state(issue, remote.as_ref());
-        let closed_at = remote
-            .filter(|it| it.state == TrackerState::Closed && it.text.contains(&marker))
-            .and_then(|it| it.closed_at);
+        // People have decided against an issue in any other state.
+        let Some(remote) = remote.filter(|it| matches!(it.state, TrackerState::Open | TrackerState::Closed)) else {
+            return Ok(());
+        };
+        if remote.state == TrackerState::Open {
+            issue.quiet_seconds = Some(self.tracker.quiet_time.as_secs());
+        }
+        // A new repository of the same name has other issues under the same numbers.
+        match (remote.text.contains(&marker), &fix) {
+            (true, _) => {}
+            (false, Some(_)) => return Err(Error::Refused(NOT_MARKED.into())),
+            (false, None) => return Ok(()),
+        }
         if issue.verdict.is_none()
-            && let Some((verdict, deploy)) = closed_at.and_then(|at| self.judged_deploy(namespace, tracked, at))
+            && fix
+                .as_ref()
+                .is_none_or(|it| it.progress.stage == TrackedStage::Abandoned)
+            && let Some(closed_at) = remote.closed_at
+            && let Some((verdict, deploy)) = deploys::first_judged(&self.tracker.journal, &workload, closed_at)
         {
             let link = (self.dashboard_url.as_ref()).map(|url| format!("{url}/changes?namespace={namespace}"));
-            issues
-                .comment_once(issue.number, &text::comment(&verdict, deploy, link), &marker)
-                .await?;
+            let comment = text::comment(&verdict, deploy, link);
+            issues.comment_once(issue.number, &comment, &marker).await?;
             issue.verdict = Some(verdict.state);
         }
-        Ok(())
-    }
-
-    /// Returns the first final verdict on a deploy since `closed_at`, with the lines that
-    /// describe that deploy.
-    fn judged_deploy(
-        &self,
-        namespace: &str,
-        tracked: &Tracked,
-        closed_at: Timestamp,
-    ) -> Option<(Arc<ChangeVerdict>, Vec<String>)> {
-        let (kind, name) = &tracked.workload;
-        let entries = self.tracker.journal.entries(|change: &Change| {
-            let object = &change.resource;
-            (&object.kind, object.namespace.as_str(), &object.name) == (kind, namespace, name)
-                && change.time >= Some(closed_at)
-                && is_deploy(change)
-        });
-        let is_final = |it: &ChangeVerdict| it.state.is_decided() && it.reason != Some(UnclearReason::Replaced);
-        let first = entries.iter().find(|it| it.verdict.as_deref().is_some_and(is_final))?;
-        let time = first.change.time?;
-        let mut deploy = vec![format!(
-            "{kind} {namespace}/{name}, {}",
-            time.strftime("%Y-%m-%d %H:%M UTC")
-        )];
-        let changes = entries.iter().map(|it| &it.change);
-        let images = changes.filter(|it| it.time == Some(time) && it.field.ends_with(".image"));
-        deploy.extend(images.filter_map(|it| Some(format!("Image: {}", it.to.as_ref()?))));
-        Some((first.verdict.clone()?, deploy))
+        let Some(fix) = fix else { return Ok(()) };
+        let following = Following {
+            tracker: &self.tracker,
+            context,
+            signer: &signer,
+            subject,
+            incident,
+            workload: &workload,
+            issues: &issues,
+            remote: &remote,
+            dashboard_url: self.dashboard_url.as_deref(),
+        };
+        following.check(tracked, fix).await
     }
 }

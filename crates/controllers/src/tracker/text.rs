@@ -1,16 +1,20 @@
-//! The draft of an issue, and the comment with the verdict on a deploy.
+//! The draft of an issue, and the comments on it.
 
 use opsdeck_api::{
     diagnosis::{Certainty, IncidentChange, IncidentDiagnosis},
     stored_log::IncidentLog,
     verdict::{ChangeVerdict, VerdictState},
 };
-use opsdeck_domain::formats::text::{shorten_middle, visible};
+use opsdeck_domain::{
+    formats::text::{shorten_middle, visible},
+    postmortem::tracker::decision::Reason,
+};
 use opsdeck_gitops::description::{code_block, plain_title};
 use std::iter::once;
 
 /// Keeps the draft below the limit of a request.
 const MAX_SECTION_CHARS: usize = 2300;
+const UNKNOWN_CONTENT: &str = "The content of that deploy is unknown, because no merged pull request is linked.";
 
 /// The facts of a draft, as its reader may see them.
 #[derive(Clone, Copy, Debug)]
@@ -114,9 +118,23 @@ pub(super) fn comment(verdict: &ChangeVerdict, deploy: Vec<String>, link: Option
     };
     let reason = verdict.reason.map(|it| format!("Reason: {}", it.text()));
     let cause = verdict.cause.as_ref().map(|cause| format!("Problem: {cause}"));
-    let facts = lines(deploy.into_iter().chain(reason).chain(cause));
-    let quoted = code_block("text", &opsdeck_domain::masking::text(&visible(&facts)));
-    lines(once(format!("{result}\n\n{quoted}")).chain(link))
+    let quoted = quote(deploy.into_iter().chain(reason).chain(cause));
+    lines(once(format!("{result} {UNKNOWN_CONTENT}\n\n{quoted}")).chain(link))
+}
+
+/// Returns the comment on the outcome of a pull request. `facts` name it and the workload.
+pub(super) fn outcome(reason: &Reason, facts: Vec<String>, link: Option<String>) -> String {
+    let advice = match reason {
+        Reason::NotSeen(_) => "",
+        _ => " Opsdeck no longer follows this pull request, and leaves the issue to you.",
+    };
+    let quoted = quote(facts.into_iter().chain(reason.evidence()));
+    let (headline, message) = (reason.headline(), reason.message());
+    lines(once(format!("**{headline}.** {message}{advice}\n\n{quoted}")).chain(link))
+}
+
+fn quote(facts: impl Iterator<Item = String>) -> String {
+    code_block("text", &opsdeck_domain::masking::text(&visible(&lines(facts))))
 }
 
 fn lines(items: impl Iterator<Item = String>) -> String {

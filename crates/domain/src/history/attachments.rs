@@ -8,7 +8,7 @@ use crate::{
 use opsdeck_api::{
     history::{EventActor, Happening, PostMortemStep},
     insight::{RULES_PROVIDER, stores_run},
-    tracker::TrackerIssue,
+    tracker::{TrackedFix, TrackedStage, TrackerIssue},
 };
 use opsdeck_resources::{Typed as _, moment};
 
@@ -51,6 +51,35 @@ pub(super) fn add_tracker_issue(draft: &mut Draft, issue: Option<&TrackerIssue>)
             EventActor::external(""),
             Happening::IssueClosed { number, url },
         );
+    }
+    if let Some(fix) = &issue.fix {
+        add_pull_request(draft, fix);
+    }
+}
+
+fn add_pull_request(draft: &mut Draft, fix: &TrackedFix) {
+    for (stage, at, actor) in [
+        (
+            TrackedStage::Linked,
+            Some(&fix.linked_at),
+            EventActor::person(&fix.linked_by),
+        ),
+        (TrackedStage::Merged, fix.merged_at.as_ref(), EventActor::external("")),
+        (
+            TrackedStage::Deployed,
+            fix.deployed_at.as_ref(),
+            EventActor::external(""),
+        ),
+        (fix.stage, fix.ended_at.as_ref(), EventActor::OPSDECK),
+    ] {
+        let Some(at) = at.and_then(|at| moment::parse(at)) else {
+            continue;
+        };
+        let (number, url) = (fix.number, fix.url.clone());
+        let event = draft.add(end_of_second(at), actor, Happening::PullRequest { stage, number, url });
+        if stage.is_outcome() {
+            event.detail = fix.message.clone().unwrap_or_default();
+        }
     }
 }
 

@@ -5,6 +5,7 @@ use opsdeck_api::{
     history::{CodeFixStep, EventActor, FixStep, Happening, IncidentEvent, ModelStep, OUTSIDER, PostMortemStep},
     notification::{Delivery, DeliveryState},
     phrase,
+    tracker::TrackedStage,
 };
 use opsdeck_diagnosis::Cause;
 use opsdeck_resources::moment;
@@ -75,6 +76,7 @@ fn happening(kind: &Happening) -> Phrase {
         Happening::Reopened => phrase!("Reopened"),
         Happening::IssueOpened { number, .. } => phrase!("Issue #{} opened", number),
         Happening::IssueClosed { number, .. } => phrase!("Issue #{} closed", number),
+        Happening::PullRequest { stage, number, .. } => pull_request_stage(*stage, *number),
         Happening::PostMortem { step } => postmortem_step(*step),
         Happening::Recorded { entry } => entry_label(entry),
         Happening::Omitted { count } => phrase!("{} events are left out", count),
@@ -102,6 +104,18 @@ fn fix_step(step: FixStep, event: &IncidentEvent) -> Phrase {
         FixStep::Refused => phrase!("Fix refused"),
         FixStep::Expired => phrase!("Fix expired"),
         FixStep::Withdrawn => phrase!("Fix withdrawn"),
+    }
+}
+
+fn pull_request_stage(stage: TrackedStage, number: u64) -> Phrase {
+    match stage {
+        TrackedStage::Linked => phrase!("Pull request #{number} linked"),
+        TrackedStage::Abandoned => phrase!("Pull request #{number} closed"),
+        TrackedStage::Merged => phrase!("Pull request #{number} merged"),
+        TrackedStage::Deployed => phrase!("Pull request #{number} deployed"),
+        TrackedStage::NotSeen => phrase!("Fault not seen after pull request #{number}"),
+        TrackedStage::Failed => phrase!("Pull request #{number} failed in production"),
+        TrackedStage::Unclear => phrase!("Effect of pull request #{number} unclear"),
     }
 }
 

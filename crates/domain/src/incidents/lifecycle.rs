@@ -9,7 +9,7 @@
 
 pub(crate) mod adoption;
 mod closing;
-mod faults;
+pub(crate) mod faults;
 pub mod from_alerts;
 mod impacts;
 pub mod imported;

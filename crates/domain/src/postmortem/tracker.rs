@@ -3,6 +3,12 @@
 //! Tenants can edit the object with the record. So the record has a signature of its own, without
 //! which Opsdeck neither reads the issue nor comments on it.
 
+pub mod decision;
+pub mod outages;
+mod pull_request;
+
+pub use pull_request::{FollowedFix, LinkError, PullRequestLink, link_pull_request};
+
 use crate::{
     fixes::signature::Signer,
     formats::{duration::later, text::clean},
@@ -22,7 +28,7 @@ use serde::{Deserialize, Serialize};
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
 
-pub(crate) const RECORD: RecordKind<Tracked> = RecordKind::new(keys::TRACKER_ISSUE, 1, 3_000);
+pub(crate) const RECORD: RecordKind<Tracked> = RecordKind::new(keys::TRACKER_ISSUE, 1, 6_000);
 /// A request that has not ended within this time was interrupted, and another one may continue it.
 pub const REQUEST_TIME: SignedDuration = SignedDuration::from_mins(2);
 /// A closed issue waits this long for a deploy, or for being reopened.
@@ -62,6 +68,9 @@ pub struct Tracked {
     /// Covers the members that never change after the issue is opened.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub signature: Option<String>,
+    /// The linked pull request. `issue.fix` is its copy for display, which decides nothing.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub fix: Option<FollowedFix>,
 }
 
 /// An object that keeps the records of issues. `follow_up` is empty for an incident.
@@ -70,17 +79,12 @@ pub trait Subject: Typed {
     fn slots(&self) -> Vec<(String, Option<Tracked>)>;
 
     fn store(&self, follow_up: &str, tracked: Option<&Tracked>) -> Result<PlannedWrite, WriteError>;
-}
 
-/// The pull request that is to fix an issue.
-#[derive(Clone, Debug, Eq, PartialEq)]
-pub struct PullRequestLink {
-    pub repository: String,
-    pub number: u64,
-    /// The page for people, as the Git server has named it.
-    pub url: String,
-    /// The person who has linked or approved it.
-    pub by: String,
+    /// Returns whether Opsdeck follows a pull request that has no outcome yet.
+    fn awaits_fix(&self, now: Timestamp) -> bool {
+        let mut records = self.slots().into_iter().filter_map(|(_, tracked)| tracked);
+        records.any(|tracked| tracked.awaits_fix(now))
+    }
 }
 
 /// The checked and masked content of a new issue.
@@ -138,6 +142,11 @@ pub fn replace(
             .with_audit_detail("state", format!("{:?}", issue.state))
             .with_audit_detail("verdict", issue.verdict.map_or("", |it| it.as_str()));
     }
+    if let Some(fix) = new.and_then(|it| it.fix.as_ref()) {
+        write = write
+            .with_audit_detail("pullRequest", &fix.link.url)
+            .with_audit_detail("stage", format!("{:?}", fix.progress.stage));
+    }
     Ok(Some(write))
 }
 
@@ -180,6 +189,7 @@ impl Tracked {
             workload,
             issue: None,
             signature: None,
+            fix: None,
         }
     }
 
@@ -225,7 +235,8 @@ impl Tracked {
     pub fn next_check(&self, now: Timestamp) -> Option<Timestamp> {
         let issue = self.existing().filter(|it| it.state != TrackerState::Moved)?;
         let closed_at = issue.closed_at.as_deref().and_then(moment::parse);
-        let age = now.duration_since(closed_at.unwrap_or(self.requested_at));
+        let progressed_at = self.fix.as_ref().map(|fix| fix.progress.last_step_at());
+        let age = now.duration_since(closed_at.max(progressed_at).unwrap_or(self.requested_at));
         if closed_at.is_some() && age > FOLLOW_TIME {
             return None;
         }

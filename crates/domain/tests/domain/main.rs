@@ -7,6 +7,7 @@ mod closing;
 mod clues;
 mod directory;
 mod fixes;
+mod following;
 mod lost_state;
 mod modules;
 mod notifications;

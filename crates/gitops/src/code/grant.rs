@@ -176,7 +176,7 @@ impl Grants {
         own.map(|(_, grant)| grant)
     }
 
-    fn find(&self, namespace: &str, remote: &str) -> Option<&Grant> {
+    pub fn find(&self, namespace: &str, remote: &str) -> Option<&Grant> {
         self.of(namespace).find(|grant| grant.is_at(remote))
     }
 }

@@ -57,6 +57,7 @@ pub(super) fn parse(json: &Value) -> Option<PullRequest> {
         number: json["number"].as_u64()?,
         url: json["html_url"].as_str()?.to_owned(),
         merge_commit: json["merge_commit_sha"].as_str().map(str::to_owned),
+        merged_at: json["merged_at"].as_str().and_then(|at| at.parse().ok()),
         state: match json["state"].as_str()? {
             "open" => State::Open,
             _ if json["merged_at"].is_string() => State::Merged,

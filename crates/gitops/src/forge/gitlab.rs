@@ -86,6 +86,7 @@ pub(super) fn parse(json: &Value) -> Option<PullRequest> {
         number: json["iid"].as_u64()?,
         url: json["web_url"].as_str()?.to_owned(),
         merge_commit: commits.iter().find_map(|name| json[name].as_str()).map(str::to_owned),
+        merged_at: json["merged_at"].as_str().and_then(|at| at.parse().ok()),
         state: match json["state"].as_str()? {
             "merged" => State::Merged,
             "closed" => State::Closed,

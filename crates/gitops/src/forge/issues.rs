@@ -1,4 +1,4 @@
-//! Opens, reads and comments on issues.
+//! Opens, reads, closes and comments on issues.
 //!
 //! <https://docs.github.com/en/rest/issues>, <https://docs.gitlab.com/api/issues/>
 
@@ -8,7 +8,7 @@ use super::{
     is_link,
 };
 use crate::{Error, refuse, registration::Registration};
-use http::StatusCode;
+use http::{Method, StatusCode};
 use jiff::{SignedDuration, Timestamp};
 use opsdeck_api::{phrase, tracker::TrackerState};
 use opsdeck_outgoing::Client;
@@ -118,26 +118,48 @@ impl Issues {
         }
     }
 
+    /// Closes an issue as completed, or reopens it.
+    pub async fn set_open(&self, number: u64, is_open: bool) -> Result<RemoteIssue, Error> {
+        let (method, change) = match (self.api.kind, is_open) {
+            (Kind::GitLab, true) => (Method::PUT, json!({"state_event": "reopen"})),
+            (Kind::GitLab, false) => (Method::PUT, json!({"state_event": "close"})),
+            (Kind::GitHub | Kind::Gitea, true) => (Method::PATCH, json!({"state": "open"})),
+            (Kind::GitHub, false) => (Method::PATCH, json!({"state": "closed", "state_reason": "completed"})),
+            (Kind::Gitea, false) => (Method::PATCH, json!({"state": "closed"})),
+        };
+        let path = format!("/issues/{number}");
+        self.parse(self.api.send(method, &path, change.to_string().into()).await?.body())
+    }
+
     /// Adds a comment that ends with `marker`, unless one has that marker.
     pub async fn comment_once(&self, number: u64, text: &str, marker: &str) -> Result<(), Error> {
-        let path = match self.api.kind {
-            Kind::GitHub | Kind::Gitea => format!("/issues/{number}/comments"),
-            Kind::GitLab => format!("/issues/{number}/notes"),
-        };
+        if self.comments(number).await?.iter().any(|it| it.contains(marker)) {
+            return Ok(());
+        }
+        let body = json!({"body": format!("{text}\n\n{marker}")});
+        self.api.post(&self.comments_path(number), body).await?;
+        Ok(())
+    }
+
+    /// Returns the texts of the comments.
+    pub async fn comments(&self, number: u64) -> Result<Vec<String>, Error> {
+        let (list, mut texts) = (self.comments_path(number) + "?", Vec::new());
         for page in 1..=MAX_PAGES {
-            let comments = self.page(&format!("{path}?"), page).await?;
-            if comments.iter().any(|it| has_marker(&it["body"], marker)) {
-                return Ok(());
-            }
+            let comments = self.page(&list, page).await?;
+            texts.extend(comments.iter().filter_map(|it| it["body"].as_str()).map(str::to_owned));
             // Gitea returns all comments at once.
             if comments.len() < PAGE_SIZE || self.api.kind == Kind::Gitea {
                 break;
             }
         }
-        self.api
-            .post(&path, json!({"body": format!("{text}\n\n{marker}")}))
-            .await?;
-        Ok(())
+        Ok(texts)
+    }
+
+    fn comments_path(&self, number: u64) -> String {
+        match self.api.kind {
+            Kind::GitHub | Kind::Gitea => format!("/issues/{number}/comments"),
+            Kind::GitLab => format!("/issues/{number}/notes"),
+        }
     }
 
     /// Reads the list, because the indexes of the searches lag behind.

@@ -87,6 +87,26 @@ async fn file_is_read_at_running_commit() {
 }
 
 #[tokio::test]
+async fn release_contains_only_its_history() {
+    for kind in KINDS {
+        let code = open(kind, COMMITS).await;
+        for (released, expected) in [
+            (id(0), Some(false)),
+            (id(1), Some(true)),
+            (id(3), Some(true)),
+            ("f".repeat(40), None),
+            ("latest".into(), None),
+        ] {
+            assert_eq!(
+                code.contains(&release(&released), &id(1)).await,
+                Ok(expected),
+                "{released}"
+            );
+        }
+    }
+}
+
+#[tokio::test]
 async fn stack_trace_marks_its_commit() {
     let frames = ["/app/billing/rates.py", "/app/shop/cart.py"].map(|file| format!("  File \"{file}\", line 2, in f"));
     let trace = opsdeck_diagnosis::read_stack_trace(&frames).unwrap();

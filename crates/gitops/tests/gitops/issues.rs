@@ -6,7 +6,10 @@ use crate::{
     stand_in::{self, Call, Forge, Reply, TIME, TOKEN, reply},
 };
 use opsdeck_api::tracker::TrackerState;
-use opsdeck_gitops::forge::{Issues, Kind, Login, NewIssue};
+use opsdeck_gitops::{
+    forge::{Issues, Kind, Login, NewIssue},
+    url::RepositoryUrl,
+};
 use opsdeck_outgoing::Client;
 use serde_json::{Value, json};
 use std::sync::{Arc, Mutex};
@@ -78,6 +81,19 @@ pub(crate) fn respond(forge: &mut Forge, kind: Kind, call: &Call<'_>) -> Option<
             reply(201, issue)
         }
         ("GET", ["issues", _]) => reply(200, forge.issues.get(index?)?.clone()),
+        ("PUT" | "PATCH", ["issues", _]) if is_gitlab == (call.method == "PUT") => {
+            let state = match (is_gitlab, body["state_event"].as_str(), body["state"].as_str()) {
+                (true, Some("close"), _) | (false, _, Some("closed")) => "closed",
+                (true, Some("reopen"), _) => "opened",
+                (false, _, Some("open")) => "open",
+                _ => return None,
+            };
+            let issue = forge.issues.get_mut(index?)?;
+            issue["state"] = state.into();
+            issue["state_reason"] = body["state_reason"].clone();
+            issue["closed_at"] = json!((state == "closed").then_some(TIME));
+            reply(200, issue.clone())
+        }
         ("GET", ["issues", _, list]) if *list == comments => {
             page(forge.issues.get(index?)?["thread"].as_array()?.iter().collect())
         }
@@ -161,6 +177,41 @@ async fn repeated_comment_is_added_once() {
             issues.comment_once(1, "Healthy.", MARKER).await.unwrap();
         }
         assert_eq!(forge.lock().unwrap().issues[0]["thread"].as_array().unwrap().len(), 71);
+    }
+}
+
+#[tokio::test]
+async fn issue_is_closed_and_reopened() {
+    for kind in KINDS {
+        let (issues, _) = start(kind).await;
+        issues.open(plain(), MARKER, TIME.parse().unwrap()).await.unwrap();
+        for (is_open, state) in [(false, TrackerState::Closed), (true, TrackerState::Open)] {
+            let changed = issues.set_open(1, is_open).await.unwrap();
+            assert_eq!((changed.state, changed.closed_at.is_none()), (state, is_open));
+            assert_eq!(issues.get(1).await.unwrap(), Some(changed));
+        }
+    }
+}
+
+#[test]
+fn link_names_repository_and_number() {
+    for (page, expected) in [
+        ("https://git.test/acme/web/pull/7", Some("acme/web")),
+        (" https://git.test/acme/web/pull/7/files?w=1#diff-1 ", Some("acme/web")),
+        ("https://git.test/gitea/acme/web/pulls/7", Some("gitea/acme/web")),
+        (
+            "https://git.test/acme/shop/web/-/merge_requests/7/diffs",
+            Some("acme/shop/web"),
+        ),
+        ("https://git.test/pull/pulls/pull/7", Some("pull/pulls")),
+        ("https://git.test/acme/web/issues/7", None),
+        ("https://git.test/acme/web/pull/new/main", None),
+        ("https://git.test/acme/../web/pull/7", None),
+        ("https://git.test/web/pull/7", None),
+        ("https://ana:secret@git.test/acme/web/pull/7", None),
+    ] {
+        let found = RepositoryUrl::of_pull_request(page).map(|(url, number)| (url.segments.join("/"), number));
+        assert_eq!(found, expected.map(|path| (path.to_owned(), 7)), "{page}");
     }
 }
 

@@ -1,6 +1,7 @@
 //! Fixes through Git, with a real Gitea and rights on one workload only. The test takes the
 //! parts of Argo CD and of the controllers of Kubernetes.
 
+mod following;
 mod issues;
 mod owners;
 

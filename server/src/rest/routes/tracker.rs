@@ -1,5 +1,7 @@
 //! Issues in GitHub, GitLab and Gitea about an incident or a follow-up.
 
+pub(super) mod pull_requests;
+
 use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{
     extract::Path,

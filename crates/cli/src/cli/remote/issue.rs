@@ -29,6 +29,9 @@ pub struct IssueArgs {
     /// Open the issue without asking.
     #[arg(short, long)]
     yes: bool,
+    /// Link this pull request to the incident's issue, and have Opsdeck follow it to production.
+    #[arg(long, value_name = "URL", conflicts_with_all = ["title", "label", "dry_run"])]
+    pull_request: Option<String>,
 }
 
 /// Returns whether the user has declined.
@@ -36,6 +39,15 @@ pub(super) async fn run(args: &IssueArgs) -> Result<bool, BoxError> {
     let common = &args.incident.common;
     let (client, _) = Client::connect(&common.server).await?;
     let incident = args.incident.find(&client).await?;
+    if let Some(url) = &args.pull_request {
+        let target = in_namespace(
+            &format!("/incidents/{}/link-pull-request", incident.name),
+            &incident.namespace,
+        );
+        let issue: TrackerIssue = client.post(&target, &json!({ "url": url })).await?;
+        common.print(&issue, |text| text.command("Linked to the issue: ", &issue.url))?;
+        return Ok(false);
+    }
     let target = in_namespace(&format!("/incidents/{}/issue", incident.name), &incident.namespace);
     let mut draft: IssueDraft = client.get(&target).await?;
     draft.title = args.title.clone().unwrap_or(draft.title);

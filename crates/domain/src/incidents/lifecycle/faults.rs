@@ -3,14 +3,17 @@
 use super::insight_address;
 use crate::incidents::{
     evidence::{observation::StoredIncidents, report},
-    record::{annotations::recovered_at, changes},
+    record::{
+        annotations::{recovered_at, same_fault_as},
+        changes,
+    },
 };
 use opsdeck_api::diagnosis::EvidenceOrigin;
 use opsdeck_diagnosis::{Change, Finding, is_same_error};
-use opsdeck_resources::Issue;
+use opsdeck_resources::{AIInsight, Issue, Typed as _, issue::CAUSE_LABEL};
 
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
-pub(super) enum Fault {
+pub(crate) enum Fault {
     /// The finding has the error or the suspect of the incident.
     Same,
     Other,
@@ -27,7 +30,8 @@ struct Marks {
 }
 
 pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents<'_>) -> Fault {
-    let (earlier, present) = (Marks::of_incident(issue, stored), Marks::of_finding(finding));
+    let insight = (stored.insight_at)(&insight_address(issue));
+    let (earlier, present) = (Marks::of_incident(issue, insight), Marks::of_finding(finding));
     let is_same_change = |one: &Change, other: &Change| {
         (&one.resource, &one.field) == (&other.resource, &other.field)
             && (one.time == other.time || (one.to.is_some() && one.to == other.to))
@@ -50,11 +54,31 @@ pub(super) fn compare(issue: &Issue, finding: &Finding, stored: &StoredIncidents
     }
 }
 
+/// Compares two incidents of one object, each with its report. The suspects do not count, because
+/// a deploy lies between the incidents.
+pub(crate) fn compare_incidents(
+    (earlier, earlier_report): (&Issue, Option<&AIInsight>),
+    (later, later_report): (&Issue, Option<&AIInsight>),
+) -> Fault {
+    let first = Marks::of_incident(earlier, earlier_report);
+    let second = Marks::of_incident(later, later_report);
+    if first.error.is_some() && second.error.is_some() {
+        let is_same = first.has_error_of(&second) || second.has_error_of(&first);
+        return if is_same { Fault::Same } else { Fault::Other };
+    }
+    match (earlier.label(CAUSE_LABEL), later.label(CAUSE_LABEL)) {
+        _ if same_fault_as(later) == Some(earlier.name()) => Fault::Same,
+        (Some(one), Some(other)) if one != other => Fault::Other,
+        _ if first.has_error_of(&second) || second.has_error_of(&first) => Fault::Same,
+        // An alert has no report.
+        (None, None) if earlier.spec.description == later.spec.description => Fault::Same,
+        _ => Fault::Unknown,
+    }
+}
+
 impl Marks {
-    fn of_incident(issue: &Issue, stored: &StoredIncidents<'_>) -> Self {
-        let report = (stored.insight_at)(&insight_address(issue))
-            .map(report::stored)
-            .unwrap_or_default();
+    fn of_incident(issue: &Issue, insight: Option<&AIInsight>) -> Self {
+        let report = insight.map(report::stored).unwrap_or_default();
         let evidence = report
             .evidence
             .iter()

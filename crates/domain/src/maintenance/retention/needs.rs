@@ -11,6 +11,7 @@ use crate::{
         self,
         reminder::{ReminderRecord, reference, sla::MAX_AVERAGED},
     },
+    postmortem::tracker::Subject as _,
     storage::imported,
 };
 use jiff::Timestamp;
@@ -27,12 +28,15 @@ pub enum Reason {
     Objective,
     Uncounted,
     SlaAverage,
+    FollowedFix,
 }
 
 pub(super) struct Needs<'a> {
     objects: &'a Objects<'a>,
     /// Namespace and name of the incidents in the average times of an SLA.
     averaged: HashSet<(&'a str, &'a str)>,
+    /// Namespace and name of the incidents with a follow-up whose pull request has no outcome yet.
+    followed: HashSet<(&'a str, &'a str)>,
     /// The enabled objectives, each with its windows.
     objectives: Vec<(&'a ServiceLevelObjective, Plan)>,
     now: Timestamp,
@@ -48,6 +52,7 @@ impl Reason {
             Self::Objective => "it is in the window of an SLO",
             Self::Uncounted => "an SLA or escalation has not counted it",
             Self::SlaAverage => "it is in the averages of an SLA",
+            Self::FollowedFix => "Opsdeck follows its pull request",
         }
     }
 }
@@ -57,8 +62,12 @@ impl<'a> Needs<'a> {
         // `opsdeck prune` cannot know whether the server has a Prometheus.
         let objectives = (objects.objectives.iter())
             .filter_map(|objective| Some((*objective, Plan::new(&objective.spec, false).ok()?)));
+        let followed = objects.postmortems.iter().filter(|it| it.awaits_fix(now));
         Self {
             objects,
+            followed: followed
+                .map(|it| (it.namespace(), it.spec.issue_ref.name.as_str()))
+                .collect(),
             averaged: averaged(objects),
             objectives: objectives.collect(),
             now,
@@ -84,6 +93,10 @@ impl<'a> Needs<'a> {
             (
                 Reason::SlaAverage,
                 self.averaged.contains(&(issue.namespace(), issue.name())),
+            ),
+            (
+                Reason::FollowedFix,
+                issue.awaits_fix(self.now) || self.followed.contains(&(issue.namespace(), issue.name())),
             ),
         ];
         reasons

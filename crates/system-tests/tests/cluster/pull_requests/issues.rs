@@ -60,6 +60,7 @@ async fn bad_deploy_ends_with_comment_on_issue() {
         verdict == "Healthy" && text.starts_with("**Healthy.**") && text.contains("shop:3"),
         "{comments}"
     );
+    assert!(text.contains("The content of that deploy is unknown"), "{text}");
     assert_eq!(comments.as_array().unwrap().len(), 1);
     let stored = setup.kubectl(&format!("get issues,auditevents -n {NAMESPACE} -o json"), "");
     assert!(!stored.contains(token) && !setup.server.log().contains(token));
