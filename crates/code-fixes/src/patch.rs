@@ -266,8 +266,9 @@ fn check_added(
     if INVISIBLE.is_match(if keeps_mark { unmarked.unwrap_or(text) } else { text }) {
         return Err(Refusal::Invisible { path, line });
     }
-    // Each response is masked once more, line by line.
-    if masked.is_none_or(|masked| masked != text) || opsdeck_masking::text(text) != text {
+    // Each response is masked once more as JSON, in which a tab before `oken=` reads as `\token=`.
+    let json = serde_json::json!({ "text": text }).to_string();
+    if masked.is_none_or(|masked| masked != text) || opsdeck_masking::text(&json) != json {
         return Err(Refusal::Masked { path, line });
     }
     Ok(())

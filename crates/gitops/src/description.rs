@@ -3,6 +3,9 @@
 //! Text from the cluster stands only in code blocks, where forges act on no mention, link or
 //! command.
 
+use regex::Regex;
+use std::sync::LazyLock;
+
 /// With indentation, all blocks stay below the 65 536 characters that GitHub accepts.
 const MAX_BLOCK_CHARS: usize = 5000;
 /// GitLab and Gitea accept 255 characters.
@@ -40,6 +43,9 @@ pub struct AgentWork {
 impl Description {
     /// Returns the title of the pull request and of its commit.
     pub fn title(&self) -> String {
+        if self.agent.is_some() {
+            return plain_title(&without_references(&self.title));
+        }
         plain_title(&self.title)
     }
 
@@ -75,9 +81,17 @@ impl AgentWork {
              it like code from a stranger.\n\n## The agent's summary (unverified)\n\n{}\n## Origin\n\n{origin}\n\
              After the merge, Opsdeck waits for a release that contains it, and watches for the error.\n",
             self.issue,
-            code_block("text", &self.summary)
+            code_block("text", &without_references(&self.summary))
         )
     }
+}
+
+/// Breaks up each reference to an issue. At a merge, GitLab closes the issue of `Fixes #12` even if
+/// that stands in a code block.
+fn without_references(text: &str) -> String {
+    static REFERENCE: LazyLock<Regex> =
+        LazyLock::new(|| Regex::new(r"(?i)(#|\bG[HL]-|/issues/|/work_items/|\[issue:)").expect("a valid pattern"));
+    REFERENCE.replace_all(text, "$1 ").into_owned()
 }
 
 /// Returns a text that is safe as the title of a pull request, a commit or an issue.

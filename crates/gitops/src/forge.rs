@@ -256,7 +256,8 @@ impl Repository {
         }
     }
 
-    async fn find(&self, branch: &str) -> Result<Option<PullRequest>, Error> {
+    /// Returns the pull request from a branch, in any state.
+    pub async fn find(&self, branch: &str) -> Result<Option<PullRequest>, Error> {
         let base = &self.registration.branch;
         let found = match self.api.kind {
             Kind::GitHub => github::find(&self.api, &self.registration.url, branch).await,

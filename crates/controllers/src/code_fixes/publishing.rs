@@ -24,7 +24,7 @@ use opsdeck_domain::{
 use opsdeck_gitops::{
     Error,
     description::{AgentWork, Description},
-    forge::{Original, Repository},
+    forge::{Original, PullRequest, Repository},
 };
 use opsdeck_resources::{Address, Issue, Kind, PostMortem, Typed as _};
 use opsdeck_store::{source::BoxError, writer::Writable};
@@ -72,25 +72,25 @@ impl Approved<'_> {
         let Some(agent) = runner.settings.agent_at(namespace, &run.repository) else {
             return Ok(Event::NotPublished(NO_AGENT.into()));
         };
+        let Claim { branch, commit, .. } = self.claim;
+        let repository = runner.repository(agent, branch).await?;
+        let head = format!("opsdeck/{}", self.stored.id());
+        if let Some(opened) = repository.find(&head).await? {
+            return Ok(published(opened));
+        }
         // Somebody can have started a freeze while the forge was down.
         runner.fixes.try_refresh().await;
         if let Some(freeze) = freeze(&runner.fixes, namespace) {
             return Ok(Event::NotPublished(freeze));
         }
-        let Claim { branch, commit, .. } = self.claim;
-        let repository = runner.repository(agent, branch).await?;
         let originals = self.originals(&repository, commit).await?;
         let Some(files) = self.patch.apply(&originals) else {
             return Ok(Event::failure(phrase!(
                 "The repository no longer has the commit on which the agent worked. Start another run."
             )));
         };
-        let head = format!("opsdeck/{}", self.stored.id());
         let error = match repository.propose(commit, &files, &head, &self.description()).await {
-            Ok(opened) => {
-                let (number, url) = (opened.number, opened.url);
-                return Ok(Event::Published(OpenedPullRequest { number, url }));
-            }
+            Ok(opened) => return Ok(published(opened)),
             Err(error) => error,
         };
         if self.originals(&repository, &repository.base_commit().await?).await? == originals {
@@ -144,6 +144,10 @@ impl Approved<'_> {
             }
         }
     }
+}
+
+fn published(PullRequest { number, url, .. }: PullRequest) -> Event {
+    Event::Published(OpenedPullRequest { number, url })
 }
 
 async fn link_to<K: Subject + Writable>(

@@ -61,6 +61,13 @@ pub(crate) async fn receive_alerts(State(app): State<AppState>, request: Request
     let (payload, _permit) = parsed.await.map_err(Error::internal)?;
     let mut payload = payload.map_err(|error| Error::invalid("alerts", error.to_string()))?;
     payload.limit_to(&scope);
+    // A failed run leaves its Job for a day, and shows the failure itself.
+    if let Some(runner) = &app.code_fixes {
+        let is_of_run = |namespace: &str| namespace == runner.settings.namespace;
+        let of_runs =
+            (payload.alerts).extract_if(.., |it| !it.is_resolved && is_of_run(&it.subject.resource.namespace));
+        payload.ignored += of_runs.count();
+    }
     // Memory ends with the process, so the sender still gets the error and repeats the alerts.
     let keep = || app.controllers.fallback.keep_alerts(payload.alerts.clone(), &scope);
     require_current_incidents(&app).inspect_err(|_| keep())?;

@@ -5,10 +5,11 @@ pub(super) mod start;
 use crate::rest::{Error, json::Json, request::ApiRequest};
 use axum::{extract::Path, response::Response};
 use opsdeck_api::{
-    Single,
+    Role, Single,
     code_fix::{CodeFix, CodeFixDecision, IncidentCodeFixes},
 };
 use opsdeck_code_fixes::{
+    queue::NO_AGENT,
     record::{self, StoredRun},
     run::{Event, State, Unexpected},
     view,
@@ -25,7 +26,7 @@ const SIMULATED: &str = "This run is simulated. The preview has no Git server, s
 
 /// List the code fixes of an incident
 ///
-/// A caller who may not read source code gets no task, summary, log or diff.
+/// Only operators get the task, the summary, the log and the diff.
 #[utoipa::path(get, path = "/incidents/{name}/code-fixes", responses((status = 200, body = Single<IncidentCodeFixes>)))]
 pub(crate) async fn list_code_fixes(Path(name): Path<String>, request: ApiRequest) -> Result<Response, Error> {
     request.require_synced::<Issue>()?;
@@ -144,7 +145,13 @@ impl ApiRequest {
 
     fn show_code_fix(&self, stored: &StoredRun) -> CodeFix {
         let namespace = stored.object.namespace();
-        let mut fix = view::of(stored, self.may_read_manifests(namespace));
+        let mut stored = stored.clone();
+        // Without any agent, no controller ends a run.
+        if self.app.code_fixes.is_none() && stored.run.state.name().is_in_progress() {
+            let _ = stored.run.apply(Event::failure(NO_AGENT), self.now);
+        }
+        // The grant of a coding agent is for operators, and not for the role `agent`.
+        let mut fix = view::of(&stored, self.caller.grants.allows(Role::Operator, namespace));
         fix.log = fix.log.map(|log| self.app.credentials(namespace).mask(&log));
         fix
     }
