@@ -40,6 +40,7 @@ crate::words! {
         Metrics = "Request metrics",
         Git = "Git",
         Model = "Model",
+        Agents = "Coding agents",
         Channels = "Notifications",
         Teams = "Teams",
         Members = "Clusters",

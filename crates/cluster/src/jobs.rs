@@ -47,9 +47,22 @@ impl Jobs {
 
     /// Succeeds if a Job of this name exists already.
     pub async fn create(&self, manifest: Value) -> Result<(), JobError> {
+        self.post(manifest, PostParams::default()).await
+    }
+
+    /// Sends a Job as a dry run. The API server checks the pod of a Job only when that is created.
+    pub async fn try_create(&self, manifest: Value) -> Result<(), JobError> {
+        let params = PostParams {
+            dry_run: true,
+            ..PostParams::default()
+        };
+        self.post(manifest, params).await
+    }
+
+    async fn post(&self, manifest: Value, params: PostParams) -> Result<(), JobError> {
         let job: Job = serde_json::from_value(manifest).map_err(|error| JobError::Refused(error.to_string()))?;
         let create = async {
-            match self.jobs.create(&PostParams::default(), &job).await {
+            match self.jobs.create(&params, &job).await {
                 Err(kube::Error::Api(status)) if status.reason == "AlreadyExists" => Ok(()),
                 result => result.map(drop),
             }

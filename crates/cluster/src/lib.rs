@@ -32,7 +32,7 @@ pub use clock::Clock;
 pub use identity::cluster_uid;
 pub use objects::{ObjectWatches, ReadMode, Touched, Unparsed, Unreachable};
 pub use rbac::{
-    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,
-    instance_manifests, rbac_manifests, remediation_manifests,
+    Permissions, argo_sync_manifests, chaos_manifests, code_fix_manifests, fleet_manifests, group_manifests,
+    hub_manifests, instance_manifests, rbac_manifests, remediation_manifests,
 };
 pub use services::ServiceProxy;

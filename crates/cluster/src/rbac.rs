@@ -20,6 +20,7 @@ const ADMISSION_RULES: &str = include_str!("../../../deploy/chart/files/remediat
 const GROUP_RULES: &str = include_str!("../../../deploy/chart/files/remediation-groups-rules.yaml");
 const ARGO_SYNC_RULES: &str = include_str!("../../../deploy/chart/files/argo-sync-rules.yaml");
 const CHAOS_RULES: &str = include_str!("../../../deploy/chart/files/chaos-rules.yaml");
+const CODE_FIX_RULES: &str = include_str!("../../../deploy/chart/files/code-fixes-rules.yaml");
 const INSTANCE_RULES: &str = include_str!("../../../deploy/chart/files/instances-rules.yaml");
 const INSTANCE_CLUSTER_RULES: &str = include_str!("../../../deploy/chart/files/instances-cluster-rules.yaml");
 const INSTANCE_BINDING_RULES: &str = include_str!("../../../deploy/chart/files/instances-binding-rules.yaml");
@@ -178,6 +179,11 @@ pub fn argo_sync_manifests(namespace: &str, allowed: &[String]) -> String {
 /// Returns further manifests, with the rights to run drills in the `allowed` namespaces.
 pub fn chaos_manifests(namespace: &str, allowed: &[String]) -> String {
     grant_if_listed("opsdeck-chaos", CHAOS_RULES, allowed, namespace)
+}
+
+/// Returns further manifests, with the rights to run coding agents in the namespace `work`.
+pub fn code_fix_manifests(namespace: &str, work: Option<String>) -> String {
+    grant_if_listed("opsdeck-code-fixes", CODE_FIX_RULES, work.as_slice(), namespace)
 }
 
 fn grant_if_listed(name: &str, rules: &str, allowed: &[String], namespace: &str) -> String {

@@ -40,8 +40,24 @@ pub struct Server {
 }
 
 pub fn manifest(stored: &StoredRun, agent: &Agent, settings: &Settings, server: Server, cipher: &Cipher) -> Value {
-    let labels = json!({MANAGED_BY_LABEL: MANAGER, RUN_LABEL: stored.id(), TEAM_LABEL: agent.team()});
     let token = |holder| Token::issue(&stored.object, holder, cipher);
+    build(&stored.id(), &stored.run.model, token, agent, settings, server)
+}
+
+/// Returns a Job without a run and without tokens, for a dry run.
+pub fn sample(agent: &Agent, settings: &Settings, server: Server) -> Value {
+    build("code-fix-sample", "", |_| String::new(), agent, settings, server)
+}
+
+fn build(
+    name: &str,
+    model: &str,
+    token: impl Fn(Holder) -> String,
+    agent: &Agent,
+    settings: &Settings,
+    server: Server,
+) -> Value {
+    let labels = json!({MANAGED_BY_LABEL: MANAGER, RUN_LABEL: name, TEAM_LABEL: agent.team()});
     let own = |step: &str, mounts: Value| {
         let [port, dashboard] = [server.port, server.dashboard].map(|address| address.to_string());
         container(json!({
@@ -69,7 +85,7 @@ pub fn manifest(stored: &StoredRun, agent: &Agent, settings: &Settings, server: 
             |(name, path, _): &(&str, &str, &str)| json!({"name": name, "mountPath": path, "readOnly": is_read_only});
         chosen.map(mount).collect()
     };
-    let mut team = agent_container(agent, &stored.run.model, server, &token(Holder::Agent));
+    let mut team = agent_container(agent, model, server, &token(Holder::Agent));
     team["volumeMounts"] = mounts(&["work", "exchange", "tmp", "home"], false);
     let mut pod = json!({
         "restartPolicy": "Never",
@@ -99,7 +115,7 @@ pub fn manifest(stored: &StoredRun, agent: &Agent, settings: &Settings, server: 
     json!({
         "apiVersion": "batch/v1",
         "kind": "Job",
-        "metadata": {"name": stored.id(), "namespace": settings.namespace, "labels": labels},
+        "metadata": {"name": name, "namespace": settings.namespace, "labels": labels},
         "spec": {
             "backoffLimit": 0,
             "activeDeadlineSeconds": MAX_MINUTES * 60,

@@ -2,6 +2,7 @@
 //! creates the Jobs, and opens the pull requests that people have approved.
 
 mod controller;
+pub mod doctor;
 mod publishing;
 
 pub(crate) use controller::CodeFixes;
@@ -11,9 +12,10 @@ use crate::{
     remediation::access::{connect, general_credential},
 };
 use jiff::Timestamp;
-use opsdeck_api::{Phrase, code_fix::CodeFixState};
+use opsdeck_api::{Phrase, code_fix::CodeFixState, phrase};
 use opsdeck_cluster::{executor::FixCluster, jobs::Jobs};
 use opsdeck_code_fixes::{
+    job::Server,
     record::{self, StoredRun},
     run::{Run, Unexpected},
     settings::{Agent, Settings},
@@ -33,7 +35,8 @@ use opsdeck_store::{
     source::WriteError,
     writer::{ConflictRetries, Writer},
 };
-use std::sync::Arc;
+use std::{net::SocketAddr, sync::Arc};
+use tokio::net::lookup_host;
 
 /// The access that the runs of `--code-fixes` need.
 #[derive(Debug)]
@@ -140,6 +143,32 @@ impl Runner {
             ..general
         };
         Ok(connect(&credential, registration).await?.or_default_branch())
+    }
+
+    /// Returns the name of an agent's branch, and its newest commit.
+    pub async fn head(&self, agent: &Agent) -> Result<(String, String), Error> {
+        let repository = self.repository(agent, &agent.grant.branch).await?;
+        let branch = repository.registration().branch.clone();
+        match repository.commit_of_branch(&branch).await? {
+            Some(commit) => Ok((branch, commit)),
+            None => Err(Error::Refused(phrase!(
+                "{} has no branch {branch}. Correct the agent's branch in the chart's values.",
+                agent.repository()
+            ))),
+        }
+    }
+
+    /// Resolves the name of the Service, because the pods have no DNS.
+    async fn server(&self) -> Result<Server, Phrase> {
+        let service = &self.settings.service;
+        let found = lookup_host((service.as_str(), self.port)).await;
+        let Some(port) = found.ok().and_then(|mut addresses| addresses.next()) else {
+            return Err(phrase!(
+                "Opsdeck cannot resolve the name of its Service {service}, so no pod can start."
+            ));
+        };
+        let dashboard = SocketAddr::new(port.ip(), self.dashboard_port);
+        Ok(Server { port, dashboard })
     }
 
     pub fn model_of<'a>(&'a self, agent: &'a Agent) -> &'a str {

@@ -30,12 +30,11 @@ pub(super) async fn claim(State(port): State<Arc<Port>>, headers: HeaderMap, bod
     if !call.stored.run.needs_pod() {
         call.require_working()?;
     }
-    let agent = call.agent()?;
-    let repository = call.port.runner.repository(agent, &agent.grant.branch).await?;
+    let (branch, commit) = call.port.runner.head(call.agent()?).await?;
     let claim = Claim {
         pod,
-        branch: repository.registration().branch.clone(),
-        commit: repository.base_commit().await?,
+        branch,
+        commit,
         at: Timestamp::now(),
     };
     call.change(|run| run.apply(Event::Claimed(claim.clone()), claim.at))

@@ -5,8 +5,8 @@ use crate::config;
 use axum::BoxError;
 use clap::{Args, builder::NonEmptyStringValueParser};
 use opsdeck_cluster::{
-    Permissions, argo_sync_manifests, chaos_manifests, fleet_manifests, group_manifests, hub_manifests,
-    instance_manifests, rbac_manifests, remediation_manifests,
+    Permissions, argo_sync_manifests, chaos_manifests, code_fix_manifests, fleet_manifests, group_manifests,
+    hub_manifests, instance_manifests, rbac_manifests, remediation_manifests,
 };
 use opsdeck_remediation::Rights;
 use opsdeck_server::rest;
@@ -50,6 +50,10 @@ pub struct RbacArgs {
     /// specs.
     #[arg(long, value_name = "NAMESPACE,…", value_delimiter = ',')]
     pub argo_sync_namespaces: Vec<String>,
+    /// Allow running the Jobs of coding agents in this namespace. Only the Helm chart has its
+    /// NetworkPolicy.
+    #[arg(long, value_name = "NAMESPACE")]
+    pub code_fix_namespace: Option<String>,
     #[command(flatten)]
     pub instances: InstanceScopeArgs,
     #[command(flatten)]
@@ -94,6 +98,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
     check_groups(args)?;
     let synced = (args.argo_sync_namespaces.iter()).map(|name| config::parse_namespace(name, "--argo-sync-namespaces"));
     let synced: Vec<_> = synced.collect::<Result<_, _>>()?;
+    let work = (args.code_fix_namespace.as_ref()).map(|name| config::parse_namespace(name, "--code-fix-namespace"));
     let permissions = Permissions {
         diagnosis: !args.no_diagnosis,
         config_maps: args.config_maps,
@@ -108,6 +113,7 @@ pub fn print_rbac(args: &RbacArgs) -> Result<(), BoxError> {
         fleet_manifests(&namespace, &args.fleet_secrets),
         argo_sync_manifests(&namespace, &synced),
         chaos_manifests(&namespace, &Vec::from_iter(args.drills.namespaces(&watched)?)),
+        code_fix_manifests(&namespace, work.transpose()?),
         instance_manifests(
             &namespace,
             &args.instances.namespaces(&watched)?,

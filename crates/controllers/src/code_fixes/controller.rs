@@ -5,7 +5,7 @@ use crate::runtime::{Changed, Context, Failure, Keys, Next, Problem, Reconciler}
 use opsdeck_api::phrase;
 use opsdeck_cluster::jobs::JobError;
 use opsdeck_code_fixes::{
-    job::{self, JobState, RUN_LABEL, Server},
+    job::{self, JobState, RUN_LABEL},
     queue::{self, Step},
     record::{self, StoredRun},
     run::{Event, Run, Wait},
@@ -14,8 +14,7 @@ use opsdeck_code_fixes::{
 use opsdeck_domain::storage::cipher::Cipher;
 use opsdeck_resources::{AIInsight, Address, Kind, Typed as _};
 use opsdeck_store::{catalog::Snapshot, source::BoxError};
-use std::{net::SocketAddr, sync::Arc, time::Duration};
-use tokio::net::lookup_host;
+use std::{sync::Arc, time::Duration};
 
 const POLL_INTERVAL: Duration = Duration::from_secs(2);
 /// The run of a running Job can be deleted at any time, and the limit of a day passes.
@@ -91,16 +90,12 @@ impl CodeFixes {
     }
 
     async fn create_job(&self, stored: &StoredRun, agent: &Agent, cipher: &Cipher) -> Result<Event, BoxError> {
-        let (runner, service) = (&self.0, &self.0.settings.service);
-        // The pod has no DNS.
-        let found = lookup_host((service.as_str(), runner.port)).await;
-        let Some(port) = found.ok().and_then(|mut addresses| addresses.next()) else {
-            return Ok(Event::failure(phrase!(
-                "Opsdeck cannot resolve the name of its Service {service}, so no pod was started."
-            )));
+        let runner = &self.0;
+        let server = match runner.server().await {
+            Ok(server) => server,
+            Err(reason) => return Ok(Event::failure(reason)),
         };
-        let dashboard = SocketAddr::new(port.ip(), runner.dashboard_port);
-        let manifest = job::manifest(stored, agent, &runner.settings, Server { port, dashboard }, cipher);
+        let manifest = job::manifest(stored, agent, &runner.settings, server, cipher);
         match runner.jobs.create(manifest).await {
             Ok(()) => Ok(Event::Waits(Wait::Pod { obstacle: None })),
             Err(JobError::Refused(reason)) => Ok(Event::failure(phrase!("The cluster refused the Job: {reason}"))),

@@ -2,6 +2,7 @@
 
 mod access;
 mod admission;
+mod code_fixes;
 mod commands;
 mod instances;
 mod operator;

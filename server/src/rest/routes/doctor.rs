@@ -10,12 +10,15 @@ use opsdeck_api::{
     Single,
     doctor::{
         CheckState::{Failed, Off, Warning},
-        CheckedPart::{self, Channels, Git, Model, Rights, Server, Teams},
+        CheckedPart::{self, Agents, Channels, Git, Model, Rights, Server, Teams},
         DoctorBody, DoctorReport, PartCheck,
     },
     notification::ChannelState,
 };
-use opsdeck_controllers::doctor::{fix_rights, model, repositories};
+use opsdeck_controllers::{
+    code_fixes::doctor::agents,
+    doctor::{fix_rights, model, repositories},
+};
 use opsdeck_domain::{
     incidents::lifecycle::write_outage::WriteOutage,
     maintenance::{doctor, retention::forecast},
@@ -35,16 +38,17 @@ pub(crate) async fn check_installation(request: ApiRequest, Json(body): Json<Doc
     let (app, snapshot) = (&request.app, request.snapshot());
     let (executor, settings, latest) = (app.executor.as_ref(), &app.fixes.settings, app.observed());
     let teams = app.access.teams();
-    let (rights, git, model, channels, trackers) = tokio::join!(
+    let (rights, git, model, agents, channels, trackers) = tokio::join!(
         in_time(Rights, fix_rights(executor, &app.fixes)),
         in_time(Git, repositories(executor, &settings.git_secrets, &snapshot, &latest)),
         in_time(Model, model(app.explainer.as_deref(), request.now)),
+        in_time(Agents, agents(app.code_fixes.as_deref(), app.tracker.as_deref())),
         in_time(Channels, channels(&request, body.send_messages)),
         in_time(Teams, teams::repositories(app, &teams)),
     );
     let mut of_teams = [teams::incidents(&request, &teams).await, trackers].concat();
     of_teams.sort_by(|a, b| a.name.cmp(&b.name));
-    let mut checks = [latest_results(&request), rights, git, model, channels, of_teams].concat();
+    let mut checks = [latest_results(&request), rights, git, model, agents, channels, of_teams].concat();
     checks.sort_by_key(|check| check.part);
     request.json(&Single::<_, ()>::report("DoctorReport", DoctorReport { checks }))
 }

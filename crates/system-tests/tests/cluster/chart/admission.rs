@@ -121,6 +121,7 @@ async fn policies_protect_records_and_audit_events() {
     let delete_event = format!("delete auditevent {event}");
     for (arguments, reason) in [
         (create(&annotated_issue("opsdeck.io/explanation-x")), annotation),
+        ("annotate issue cart opsdeck.io/code-fix=a".into(), annotation),
         ("annotate issue cart opsdeck.io/of-a-later-release=a".into(), annotation),
         (
             "annotate issue cart --overwrite opsdeck.io/notifications=a".into(),
