@@ -136,6 +136,8 @@ export async function pages(api: Api): Promise<{ name: string; address: string; 
     { name: "new-silence", address: "/silences/new?namespace=shop", texts: ["Namespace shop"] },
     { name: "cause", address: `${address("incidents", incident)}/cause`, texts: ["Recognize this next time"] },
     { name: "issue", address: `${address("incidents", incident)}/issue`, texts: ["You can copy the text instead."] },
+    { name: "code-fix", address: `${address("incidents", incident)}?tab=code-fix`, texts: ["No coding agent has worked on this incident."] },
+    { name: "fix-in-code", address: `${address("incidents", incident)}/code-fix`, texts: ["No coding agent is set up."] },
     { name: "declare", address: "/declare", texts: ["Declare an incident"] },
     { name: "drills", address: "/drills", texts: names(await api.list("drills")) },
     { name: "workloads", address: "/workloads", texts: names(await api.list("workloads")) },

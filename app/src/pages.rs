@@ -5,6 +5,7 @@ pub(crate) mod approval;
 pub(crate) mod cause;
 pub(crate) mod changes;
 pub(crate) mod clusters;
+pub(crate) mod code_fix;
 pub(crate) mod declare;
 pub(crate) mod drills;
 #[cfg(feature = "ssr")]

@@ -14,6 +14,7 @@ use crate::{
         cause::cause,
         changes::changes,
         clusters::clusters,
+        code_fix::{follow_up_code_fix, incident_code_fix},
         declare::declare,
         drills::drills,
         fix::fix,
@@ -93,6 +94,8 @@ fn pages() -> AnyView {
             <Route path=path!("/incidents/:namespace/:name/logs") view=incident_logs />
             <Route path=path!("/incidents/:namespace/:name/issue") view=incident_issue />
             <Route path=path!("/postmortems/:namespace/:name/issue") view=follow_up_issue />
+            <Route path=path!("/incidents/:namespace/:name/code-fix") view=incident_code_fix />
+            <Route path=path!("/postmortems/:namespace/:name/code-fix") view=follow_up_code_fix />
             <Route path=path!("/analytics") view=analytics />
             <Route path=path!("/analytics/reports") view=reports />
             <Route path=path!("/changes") view=changes />

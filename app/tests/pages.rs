@@ -31,6 +31,8 @@ mod changes;
 mod charts;
 #[path = "pages/clues.rs"]
 mod clues;
+#[path = "pages/code_fix.rs"]
+mod code_fix;
 #[path = "pages/controllers.rs"]
 mod controllers;
 #[path = "pages/diagnosis.rs"]

@@ -52,6 +52,8 @@ test.describe(() => {
       }
       await page.screenshot({ path: `${MANUAL_IMAGES}/${name}.png` });
     }
+    await open(page, `${preview.url}${guide["code-error"]}?tab=code-fix`);
+    await page.screenshot({ path: `${MANUAL_IMAGES}/code-fix.png` });
   });
 });
 

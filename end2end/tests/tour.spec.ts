@@ -42,6 +42,9 @@ test("tour keeps the stack trace after the rollback", async ({ page, browser }) 
   await expect(trace).toContainText("src/basket/pricing.py:8");
   await expect(page.getByRole("region", { name: "Next: fix the bug" })).toContainText("still on main");
   expect(await findViolations(page)).toEqual([]);
+  await page.getByRole("link", { name: "View code fix" }).click();
+  await expect(page.getByRole("region", { name: "Code fix" })).toContainText("The agent changed 2 files");
+  await page.goBack();
   await trace.getByRole("link", { name: "Raw" }).click();
   await expect(trace).toContainText("Traceback (most recent call last):");
 

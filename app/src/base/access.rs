@@ -24,6 +24,15 @@ pub(crate) fn has_role(role: Role, namespace: &str) -> bool {
     grants().allows(role, namespace)
 }
 
+/// Returns whether a namespace has a coding agent that the user may start.
+pub(crate) fn has_coding_agent(namespace: &str) -> bool {
+    let session = expect_context::<RwSignal<Session>>();
+    session.with_untracked(|session| {
+        let mut namespaces = session.iter().flat_map(|user| &user.server.code_fix_namespaces);
+        namespaces.any(|name| name == namespace)
+    })
+}
+
 /// Returns whether the user may comment in a namespace, and change nothing there.
 pub(crate) fn is_colleague(namespace: &str) -> bool {
     has_role(Role::Commenter, namespace) && !has_role(Role::Operator, namespace)

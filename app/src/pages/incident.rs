@@ -3,6 +3,7 @@
 mod alerts;
 mod clues;
 mod code;
+pub(crate) mod code_fix;
 mod colleague;
 mod deadlines;
 pub(crate) mod diagnosis;
@@ -49,6 +50,7 @@ use opsdeck_api::{
     approval::ApprovalItem,
     audit::{AuditEventItem, REPORTED_FIX},
     code::IncidentCode,
+    code_fix::IncidentCodeFixes,
     diagnosis::{Certainty, DiagnosisStatus, IncidentDiagnosis},
     explanation::IncidentExplanations,
     fix::IncidentFixes,
@@ -85,6 +87,8 @@ struct IncidentDetails {
     notifications: IncidentNotifications,
     explanations: IncidentExplanations,
     runs: IncidentInvestigations,
+    /// The runs have their code only on their tab.
+    code_fixes: IncidentCodeFixes,
     fixes: IncidentFixes,
     why: Why,
     insights: Vec<InsightItem>,
@@ -127,6 +131,12 @@ fn page(logs: Option<AnyView>) -> AnyView {
     let runs = use_api_with(route(investigation::ROUTE), |api, path, _| {
         investigation::load(api, path)
     });
+    let shows_code = Memo::new(move |_| tab.get() == Tab::CodeFix);
+    let code_fixes = use_api_with(
+        move || route(code_fix::ROUTE)() + if shows_code.get() { code_fix::WITH_CODE } else { "" },
+        |api, key, _| code_fix::load(api, key),
+    );
+    let code_fixes: ApiResource<IncidentCodeFixes> = code_fixes.read_as();
     let of_resource: ApiResource<u64> = use_api_with(route(""), |api, path, _| count_of_resource(api, path));
     let workload: ApiResource<Option<WorkloadDetail>> =
         use_api_with(route(""), |api, path, _| load_workload(api, path));
@@ -186,6 +196,10 @@ fn page(logs: Option<AnyView>) -> AnyView {
             notifications: loaded(tr("the notifications"), notifications.get().await, &mut errors),
             explanations: loaded(tr("the explanations"), explanations.get().await, &mut errors),
             runs: runs.get().await.unwrap_or_default(),
+            code_fixes: match code_fixes.get().await {
+                Err(_) if tab.get_untracked() != Tab::CodeFix => IncidentCodeFixes::default(),
+                result => loaded(tr(code_fix::SUBJECT), result, &mut errors),
+            },
             fixes: loaded(tr("the fixes"), fixes.get().await, &mut errors),
             why: why.get().await.unwrap_or_default(),
             insights,

@@ -20,23 +20,34 @@ use opsdeck_api::{
     tracker::{IssueDraft, IssueRepository, LABEL_FIELD, MAX_TITLE_CHARS},
 };
 
+const ROUTE: &str = "/issue";
+
 /// An incident, or a follow-up of a post-mortem.
-struct Topic {
+pub(super) struct Topic {
     /// The page of the object, without the base path.
-    page: String,
-    api_path: String,
+    pub(super) page: String,
+    api_object: String,
+    api_query: Query,
 }
 
 impl Topic {
-    fn new(list: &str, (namespace, name): &(String, String), follow_up: &str) -> Self {
-        let page = format!("{list}/{}/{}", encode_segment(namespace), encode_segment(name));
-        let api_path = format!("{list}/{}/issue", encode_segment(name));
-        Self {
-            api_path: Query::default()
-                .with("namespace", namespace)
-                .with("followUp", follow_up)
-                .on(&api_path),
-            page,
+    /// Returns the API path of a route below the object, such as `/issue`.
+    pub(super) fn path(&self, route: &str) -> String {
+        self.api_query.on(&format!("{}{route}", self.api_object))
+    }
+}
+
+/// Returns a function that reads the topic from the URL.
+pub(super) fn use_topic(list: &'static str) -> impl Fn() -> Topic + Copy + Send + Sync {
+    let (object, query) = (use_object_name(), use_query());
+    move || {
+        let (namespace, name) = object.get();
+        Topic {
+            page: format!("{list}/{}/{}", encode_segment(&namespace), encode_segment(&name)),
+            api_object: format!("{list}/{}", encode_segment(&name)),
+            api_query: Query::default()
+                .with("namespace", &namespace)
+                .with("followUp", query.get().first("followUp").unwrap_or_default()),
         }
     }
 }
@@ -58,25 +69,31 @@ pub(crate) fn follow_up_issue() -> AnyView {
 }
 
 fn page(list: &'static str, back: &'static str, effect: &'static str) -> AnyView {
-    let (object, query) = (use_object_name(), use_query());
-    let topic = move || Topic::new(list, &object.get(), query.get().first("followUp").unwrap_or_default());
-    let content = use_spec_once(move || topic().api_path).view_or_error(tr("the draft"), move |draft: IssueDraft| {
-        let topic = untrack(topic);
-        let result = refusal(&topic.api_path);
-        // A refused form keeps the text that the user has typed.
-        let sent = initial_values(&topic.api_path, Query::default());
-        let body = match (&draft.issue, &draft.repository) {
-            (Some(issue), _) => view! { <p class="notice">{tr("There is an issue already.")} " " {summary(issue)}</p> },
-            (None, Some(repository)) => form(&topic, &draft, repository, &sent, effect),
-            (None, None) => text_to_copy(&draft, &sent),
-        };
-        view! { {result} {body} }
-    });
+    let topic = use_topic(list);
+    let content =
+        use_spec_once(move || topic().path(ROUTE)).view_or_error(tr("the draft"), move |draft: IssueDraft| {
+            let topic = untrack(topic);
+            let result = refusal(&topic.path(ROUTE));
+            // A refused form keeps the text that the user has typed.
+            let sent = initial_values(&topic.path(ROUTE), Query::default());
+            let body = match (&draft.issue, &draft.repository) {
+                (Some(issue), _) => {
+                    view! { <p class="notice">{tr("There is an issue already.")} " " {summary(issue)}</p> }
+                }
+                (None, Some(repository)) => form(&topic, &draft, repository, &sent, effect),
+                (None, None) => text_to_copy(&draft, &sent),
+            };
+            view! { {result} {body} }
+        });
+    frame(tr("Open issue"), back, &untrack(topic), content)
+}
+
+pub(super) fn frame(title: &'static str, back: &'static str, topic: &Topic, content: AnyView) -> AnyView {
     view! {
-        <Title text=tr("Open issue") />
+        <Title text=title />
         <div class="issue-form">
-            <a class="go back" href=href(&untrack(topic).page)>{back}</a>
-            <h1>{tr("Open issue")}</h1>
+            <a class="go back" href=href(&topic.page)>{back}</a>
+            <h1>{title}</h1>
             {content}
         </div>
     }
@@ -109,16 +126,10 @@ fn form(
     let group = |class: &'static str, legend: &'static str, choices: Vec<AnyView>| {
         (!choices.is_empty()).then(|| view! { <fieldset class=class><legend>{legend}</legend> {choices}</fieldset> })
     };
-    let (class, visibility) = if repository.public {
-        ("public", tr("Public: anybody can read it"))
-    } else {
-        ("dim", tr("Not public"))
-    };
-    let name = repository.url.trim_start_matches("https://").to_owned();
     let controls = view! {
         {label_of("title", tr("Title"))} {label_of("text", tr("Text"))}
         {hidden("repository", &repository.url)} {hidden(LABEL_FIELD, "")}
-        <div class="field"><b>{tr("Repository")}</b> <p class="repository">{name} <span class=class>{visibility}</span></p></div>
+        {repository_field(tr("Repository"), repository)}
         {texts(draft, sent, true)}
         <div class="choices">{group("labels", tr("Labels"), labels)} {group("assignees", tr("Assignee"), assignees)}</div>
         <div class="buttons">
@@ -127,7 +138,17 @@ fn form(
             <span class="dim">{effect}</span>
         </div>
     };
-    PostForm::of_page(&topic.api_path).then(&topic.page).view(controls)
+    PostForm::of_page(&topic.path(ROUTE)).then(&topic.page).view(controls)
+}
+
+pub(super) fn repository_field(label: &'static str, repository: &IssueRepository) -> AnyView {
+    let (class, visibility) = if repository.public {
+        ("public", tr("Public: anybody can read it"))
+    } else {
+        ("dim", tr("Not public"))
+    };
+    let name = repository.url.trim_start_matches("https://").to_owned();
+    view! { <div class="field"><b>{label}</b> <p class="repository">{name} <span class=class>{visibility}</span></p></div> }
 }
 
 fn text_to_copy(draft: &IssueDraft, sent: &Query) -> AnyView {
@@ -144,7 +165,7 @@ fn text_to_copy(draft: &IssueDraft, sent: &Query) -> AnyView {
     }
 }
 
-fn texts(draft: &IssueDraft, sent: &Query, is_sent: bool) -> AnyView {
+pub(super) fn texts(draft: &IssueDraft, sent: &Query, is_sent: bool) -> AnyView {
     let title = sent.first("title").unwrap_or(&draft.title).to_owned();
     let text = escape_html(sent.first("text").unwrap_or(&draft.text));
     view! {

@@ -84,6 +84,9 @@ pub struct CodeFix {
     /// Identifies the diff for a decision.
     pub hash: Option<String>,
     pub pull_request: Option<OpenedPullRequest>,
+    /// The run is `Ready` again, because its pull request could not be opened.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub not_published: bool,
     /// The run is a sample of the preview, for which no agent has run.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub simulated: bool,
@@ -182,6 +185,21 @@ pub struct CodeFixDecision {
 }
 
 impl CodeFixState {
+    pub fn label(self) -> &'static str {
+        match self {
+            Self::Requested => "Queued",
+            Self::Working => "Working",
+            Self::Ready => "Ready for review",
+            Self::Publishing => "Opening pull request",
+            Self::Opened => "Pull request opened",
+            Self::NoChange => "No change",
+            Self::Refused => "Refused",
+            Self::Stopped => "Stopped",
+            Self::Discarded => "Discarded",
+            Self::Failed => "Failed",
+        }
+    }
+
     /// Returns whether the state changes without a person.
     pub fn is_in_progress(self) -> bool {
         matches!(self, Self::Requested | Self::Working | Self::Publishing)

@@ -47,6 +47,7 @@ pub static ROUTE_DEPENDENCIES: &[(&str, &[&str])] = &[
     // A tried fix allows a new question.
     ("/incidents/{name}/explanations", &["Issue", "RemediationPlan"]),
     ("/incidents/{name}/code", &["Issue", "AIInsight"]),
+    ("/incidents/{name}/code-fixes", &["Issue", "AIInsight", "AuditEvent"]),
     ("/incidents/{name}/logs", &["Issue", "AIInsight"]),
     ("/incidents/{name}/investigations", &["Issue", "AIInsight"]),
     ("/incidents/{name}/history", &["Issue", "RemediationPlan", "AuditEvent"]),

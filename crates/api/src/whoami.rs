@@ -62,4 +62,7 @@ pub struct ServerInfo {
     /// The server has the endpoint `/mcp` for agents.
     #[serde(default)]
     pub mcp: bool,
+    /// The namespaces that have a coding agent which the caller may start.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub code_fix_namespaces: Vec<String>,
 }

@@ -13,7 +13,7 @@ mod source;
 use crate::config::{Config, SourceConfig};
 use axum::BoxError;
 use jiff::Timestamp;
-use opsdeck_controllers::{Name, lost_state, sample_code, sample_log, write_sample_finding};
+use opsdeck_controllers::{Name, lost_state, sample_code, sample_log, write_sample_code_fix, write_sample_finding};
 use opsdeck_server::{
     auth::{key_reload::LoadedKeys, key_store::KeyStore},
     http::{
@@ -86,6 +86,7 @@ pub(crate) async fn serve(config: Config, on_start: impl FnOnce(&AppState, Socke
     }
     if fixes.store.simulated_namespace.is_some() {
         write_sample_finding(&catalog, &*opened.source, &fixes.store, Timestamp::now()).await?;
+        write_sample_code_fix(&catalog, &*opened.source, &fixes.store, Timestamp::now()).await?;
     }
     let silences = SilenceStore::new(location, config.notifications.silences.clone());
     silences.load(&catalog, started).await;

@@ -28,6 +28,7 @@ pub fn of(StoredRun { object, run }: &StoredRun, may_read_code: bool) -> CodeFix
         commit: claim.map(|claim| claim.commit.clone()),
         used_tokens: run.budget.used_tokens.saturating_add(lost_tokens),
         max_tokens: run.budget.max_tokens,
+        not_published: matches!(run.state, State::Ready { failure: Some(_) }),
         simulated: run.is_simulated,
         ..CodeFix::default()
     };
@@ -56,6 +57,7 @@ fn message(state: &State, may_read_code: bool) -> Phrase {
         State::Working { obstacle: None } => phrase!("The agent is working."),
         State::Working { obstacle: Some(why) } => phrase!("The agent's container cannot start: {why}"),
         State::Ready { failure: Some(why) } if may_read_code => phrase!("The pull request was not opened. {why}"),
+        State::Ready { failure: Some(_) } => phrase!("The pull request was not opened. Operators can read why."),
         State::Ready { .. } => phrase!("The diff is waiting for an operator's review. Nothing is pushed yet."),
         State::Publishing { by, .. } => phrase!("{by} approved the diff. Opsdeck is opening the pull request."),
         State::Opened { by, pull } => phrase!("{by} opened pull request #{}.", pull.number),

@@ -43,7 +43,9 @@ mod replay;
 mod testing;
 
 pub use postmortems::Readers;
-pub use simulator::{SimulatedCluster, sample_code, sample_log, write_sample_finding, write_sample_history};
+pub use simulator::{
+    SimulatedCluster, sample_code, sample_log, write_sample_code_fix, write_sample_finding, write_sample_history,
+};
 
 use incidents::{Detector, Relocation};
 use opsdeck_api::controller::ControllerStatus;

@@ -3,6 +3,7 @@
 
 mod cluster;
 mod code;
+mod code_fix;
 mod finding;
 mod history;
 mod logs;
@@ -11,6 +12,7 @@ mod signals;
 
 pub use cluster::SimulatedCluster;
 pub use code::sample_code;
+pub use code_fix::write_sample_code_fix;
 pub use finding::write_sample_finding;
 pub use history::write_sample_history;
 pub use logs::sample_log;

@@ -1,6 +1,7 @@
 //! A follow-up of a post-mortem, with its operations.
 
 use crate::{
+    base::access::has_coding_agent,
     components::{
         form::{Form, FormField, ObjectRef, Operation, operation_forms},
         incidents::tracker,
@@ -52,11 +53,20 @@ pub(crate) fn follow_up(namespace: &str, post_mortem: &str, item: &FollowUp, not
         None => tr("no date").to_owned(),
     };
     let page = object_href("/postmortems", namespace, post_mortem);
+    let pull_request = tracker::link_operation(
+        item.tracker_issue.as_ref(),
+        vec![FormField::hidden("followUp", &item.id)],
+    );
     let issue_form = (!item.done).then(|| format!("{page}/issue?followUp={}", item.id));
+    let code_fix = (!item.done && has_coding_agent(namespace)).then(|| {
+        view! { <a class="btn" href=format!("{page}/code-fix?followUp={}", item.id)>{tr("Fix in code")}</a> }
+    });
     view! {
         <li>
             <div><p>{item.text.clone()}</p> <p class="dim">{format!("{owner} · {state}")} {note}</p></div>
             {tracker::link(item.tracker_issue.as_ref(), namespace, issue_form, "btn")}
+            {pull_request.map(|operation| forms("pull-request", Some(operation)))}
+            {code_fix}
             {forms("done", Operation::with_values(VERB, label, "", values))}
             {forms("plan", Operation::with_form(VERB, "Owner and date", "", plan).filter(|_| !item.done))}
         </li>

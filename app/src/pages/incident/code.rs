@@ -3,7 +3,7 @@
 //! The Git server can take seconds, so the browser asks for the code after the page has loaded.
 //! Without JavaScript, a link loads the page again with the parameter `code`.
 
-use super::{IncidentDetails, stack_trace, tabs::Tab};
+use super::{IncidentDetails, code_fix, stack_trace, tabs::Tab};
 use crate::{
     base::client::ApiError,
     components::{
@@ -116,12 +116,13 @@ pub(super) fn panels(details: &IncidentDetails) -> Option<AnyView> {
     let (code, first, path) = (details.code, details.loaded_code.clone(), details.code_path.clone());
     let reload = details.query.clone().with(PARAMETER, "true");
     let reload = reload.on(&details.href(Tab::Overview));
+    let agent = code_fix::next_link(details);
     let content = move || {
         let latest = code.latest.get().filter(|(key, _)| *key == path);
         let loaded = latest.and_then(|(_, result)| result.transpose()).or(first.clone());
         let known = loaded.as_ref().and_then(|result| result.as_ref().ok());
         let commits = has_code.then(|| commits(loaded.as_ref(), &reload)).flatten();
-        let next = has_next.then(|| next_step(&incident, known));
+        let next = has_next.then(|| next_step(&incident, known, agent.clone()));
         let beside = (commits.is_some() || next.is_some()).then(|| view! { <div class="stack">{commits} {next}</div> });
         view! { {stack_trace::panel(&log, known, &links)} {beside} }
     };
@@ -219,7 +220,7 @@ fn touch(touch: &TouchedFrame) -> AnyView {
     view! { <p class="dim"><b>{label}</b> " · " {place}</p> {diff_view(&diff.collect::<Vec<_>>())} }
 }
 
-fn next_step(incident: &IncidentItem, code: Option<&IncidentCode>) -> AnyView {
+fn next_step(incident: &IncidentItem, code: Option<&IncidentCode>, agent: Option<code_fix::Link>) -> AnyView {
     let branch = code.and_then(|code| code.branch.as_ref());
     let text = match branch {
         Some(branch) if branch.has_failing_line => tr_format!(
@@ -239,7 +240,7 @@ fn next_step(incident: &IncidentItem, code: Option<&IncidentCode>) -> AnyView {
         <section class="panel next-step" aria-label=title>
             <h2>{title}</h2>
             <p>{text}</p>
-            <p class="acts">{tracker::incident_link(incident, "btn")} <span class="dim">{code.map(|it| it.repository.clone())}</span></p>
+            <p class="acts">{agent.map(|link| code_fix::button_link(link, "btn go"))} {tracker::incident_link(incident, "btn")} <span class="dim">{code.map(|it| it.repository.clone())}</span></p>
         </section>
     }
 }

@@ -1,6 +1,6 @@
 //! The header of an incident, which is the same on all its tabs.
 
-use super::{IncidentDetails, colleague, tabs, tabs::Tab, workload};
+use super::{IncidentDetails, code_fix, colleague, tabs, tabs::Tab, workload};
 use crate::{
     base::access::{has_role, is_colleague},
     components::{
@@ -96,6 +96,7 @@ fn further_links(details: &IncidentDetails) -> AnyView {
     view! {
         {details.workload.as_ref().map(|_| proposal_buttons(&incident.resource, &query))}
         {may_teach.then(|| view! { <a class="btn" href=cause_href(&incident.namespace, &incident.name)>{tr("I know the cause")}</a> })}
+        {code_fix::start_link(details).map(|link| code_fix::button_link(link, "btn"))}
         {incident.tracker_issue.is_none().then(|| tracker::incident_link(incident, "btn"))}
     }
 }

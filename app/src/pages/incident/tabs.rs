@@ -1,8 +1,8 @@
 //! The tabs of an incident, and the content of those that only arrange panels.
 
 use super::{
-    IncidentDetails, alerts, code, deadlines, diagnosis, explanation, facts, investigation, members, outages, overview,
-    stack_trace, workload,
+    IncidentDetails, alerts, code, code_fix, deadlines, diagnosis, explanation, facts, investigation, members, outages,
+    overview, stack_trace, workload,
 };
 use crate::{
     base::access::has_role,
@@ -21,6 +21,7 @@ use opsdeck_api::{
 #[derive(Clone, Copy, Debug, Eq, PartialEq)]
 pub(super) enum Tab {
     Overview,
+    CodeFix,
     Logs,
     Changes,
     Evidence,
@@ -30,8 +31,9 @@ pub(super) enum Tab {
 }
 
 /// Each tab with the value of the parameter `tab`, and its label.
-const TABS: [(Tab, &str, &str); 7] = [
+const TABS: [(Tab, &str, &str); 8] = [
     (Tab::Overview, "", "Overview"),
+    (Tab::CodeFix, "code-fix", "Code fix"),
     (Tab::Logs, "logs", "Logs"),
     (Tab::Changes, "changes", "Changes"),
     (Tab::Evidence, "evidence", "Evidence"),
@@ -70,7 +72,12 @@ impl Tab {
 
 pub(super) fn links(details: &IncidentDetails) -> AnyView {
     let links = TABS.map(|(tab, _, label)| {
-        view! { <a href=details.href(tab) aria-current=(tab == details.tab).then_some("page")>{tr(label)}</a> }
+        let is_current = tab == details.tab;
+        if tab == Tab::CodeFix && details.code_fixes.items.is_empty() && !is_current {
+            return None;
+        }
+        let mark = code_fix::waiting_mark(details).filter(|_| tab == Tab::CodeFix);
+        Some(view! { <a href=details.href(tab) aria-current=is_current.then_some("page")>{tr(label)} {mark}</a> })
     });
     view! { <nav class="page-tabs" aria-label=tr("Incident")>{links.collect_view()}</nav> }
 }
@@ -78,6 +85,7 @@ pub(super) fn links(details: &IncidentDetails) -> AnyView {
 pub(super) fn content(details: &IncidentDetails) -> AnyView {
     let content = match details.tab {
         Tab::Overview => Some(overview::overview(details)),
+        Tab::CodeFix => Some(code_fix::tab(details)),
         Tab::Logs => Some(members::log_links(details).into_any()),
         Tab::Changes => changes(details),
         Tab::Evidence => evidence(details),

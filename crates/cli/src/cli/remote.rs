@@ -2,6 +2,7 @@
 
 mod approvals;
 mod client;
+mod code_fix;
 mod doctor;
 mod failed_values;
 mod incidents;
@@ -145,6 +146,11 @@ pub enum RemoteCommand {
     /// Open an issue about an incident, with its stack trace and commits. Shows the draft first.
     #[command(after_help = "Examples:\n  opsdeck issue 7\n  opsdeck issue 7 --dry-run > issue.md")]
     Issue(issue::IssueArgs),
+    /// Show the diff of the team's coding agent, start or stop a run, or open its pull request.
+    #[command(
+        after_help = "Examples:\n  opsdeck code-fix 7 --start\n  opsdeck code-fix 7\n  opsdeck code-fix 7 --publish"
+    )]
+    CodeFix(code_fix::CodeFixArgs),
     /// Print the post-mortem of an incident as Markdown.
     #[command(after_help = "Example:\n  opsdeck postmortem 7 > postmortem.md")]
     Postmortem(IncidentArgs),
@@ -200,6 +206,7 @@ async fn execute(command: &RemoteCommand) -> Result<bool, BoxError> {
         RemoteCommand::Approve(args) => return vote::run(args, Choice::Approve).await,
         RemoteCommand::Reject(args) => return vote::run(args, Choice::Reject).await,
         RemoteCommand::Issue(args) => return issue::run(args).await,
+        RemoteCommand::CodeFix(args) => return code_fix::run(args).await,
         RemoteCommand::Doctor(args) => return doctor::run(args).await,
         RemoteCommand::Incidents(args) => incidents::list(args).await?,
         RemoteCommand::Approvals(args) => approvals::list(args).await?,

@@ -66,6 +66,11 @@ impl Text {
         self.block((PLAIN, ""), (style, &format!("{text}\n")), self.width);
     }
 
+    /// Adds text at the left margin without wrapping, so that code keeps its lines.
+    pub(crate) fn unwrapped(&mut self, style: Style, text: &str) {
+        self.block((PLAIN, ""), (style, &format!("{text}\n")), None);
+    }
+
     /// Adds a short label in the first column, and wrapped text beside it.
     pub(crate) fn heading(&mut self, label: (Style, &str), text: (Style, &str)) {
         let padded = format!("{:1$} ", label.1, INDENT - 1);

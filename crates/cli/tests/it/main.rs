@@ -16,6 +16,7 @@ mod channels;
 mod chatcli;
 mod clusters;
 mod code_error;
+mod code_fix_command;
 mod command_line;
 mod compatibility;
 mod config_convert;

@@ -11,7 +11,11 @@ use opsdeck_api::{
 use opsdeck_domain::{
     access::principal::Principal,
     investigations::{Call, Run, record},
-    storage::object::{MANAGER, conditional},
+    storage::{
+        object::{MANAGER, conditional},
+        planned_write::PlannedWrite,
+        stored::WriteError,
+    },
 };
 use opsdeck_resources::{AIInsight, Change, Issue, Typed as _};
 use opsdeck_store::{
@@ -55,11 +59,19 @@ pub async fn write_sample_finding(
     };
     let cipher = cipher(fixes).await.ok_or("the preview has no key for its sample run")?;
     let [address, ..] = record::addresses(issue.namespace(), issue.name());
-    let created = source
-        .write(record::create(address.clone(), issue, SAMPLE_MODEL))
-        .await?;
-    let object: AIInsight = serde_json::from_value(created)?;
-    let write = record::write(&object, &run(issue.name(), now), &cipher)?;
+    let (creation, run) = (record::create(address, issue, SAMPLE_MODEL), run(issue.name(), now));
+    store_run(source, creation, |object| record::write(object, &run, &cipher)).await
+}
+
+/// Creates the object of a run, and then stores the record that `write` returns for it.
+pub(super) async fn store_run(
+    source: &dyn Source,
+    creation: Change,
+    write: impl FnOnce(&AIInsight) -> Result<PlannedWrite, WriteError>,
+) -> Result<(), Box<dyn Error + Send + Sync>> {
+    let address = creation.address.clone();
+    let object: AIInsight = serde_json::from_value(source.write(creation).await?)?;
+    let write = write(&object)?;
     source.write(conditional(&object, write.verb)).await?;
     if let Some(status) = write.follow_up {
         source.write(Change::unconditional(address, status)).await?;

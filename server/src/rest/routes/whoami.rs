@@ -9,13 +9,14 @@ use crate::rest::{
 };
 use axum::response::Response;
 use opsdeck_api::{
-    Single,
+    Role, Single,
     diagnosis::Origin,
     insight::{RULES_PROVIDER, stores_run},
     whoami::{ServerInfo, WhoAmI},
 };
 use opsdeck_resources::{AIInsight, Kind, moment};
 use opsdeck_store::json;
+use std::collections::BTreeSet;
 
 /// Bounds the work, because every page asks for its caller.
 const INSIGHTS_TO_CHECK: usize = 100;
@@ -51,6 +52,7 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
                 kinds_in_use: kinds_in_use(&request),
                 data_as_of: data_as_of(&*request.app.source).map(moment::format),
                 mcp: request.app.mcp,
+                code_fix_namespaces: code_fix_namespaces(&request),
             },
         },
     );
@@ -58,6 +60,13 @@ pub(crate) async fn get_whoami(request: ApiRequest) -> Result<Response, Error> {
     let mut body = json::to_bytes(&whoami);
     body.push(b'\n');
     Ok(json_bytes(body))
+}
+
+fn code_fix_namespaces(request: &ApiRequest) -> Vec<String> {
+    let agents = request.app.code_fixes.iter().flat_map(|runner| &runner.settings.agents);
+    let mut namespaces = BTreeSet::from_iter(agents.flat_map(|agent| &agent.namespaces));
+    namespaces.retain(|namespace| request.caller.grants.allows(Role::Operator, namespace));
+    namespaces.into_iter().cloned().collect()
 }
 
 fn kinds_in_use(request: &ApiRequest) -> Vec<String> {

@@ -2,6 +2,7 @@
 
 use super::{
     client::{Client, in_namespace},
+    code_fix,
     incidents::{IncidentArgs, write_incident},
     members, warn,
 };
@@ -15,6 +16,7 @@ use jiff::Timestamp;
 use opsdeck_api::{
     List, Query,
     code::IncidentCode,
+    code_fix::IncidentCodeFixes,
     diagnosis::{Certainty, IncidentChange, IncidentCommit, IncidentDiagnosis, UnreadKind},
     fix::{Fix, IncidentFixes},
     history::IncidentEvent,
@@ -38,6 +40,7 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
     // An older server lacks these routes. An objection also comes with its fix.
     let runs: IncidentInvestigations = client.get(&target("investigations")).await.unwrap_or_default();
     let why: Why = client.get(&target("why")).await.unwrap_or_default();
+    let code_fixes: IncidentCodeFixes = client.get(&target("code-fixes")).await.unwrap_or_default();
     let members = members::list(&client, &incident).await?;
     let latest = Query::parse("machinery=false&sort=-at")
         .with("pageSize", MAX_EVENTS)
@@ -54,6 +57,9 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
             Ok(found) => (report["code"], code) = (json!(found), found.summary()),
             Err(error) => warn(&format!("the commits cannot be read: {error}")),
         }
+    }
+    if !code_fixes.items.is_empty() {
+        report["codeFixes"] = json!(code_fixes.items);
     }
     if !members.is_empty() {
         report["members"] = json!(members);
@@ -101,6 +107,10 @@ pub(super) async fn run(args: &IncidentArgs) -> Result<(), BoxError> {
             .iter()
             .filter(|fix| !is_listed(fix) || args.names(&fix.target));
         own.for_each(|fix| write_fix(text, fix));
+        if !code_fixes.items.is_empty() {
+            text.entry("Code fix: ", code_fixes.items.iter().map(code_fix::headline));
+            text.verbatim("Its details: ", [code_fix::command(&incident)]);
+        }
         write_history(text, &history);
         why.answers.iter().for_each(|answer| write_answer(text, answer));
         let is_new = |notice: &&String| why.answers.iter().all(|answer| answer.text != **notice);
