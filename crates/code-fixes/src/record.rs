@@ -80,8 +80,10 @@ impl StoredRun {
     }
 
     /// Returns the name of the run's Job and branch. It derives from the UID, so that a new leader
-    /// finds what the previous one has created.
+    /// finds what the previous one has created. The time tells it from an earlier run whose record
+    /// a tenant has removed from the object.
     pub fn id(&self) -> String {
-        format!("code-fix-{}", hex::encode(&Sha256::digest(uid(&*self.object))[..6]))
+        let identity = format!("{} {}", uid(&*self.object), self.run.requested_at.as_millisecond());
+        format!("code-fix-{}", hex::encode(&Sha256::digest(identity)[..6]))
     }
 }

@@ -22,6 +22,20 @@ const LEFT_OUT: &str = "[Left out by Opsdeck, which passes only text to the mode
 const COMMON_MEMBERS: [&str; 5] = ["stream", "temperature", "top_p", "tools", "tool_choice"];
 /// Tools that the client runs. A namespace is a group of tools.
 const CLIENT_TOOLS: [&str; 4] = ["function", "custom", "local_shell", "namespace"];
+/// A gateway can take any other member for a tool of the provider, such as `urlContext`.
+const TOOL_MEMBERS: [&str; 11] = [
+    "type",
+    "name",
+    "description",
+    "parameters",
+    "input_schema",
+    "strict",
+    "format",
+    "function",
+    "custom",
+    "tools",
+    "cache_control",
+];
 /// Entries of a conversation in the Responses API. The others refer to data at the provider.
 const ITEMS: [&str; 9] = [
     "message",
@@ -73,9 +87,16 @@ pub fn check(api: Api, request: &[u8], model: &str) -> Result<Checked, InvalidRe
     };
     let wanted = members.get(limit).and_then(Value::as_u64).filter(|count| *count > 0);
     let output_tokens = wanted.unwrap_or(MAX_OUTPUT_TOKENS).min(MAX_OUTPUT_TOKENS);
-    members.retain(|name, _| COMMON_MEMBERS.contains(&name.as_str()) || own_members(api).contains(&name.as_str()));
+    let is_known = |name: &str| COMMON_MEMBERS.contains(&name) || own_members(api).contains(&name);
+    members.retain(|name, value| is_known(name) && !value.is_null());
     let mut body = Value::Object(members);
     keep_client_tools(&mut body);
+    // Chat completions refuse an empty list of tools, and these settings without one.
+    if api == Api::Chat && body["tools"] == json!([]) {
+        keep_members(&mut body, |name| {
+            !["tools", "tool_choice", "parallel_tool_calls"].contains(&name)
+        });
+    }
     if let Some(system) = body.get_mut("system") {
         keep_text(system, api);
     }
@@ -156,8 +177,17 @@ fn keep_client_tools(holder: &mut Value) {
     tools.retain(|tool| {
         has_type(tool, &CLIENT_TOOLS) || (tool.get("type").is_none() && tool.get("input_schema").is_some())
     });
-    tools.iter_mut().for_each(keep_client_tools);
+    for tool in &mut tools {
+        keep_members(tool, |name| TOOL_MEMBERS.contains(&name));
+        keep_client_tools(tool);
+    }
     *listed = tools.into();
+}
+
+fn keep_members(object: &mut Value, is_kept: impl Fn(&str) -> bool) {
+    if let Some(members) = object.as_object_mut() {
+        members.retain(|name, _| is_kept(name));
+    }
 }
 
 /// Replaces images and documents, which can be URLs, and cost more tokens than bytes.

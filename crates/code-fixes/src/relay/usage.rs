@@ -33,16 +33,17 @@ struct Holder {
     usage: Option<Usage>,
 }
 
+/// Some gateways send each count under both of its names, which serde refuses for an alias.
 #[derive(Deserialize)]
 struct Usage {
-    #[serde(alias = "prompt_tokens")]
     input_tokens: Option<u64>,
-    #[serde(alias = "completion_tokens")]
+    prompt_tokens: Option<u64>,
     output_tokens: Option<u64>,
+    completion_tokens: Option<u64>,
     /// Gemini counts its reasoning only here.
     total_tokens: Option<u64>,
-    #[serde(alias = "prompt_tokens_details")]
     input_tokens_details: Option<Details>,
+    prompt_tokens_details: Option<Details>,
     /// Only the Messages API has these, beside its input.
     cache_read_input_tokens: Option<u64>,
     cache_creation_input_tokens: Option<u64>,
@@ -96,17 +97,24 @@ impl Meter {
 }
 
 impl Usage {
+    fn reported_input(&self) -> u64 {
+        self.input_tokens.max(self.prompt_tokens).unwrap_or_default()
+    }
+
     fn input(&self) -> u64 {
-        let details = self.input_tokens_details.as_ref();
+        let details = self
+            .prompt_tokens_details
+            .as_ref()
+            .or(self.input_tokens_details.as_ref());
         let included = details.and_then(|details| details.cached_tokens).unwrap_or_default();
-        let fresh = self.input_tokens.unwrap_or_default().saturating_sub(included);
+        let fresh = self.reported_input().saturating_sub(included);
         let cached = included.saturating_add(self.cache_read_input_tokens.unwrap_or_default());
         (fresh.saturating_add(self.cache_creation_input_tokens.unwrap_or_default()))
             .saturating_add(cached / CACHE_DISCOUNT)
     }
 
     fn output(&self) -> Option<u64> {
-        let rest = (self.total_tokens.unwrap_or_default()).saturating_sub(self.input_tokens.unwrap_or_default());
-        Some(self.output_tokens?.max(rest))
+        let rest = (self.total_tokens.unwrap_or_default()).saturating_sub(self.reported_input());
+        Some(self.output_tokens.max(self.completion_tokens)?.max(rest))
     }
 }

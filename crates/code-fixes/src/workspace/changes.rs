@@ -5,7 +5,7 @@ use crate::{
     patch::{MAX_CHANGED_BYTES, MAX_FILES, line_edits},
     protocol::{Change, ChangedFile, MAX_SUMMARY_BYTES},
 };
-use ignore::{DirEntry, WalkBuilder};
+use ignore::gitignore::{Gitignore, GitignoreBuilder};
 use opsdeck_gitops::edit::MAX_FILE_BYTES;
 use sha2::{Digest as _, Sha256};
 use std::{
@@ -13,6 +13,7 @@ use std::{
     fs::{self, File},
     io::{self, BufRead as _, BufReader, Read as _},
     path::{Path, PathBuf},
+    rc::Rc,
 };
 
 /// Bounds the memory for an agent that has created millions of files.
@@ -31,14 +32,9 @@ enum Content {
 
 /// Returns the changed files. Like Git, it leaves out the new files that a `.gitignore` names.
 pub fn changes(base: &Path, work: &Path) -> io::Result<Vec<ChangedFile>> {
-    let mut paths = files(base, false).collect::<io::Result<BTreeSet<_>>>()?;
-    let limit = paths.len() + MAX_NEW_PATHS;
-    for path in files(work, true) {
-        paths.insert(path?);
-        if paths.len() > limit {
-            break;
-        }
-    }
+    let mut paths = BTreeSet::new();
+    add_files(base, false, &mut paths)?;
+    add_files(work, true, &mut paths)?;
     let (mut changed, mut added_bytes) = (Vec::new(), 0);
     for path in paths {
         let (before, after) = (content(base, &path)?, content(work, &path)?);
@@ -83,20 +79,45 @@ fn size(change: &Change) -> usize {
     }
 }
 
-/// Returns the relative paths of everything but directories.
-fn files(root: &Path, skips_ignored: bool) -> impl Iterator<Item = io::Result<PathBuf>> {
-    let mut walk = WalkBuilder::new(root);
-    walk.standard_filters(false)
-        .git_ignore(skips_ignored)
-        .require_git(false);
-    // Some agents create a repository to see their own diff.
-    walk.filter_entry(|entry| entry.depth() != 1 || entry.file_name() != ".git");
-    let is_directory = |entry: &DirEntry| entry.file_type().is_some_and(|kind| kind.is_dir());
-    walk.build().filter_map(move |entry| match entry {
-        Ok(entry) if is_directory(&entry) => None,
-        Ok(entry) => Some(Ok(entry.path().strip_prefix(root).ok()?.to_owned())),
-        Err(error) => Some(Err(io::Error::other(error))),
-    })
+/// Adds the relative paths of everything but directories. The walker of the crate `ignore` would
+/// follow a `.gitignore` that is a link, and wait forever for one that is a pipe.
+fn add_files(root: &Path, is_of_agent: bool, paths: &mut BTreeSet<PathBuf>) -> io::Result<()> {
+    let limit = paths.len() + MAX_NEW_PATHS;
+    let mut pending = vec![(PathBuf::new(), Vec::new())];
+    while let Some((directory, mut rules)) = pending.pop() {
+        let full_path = root.join(&directory);
+        if is_of_agent && let Content::Text(text) = content(root, &directory.join(".gitignore"))? {
+            rules.push(Rc::new(ignore_rules(&full_path, &text)));
+        }
+        for entry in fs::read_dir(full_path)? {
+            let entry = entry?;
+            let (path, is_directory) = (directory.join(entry.file_name()), entry.file_type()?.is_dir());
+            let mut verdicts = rules.iter().rev().map(|it| it.matched(entry.path(), is_directory));
+            let is_ignored = verdicts.find(|it| !it.is_none()).is_some_and(|it| it.is_ignore());
+            // Some agents create a repository to see their own diff.
+            if is_ignored || path == Path::new(".git") {
+                continue;
+            }
+            if is_directory {
+                pending.push((path, rules.clone()));
+            } else {
+                paths.insert(path);
+            }
+            if is_of_agent && paths.len() > limit {
+                return Ok(());
+            }
+        }
+    }
+    Ok(())
+}
+
+fn ignore_rules(directory: &Path, text: &str) -> Gitignore {
+    let mut builder = GitignoreBuilder::new(directory);
+    for line in text.trim_start_matches('\u{feff}').lines() {
+        // Git skips an invalid pattern, too.
+        let _ = builder.add_line(None, line);
+    }
+    builder.build().unwrap_or_else(|_| Gitignore::empty())
 }
 
 fn content(root: &Path, path: &Path) -> io::Result<Content> {
