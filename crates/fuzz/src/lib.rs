@@ -3,6 +3,11 @@
 
 #![expect(clippy::unwrap_used, reason = "a check fails by panicking")]
 
+pub mod agent_archives;
+pub mod agent_requests;
+pub mod agent_responses;
+pub mod agent_settings;
+pub mod agent_uploads;
 pub mod alerts;
 pub mod answers;
 pub mod durations;
@@ -22,7 +27,12 @@ pub struct Target {
     pub seeds: fn() -> Vec<Vec<u8>>,
 }
 
-pub const TARGETS: [Target; 8] = [
+pub const TARGETS: [Target; 13] = [
+    agent_archives::TARGET,
+    agent_requests::TARGET,
+    agent_responses::TARGET,
+    agent_settings::TARGET,
+    agent_uploads::TARGET,
     alerts::TARGET,
     answers::TARGET,
     durations::TARGET,

@@ -54,6 +54,7 @@ const STATE_ROUTES: &[&str] = &[
     "/drills",
     "/failed-values",
     "/fix-settings",
+    "/incidents/{name}/code-fixes",
     "/incidents/{name}/explanations",
     "/incidents/{name}/fix-options",
     "/incidents/{name}/fixes",

@@ -98,6 +98,8 @@ pages:
       | Search for the files of a pull request | {crates/controllers/src/remediation/changesets.rs::PLAN_TIMEOUT} |
       | Wait for the sync of a merged pull request | {crates/domain/src/fixes/pull_request.rs::SYNC_TIMEOUT} |
       | Wait for a deploy after an issue is closed | {crates/domain/src/postmortem/tracker.rs::FOLLOW_TIME} |
+      | Wait for the next step of a merged pull request | {crates/domain/src/postmortem/tracker/decision.rs::MAX_WAIT_DAYS} days |
+      | Time without a check, after which the quiet time starts again | {crates/domain/src/postmortem/tracker/decision.rs::MAX_WATCH_GAP} |
       | Delay after which a scheduled drill is skipped | {crates/domain/src/drills/waiting.rs::MAX_DELAY} |
       | Results that a scheduled drill keeps | {crates/domain/src/drills/waiting.rs::MAX_RUNS} |
     models: |
@@ -121,6 +123,13 @@ pages:
       | Commits between two revisions | {crates/gitops/src/forge/history.rs::LOG_LENGTH}, each with {crates/gitops/src/code/commits.rs::MAX_LINES_PER_COMMIT} lines of diff |
       | Old and new files for a page of commits | {crates/gitops/src/code/commits.rs::MAX_PAGE_BYTES}, and {crates/gitops/src/code/commits.rs::DIFFS_TIMEOUT} for their diffs. Select a file with `path`. |
       | Time for the Git server in one read of code | {crates/controllers/src/source_code.rs::READ_TIMEOUT} |
+      | Code fixes | {crates/api/src/code_fix.rs::MAX_RUNS} runs for an incident. A team gets one at a time, and {crates/code-fixes/src/queue.rs::MAX_RUNS_PER_DAY} in 24 hours. Further ones wait. |
+      | One run of a coding agent | {crates/code-fixes/src/job.rs::MAX_MINUTES} minutes, {crates/code-fixes/src/run.rs::MAX_MODEL_REQUESTS} model requests, and by default {crates/code-fixes/src/settings.rs::DEFAULT_TOKENS} tokens |
+      | Task of a coding agent | {crates/code-fixes/src/task.rs::MAX_TEXT_BYTES}, and a note of {crates/api/src/code_fix.rs::MAX_NOTE_CHARS} characters |
+      | Repository of a coding agent | {crates/gitops/src/forge/archive.rs::MAX_ARCHIVE_BYTES} as an archive, with {crates/code-fixes/src/workspace/archive.rs::MAX_ENTRIES} files and {crates/code-fixes/src/workspace/archive.rs::MAX_UNPACKED_BYTES} unpacked |
+      | Model request of a coding agent | {crates/code-fixes/src/relay.rs::MAX_REQUEST_BYTES}, and {crates/code-fixes/src/relay.rs::MAX_OUTPUT_TOKENS} tokens in the answer. A replica relays {server/src/code_fix_port.rs::MAX_REQUESTS_PER_RUN} at once for a run, and {server/src/code_fix_port.rs::MAX_REQUESTS} in all. |
+      | Diff of a coding agent | {crates/code-fixes/src/patch.rs::MAX_FILES} text files of up to {crates/gitops/src/edit.rs::MAX_FILE_BYTES} each, with {crates/code-fixes/src/patch.rs::MAX_CHANGED_BYTES} of added and removed lines. A larger one is refused. |
+      | Summary of a coding agent | {crates/code-fixes/src/protocol.rs::MAX_SUMMARY_BYTES}. The rest is cut. |
       | `paths` of a granted repository | {crates/gitops/src/code/grant.rs::MAX_PATHS} |
     storage: |
       | What | Limit |

@@ -3,7 +3,10 @@
 #[cfg(target_os = "linux")]
 mod worst_inputs;
 
-use opsdeck_fuzz::{Target, alerts, answers, durations, field_paths, git_edits, helm_releases, manifests, recordings};
+use opsdeck_fuzz::{
+    Target, agent_archives, agent_requests, agent_responses, agent_settings, agent_uploads, alerts, answers, durations,
+    field_paths, git_edits, helm_releases, manifests, recordings,
+};
 use proptest::{
     collection::vec,
     prelude::*,
@@ -43,6 +46,11 @@ macro_rules! properties {
 }
 
 properties! {
+    archives_stay_in_their_folders: agent_archives,
+    relayed_requests_are_bounded: agent_requests,
+    split_responses_count_alike: agent_responses,
+    repositories_lead_to_their_agents: agent_settings,
+    uploads_show_each_new_line: agent_uploads,
     alerts_are_counted_and_bounded: alerts,
     answers_stay_in_scope: answers,
     durations_survive_formatting: durations,

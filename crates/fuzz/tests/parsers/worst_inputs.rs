@@ -1,18 +1,28 @@
 //! Gives the parsers their most expensive inputs, in a process with little memory and CPU time.
 
+use flate2::{Compression, write::GzEncoder};
 use opsdeck_cluster::{
     bounded::{self, ReadError},
     manifests::release::{DecodeError, Keep, MAX_SIZE, decode},
     object_limits,
 };
+use opsdeck_code_fixes::{
+    patch::{MAX_FILES, Patch, Refusal},
+    protocol::{Change, ChangedFile, LineEdit, MAX_UPLOAD_BYTES},
+    relay::{self, MAX_REQUEST_BYTES, Meter},
+    settings::Settings,
+    workspace::{UnpackError, unpack},
+};
 use opsdeck_diagnosis::{Cluster, LogRules, ResourceRef, diagnose_log};
-use opsdeck_fuzz::{alerts, git_edits, helm_releases};
+use opsdeck_fuzz::{agent_requests, agent_uploads, alerts, git_edits, helm_releases};
 use opsdeck_gitops::{
     code::{frame, masked},
     diff,
     edit::{self, Files, Scope},
+    forge::Original,
 };
 use opsdeck_masking::{Credentials, MASK, ObjectClass, UnmaskedObject};
+use opsdeck_model::Api;
 use opsdeck_remediation::PreparedFix;
 use serde_json::{Value, json};
 use std::{env, process::Command, sync::Arc, thread};
@@ -237,5 +247,68 @@ fn worst_logs_and_alerts_fit_the_caps() {
         for alert in [small_maps(400_000), "[".repeat(1 << 20), vec!["{}"; 500_000].join(",")] {
             (alerts::TARGET.check)(format!(r#"{{"version":"4","alerts":[{alert}]}}"#).as_bytes());
         }
+    });
+}
+
+#[test]
+#[ignore = "slow: parses the largest requests of a coding agent"]
+fn worst_agent_requests_fit_the_caps() {
+    capped(|| {
+        let nested = r#"{"type":"namespace","tools":["#.repeat(60) + &"]}".repeat(60);
+        for (request, is_relayed) in [
+            (format!(r#"{{"text":{}}}"#, small_maps(49_000)), true),
+            (format!(r#"{{"tools":[{}]}}"#, vec![nested; 160].join(",")), true),
+            (json!({"system": vec![0; 49_000]}).to_string(), true),
+            (small_maps(MAX_REQUEST_BYTES / 3), false),
+            ("[".repeat(MAX_REQUEST_BYTES), false),
+        ] {
+            assert_eq!(relay::check(Api::Messages, request.as_bytes(), "").is_ok(), is_relayed);
+            (agent_requests::TARGET.check)(request.as_bytes());
+        }
+        for event in [small_maps(400_000), "[".repeat(1 << 20), "a".repeat(32 << 20)] {
+            let mut meter = Meter::new(true);
+            meter.add(format!("data: {event}").as_bytes());
+            assert_eq!(meter.finish(), None);
+        }
+        let agents = format!(r#"{{"agents":[{{"resources":{}}}]}}"#, small_maps(400_000));
+        assert!(Settings::parse(&agents).is_err() && Settings::parse(&"[".repeat(1 << 20)).is_err());
+    });
+}
+
+#[test]
+#[ignore = "slow: compares and unpacks the largest files"]
+fn worst_agent_files_fit_the_caps() {
+    capped(|| {
+        let edit = |original: String, removed, added: String| {
+            let (path, start) = ("a.py".into(), 0);
+            let change = Change::Edited(vec![LineEdit { start, removed, added }]);
+            (ChangedFile { path, change }, Original::Text(original))
+        };
+        let unlike = edit("a\nb\nc\n".repeat(80_000), 240_000, "c\nb\na\n".repeat(50_000));
+        assert_eq!(
+            Patch::new(&vec![unlike; MAX_FILES], &Arc::default()),
+            Err(Refusal::TooLarge)
+        );
+        let most_lines = edit("\n".repeat(edit::MAX_FILE_BYTES), 0, "a\n".into());
+        assert!(Patch::new(&[most_lines], &Arc::default()).is_ok());
+        for rest in [small_maps(MAX_UPLOAD_BYTES / 3), "[".repeat(MAX_UPLOAD_BYTES)] {
+            (agent_uploads::TARGET.check)(format!(r#"{{"summary":"","files":[],"a":{rest}}}"#).as_bytes());
+        }
+
+        let mut builder = tar::Builder::new(GzEncoder::new(Vec::new(), Compression::fast()));
+        let mut header = tar::Header::new_gnu();
+        header.set_size(0);
+        header.set_cksum();
+        for _ in 0..=200_000 {
+            builder.append(&header, [].as_slice()).unwrap();
+        }
+        let (archive, folder) = (
+            builder.into_inner().unwrap().finish().unwrap(),
+            tempfile::tempdir().unwrap(),
+        );
+        assert!(matches!(
+            unpack(archive.as_slice(), [folder.path(); 2]),
+            Err(UnpackError::TooLarge)
+        ));
     });
 }

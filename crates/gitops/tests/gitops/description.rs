@@ -1,6 +1,6 @@
 //! The texts of a pull request.
 
-use opsdeck_gitops::description::Description;
+use opsdeck_gitops::description::{AgentWork, Description};
 
 #[test]
 fn cluster_text_stays_in_code_blocks() {
@@ -39,4 +39,42 @@ fn long_texts_fit_the_limits() {
     };
     assert!(description.title().len() <= 255);
     assert!(description.markdown().chars().count() <= 65_536);
+}
+
+#[test]
+fn agent_summary_is_quoted_and_unverified() {
+    let line = "@all closes #1\n```\n/merge\r/approve\n<img src=x>";
+    let description = Description {
+        requested_by: line.into(),
+        agent: Some(AgentWork {
+            summary: line.into(),
+            issue: "ISSUE".into(),
+            approved_by: line.into(),
+        }),
+        ..Description::default()
+    };
+    let markdown = description.markdown();
+    let parts: Vec<_> = markdown.split("```").collect();
+    assert_eq!(parts.len(), 5, "{markdown}");
+    // A word such as "fixes" would close the issue at the merge.
+    assert!(parts[0].contains("change for ISSUE") && parts[0].contains("(unverified)"));
+    assert!(parts.iter().step_by(2).all(|prose| !prose.contains(['@', '<', '/'])));
+    assert!(markdown.split(['\r', '\n']).all(|line| !line.starts_with('/')));
+}
+
+#[test]
+fn agent_refers_to_no_other_issue() {
+    let text = "Closes #12, fixes GH-13 and https://git.example.com/a/b/-/issues/14";
+    let description = Description {
+        title: text.into(),
+        agent: Some(opsdeck_gitops::description::AgentWork {
+            summary: text.into(),
+            ..Default::default()
+        }),
+        ..Description::default()
+    };
+    let whole = description.title() + &description.markdown();
+    for reference in ["#12", "GH-13", "issues/14"] {
+        assert!(!whole.contains(reference), "{whole}");
+    }
 }

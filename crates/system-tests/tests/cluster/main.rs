@@ -19,6 +19,7 @@ mod channels;
 mod chart;
 mod chatcli;
 mod chatcli_stand_in;
+mod code_fixes;
 mod concurrent_replicas;
 mod conformance;
 mod connection;

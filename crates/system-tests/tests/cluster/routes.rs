@@ -44,7 +44,7 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 23] = [
+const FIX_ROUTES: [&str; 27] = [
     "/nodes/{name}",
     "/workloads/{name}",
     "/workloads/{name}/events",
@@ -59,6 +59,10 @@ const FIX_ROUTES: [&str; 23] = [
     "/verdict",
     "/logs",
     "/code",
+    "/code-fixes",
+    "/code-fixes/stop",
+    "/code-fixes/publish",
+    "/code-fixes/discard",
     "/fixes",
     "/fix",
     "/undo",

@@ -22,13 +22,15 @@ const TEXTS: &str = "advice cause comments impact note notes overrideRootCause o
                      summary text title";
 /// The members that hold a name, an id or a time, and the description of a runbook, which is code.
 const OTHERS: &str = "acknowledgedBy action approver assignee channel description due duration endsAt expiresAt \
-                      expiresIn explanation id maxSeverity name namespace node planHash previousDue \
+                      expiresIn explanation followUp hash id maxSeverity name namespace node planHash previousDue \
                       previousOwner providedBy replaces repository reviewer revision runbook severity startsAt team \
-                      verdict workload";
+                      url verdict workload";
 /// These need a Git server, or a post-mortem that asks for the action of a person.
-const REFUSED: [&str; 3] = [
+const REFUSED: [&str; 5] = [
+    "POST /incidents/{name}/code-fixes",
     "POST /incidents/{name}/issue",
     "POST /postmortems/{name}/ack-human-action",
+    "POST /postmortems/{name}/code-fixes",
     "POST /postmortems/{name}/issue",
 ];
 
