@@ -4,7 +4,7 @@ use crate::{
     operations::{run, start},
     preview::{VIEWER_KEY, binary},
 };
-use axum::{Json, Router, body::Bytes, http::Uri};
+use axum::{Router, body::Bytes, http::Uri};
 use opsdeck_api::{
     List, Single,
     code_fix::{CodeFix, CodeFixState, CodingAgent, IncidentCodeFixes, OpenedPullRequest},
@@ -148,7 +148,7 @@ async fn scripted(flags: &str, before: Option<CodeFix>, after: CodeFix) -> (i32,
             }
             Err(_) => read(uri.path(), run),
         };
-        async move { Json(response) }
+        async move { ([("content-type", "application/json")], response.to_string()) }
     };
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let mut command = Command::new(binary());
