@@ -67,7 +67,7 @@ fn agent_refers_to_no_other_issue() {
     let text = "Closes #12, fixes GH-13 and https://git.example.com/a/b/-/issues/14";
     let description = Description {
         title: text.into(),
-        agent: Some(opsdeck_gitops::description::AgentWork {
+        agent: Some(AgentWork {
             summary: text.into(),
             ..Default::default()
         }),

@@ -44,7 +44,7 @@ const REQUEST_BODIES: &[(&str, &str, &str)] = &[
 
 /// Ends of the routes that need a broken workload or a model. `fixes.rs` and `pull_requests.rs`
 /// call them, also with the permissions of `opsdeck rbac`. Only `it/agents` calls `/logs`.
-const FIX_ROUTES: [&str; 27] = [
+const FIX_ROUTES: [&str; 28] = [
     "/nodes/{name}",
     "/workloads/{name}",
     "/workloads/{name}/events",
@@ -68,6 +68,7 @@ const FIX_ROUTES: [&str; 27] = [
     "/undo",
     "/runbook",
     "/pull-request",
+    "/link-pull-request",
     "/issue",
     "/patch",
     "/freeze",
