@@ -11,7 +11,7 @@ use axum::{
 };
 use bytes::Bytes;
 use futures_util::stream;
-use http::{HeaderMap, HeaderValue, StatusCode, header};
+use http::{HeaderMap, StatusCode, header};
 use opsdeck_code_fixes::{
     protocol::Holder,
     relay::{self, Checked, MAX_REQUEST_BYTES, Meter},
@@ -29,9 +29,9 @@ const LIMITS: Limits = Limits {
     max_response_bytes: 32 << 20,
 };
 const MAX_ERROR_BYTES: usize = 16 << 10;
-/// Selects features of the Messages API. Those that reach other hosts also need a member that
-/// [`relay::check`] leaves out.
-const BETA_HEADER: &str = "anthropic-beta";
+/// Claude Code selects features with the first. Those that reach other hosts also need a member
+/// that [`relay::check`] leaves out. Codex sends the second if its tools are in the conversation.
+const PASSED_HEADERS: [&str; 2] = ["anthropic-beta", "x-openai-internal-codex-responses-lite"];
 const NO_BUDGET: &str = "the run has no tokens or requests left for this request";
 
 pub(super) async fn relay(
@@ -47,13 +47,13 @@ pub(super) async fn relay(
     let checked = checked.map_err(Rejection::invalid)?;
     // The task goes on if the agent disconnects, because the provider charges for the answer anyway.
     let (respond, response) = oneshot::channel();
-    tokio::spawn(exchange(call, checked, headers.get(BETA_HEADER).cloned(), respond));
+    tokio::spawn(exchange(call, checked, headers, respond));
     response.await.map_err(Rejection::unavailable)
 }
 
-async fn exchange(call: Call, request: Checked, beta: Option<HeaderValue>, respond: oneshot::Sender<Response>) {
+async fn exchange(call: Call, request: Checked, headers: HeaderMap, respond: oneshot::Sender<Response>) {
     let reserved = request.max_tokens;
-    let (head, chunks) = match send(&call, request, beta).await {
+    let (head, chunks) = match send(&call, request, &headers).await {
         Ok(response) => response.into_parts(),
         Err(refusal) => return drop(respond.send(*refusal)),
     };
@@ -69,11 +69,7 @@ async fn exchange(call: Call, request: Checked, beta: Option<HeaderValue>, respo
 }
 
 /// Returns the model's successful response, or else the response for the agent.
-async fn send(
-    call: &Call,
-    request: Checked,
-    beta: Option<HeaderValue>,
-) -> Result<http::Response<Chunks>, Box<Response>> {
+async fn send(call: &Call, request: Checked, headers: &HeaderMap) -> Result<http::Response<Chunks>, Box<Response>> {
     let reject = |rejection: Rejection| Box::new(rejection.into_response());
     let (runner, reserved) = (&call.port.runner, request.max_tokens);
     let key = runner.model.key.as_ref().map(Key::read).transpose();
@@ -81,8 +77,10 @@ async fn send(
     let key = key.as_ref().map(|key| key.expose_secret());
     let request = runner.model.post(runner.model.url.api(), request.body.into(), key);
     let mut request = request.map_err(|error| reject(failed(&error)))?;
-    if let Some(beta) = beta {
-        request.headers_mut().insert(BETA_HEADER, beta);
+    for name in PASSED_HEADERS {
+        if let Some(value) = headers.get(name) {
+            request.headers_mut().insert(name, value.clone());
+        }
     }
     let has_room = call.change(|run| {
         if !run.is_working() {
