@@ -21,7 +21,7 @@ LINTS := +format,lint_python lint_js chart_readme
 SYSTEM_LINTS := lint_shell,lint_workflows,chart
 TESTS := $(LINTS) bundle build +conformance,agents,e2e rust
 ALL_TESTS := $(SYSTEM_LINTS) script_tests $(TESTS) embed archive size clippy scenarios +every_page,slow_e2e slow_rust \
-	cluster slow_cluster +in_pod,alerting,model,contract overload argo_cd dev_loop +static real_node upgrade shops timeline image
+	cluster slow_cluster +in_pod,alerting,model,contract overload argo_cd dev_loop +static real_node upgrade code_fixes shops timeline image
 
 help: ## List all targets
 	@awk -F ':.*## ' '/^[a-z0-9-]+:.*## / { printf "%-12s %s\n", $$1, $$2 }' Makefile

@@ -130,25 +130,7 @@ END
   wait_for containerd ctr version
 }
 
-# import_image FOLDER PROGRAM TAGS CONFIG [TAGS CONFIG]…: imports the files of FOLDER and the shared
-# libraries of PROGRAM, as one image for each CONFIG. TAGS and CONFIG are JSON, as in `docker save`.
-import_image() {
-  local folder=$1 archive=$STATE/archive architecture digest images=()
-  { ldd "$2" 2>/dev/null || true; } | sed -n 's|^[^/]*\(/[^ ]*\).*|\1|p' |
-    xargs --no-run-if-empty cp --parents --dereference --target-directory "$1"
-  mkdir $archive
-  tar --create --mode a+rX --file $archive/layer.tar --directory "$1" .
-  architecture=$(uname -m | sed 's/x86_64/amd64/; s/aarch64/arm64/')
-  digest=$(openssl sha256 -r $archive/layer.tar | cut -d' ' -f1)
-  while shift 2 && [ $# -gt 0 ]; do
-    printf '{"os": "linux", "architecture": "%s", "config": %s, "rootfs": {"type": "layers", "diff_ids": ["sha256:%s"]}}' \
-      "$architecture" "$2" "$digest" >$archive/$#.json
-    images+=("$(printf '{"Config": "%s.json", "RepoTags": %s, "Layers": ["layer.tar"]}' $# "$1")")
-  done
-  (IFS=, && echo "[${images[*]}]") >$archive/manifest.json
-  tar --create --directory $archive . | ctr --namespace k8s.io images import - >/dev/null
-  rm -r $archive "$folder"
-}
+import_image() { scripts/import-image.sh "$@"; }
 
 shop_image_config() {
   printf '{"WorkingDir": "/app", "Labels": {"name": "%s"}, "Env": [%s]}' \

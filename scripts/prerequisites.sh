@@ -263,6 +263,7 @@ check_alerting() { check apt conda nodejs; }
 check_argo_cd() { check conda; }
 check_build() { check dev_bundle; }
 check_cluster() { check conda git; }
+check_coding_agents() { check nodejs; }
 check_contract() { check pip curl; }
 check_deny() { check rust cache; }
 check_dev_bundle() { check rust nodejs; }

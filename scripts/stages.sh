@@ -26,6 +26,7 @@ tools_of() {
     dev_loop) echo browser trunk git ;;
     archive | size) echo curl nodejs ;;
     tutorial | real_node | shops | timeline) echo node contract agents browser ;;
+    code_fixes) echo coding_agents "$(tools_of tutorial)" ;;
     image) echo build "$(tools_of tutorial)" ;;
     upgrade) echo previous_release "$(tools_of tutorial)" ;;
     *) return 1 ;;
@@ -219,7 +220,7 @@ tutorial() { node_tests deploy/tests/test_tutorial.py; }
 
 real_node() {
   node_tests deploy/tests --ignore deploy/tests/shops --ignore deploy/tests/timeline \
-    --ignore deploy/tests/test_upgrade.py
+    --ignore deploy/tests/code_fixes --ignore deploy/tests/test_upgrade.py
 }
 
 # Builds the binary of the image, unless OPSDECK_STATIC_BIN names one. With a low priority, because
@@ -241,6 +242,12 @@ image() {
 upgrade() {
   OPSDECK_PREVIOUS_BIN=${OPSDECK_PREVIOUS_BIN:-$TOOLS/opsdeck-$PREVIOUS_RELEASE/opsdeck} \
     node_tests deploy/tests/test_upgrade.py
+}
+
+# Without capture, so that a run that passes prints the memory of the server too.
+code_fixes() {
+  SYSTEM_FILES=$TOOLS/shop-$SHOP_PROGRAMS CODEX_FILES=$TOOLS/codex-$CODEX CLAUDE_FILES=$TOOLS/claude-code-$CLAUDE_CODE \
+    node_tests deploy/tests/code_fixes --capture no
 }
 
 # Alone, because a stage that takes the CPU makes healthy shops slow, which Opsdeck reports.

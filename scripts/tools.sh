@@ -239,6 +239,11 @@ for_node() {
     /usr/lib/cni/bridge:containernetworking-plugins
 }
 
+for_coding_agents() {
+  cached "claude-code-$CLAUDE_CODE" install_npm_package "@anthropic-ai/claude-code@$CLAUDE_CODE"
+  cached "codex-$CODEX" install_npm_package "@openai/codex@$CODEX"
+}
+
 # build_previous_release ROOT. Without the dashboard, because the upgrade test uses only the API.
 build_previous_release() {
   git archive --prefix source/ "$PREVIOUS_RELEASE" | tar --extract --directory "$1"

@@ -37,9 +37,9 @@ def node_address() -> str:
     return next(entry["address"] for entry in node["status"]["addresses"] if entry["type"] == "InternalIP")
 
 
-def wait_for(read, expected, interval=POLL_INTERVAL):
+def wait_for(read, expected, interval=POLL_INTERVAL, timeout=TIMEOUT):
     """Calls `read` until it returns `expected`."""
-    deadline = time.monotonic() + TIMEOUT
+    deadline = time.monotonic() + timeout
     while (actual := read()) != expected:
         assert time.monotonic() < deadline, f"timeout: expected {expected}, got {actual}"
         time.sleep(interval)
@@ -76,7 +76,7 @@ class Release:
         self.namespace = namespace
         notes = run(install_command).splitlines()
         self.key = run(next(line for line in notes if "get secret" in line))
-        [service] = objects(f"services --namespace {namespace}")
+        [service] = objects(f"services --namespace {namespace} --selector app.kubernetes.io/component!=code-fixes")
         self.ip = service["spec"]["clusterIP"]
         self.url = f"http://{self.ip}:8090"
         self.wait_for_rollout()
