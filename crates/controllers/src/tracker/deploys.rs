@@ -36,21 +36,37 @@ pub(super) async fn since_merge(
     }
     let mut deploys = Vec::new();
     for (index, version) in versions.iter().enumerate().take(MAX_RELEASES) {
-        let Some(at) = version.time.filter(|at| index == 0 || *at >= merge.at) else {
-            continue;
-        };
-        let previous = versions.get(index + 1).and_then(|it| it.time);
+        if index > 0 && version.time.is_some_and(|at| at < merge.at) {
+            break;
+        }
+        let previous = versions[index + 1..].iter().find_map(|it| it.time);
         let release = of_template(version.number, &version.template);
+        let has_merge = code.contains(&release, &merge.commit).await?;
+        let Some(at) = version
+            .time
+            .or_else(|| estimated_time(has_merge, previous, deploys.last()?))
+        else {
+            break;
+        };
         let image = version.template["spec"]["containers"][0]["image"].as_str();
         deploys.push(Deploy {
             at,
             image: image.unwrap_or_default().to_owned(),
-            has_merge: code.contains(&release, &merge.commit).await?,
-            verdict: verdict_of(&writes, previous, at),
+            has_merge,
+            verdict: version.time.and_then(|at| verdict_of(&writes, previous, at)),
         });
     }
     deploys.reverse();
     Ok(deploys)
+}
+
+/// Dates a rollback that a later deploy has replaced, and whose time the cluster has lost. The
+/// releases with the merge get the shortest possible time, so that no other's fault counts as theirs.
+fn estimated_time(has_merge: Option<bool>, previous: Option<Timestamp>, next: &Deploy) -> Option<Timestamp> {
+    if has_merge == Some(true) || next.has_merge == Some(true) {
+        return Some(next.at);
+    }
+    previous
 }
 
 /// Returns the verdict on the write that has caused the revision of the time `at`. With the
@@ -88,4 +104,24 @@ fn is_deploy(change: &Change) -> bool {
 
 fn is_of_template(change: &Change) -> bool {
     change.field.starts_with("spec.template") || change.field.starts_with("spec.jobTemplate")
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn undated_rollback_shortens_time_of_fix() {
+        let [earlier, later] = [100, 200].map(|second| Timestamp::from_second(second).unwrap());
+        for (has_merge, next_has_merge, expected) in
+            [(false, true, later), (true, false, later), (false, false, earlier)]
+        {
+            let next = Deploy {
+                at: later,
+                has_merge: Some(next_has_merge),
+                ..Deploy::default()
+            };
+            assert_eq!(estimated_time(Some(has_merge), Some(earlier), &next), Some(expected));
+        }
+    }
 }

@@ -21,7 +21,7 @@ use opsdeck_gitops::{
     code::Code,
     forge::{Issues, RemoteIssue, Repository, State},
 };
-use opsdeck_resources::{Address, Issue, Typed as _, issue::CAUSE_LABEL};
+use opsdeck_resources::{Address, Issue, Kind, PostMortem, Typed as _, issue::CAUSE_LABEL};
 use opsdeck_store::catalog::Selection;
 use std::{sync::Arc, time::Duration};
 
@@ -184,10 +184,14 @@ impl Following<'_> {
         let mut facts = vec![format!("Pull request: {}", fix.link.url)];
         facts.extend((fix.progress.merge.iter()).map(|it| format!("Merge commit: {:.12}", it.commit)));
         facts.push(format!("Workload: {}", self.workload));
-        let (namespace, incident) = (&self.subject.namespace, self.incident);
-        let link = self
-            .dashboard_url
-            .map(|url| format!("{url}/incidents/{namespace}/{incident}"));
+        // The signature covers the address, but not the incident that a post-mortem names.
+        let Address { kind, namespace, name } = self.subject;
+        let list = if *kind == Kind::Issue {
+            Issue::info().page
+        } else {
+            PostMortem::info().page
+        };
+        let link = self.dashboard_url.map(|url| format!("{url}{list}/{namespace}/{name}"));
         let comment = text::outcome(reason, facts, link);
         self.issues.comment_once(number, &comment, &marker).await?;
         Ok(stage)
