@@ -49,7 +49,7 @@ async fn linked_pull_request_is_followed_to_production() {
     helped.wait_for("Deployed").await;
 
     // These two run while the first deploy waits for its verdict.
-    failed_deploy_reopens_issue_once(&Case::open(&setup, "unhelped").await).await;
+    lasting_fault_reopens_issue_once(&Case::open(&setup, "unhelped").await).await;
     release_without_commit_is_unclear(&Case::open(&setup, "closed").await).await;
 
     quiet_time_closes_issue(&helped).await;
@@ -100,7 +100,7 @@ async fn release_without_merge_is_no_deploy(case: &Case<'_>) -> String {
     case.commit("later", BRANCH)
 }
 
-async fn failed_deploy_reopens_issue_once(case: &Case<'_>) {
+async fn lasting_fault_reopens_issue_once(case: &Case<'_>) {
     let (number, url) = case.propose("fix");
     assert_eq!(case.link(&url).status, 200);
     let merged = case.merge(&number).await;
@@ -124,12 +124,8 @@ async fn failed_deploy_reopens_issue_once(case: &Case<'_>) {
     // A crash before the outcome is stored leaves the same record.
     case.close();
     case.store(&record);
-    let has_old_record = async || {
-        case.issue()["fix"]["message"]
-            .as_str()
-            .is_some_and(|it| it.contains("earlier comment"))
-    };
-    wait_until_within(STAGE_TIMEOUT, "the earlier outcome is found", has_old_record).await;
+    let is_decided_again = async || case.record().contains(r#""stage":"Failed""#);
+    wait_until_within(STAGE_TIMEOUT, "the old record gets its outcome", is_decided_again).await;
     case.assert_forge_has("closed", &["**Failed.**"]);
 }
 
