@@ -52,11 +52,11 @@ async fn simulated_diff_is_discarded_not_published() {
         ("--start --yes".to_owned(), "No coding agent is set up"),
         ("--stop".to_owned(), "is queued or working"),
         ("--run 2".to_owned(), "has no run 2"),
-        ("--note Again".to_owned(), "--start"),
     ] {
         let [_, error] = run(&server, KEY, &format!("code-fix basket {flags}"), 2);
         assert!(error.contains(expected), "{flags}: {error}");
     }
+    run(&server, KEY, "code-fix basket --note Again", 64);
     let [output, _] = run(
         &server,
         KEY,
