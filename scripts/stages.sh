@@ -38,7 +38,7 @@ docs_of() {
   case $1 in
     rust) echo "$DOCS" ;;
     slow_rust | shops) echo docs/how-to/verify.md ;;
-    cluster) echo docs/how-to/{chatcli,install,silences,teams}.md ;;
+    cluster) echo docs/how-to/{chatcli,code-fixes,install,silences,teams}.md ;;
     chart_readme) echo deploy/chart/README.md ;;
     alerting) echo docs/how-to/prometheus.md ;;
     tutorial | upgrade | image) echo docs/tutorial/{first-fix,team}.md ;;
