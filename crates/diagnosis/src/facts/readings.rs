@@ -97,6 +97,24 @@ impl Cluster {
             .sum()
     }
 
+    /// Returns whether a caller has served for a while within a period. A release that breaks its
+    /// callee does so from its first calls.
+    pub(crate) fn has_called_well(&self, caller: &ResourceRef, period: Range<Timestamp>) -> bool {
+        const MIN_SERVED_TIME: SignedDuration = SignedDuration::from_secs(20);
+        self.served_time(caller, period) >= MIN_SERVED_TIME
+    }
+
+    /// Returns whether a proxy fails requests, but none of those that it has passed to a backend.
+    pub(crate) fn is_cleared_by_proxy(&self, proxy: &ResourceRef, backend: &ResourceRef, since: Timestamp) -> bool {
+        let containers = self.log_counts.containers(proxy);
+        let calls = containers.flat_map(|(_, counts)| counts.calls.iter());
+        let to_backend = calls.filter(|call| call.callee == *backend);
+        let totals: Vec<_> = to_backend.map(|call| call.totals_since(since)).collect();
+        self.failed_share(proxy, since) > Some(1.0 - HEALTHY_RATIO)
+            && totals.iter().any(|it| it.requests > 0)
+            && totals.iter().all(|it| it.failed == 0)
+    }
+
     /// Returns the share of the requests to a workload that have failed since a time.
     pub(crate) fn failed_share(&self, workload: &ResourceRef, since: Timestamp) -> Option<f64> {
         Some(1.0 - self.series(workload, Signal::SuccessRatio).within(since..).mean()?)

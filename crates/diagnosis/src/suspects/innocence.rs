@@ -12,7 +12,10 @@ use crate::{
         writes::{Write, WriteKind, writes},
     },
     graph::Relation,
-    model::{Change, time::TIME_TOLERANCE},
+    model::{
+        Cause, Change,
+        time::{TIME_TOLERANCE, after},
+    },
 };
 
 /// The server watches a change for this long before its verdict. The effect of a repair shows
@@ -23,6 +26,10 @@ impl Search<'_, '_> {
     /// Notes whether the changes of a suspect are a repair, or have passed their trial.
     pub(super) fn note_merits(&self, suspect: &mut Suspect) {
         let (changes, healthy_time) = (&suspect.changes, suspect.facts.healthy_time);
+        if !changes.is_empty() && changes.iter().all(|it| self.is_cleared_by_calls(it, healthy_time)) {
+            suspect.facts.has_passed_trial = true;
+            return;
+        }
         if changes.is_empty() || healthy_time < Some(SERVED_LONG_ENOUGH) {
             return;
         }
@@ -35,6 +42,20 @@ impl Search<'_, '_> {
         suspect.facts.has_passed_trial =
             !may_leak && healthy_time >= Some(TRIAL_TIME) && changes.iter().all(has_passed);
         suspect.facts.is_repair = changes.iter().all(|change| self.has_ended_outage(change));
+    }
+
+    /// Returns whether a change is of another workload, whose calls speak against it: a caller that
+    /// has served since, or a backend that serves a failing proxy.
+    fn is_cleared_by_calls(&self, change: &Change, healthy_time: Option<SignedDuration>) -> bool {
+        let (cluster, symptom, changed) = (self.index.cluster, self.symptom, &change.resource);
+        let Some(start) = symptom.start() else { return false };
+        if *changed == symptom.resource || !symptom.cause.is_measured() {
+            return false;
+        }
+        let is_caller = symptom.cause == Cause::RequestsFail && self.affected().contains(changed);
+        let healthy_period = after(start, -healthy_time.unwrap_or_default())..start;
+        (is_caller && cluster.has_called_well(changed, healthy_period))
+            || cluster.is_cleared_by_proxy(&symptom.resource, changed, start)
     }
 
     /// Returns whether a change is a fix of Opsdeck, or a repair with which the pods have run.

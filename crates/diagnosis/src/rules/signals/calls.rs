@@ -108,18 +108,6 @@ impl<'i, 'a> Trace<'i, 'a> {
         timely.max_by_key(|it| it.count).map(|it| it.callee)
     }
 
-    /// Returns whether a proxy fails requests, but none of those that it has passed to a backend.
-    pub(super) fn is_cleared_by(&self, proxy: &Workload<'_>, backend: &Workload<'_>, start: Timestamp) -> bool {
-        let containers = self.index.cluster.log_counts.containers(&proxy.resource);
-        let calls = containers.flat_map(|(_, counts)| counts.calls.iter());
-        let to_backend = calls.filter(|call| call.callee == backend.resource);
-        let totals: Vec<_> = to_backend.map(|call| call.totals_since(start)).collect();
-        self.deviations(&proxy.resource)
-            .is_some_and(|own| own.failures.is_some())
-            && totals.iter().any(|it| it.requests > 0)
-            && totals.iter().all(|it| it.failed == 0)
-    }
-
     /// Returns the clients whose errors a workload confirms. A proxy also serves others, so it is
     /// affected only if its own deviations lead there.
     pub(super) fn failing_clients(&self, callee: &Workload<'_>) -> impl Iterator<Item = ResourceRef> {

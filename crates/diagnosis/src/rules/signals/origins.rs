@@ -35,8 +35,6 @@ const MAX_DELAY: SignedDuration = SignedDuration::from_mins(4);
 const DELIVERY_TIME: SignedDuration = SignedDuration::from_mins(1);
 /// The start of a deviation is known to one interval, and the clocks of nodes differ.
 const TIME_TOLERANCE: SignedDuration = SignedDuration::from_secs(10);
-/// A release that breaks its callee does so from its first calls, and not after this time.
-const MIN_SERVED_TIME: SignedDuration = SignedDuration::from_secs(20);
 /// A callee explains the delay of its caller if its own is at least this share of it.
 const MIN_DELAY_SHARE: f64 = 0.05;
 
@@ -267,11 +265,7 @@ impl<'i, 'a> Trace<'i, 'a> {
             Distance::Dependency
         };
         let healthy_period = after(start, -healthy_time)..start;
-        let has_served = self
-            .index
-            .cluster
-            .served_time(&workload.resource, healthy_period.clone())
-            >= MIN_SERVED_TIME;
+        let has_served = (self.index.cluster).has_called_well(&workload.resource, healthy_period.clone());
         if has_served && self.failing_callee(workload, start).is_some() {
             return None;
         }
@@ -322,7 +316,13 @@ impl<'i, 'a> Trace<'i, 'a> {
                 // A data store often logs nothing about the requests that it refuses.
                 let reached = self.reached_from(last);
                 let others = reached.iter().copied().filter(is_unvisited);
-                let changed = others.filter(|callee| weight(callee) > best && !self.is_cleared_by(last, callee, start));
+                let changed = others.filter(|callee| {
+                    weight(callee) > best
+                        && !self
+                            .index
+                            .cluster
+                            .is_cleared_by_proxy(&last.resource, &callee.resource, start)
+                });
                 let changed =
                     changed.max_by_key(|it| (weight(it), change_before(changes, it, start).map(|change| change.time)));
                 let named = self

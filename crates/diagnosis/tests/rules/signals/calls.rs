@@ -180,6 +180,8 @@ fn successes_at_proxy_clear_deployed_backend() {
         format!("{}\n{unknown}", passed_on(FORMATS[2], "orders", false))
     });
     assert_eq!(blamed(&shop), ["web"]);
+    let remedies = shop.findings().remove(0).remedies;
+    assert!(!format!("{remedies:?}").contains("orders"), "{remedies:?}");
 }
 
 #[test]
