@@ -227,8 +227,10 @@ async fn no_page_route_shows_foreign_object() {
             path if path.contains(MARKER) => &[404],
             // A fix has the page of its approval.
             path if path.starts_with("/remediations/") => &[200, 302],
-            // This page needs the id of a follow-up.
-            path if path.starts_with("/postmortems/") && path.ends_with("/issue") => &[400],
+            // These pages need the id of a follow-up.
+            path if path.starts_with("/postmortems/") && (path.ends_with("/issue") || path.ends_with("/code-fix")) => {
+                &[400]
+            }
             _ => &[200],
         };
         let answer = Call::get(path.clone()).send(&world, api_key("admin")).await;
