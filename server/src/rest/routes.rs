@@ -196,7 +196,9 @@ pub(super) fn routes() -> OpenApiRouter<AppState> {
         (OPERATOR, || routes!(postmortems::update_follow_up)),
         (OPERATOR, || routes!(tracker::get_follow_up_draft)),
         (OPERATOR, || routes!(tracker::open_follow_up_issue)),
-        (OPERATOR, || routes!(tracker::pull_requests::link_follow_up_pull_request)),
+        (OPERATOR, || {
+            routes!(tracker::pull_requests::link_follow_up_pull_request)
+        }),
         (OPERATOR, || routes!(code_fixes::start::start_follow_up_code_fix)),
         (OPERATOR, || routes!(postmortems::acknowledge_human_action)),
         (VIEWER, || routes!(analytics::get_summary)),
