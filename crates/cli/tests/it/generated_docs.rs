@@ -272,7 +272,7 @@ fn limits_are_current() {
 fn assert_tables_current(templates: &str) {
     let tables = fs::read_to_string(repository_path(templates)).unwrap();
     let tables: Value = serde_saphyr::from_str(&tables).unwrap();
-    let placeholder = Regex::new(r"\{([\w/.]+)::(\w+)(?:\.(\d))?(%)?\}").unwrap();
+    let placeholder = Regex::new(r"\{([\w/.-]+)::(\w+)(?:\.(\d))?(%)?\}").unwrap();
     for (page, sections) in tables["pages"].as_object().unwrap() {
         for (name, template) in sections.as_object().unwrap() {
             let text = placeholder.replace_all(template.as_str().unwrap(), |found: &Captures<'_>| {

@@ -14,7 +14,7 @@ use std::{
 };
 
 /// The environment variables that belong to no flag.
-pub(crate) const OTHER_VARIABLES: [(&str, &str); 16] = [
+pub(crate) const OTHER_VARIABLES: [(&str, &str); 18] = [
     (
         "CHATCLI_GRPC_TLS_CA",
         "PEM file with the CA of Instances whose TLS Secret has no `ca.crt`.",
@@ -36,6 +36,14 @@ pub(crate) const OTHER_VARIABLES: [(&str, &str); 16] = [
     (
         "KUBERNETES_SERVICE_HOST",
         "Set in a pod. Makes `--source auto` use the cluster, with the service account.",
+    ),
+    (
+        "KUBERNETES_SERVICE_PORT",
+        "Set in a pod. The pod of a coding agent checks that it cannot reach this port.",
+    ),
+    (
+        "OPSDECK_RUN_TOKEN",
+        "Set by Opsdeck in the pod of a coding agent, for its own containers.",
     ),
     ("NO_COLOR", "Turns colour off."),
     ("OPSDECK_API_KEY", "Key for the commands with `--server`."),
