@@ -147,6 +147,11 @@ impl fmt::Display for QuotedEvidence {
     }
 }
 
+/// Returns whether the insights of a provider only store a run, and have no analysis.
+pub fn stores_run(provider: &str) -> bool {
+    [crate::investigation::RUN_PROVIDER, crate::code_fix::CODE_FIX_PROVIDER].contains(&provider)
+}
+
 #[cfg(test)]
 mod tests {
     use super::QuotedEvidence;
@@ -167,9 +172,4 @@ mod tests {
         assert_eq!(conclusion, "It crashes.");
         assert_eq!(evidence, [event, log]);
     }
-}
-
-/// Returns whether the insights of a provider only store a run, and have no analysis.
-pub fn stores_run(provider: &str) -> bool {
-    [crate::investigation::RUN_PROVIDER, crate::code_fix::CODE_FIX_PROVIDER].contains(&provider)
 }
