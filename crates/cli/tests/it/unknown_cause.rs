@@ -54,13 +54,16 @@ impl Preview {
 
     /// Approves the fix of a response, and waits until it is in a state.
     async fn approve(&self, proposed: &TestResponse, state: &str) {
-        let fix = &proposed.body["spec"];
-        assert_eq!(fix["state"], "WaitingForApproval", "{}", proposed.text);
-        let [name, request] = [fix, &fix["approval"]].map(|it| it["name"].as_str().unwrap());
+        let name = proposed.body["spec"]["name"].as_str().expect(&proposed.text);
+        let path = format!("remediations/{name}/fix?namespace=travel");
+        // On a busy machine, the response comes before the dry run has ended.
+        let is_waiting = async || self.read(&path)["spec"]["state"] == "WaitingForApproval";
+        wait_until("the approval request", is_waiting).await;
+        let fix = &self.read(&path)["spec"];
+        let request = fix["approval"]["name"].as_str().unwrap();
         let vote = json!({"approver": "ana", "planHash": fix["approval"]["planHash"]});
         let voted = self.post(&format!("approvals/{request}/approve?namespace=travel"), &vote);
         assert_eq!(voted.status, 200, "{}", voted.text);
-        let path = format!("remediations/{name}/fix?namespace=travel");
         wait_until(state, async || self.read(&path)["spec"]["state"] == state).await;
     }
 }
